@@ -30,4 +30,4 @@ pub use hash::{Partitioner, key_hash, partition_for_key};
 pub use offsets::OffsetSpec;
 pub use origin::ORIGIN_HEADER;
 pub use producer::{Delivery, Outcome, Producer, Record};
-pub use reader::{read_all, read_far, read_together, read_together_as};
+pub use reader::{read_all, read_far, read_identities, read_together, read_together_as};

@@ -23,13 +23,19 @@ pub(crate) struct OriginReader {
 impl OriginReader {
     /// Client and sequence; none if the value is not what [`write_origin`] writes.
     pub(crate) fn read(&mut self, value: &[u8]) -> Option<(Name, u64)> {
-        let text = std::str::from_utf8(value).ok()?;
-        let (client, sequence) = text.rsplit_once('/')?;
-        let sequence = sequence.parse().ok()?;
-        let name = self.last.filter(|name| name.as_str() == client).unwrap_or_else(|| Name::new(client));
-        self.last = Some(name);
+        let slash = value.iter().rposition(|byte| *byte == b'/')?;
+        let (client, sequence) = (&value[..slash], number(&value[slash + 1..])?);
+        let name = match self.last.filter(|name| name.as_str().as_bytes() == client) {
+            Some(name) => name,
+            None => *self.last.insert(Name::new(std::str::from_utf8(client).ok()?)),
+        };
         Some((name, sequence))
     }
+}
+
+fn number(digits: &[u8]) -> Option<u64> {
+    let append = |sum: u64, digit: &u8| sum.checked_mul(10)?.checked_add(char::from(*digit).to_digit(10)?.into());
+    digits.iter().try_fold(0, append).filter(|_| !digits.is_empty())
 }
 
 #[cfg(test)]
@@ -46,7 +52,7 @@ mod tests {
 
     #[test]
     fn a_foreign_header_is_no_origin() {
-        for value in [&b""[..], b"order-service-0", b"order-service-0/x", b"/", b"\xff/1"] {
+        for value in [&b""[..], b"order-service-0", b"order-service-0/x", b"/", b"a/18446744073709551616", b"\xff/1"] {
             assert_eq!(OriginReader::default().read(value), None);
         }
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use host::{Address, Host, Later};
-use trace::Partition;
+use trace::{Name, Partition};
 
 use crate::config::{ConsumerConfig, OffsetReset};
 use crate::consumer::{Consumer, PolledRecord};
@@ -45,13 +45,37 @@ pub fn read_together_as<'a, T: 'a>(
     timeout: Duration,
     of: fn(&PolledRecord) -> T,
 ) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
+    read_with(host, bootstrap, partitions, timeout, |consumer| consumer, of)
+}
+
+/// The same, with each record's [`PolledRecord::identity`] in its place.
+pub fn read_identities<'a>(
+    host: &'a Host,
+    bootstrap: Vec<Address>,
+    partitions: &'a [Partition],
+    timeout: Duration,
+) -> Later<'a, BTreeMap<Partition, Vec<Identity>>> {
+    read_with(host, bootstrap, partitions, timeout, Consumer::without_values, PolledRecord::identity)
+}
+
+/// See [`PolledRecord::identity`].
+type Identity = (i64, Name, u64);
+
+fn read_with<'a, T: 'a>(
+    host: &'a Host,
+    bootstrap: Vec<Address>,
+    partitions: &'a [Partition],
+    timeout: Duration,
+    prepare: fn(Consumer) -> Consumer,
+    of: fn(&PolledRecord) -> T,
+) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
     Box::pin(async move {
         let config = ConsumerConfig {
             auto_offset_reset: OffsetReset::Earliest,
             max_poll_records: 10_000,
             ..ConsumerConfig::default()
         };
-        let consumer = Consumer::new(host.clone(), bootstrap, config);
+        let consumer = prepare(Consumer::new(host.clone(), bootstrap, config));
         let Ok(ends) = consumer.end_offsets(partitions, timeout).await else { return BTreeMap::new() };
         consumer.assign_partitions(partitions);
         let mut read: BTreeMap<Partition, Vec<T>> =

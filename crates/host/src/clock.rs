@@ -34,12 +34,14 @@ impl Time {
     }
 
     /// How long ago `earlier` was; zero if it was not.
+    #[inline]
     pub const fn since(self, earlier: Time) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }
 }
 
 /// A duration in nanoseconds, at most `u64::MAX`.
+#[inline]
 pub(crate) fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
@@ -47,6 +49,7 @@ pub(crate) fn nanos(duration: Duration) -> u64 {
 impl Add<Duration> for Time {
     type Output = Time;
     /// Saturates at [`Time::NEVER`].
+    #[inline]
     fn add(self, duration: Duration) -> Time {
         Time(self.0.saturating_add(nanos(duration)))
     }
@@ -61,6 +64,7 @@ impl AddAssign<Duration> for Time {
 impl Sub<Duration> for Time {
     type Output = Time;
     /// Saturates at [`Time::ZERO`].
+    #[inline]
     fn sub(self, duration: Duration) -> Time {
         Time(self.0.saturating_sub(nanos(duration)))
     }
@@ -69,6 +73,7 @@ impl Sub<Duration> for Time {
 impl Sub<Time> for Time {
     type Output = Duration;
     /// Zero if `earlier` is later.
+    #[inline]
     fn sub(self, earlier: Time) -> Duration {
         self.since(earlier)
     }

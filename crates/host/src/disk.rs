@@ -209,6 +209,17 @@ impl File {
         on_file!(self, file => file.read_at(position, length))
     }
 
+    /// Passes to `look` what [`File::read_at`] would return, without a copy where the file is in memory. `look` must not write to any file.
+    ///
+    /// # Errors
+    /// Of the disk.
+    pub fn look_at<T>(&self, position: u64, length: usize, look: impl FnOnce(&[u8]) -> T) -> io::Result<T> {
+        match &self.0 {
+            FileKind::Simulated(file) => file.look_at(position, length, look),
+            FileKind::Real(file) => Ok(look(&file.read_at(position, length)?)),
+        }
+    }
+
     /// The length in bytes.
     // Whether a file is empty is never asked.
     #[allow(clippy::len_without_is_empty)]

@@ -38,7 +38,7 @@ pub use guest::{act_on, acting_on, current};
 pub use host::{Host, Task};
 pub use network::{Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener};
 pub use trace::{CloseReason, ConnectFailure};
-pub use world::{DiskView, World};
+pub use world::{DiskView, FileContent, World};
 
 /// A boxed future that stays on its thread. Crates return it for what is not called for each record: a future that is not boxed is
 /// compiled again in each crate that polls it.

@@ -1,5 +1,6 @@
 //! The world that a runner sees, simulated or real: one body of code sets up a cluster, injects faults and judges in both.
 
+use std::cell::Ref;
 use std::future::Future;
 use std::io;
 
@@ -280,5 +281,27 @@ impl DiskView {
             View::Simulated(disk) => disk.read(path),
             View::Real(disk) => disk.read(path),
         }
+    }
+
+    /// As [`DiskView::read`], without a copy where the file is in memory.
+    ///
+    /// # Errors
+    /// As [`DiskView::read`].
+    pub fn content(&self, path: &str) -> io::Result<FileContent> {
+        Ok(FileContent(match &self.0 {
+            View::Simulated(disk) => disk.data(path)?,
+            View::Real(disk) => disk.read(path)?.into(),
+        }))
+    }
+}
+
+/// What a file held when it was read. Comparing simulated replicas that have always agreed takes constant time.
+#[derive(PartialEq)]
+pub struct FileContent(sim::disk::Data);
+
+impl FileContent {
+    /// The bytes. No node may run while they are borrowed.
+    pub fn bytes(&self) -> Ref<'_, [u8]> {
+        self.0.bytes()
     }
 }

@@ -38,7 +38,7 @@ impl OffsetIndex {
     /// A byte at which a batch begins, at or before the batch that holds `offset`.
     pub fn lookup(&self, offset: i64) -> u32 {
         let relative = offset.saturating_sub(self.base_offset);
-        let after = self.entries.partition_point(|entry| i64::from(entry.offset) <= relative);
+        let after = sorted::partition_point_near_end(&self.entries, |entry| i64::from(entry.offset) <= relative);
         self.entries[..after].last().map_or(0, |entry| entry.position)
     }
 

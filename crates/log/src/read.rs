@@ -65,7 +65,11 @@ impl Segment {
         };
         let wanted = if at_least_one { max_bytes.max(first.total_length()) } else { max_bytes };
         let available = usize::try_from(self.size - start).unwrap_or(usize::MAX);
-        let bytes = self.file.read_at(start, wanted.min(available))?;
+        self.file.look_at(start, wanted.min(available), |bytes| self.whole_batches(start, bytes, up_to))?
+    }
+
+    /// Copies the whole batches below `up_to` out of `bytes`, which begin at byte `start`.
+    fn whole_batches(&self, start: u64, bytes: &[u8], up_to: i64) -> Result<ReadBatches, ReadError> {
         let mut read = ReadBatches::default();
         let mut length = 0;
         while length < bytes.len() {
@@ -85,7 +89,7 @@ impl Segment {
             length += header.total_length();
             read.batches.push(batch);
         }
-        read.bytes = bytes.slice(..length);
+        read.bytes = Bytes::copy_from_slice(&bytes[..length]);
         Ok(read)
     }
 

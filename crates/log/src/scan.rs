@@ -1,7 +1,7 @@
 //! A second reader of a partition's files, to check at the end of a run what the log and its events claim.
 //!
-//! It shares no code with the rest of the crate nor with `wire`, not even the CRC: what both get wrong in the same way nobody
-//! would notice. It repairs nothing and stops at nothing that it can step over.
+//! It shares no code with the rest of the crate nor with `wire`, whose CRC comes from another library: no one would notice what both get
+//! wrong in the same way. It repairs nothing and stops at nothing that it can step over.
 
 /// A batch as it lies on the disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -61,11 +61,22 @@ pub struct ScannedLog {
 /// Reads the files of one partition's directory: names without the directory, and contents. A `compacted` one may lack offsets,
 /// records and whole batches inside a segment; still each segment begins where the one before ends.
 pub fn scan(files: &[(String, Vec<u8>)], compacted: bool) -> ScannedLog {
+    let files: Vec<(&str, &[u8])> = files.iter().map(|(name, content)| (name.as_str(), content.as_slice())).collect();
+    scan_borrowed(&files, compacted)
+}
+
+/// Whether a scan looks at the file of this name.
+pub fn is_scanned(name: &str) -> bool {
+    numbered(name, "log").or(numbered(name, "start")).is_some()
+}
+
+/// As [`scan`], for files that the caller does not own.
+pub fn scan_borrowed(files: &[(&str, &[u8])], compacted: bool) -> ScannedLog {
     // Files below the log start wait for their deletion.
     let log_start = files.iter().filter_map(|(name, _)| numbered(name, "start")).max().unwrap_or(0);
     let mut segments: Vec<(i64, &str, &[u8])> = files
         .iter()
-        .filter_map(|(name, content)| Some((numbered(name, "log")?, name.as_str(), content.as_slice())))
+        .filter_map(|(name, content)| Some((numbered(name, "log")?, *name, *content)))
         .filter(|(base, ..)| *base >= log_start)
         .collect();
     segments.sort_unstable();
@@ -144,7 +155,7 @@ fn read_batch(bytes: &[u8], segment: i64, position: u64) -> Option<(ScannedBatch
         return None;
     }
     let crc = u32::from_be_bytes(next(&mut cursor)?);
-    let crc_ok = crc == castagnoli(cursor);
+    let crc_ok = crc == crc32c::crc32c(cursor);
     let [_, _] = next(&mut cursor)?;
     let delta = i32::from_be_bytes(next(&mut cursor)?);
     let [_first_timestamp, max_timestamp, producer_id] = [next(&mut cursor)?, next(&mut cursor)?, next(&mut cursor)?];
@@ -171,43 +182,6 @@ fn next<const N: usize>(cursor: &mut &[u8]) -> Option<[u8; N]> {
     *cursor = tail;
     Some(*head)
 }
-
-/// CRC-32C, reflected, eight bytes at a time (Kounavis and Berry, 2005).
-fn castagnoli(bytes: &[u8]) -> u32 {
-    let (words, rest) = bytes.as_chunks::<8>();
-    let crc = words.iter().fold(!0, |crc: u32, word| {
-        let mixed = (u64::from_le_bytes(*word) ^ u64::from(crc)).to_le_bytes();
-        mixed.iter().zip(CASTAGNOLI.iter().rev()).fold(0, |sum, (byte, table)| sum ^ table[usize::from(*byte)])
-    });
-    !rest.iter().fold(crc, |crc, byte| CASTAGNOLI[0][usize::from(crc as u8 ^ byte)] ^ (crc >> 8))
-}
-
-/// What a byte adds to the CRC when so many more bytes follow it.
-static CASTAGNOLI: [[u32; 256]; 8] = {
-    let mut tables = [[0; 256]; 8];
-    let mut n = 0;
-    while n < 256 {
-        let mut crc = n as u32;
-        let mut bit = 0;
-        while bit < 8 {
-            crc = if crc & 1 == 1 { 0x82f6_3b78 ^ (crc >> 1) } else { crc >> 1 };
-            bit += 1;
-        }
-        tables[0][n] = crc;
-        n += 1;
-    }
-    let mut more = 1;
-    while more < 8 {
-        let mut n = 0;
-        while n < 256 {
-            let before = tables[more - 1][n];
-            tables[more][n] = tables[0][(before & 0xff) as usize] ^ (before >> 8);
-            n += 1;
-        }
-        more += 1;
-    }
-    tables
-};
 
 #[cfg(test)]
 mod tests {
@@ -255,10 +229,13 @@ mod tests {
     }
 
     #[test]
-    fn its_crc_is_the_castagnoli_one() {
-        assert_eq!(castagnoli(b"123456789"), 0xe306_9283);
-        let long: Vec<u8> = (0..=255).cycle().take(1_003).collect();
-        (0..long.len()).for_each(|from| assert_eq!(castagnoli(&long[from..]), crc32c::crc32c(&long[from..])));
+    fn the_crcs_of_scanner_and_wire_agree_at_every_length() {
+        let long: Vec<u8> = (0..=250).cycle().take(3000).collect();
+        for from in 0..long.len() {
+            let mut builder = BatchBuilder::default();
+            builder.append(7, None, Some(&long[from..]), &[]);
+            assert_eq!(problems(&[file(0, &[builder.build(0, 0).to_vec()])]), [""; 0]);
+        }
     }
 
     #[test]

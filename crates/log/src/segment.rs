@@ -6,7 +6,7 @@ use bytes::Bytes;
 use host::{Disk, File, Open};
 use wire::batch::{BatchError, BatchHeader};
 
-use crate::walk::{Replay, Walk};
+use crate::walk::{Replay, WINDOW, Walk};
 use crate::{AppendedBatch, LogConfig, LogError, OffsetIndex, ProducerStates, ReadError, TimeIndex, snapshot};
 
 /// The path of a segment's file: its base offset in twenty digits, then what the file holds.
@@ -168,7 +168,29 @@ impl Segment {
 
     /// The first batch that ends at or after `offset`, and its position.
     pub fn locate(&self, offset: i64) -> Result<Option<(u64, BatchHeader)>, ReadError> {
-        let mut walk = self.walk(u64::from(self.index.lookup(offset)));
+        let mut position = u64::from(self.index.lookup(offset));
+        // Every fetch comes here, so sound headers are read in place. The walk below deals with all else.
+        while position < self.size {
+            let start = position;
+            let length = (self.size - start).min(WINDOW as u64) as usize;
+            let found = self.file.look_at(start, length, |window| {
+                loop {
+                    let header = BatchHeader::parse(window.get((position - start) as usize..)?).ok()?;
+                    let end = Some(position + header.total_length() as u64).filter(|end| *end <= self.size)?;
+                    if header.last_offset() >= offset {
+                        return Some((position, header));
+                    }
+                    position = end;
+                }
+            })?;
+            if found.is_some() {
+                return Ok(found);
+            }
+            if position == start {
+                break;
+            }
+        }
+        let mut walk = self.walk(position);
         while let Some(step) = walk.next()? {
             let (position, header) = step.map_err(|error| self.corrupt(walk.position(), error))?;
             if header.last_offset() >= offset {

@@ -8,7 +8,7 @@ use wire::batch::{BatchError, BatchHeader, HEADER_LENGTH, verify_crc};
 use crate::{AppendedBatch, Discontinuity, EpochCache, ProducerStates};
 
 /// Bytes read at a time when only headers matter; a larger batch's records are skipped over.
-const WINDOW: usize = 4096;
+pub(crate) const WINDOW: usize = 4096;
 /// Bytes read at a time when every byte is checked.
 const VERIFY_WINDOW: usize = 64 * 1024;
 

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use sorted::Map;
-use trace::{Event, EventKind, GroupState, Name, Partition, Phase};
+use trace::{Event, EventKind, GroupState, Name, Partition, Phase, Series};
 
 use crate::Context;
 use crate::derived::Derived;
@@ -69,7 +69,7 @@ impl GroupTally {
     }
 
     /// Counts an event.
-    pub fn observe(&mut self, event: &Event, derived: &Derived) {
+    pub fn observe(&mut self, event: &Event) {
         match &event.kind {
             EventKind::GroupStateChanged { group, state, generation, members } => {
                 let sums = self.groups.entry(*group).or_default();
@@ -81,14 +81,6 @@ impl GroupTally {
                 }
             }
             EventKind::OffsetCommitted { group, .. } => self.groups.entry(*group).or_default().commits += 1,
-            EventKind::RecordProcessed { sequence, producer, .. } => {
-                let Some(group) = self.members.get(&event.node).filter(|_| !self.stopped) else { return };
-                let sums = self.groups.entry(*group).or_default();
-                // Two invoices for one order are the same work, whoever wrote them.
-                let (producer, sequence) = derived.root((*producer, *sequence));
-                let processed = sums.processed.entry(producer).or_default().slot(sequence);
-                sums.reprocessed += u64::from(std::mem::replace(processed, true));
-            }
             EventKind::PartitionsAssigned { group, partitions, .. } if !self.stopped => {
                 let sums = self.groups.entry(*group).or_default();
                 partitions.iter().for_each(|partition| sums.take(*partition, event));
@@ -109,6 +101,18 @@ impl GroupTally {
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => self.finish(event.at),
             _ => {}
+        }
+    }
+
+    /// A consumer did its work for records of `producer`.
+    pub fn processed(&mut self, series: Series<'_>, producer: Name, derived: &Derived) {
+        let Some(group) = self.members.get(&series.first().node).filter(|_| !self.stopped) else { return };
+        let sums = self.groups.entry(*group).or_default();
+        for (_, _, sequence) in series.records() {
+            // Two invoices for one order are the same work, whichever service wrote them.
+            let (producer, sequence) = derived.root((producer, sequence));
+            let processed = sums.processed.entry(producer).or_default().slot(sequence);
+            sums.reprocessed += u64::from(std::mem::replace(processed, true));
         }
     }
 

@@ -1,26 +1,30 @@
 //! The judge: feeds every event to the fold and the oracles.
 
-use sorted::Set;
-use trace::{Event, EventKind, Partition};
+use std::borrow::Cow;
 
-use crate::deed::Deed;
+use sorted::Set;
+use trace::{Event, EventKind, Partition, Series};
+
 use crate::fates::{self, FateRow};
 use crate::finding::{Findings, Ledger};
 use crate::fold::World;
-use crate::records::{Records, Subject};
+use crate::records::{Position, Records};
 use crate::stored::Stored;
+use crate::traffic::Traffic;
 use crate::{Context, EndOfRun, Excuse, Finding, OracleReport, Tally, history, invariant};
 
-/// An event about to happen, and the world as it stood just before.
+/// A series of events about to happen, and the world as it stood just before.
 pub(crate) struct Moment<'a> {
+    /// Its first event. Only acknowledged, polled and processed records come several at a time.
     pub event: &'a Event,
+    pub series: Series<'a>,
     pub world: &'a World,
     pub records: &'a Records,
     pub context: &'a Context,
     /// The event's partition, as the world numbers them.
     pub place: Option<usize>,
-    /// The record that the event is about.
-    pub subject: Subject<'a>,
+    /// Where the consumer stood that polls.
+    pub position: Option<&'a Position>,
 }
 
 /// The end of a run, and the world then.
@@ -38,12 +42,12 @@ pub(crate) struct Ending<'a> {
 
 /// One definition of what must never happen.
 pub(crate) trait Oracle {
-    /// Whether it looks at events that say this of a record. It sees all events that are about no single record.
-    fn looks_at(&self, _deed: Deed) -> bool {
+    /// Whether it looks at this kind of traffic. It gets all other events without asking.
+    fn looks_at(&self, _traffic: Traffic) -> bool {
         false
     }
 
-    /// Judges one event against the world before it.
+    /// Judges all events of a series against the world before it.
     fn observe(&mut self, _moment: &Moment, _findings: &mut Findings) {}
 
     /// Judges what only shows when the run is over.
@@ -232,8 +236,8 @@ pub struct Judge {
     /// It keeps the records' histories, which the oracles read.
     tally: Tally,
     seats: Vec<Seat>,
-    /// The places in `seats` of those that look at each deed.
-    audience: [Vec<usize>; Deed::COUNT],
+    /// The places in `seats` of those that look at each kind of traffic.
+    audience: [Vec<usize>; Traffic::ALL.len()],
     fates: Vec<FateRow>,
 }
 
@@ -249,8 +253,8 @@ impl Judge {
             Seat { slug, oracle: make(), ledger: Ledger::default() }
         };
         let seats: Vec<Seat> = enabled.iter().filter(|slug| applies(slug.as_ref(), &context)).map(seat).collect();
-        let audience = Deed::ALL.map(|deed| {
-            let looks = seats.iter().enumerate().filter(|(_, seat)| seat.oracle.looks_at(deed));
+        let audience = Traffic::ALL.map(|traffic| {
+            let looks = seats.iter().enumerate().filter(|(_, seat)| seat.oracle.looks_at(traffic));
             looks.map(|(place, _)| place).collect()
         });
         let tally = Tally::new(&context);
@@ -259,25 +263,35 @@ impl Judge {
 
     /// Judges the next event of the run; what it violates is pushed onto `findings`.
     pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
+        self.observe_series(Series::of(event), findings);
+    }
+
+    /// Judges the next events together. It finds what [`Judge::observe`] would find one by one, in the order of the oracles.
+    pub fn observe_series(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
+        let event = series.first();
         let judged = matters(&event.kind) || (self.world.recreates && is_about_metadata(&event.kind));
         if !judged {
             return;
         }
-        let deed = Deed::of(&event.kind);
-        let place = if deed.is_some() { None } else { self.world.locate(event) };
+        let traffic = Traffic::of(&event.kind);
+        let place = if traffic.is_some_and(Traffic::is_of_client) { None } else { self.world.locate(event) };
         let Judge { context, world, tally, seats, audience, .. } = self;
         let records = &tally.records;
-        let moment = Moment { event, world, records, context, place, subject: records.subject(event) };
+        let position = match event.kind {
+            EventKind::RecordPolled { partition, .. } => records.position(event.node, partition),
+            _ => None,
+        };
+        let moment = Moment { event, series, world, records, context, place, position };
         let mut show = |seat: &mut Seat| {
             let Seat { slug, oracle, ledger } = seat;
             oracle.observe(&moment, &mut Findings { slug, ledger, allow: &context.allow, out: findings });
         };
-        match deed {
-            Some(deed) => audience[deed as usize].iter().for_each(|place| show(&mut seats[*place])),
+        match traffic {
+            Some(traffic) => audience[traffic as usize].iter().for_each(|place| show(&mut seats[*place])),
             None => seats.iter_mut().for_each(show),
         }
         self.world.apply(event, place);
-        self.tally.observe(event);
+        self.tally.observe_series(series);
     }
 
     /// Judges what only shows when the run is over.
@@ -286,13 +300,16 @@ impl Judge {
         let excuses: Vec<Excuse> = self.excuses().cloned().collect();
         let lost = excuses.iter().filter(|excuse| excuse.group.is_none()).map(|excuse| excuse.partition);
         let lost: Set<Partition> = lost.collect();
-        self.tally.finish(end);
-        let mut end = end.clone();
-        end.reads.retain(|read| !lost.contains(&read.partition));
+        let (all, mut end) = (end, Cow::Borrowed(end));
+        if !lost.is_empty() {
+            end.to_mut().reads.retain(|read| !lost.contains(&read.partition));
+        }
         self.tally.records.settle_transactions(&end, &self.world);
+        self.tally.finish(all);
         let Judge { world, tally, context, seats, fates: told, .. } = self;
         let records = &tally.records;
-        let stored: Vec<Stored> = end.reads.iter().map(|read| Stored::of(read, records)).collect();
+        let reads = all.reads.iter().zip(&records.surveys).filter(|(read, _)| !lost.contains(&read.partition));
+        let stored: Vec<Stored> = reads.map(|(read, survey)| Stored::of(read, survey, records)).collect();
         let ending = Ending { end: &end, world, records, context, stored: &stored, excuses: &excuses, fates: &[] };
         let fates = fates::tell(&ending);
         let ending = Ending { fates: &fates, ..ending };

@@ -3,7 +3,6 @@
 //! Oracles read events only and never change behaviour, so one [`Judge`] works online, on a stored trace, and on real sockets.
 
 mod context;
-mod deed;
 mod deletions;
 mod derived;
 mod fates;
@@ -20,6 +19,7 @@ mod stored;
 #[cfg(test)]
 mod story;
 mod tally;
+mod traffic;
 
 pub use context::{Bounds, ClientFacts, ClientKind, Commits, Context, TopicFacts};
 pub use fates::{Fate, FateCause, FateRow};

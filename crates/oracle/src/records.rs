@@ -1,11 +1,12 @@
 //! The clients' histories: what became of every record, and who read it.
 
-use trace::{Event, EventId, EventKind, Name, Partition, Phase};
+use trace::{Event, EventId, EventKind, Name, Partition, Phase, Series};
 
 use crate::derived::Derived;
 use crate::fold::{Fate, World};
 use crate::moves::{Move, Past, Skip};
 use crate::sparse::{Sparse, Table};
+use crate::stored::Survey;
 use crate::{Context, EndOfRun};
 
 /// What a producer knows of a record.
@@ -39,8 +40,8 @@ pub(crate) struct Record {
     pub done: u64,
     /// Who did it again, one bit a reader.
     pub again: u64,
-    /// How many polls returned it.
-    pub polls: u32,
+    /// Whether a poll returned it.
+    pub polled: bool,
     pub partition: u32,
     pub key: u32,
     /// At how many offsets the fresh read at the end found it.
@@ -69,7 +70,6 @@ pub(crate) struct Promises {
 #[derive(Default)]
 pub(crate) struct Sender {
     pub records: Sparse<Record>,
-    pub promises: Promises,
     /// When its processes ended: what was pending then never gets an outcome.
     deaths: Vec<EventId>,
 }
@@ -78,6 +78,20 @@ impl Sender {
     /// The record that it numbered `sequence`, if it was sent.
     pub fn record(&self, sequence: u64) -> Option<&Record> {
         self.records.get(sequence).filter(|record| record.outcome != Outcome::Unsent)
+    }
+
+    /// The same, to change it.
+    #[inline]
+    pub fn record_mut(&mut self, sequence: u64) -> Option<&mut Record> {
+        self.records.get_mut(sequence).filter(|record| record.outcome != Outcome::Unsent)
+    }
+
+    /// The first outcome counts: each send resolves once.
+    #[inline]
+    fn resolve(&mut self, event: &Event, sequence: u64, outcome: Outcome) -> Option<&mut Record> {
+        let record = self.records.get_mut(sequence).filter(|record| record.outcome == Outcome::Pending)?;
+        (record.resolved, record.resolved_at, record.outcome) = (event.id, event.at, outcome);
+        Some(record)
     }
 
     /// The last end of its process.
@@ -134,6 +148,10 @@ pub(crate) struct Reader {
 /// Readers that are told apart record by record; more are not judged.
 pub(crate) const READERS: usize = 64;
 
+fn bit(reader: usize) -> u64 {
+    if reader < READERS { 1 << reader } else { 0 }
+}
+
 /// Everything that clients told.
 #[derive(Default)]
 pub(crate) struct Records {
@@ -161,15 +179,8 @@ pub(crate) struct Records {
     promises: Table<Name, Promises>,
     /// What processors made of what.
     pub derived: Derived,
-}
-
-/// What the clients' histories hold of the record that an event is about, before that event.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Subject<'a> {
-    pub sender: Option<&'a Sender>,
-    pub record: Option<&'a Record>,
-    /// Where the consumer stood that polled it, or did its work for it.
-    pub position: Option<&'a Position>,
+    /// One per fresh read, once the run is over.
+    pub surveys: Vec<Survey>,
 }
 
 /// A poll that returned a known record.
@@ -202,23 +213,6 @@ impl Records {
     /// What is promised of a producer's records.
     pub fn promises(&self, producer: Name) -> Promises {
         self.promises.get(&producer).copied().unwrap_or_default()
-    }
-
-    /// What is known of the record that an event is about: looked up once, for all oracles.
-    pub fn subject(&self, event: &Event) -> Subject<'_> {
-        let (producer, sequence, polled) = match &event.kind {
-            EventKind::RecordAcked { sequence, .. }
-            | EventKind::RecordFailed { sequence, .. }
-            | EventKind::RecordUnknown { sequence, .. } => (event.node, *sequence, None),
-            EventKind::RecordPolled { producer, sequence, partition, .. }
-            | EventKind::RecordProcessed { producer, sequence, partition, .. } => {
-                (*producer, *sequence, Some(*partition))
-            }
-            _ => return Subject::default(),
-        };
-        let sender = self.senders.get(&producer);
-        let record = sender.and_then(|sender| sender.record(sequence));
-        Subject { sender, record, position: polled.and_then(|partition| self.position(event.node, partition)) }
     }
 
     /// The partition at `place`.
@@ -283,23 +277,11 @@ impl Records {
 
     /// The run is over: notes what the fresh read found of each record.
     pub fn find(&mut self, end: &EndOfRun) {
-        for read in &end.reads {
+        let surveys = end.reads.iter().map(|read| {
             let place = self.partitions.get_index_of(&read.partition).map(|place| place as u32);
-            // The newest so far, by partition and not by key: readers see the order of the log.
-            let mut newest: Table<Name, u64> = Table::default();
-            for (_, producer, sequence) in &read.records {
-                let Some(sender) = self.senders.get_mut(producer) else { continue };
-                if sender.record(*sequence).is_none() {
-                    continue;
-                }
-                let record = sender.records.slot(*sequence);
-                record.copies += 1;
-                record.is_there |= place == Some(record.partition);
-                let newest = newest.entry(*producer).or_insert(*sequence);
-                record.out_of_order |= record.copies == 1 && *sequence < *newest;
-                *newest = (*sequence).max(*newest);
-            }
-        }
+            Survey::take(read, place, &mut self.senders)
+        });
+        self.surveys = surveys.collect();
     }
 
     /// The run is over: who reads committed records was never meant to get those of aborted transactions.
@@ -319,60 +301,56 @@ impl Records {
         }
     }
 
-    /// Folds an event in. Returns what a poll meant for its reader, unless only the end-of-run checks read.
-    pub fn observe(&mut self, event: &Event) -> Option<Delivery> {
+    /// A service sent a record to the partition at `partition`.
+    pub fn sent(&mut self, event: &Event, partition: u32, sequence: u64, key: u32) {
         self.derived.observe(event);
+        let record = self.senders.entry(event.node).or_default().records.slot(sequence);
+        if record.outcome == Outcome::Unsent {
+            (record.partition, record.key, record.offset) = (partition, key, -1);
+            (record.sent, record.sent_at, record.outcome) = (event.id, event.at, Outcome::Pending);
+        } else if matches!(record.outcome, Outcome::Failed | Outcome::Unknown) {
+            // The service sends again what its producer gave up.
+            (record.partition, record.sent, record.outcome) = (partition, event.id, Outcome::Pending);
+        }
+    }
+
+    /// Records were acknowledged.
+    pub fn acked(&mut self, series: Series<'_>) {
+        let outcome = if self.verifying() { Outcome::AckedLate } else { Outcome::Acked };
+        let Some(sender) = self.senders.get_mut(&series.first().node) else { return };
+        for (event, offset, sequence) in series.records() {
+            if let Some(record) = sender.resolve(event, sequence, outcome) {
+                record.offset = offset;
+            }
+        }
+    }
+
+    /// A consumer polled records of `producer`. `deliver` gets what each meant for its reader, unless only the end-of-run checks read.
+    pub fn polled(&mut self, series: Series<'_>, partition: u32, producer: Name, mut deliver: impl FnMut(Delivery)) {
+        let (last, offset, _) = series.records().next_back().expect("a series of polls");
+        let bit = bit(self.consumer(last.node).0);
+        let unmoved = Position { next: 0, event: last.id, moved: Move::default() };
+        let position = self.positions.entry((last.node, partition)).or_insert(unmoved);
+        (position.next, position.event) = (offset.saturating_add(1), last.id);
+        // Once the end-of-run checks read, a poll says nothing of the services.
+        let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
+        for (_, _, sequence) in series.records() {
+            let record = sender.records.slot(sequence);
+            let again = record.seen & bit == bit;
+            record.polled = true;
+            record.seen |= bit;
+            if record.outcome != Outcome::Unsent {
+                record.redelivered |= again;
+                deliver(Delivery { sent_at: record.sent_at, again });
+            }
+        }
+    }
+
+    /// Folds in an event for which there is no function of its own.
+    pub fn observe(&mut self, event: &Event) {
         match &event.kind {
-            EventKind::RecordSent { partition, sequence, key, .. } => {
-                let partition = self.place(*partition);
-                let sender = match self.senders.get_index_of(&event.node) {
-                    Some(place) => &mut self.senders[place],
-                    None => {
-                        let promises = self.promises(event.node);
-                        self.senders.entry(event.node).or_insert(Sender { promises, ..Sender::default() })
-                    }
-                };
-                let record = sender.records.slot(*sequence);
-                if record.outcome == Outcome::Unsent {
-                    (record.partition, record.key, record.offset) = (partition, *key, -1);
-                    (record.sent, record.sent_at, record.outcome) = (event.id, event.at, Outcome::Pending);
-                } else if matches!(record.outcome, Outcome::Failed | Outcome::Unknown) {
-                    // The service sends again what its producer gave up.
-                    (record.partition, record.sent, record.outcome) = (partition, event.id, Outcome::Pending);
-                }
-            }
-            EventKind::RecordAcked { offset, sequence, .. } => {
-                let outcome = if self.verifying() { Outcome::AckedLate } else { Outcome::Acked };
-                if let Some(record) = self.resolve(event, *sequence, outcome) {
-                    record.offset = *offset;
-                }
-            }
-            EventKind::RecordFailed { sequence, .. } => {
-                self.resolve(event, *sequence, Outcome::Failed);
-            }
-            EventKind::RecordUnknown { sequence, .. } => {
-                self.resolve(event, *sequence, Outcome::Unknown);
-            }
-            EventKind::RecordPolled { partition, offset, sequence, producer, .. } => {
-                let partition = self.place(*partition);
-                let reader = self.consumer(event.node).0;
-                let unmoved = Position { next: 0, event: event.id, moved: Move::default() };
-                let position = self.positions.entry((event.node, partition)).or_insert(unmoved);
-                (position.next, position.event) = (offset.saturating_add(1), event.id);
-                let record = self.senders.get_mut(producer).map(|sender| sender.records.slot(*sequence));
-                // Once the end-of-run checks read, a poll says nothing of the services.
-                if let Some(record) = record.filter(|_| self.verifying.is_none()) {
-                    let bit = if reader < READERS { 1 << reader } else { 0 };
-                    let again = record.seen & bit == bit;
-                    record.polls += 1;
-                    record.seen |= bit;
-                    if record.outcome != Outcome::Unsent {
-                        record.redelivered |= again;
-                        return Some(Delivery { sent_at: record.sent_at, again });
-                    }
-                }
-            }
-            EventKind::RecordProcessed { .. } => self.processed(event),
+            EventKind::RecordFailed { sequence, .. } => self.given_up(event, *sequence, Outcome::Failed),
+            EventKind::RecordUnknown { sequence, .. } => self.given_up(event, *sequence, Outcome::Unknown),
             EventKind::PositionReset { partition, from, to, reason } => {
                 let partition = self.place(*partition);
                 let reader = self.consumer(event.node).0;
@@ -421,52 +399,48 @@ impl Records {
             EventKind::NodeStopped { .. } if !self.verifying() => self.stopped(event),
             _ => {}
         }
-        None
     }
 
     /// The bit of the reader that a consumer belongs to; none beyond the first 64.
     pub fn bit_of(&self, consumer: Name) -> u64 {
-        let reader = self.consumers.get(&consumer).map_or(READERS, |(reader, _)| *reader);
-        if reader < READERS { 1 << reader } else { 0 }
+        self.consumers.get(&consumer).map_or(0, |(reader, _)| bit(*reader))
     }
 
-    /// A service did its work for a record, perhaps not for the first time.
-    fn processed(&mut self, event: &Event) {
-        let EventKind::RecordProcessed { partition, offset, sequence, producer, .. } = &event.kind else { return };
-        let (reader, bit) = (self.consumer(event.node).0, self.bit_of(event.node));
-        if self.verifying() {
-            return;
+    /// A service did its work for records of `producer`, perhaps not for the first time.
+    pub fn processed(&mut self, series: Series<'_>, partition: Partition, producer: Name) {
+        self.derived.observe(series.last());
+        let reader = self.consumer(series.first().node).0;
+        let bit = bit(reader);
+        let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
+        for (event, offset, sequence) in series.records() {
+            let record = sender.records.slot(sequence);
+            if record.done & bit & !record.again != 0 {
+                record.again |= bit;
+                let place = self.partitions.get_index_of(&partition).unwrap_or(0) as u32;
+                let moved = self.positions.get(&(event.node, place)).map_or(Move::default(), |position| position.moved);
+                // The copy that is acknowledged may be the second: then a reader that never went back had the first one before.
+                let is_second = moved == Move::First && record.early;
+                let stored_twice = is_second || (record.offset >= 0 && record.offset != offset);
+                let repeat = Repeat { why: (!stored_twice).then_some(moved), event: event.id, at: event.at };
+                self.repeats.insert((reader, producer, sequence), repeat);
+            }
+            record.early |= record.offset != offset;
+            record.done |= bit;
         }
-        let Some(record) = self.senders.get_mut(producer).map(|sender| sender.records.slot(*sequence)) else { return };
-        if record.done & bit & !record.again != 0 {
-            record.again |= bit;
-            let place = self.partitions.get_index_of(partition).unwrap_or(0) as u32;
-            let moved = self.positions.get(&(event.node, place)).map_or(Move::default(), |position| position.moved);
-            // The copy that is acknowledged may be the second: then a reader that never went back had the first one before.
-            let is_second = moved == Move::First && record.early;
-            let stored_twice = is_second || (record.offset >= 0 && record.offset != *offset);
-            let repeat = Repeat { why: (!stored_twice).then_some(moved), event: event.id, at: event.at };
-            self.repeats.insert((reader, *producer, *sequence), repeat);
-        }
-        record.early |= record.offset != *offset;
-        record.done |= bit;
     }
 
-    fn place(&mut self, partition: Partition) -> u32 {
+    /// The partition's number, made on first sight.
+    pub fn place(&mut self, partition: Partition) -> u32 {
         if let Some(place) = self.partitions.get_index_of(&partition) {
             return place as u32;
         }
         self.partitions.insert_full(partition, ()).0 as u32
     }
 
-    /// The first outcome counts: each send resolves once.
-    fn resolve(&mut self, event: &Event, sequence: u64, outcome: Outcome) -> Option<&mut Record> {
-        let record = self.senders.get_mut(&event.node)?.records.slot(sequence);
-        if record.outcome != Outcome::Pending {
-            return None;
+    fn given_up(&mut self, event: &Event, sequence: u64, outcome: Outcome) {
+        if let Some(sender) = self.senders.get_mut(&event.node) {
+            sender.resolve(event, sequence, outcome);
         }
-        (record.resolved, record.resolved_at, record.outcome) = (event.id, event.at, outcome);
-        Some(record)
     }
 
     fn consumer(&mut self, name: Name) -> &mut (usize, bool) {

@@ -1,8 +1,25 @@
 //! Small containers of the hot path.
 
 use std::collections::BTreeMap;
+use std::hash::Hash;
 
 pub(crate) use state::Table;
+
+/// The value at `key`, made on first use, for a loop whose key seldom changes. `recent` keeps the place of the last one.
+#[inline]
+pub(crate) fn recent_entry<'a, K: Hash + Eq, V>(
+    table: &'a mut Table<K, V>,
+    recent: &mut usize,
+    key: K,
+    make: impl FnOnce() -> V,
+) -> &'a mut V {
+    if table.get_index(*recent).is_none_or(|(known, _)| *known != key) {
+        let entry = table.entry(key);
+        *recent = entry.index();
+        entry.or_insert_with(make);
+    }
+    &mut table[*recent]
+}
 
 /// Slots per page.
 const PAGE: u64 = 256;
@@ -25,6 +42,14 @@ impl<T: Clone + Default> Sparse<T> {
         let page = place / PAGE;
         let slots = if page < NEAR { self.near.get(page as usize) } else { self.far.get(&page) };
         slots?.get((place % PAGE) as usize)
+    }
+
+    /// As [`Sparse::get`], to change it.
+    #[inline]
+    pub fn get_mut(&mut self, place: u64) -> Option<&mut T> {
+        let page = place / PAGE;
+        let slots = if page < NEAR { self.near.get_mut(page as usize) } else { self.far.get_mut(&page) };
+        slots?.get_mut((place % PAGE) as usize)
     }
 
     /// The slot at `place`.

@@ -1,9 +1,11 @@
-//! What the fresh read at the end found in a partition, each record with its history: looked up once, for all oracles.
+//! What the fresh read at the end found in a partition. Oracles go through its records only if something about them is irregular.
+
+use std::cell::OnceCell;
 
 use trace::{Name, Partition};
 
 use crate::FreshRead;
-use crate::records::{Promises, Record, Records, Sender};
+use crate::records::{Outcome, Promises, Record, Records, Sender};
 use crate::sparse::Table;
 
 /// A record that was read.
@@ -17,38 +19,89 @@ pub(crate) struct Found<'a> {
     pub record: Option<&'a Record>,
 }
 
+/// What holds for all records that were read in a partition.
+pub(crate) struct Survey {
+    /// Each producer's records are there in the order of their numbers: then none is there twice.
+    pub ascends: bool,
+    /// Each record was acknowledged, with the offset at which it is.
+    pub is_as_acked: bool,
+    /// The readers that polled all of them, one bit each.
+    pub seen: u64,
+    producers: Table<Name, Share>,
+}
+
+/// One producer's records in a partition.
+#[derive(Default)]
+struct Share {
+    count: usize,
+    last: Option<u64>,
+    /// The newest that was sent, by partition and not by key: readers see the order of the log.
+    newest: u64,
+}
+
+impl Survey {
+    /// Goes through the read of the partition at `place`, and notes in each record's history that it was found.
+    pub fn take(read: &FreshRead, place: Option<u32>, senders: &mut Table<Name, Sender>) -> Survey {
+        let mut survey = Survey { ascends: true, is_as_acked: true, seen: u64::MAX, producers: Table::default() };
+        for batch in read.records.chunk_by(|one, next| one.1 == next.1) {
+            let (share, mut sender) = (survey.producers.entry(batch[0].1).or_default(), senders.get_mut(&batch[0].1));
+            share.count += batch.len();
+            for (offset, _, sequence) in batch {
+                survey.ascends &= share.last.replace(*sequence) < Some(*sequence);
+                let Some(record) = sender.as_mut().and_then(|sender| sender.record_mut(*sequence)) else {
+                    survey.is_as_acked = false;
+                    continue;
+                };
+                record.copies += 1;
+                record.is_there |= place == Some(record.partition);
+                record.out_of_order |= record.copies == 1 && *sequence < share.newest;
+                share.newest = share.newest.max(*sequence);
+                survey.is_as_acked &= record.outcome == Outcome::Acked && record.offset == *offset;
+                survey.seen &= record.seen;
+            }
+        }
+        survey
+    }
+
+    /// Whether every record is there once, in order, and where it was acknowledged to be.
+    pub fn is_regular(&self) -> bool {
+        self.ascends && self.is_as_acked
+    }
+
+    /// How many records there are of these producers.
+    pub fn count(&self, wanted: impl Fn(Name) -> bool) -> usize {
+        self.producers.iter().filter(|(name, _)| wanted(**name)).map(|(_, share)| share.count).sum()
+    }
+}
+
 /// See the module.
 pub(crate) struct Stored<'a> {
     pub partition: Partition,
-    pub found: Vec<Found<'a>>,
-    /// Whether each producer's records are there in the order of their numbers: then none is there twice.
-    pub ascends: bool,
+    pub survey: &'a Survey,
     pub is_whole: bool,
-}
-
-/// What is known of a producer while its records are read.
-struct Known<'a> {
-    sender: Option<&'a Sender>,
-    promises: Promises,
-    last: Option<u64>,
+    read: &'a FreshRead,
+    records: &'a Records,
+    found: OnceCell<Vec<Found<'a>>>,
 }
 
 impl<'a> Stored<'a> {
-    pub fn of(read: &FreshRead, records: &'a Records) -> Stored<'a> {
-        let mut producers: Table<Name, Known<'a>> = Table::default();
-        let mut ascends = true;
-        let find = |(offset, producer, sequence): &(i64, Name, u64)| {
-            let known = producers.entry(*producer).or_insert_with(|| Known {
-                sender: records.senders.get(producer),
-                promises: records.promises(*producer),
-                last: None,
-            });
-            ascends &= known.last < Some(*sequence);
-            known.last = Some(*sequence);
-            let record = known.sender.and_then(|sender| sender.record(*sequence));
-            Found { offset: *offset, producer: *producer, sequence: *sequence, promises: known.promises, record }
+    pub fn of(read: &'a FreshRead, survey: &'a Survey, records: &'a Records) -> Stored<'a> {
+        Stored {
+            partition: read.partition,
+            survey,
+            is_whole: read.error.is_none(),
+            read,
+            records,
+            found: OnceCell::new(),
+        }
+    }
+
+    /// Each record with its history: looked up once, for all oracles.
+    pub fn found(&self) -> &[Found<'a>] {
+        let find = |&(offset, producer, sequence): &(i64, Name, u64)| {
+            let (promises, record) = (self.records.promises(producer), self.records.record(producer, sequence));
+            Found { offset, producer, sequence, promises, record }
         };
-        let found = read.records.iter().map(find).collect();
-        Stored { partition: read.partition, found, ascends, is_whole: read.error.is_none() }
+        self.found.get_or_init(|| self.read.records.iter().map(find).collect())
     }
 }

@@ -3,12 +3,12 @@
 use serde::Serialize;
 use sorted::{Map, Set};
 use state::Blocked;
-use trace::{Event, EventId, EventKind, Name, Partition};
+use trace::{Event, EventId, EventKind, Name, Partition, Series};
 
 use crate::deletions::Deletions;
 use crate::group_tally::{GroupRow, GroupTally};
-use crate::records::{Delivery, Outcome, Record, Records};
-use crate::sparse::Table;
+use crate::records::{Outcome, Record, Records};
+use crate::sparse::{Table, recent_entry};
 use crate::{Context, EndOfRun};
 
 /// What became of records. Every count is of records, not of events.
@@ -190,8 +190,8 @@ pub struct Tally {
     unread_from: Table<Partition, i64>,
     /// The end of the run.
     now: u64,
-    /// From sent to first polled, by consumer, producer and partition.
-    end_to_end: Table<(Name, Name, u32), Vec<u64>>,
+    /// From sent to first polled, by consumer, producer and topic.
+    end_to_end: Table<(Name, Name, Name), Vec<u64>>,
     /// What each consuming client did.
     readings: Table<Name, Reading>,
     /// Partitions that were read at the end: how far they were cleaned, and each key's last offset where that matters.
@@ -231,16 +231,35 @@ impl Tally {
 
     /// Counts the next event of the run.
     pub fn observe(&mut self, event: &Event) {
-        self.groups.observe(event, &self.records.derived);
-        let delivery = self.records.observe(event);
-        match &event.kind {
-            EventKind::RecordPolled { partition, producer, .. } => {
-                if let Some(delivery) = delivery {
-                    self.polled(event, *partition, *producer, &delivery);
-                }
+        self.observe_series(Series::of(event));
+    }
+
+    pub(crate) fn observe_series(&mut self, series: Series<'_>) {
+        let (event, count) = (series.first(), series.count() as u64);
+        match event.kind {
+            EventKind::RecordSent { partition, sequence, key, .. } => {
+                let place = self.records.place(partition);
+                self.records.sent(event, place, sequence, key);
+                self.blocked.entry((event.node, place)).or_default().sent(event.at);
             }
-            EventKind::RecordSent { partition, .. } => self.blocked(event.node, *partition).sent(event.at),
-            EventKind::RecordAcked { partition, .. } => self.blocked(event.node, *partition).acked(event.at),
+            EventKind::RecordAcked { partition, .. } => {
+                self.records.acked(series);
+                self.blocked(event.node, partition).acked_together(event.at, count);
+            }
+            EventKind::RecordPolled { partition, producer, .. } => self.polled(series, partition, producer),
+            EventKind::RecordProcessed { partition, producer, .. } => {
+                self.groups.processed(series, producer, &self.records.derived);
+                self.records.processed(series, partition, producer);
+                self.readings.entry(event.node).or_default().processed += count;
+            }
+            _ => self.observe_rare(event),
+        }
+    }
+
+    fn observe_rare(&mut self, event: &Event) {
+        self.groups.observe(event);
+        self.records.observe(event);
+        match &event.kind {
             EventKind::RecordFailed { partition, error, .. } | EventKind::RecordUnknown { partition, error, .. } => {
                 self.blocked(event.node, *partition).given_up(event.at);
                 *self.failures.entry((partition.topic, *error)).or_default() += 1;
@@ -265,7 +284,6 @@ impl Tally {
                 let cleaned = self.cleaned.entry(*partition).or_default();
                 *cleaned = (*upto).max(*cleaned);
             }
-            EventKind::RecordProcessed { .. } => self.readings.entry(event.node).or_default().processed += 1,
             EventKind::NodeStopped { .. } => self.blocked_at(event.node).for_each(|it| it.stopped(event.at)),
             _ => {}
         }
@@ -281,15 +299,22 @@ impl Tally {
         self.blocked.iter_mut().filter(move |((producer, _), _)| *producer == client).map(|(_, blocked)| blocked)
     }
 
-    fn polled(&mut self, event: &Event, partition: Partition, producer: Name, delivery: &Delivery) {
-        let reading = self.readings.entry(event.node).or_default();
-        reading.polled += 1;
-        if delivery.again {
-            reading.redelivered += 1;
-        } else {
-            let place = self.records.partitions.get_index_of(&partition).unwrap_or(0) as u32;
-            let samples = self.end_to_end.entry((event.node, producer, place)).or_default();
-            samples.push(event.at.saturating_sub(delivery.sent_at));
+    fn polled(&mut self, series: Series<'_>, partition: Partition, producer: Name) {
+        let (event, place) = (series.first(), self.records.place(partition));
+        let samples = self.end_to_end.entry((event.node, producer, partition.topic)).or_default();
+        let (mut polled, mut redelivered) = (0, 0);
+        self.records.polled(series, place, producer, |delivery| {
+            polled += 1;
+            if delivery.again {
+                redelivered += 1;
+            } else {
+                samples.push(event.at.saturating_sub(delivery.sent_at));
+            }
+        });
+        if polled > 0 {
+            let reading = self.readings.entry(event.node).or_default();
+            reading.polled += polled;
+            reading.redelivered += redelivered;
         }
     }
 
@@ -324,6 +349,7 @@ impl Tally {
             self.expired.get(&partition).is_some_and(|upto| record.offset.max(0) < *upto)
         };
         let mut sums: Table<(Name, Name), Sums> = Table::default();
+        let mut recent = 0;
         for (producer, _, record) in self.records.iter() {
             let partition = self.records.partition(record.partition);
             // Not what a cleaner may have taken: a later record of its key is there.
@@ -337,7 +363,7 @@ impl Tally {
                 && self.read.get(&partition).is_some_and(missed);
             let unreadable = missed
                 && self.unread_from.get(&partition).is_some_and(|from| record.offset < 0 || record.offset >= *from);
-            let sum = sums.entry((producer, partition.topic)).or_default();
+            let sum = recent_entry(&mut sums, &mut recent, (producer, partition.topic), Sums::default);
             let outcome = if record.outcome == Outcome::Aborted { record.told } else { record.outcome };
             let acked = outcome == Outcome::Acked;
             sum.records.add(&RecordCounts {
@@ -345,7 +371,7 @@ impl Tally {
                 acked: u64::from(acked),
                 failed: u64::from(outcome == Outcome::Failed),
                 unknown: u64::from(matches!(outcome, Outcome::Unknown | Outcome::Pending | Outcome::AckedLate)),
-                delivered: u64::from(record.polls > 0),
+                delivered: u64::from(record.polled),
                 duplicated: u64::from(record.copies > 1),
                 redelivered: u64::from(record.redelivered),
                 lost: u64::from(acked && missed && !unreadable),
@@ -356,9 +382,8 @@ impl Tally {
                 sum.ack.push(record.resolved_at.saturating_sub(record.sent_at));
             }
         }
-        for ((_, producer, place), samples) in &self.end_to_end {
-            let topic = self.records.partition(*place).topic;
-            sums.entry((*producer, topic)).or_default().end_to_end.extend(samples);
+        for ((_, producer, topic), samples) in self.end_to_end.iter().filter(|(_, samples)| !samples.is_empty()) {
+            sums.entry((*producer, *topic)).or_default().end_to_end.extend(samples);
         }
         self.rows(sums.into_iter().collect())
     }

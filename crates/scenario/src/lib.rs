@@ -66,7 +66,7 @@ pub use oracles::{ALLOWANCES, Allowance, MARKS, Mark, ORACLES, Oracle, oracle};
 pub use plan::{Plan, SEED_LIMIT};
 pub use properties::{Destination, Properties};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
-pub use render::{IDENTITY_HEADER, Rendered};
+pub use render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use scenario::{Options, Scenario};
 pub use selector::{ClusterView, Draw, Selector};
 pub use selectors::{SELECTORS, SelectorForm};

@@ -4,6 +4,7 @@ use crate::Duration;
 use crate::plan::SEED_LIMIT;
 
 /// SplitMix64's finaliser (Steele, Lea, Flood 2014): spreads every input bit over all output bits.
+#[inline]
 pub(crate) fn mix(mut z: u64) -> u64 {
     z = z.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -20,60 +20,116 @@ pub struct Rendered {
 impl Producer {
     /// Record `n` (from 0) of node `NAME-client_index`. It depends on nothing else than this producer's lines and `seed`.
     pub fn render(&self, seed: u64, client_index: u32, n: u64) -> Rendered {
-        let (mut n_digits, mut k_digits) = (itoa::Buffer::new(), itoa::Buffer::new());
-        let n_digits = n_digits.format(n);
-        let mut identity = String::with_capacity(self.name.len() + 32);
-        identity.push_str(&self.name);
-        identity.push('-');
-        identity.push_str(itoa::Buffer::new().format(client_index));
-        let client_length = identity.len();
-        let draw = mix(mix(seed ^ of_name(&identity)) ^ n);
-        identity.push('/');
-        identity.push_str(n_digits);
-        let k = k_digits.format(draw % u64::from(self.keys.max(1)));
-        let key = fill(&self.key, &[("k", k)]);
-        let places = [("n", n_digits), ("k", k), ("key", key.as_str()), ("client", &identity[..client_length])];
-        let value = match &self.payload {
-            Payload::Bytes(size) => filler(&identity, size.0, draw),
-            Payload::Template(text) => fill(text, &places),
+        let mut renderer = self.renderer(seed, client_index);
+        let identity = format!("{}/{n}", renderer.client);
+        let (key, value) = renderer.render(n);
+        Rendered { key: String::from_utf8_lossy(key).into(), value: String::from_utf8_lossy(value).into(), identity }
+    }
+
+    /// What renders many records of node `NAME-client_index`, as [`Producer::render`] does.
+    pub fn renderer(&self, seed: u64, client_index: u32) -> Renderer {
+        let client = format!("{}-{client_index}", self.name);
+        let template = |text: &str| Template::new(text, &["n", "k", "key", "client"]);
+        let form = match &self.payload {
+            Payload::Bytes(size) => {
+                Form::Filler(usize::try_from(size.0).expect("a value's size was checked when it was read"))
+            }
+            Payload::Template(text) => Form::Text(template(text)),
             Payload::Fields(fields) => {
-                let parts: Vec<String> = fields
-                    .iter()
-                    .map(|(name, text)| format!("{}:{}", json(name), json(&fill(text, &places))))
-                    .collect();
-                format!("{{{}}}", parts.join(","))
+                Form::Fields(fields.iter().map(|(name, text)| (name.clone(), template(text))).collect())
             }
         };
-        Rendered { key, value, identity }
-    }
-}
-
-fn json(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
-}
-
-/// Replaces `{name}`; braces around anything else stay as they are.
-fn fill(template: &str, places: &[(&str, &str)]) -> String {
-    let value_of = |name: &str| places.iter().find(|(known, _)| *known == name).map(|(_, value)| value);
-    let mut out = String::with_capacity(template.len() + 16);
-    let mut rest = template;
-    while let Some(open) = rest.find('{') {
-        out.push_str(&rest[..open]);
-        rest = &rest[open..];
-        let found = rest.find('}').and_then(|close| value_of(&rest[1..close]).map(|value| (close, value)));
-        match found {
-            Some((close, value)) => {
-                out.push_str(value);
-                rest = &rest[close + 1..];
-            }
-            None => {
-                out.push('{');
-                rest = &rest[1..];
-            }
+        Renderer {
+            stream: mix(seed ^ of_name(&client)),
+            client,
+            keys: u64::from(self.keys.max(1)),
+            key_form: Template::new(&self.key, &["k"]),
+            form,
+            key: String::new(),
+            text: String::new(),
+            value: Vec::new(),
         }
     }
-    out.push_str(rest);
-    out
+}
+
+/// Renders the records of one node, with templates that are parsed once and into memory that is reused.
+pub struct Renderer {
+    client: String,
+    stream: u64,
+    keys: u64,
+    key_form: Template,
+    form: Form,
+    key: String,
+    text: String,
+    value: Vec<u8>,
+}
+
+/// A [`Payload`], parsed.
+enum Form {
+    Filler(usize),
+    Text(Template),
+    Fields(Vec<(String, Template)>),
+}
+
+impl Renderer {
+    /// Key and value of record `n`.
+    pub fn render(&mut self, n: u64) -> (&[u8], &[u8]) {
+        let Renderer { client, key, text, value, .. } = self;
+        let draw = mix(self.stream ^ n);
+        let (mut n_digits, mut k_digits) = (itoa::Buffer::new(), itoa::Buffer::new());
+        let (n, k) = (n_digits.format(n), k_digits.format(draw % self.keys));
+        let key = self.key_form.fill(&[k], key);
+        let places = [n, k, key, client];
+        value.clear();
+        match &self.form {
+            Form::Filler(size) => filler(value, (client, n), *size, draw),
+            Form::Text(template) => value.extend_from_slice(template.fill(&places, text).as_bytes()),
+            Form::Fields(fields) => {
+                value.push(b'{');
+                for (place, (name, template)) in fields.iter().enumerate() {
+                    value.extend((place > 0).then_some(b','));
+                    json(value, name);
+                    value.push(b':');
+                    json(value, template.fill(&places, text));
+                }
+                value.push(b'}');
+            }
+        }
+        (key.as_bytes(), value)
+    }
+}
+
+fn json(out: &mut Vec<u8>, text: &str) {
+    serde_json::to_writer(out, text).expect("memory takes any text");
+}
+
+/// A text with places for values: each piece of text, and the value that follows it.
+struct Template(Vec<(String, Option<usize>)>);
+
+impl Template {
+    /// Finds `{name}` for each of `names`; braces around anything else stay as they are.
+    fn new(text: &str, names: &[&str]) -> Template {
+        let (mut pieces, mut done) = (Vec::new(), 0);
+        for (open, _) in text.match_indices('{') {
+            let Some((name, _)) = text[open + 1..].split_once('}') else { break };
+            if let Some(place) = names.iter().position(|known| *known == name) {
+                pieces.push((text[done..open].to_owned(), Some(place)));
+                done = open + name.len() + 2;
+            }
+        }
+        pieces.extend((done < text.len()).then(|| (text[done..].to_owned(), None)));
+        Template(pieces)
+    }
+
+    /// Replaces `out` by the text with these values, which come in the order of their names.
+    fn fill<'a>(&self, values: &[&str], out: &'a mut String) -> &'a str {
+        out.clear();
+        for (text, place) in &self.0 {
+            out.push_str(text);
+            out.push_str(place.map_or("", |place| values[place]));
+        }
+        out
+    }
 }
 
 /// A letter for each byte: what remains of it by 26. Four bytes at once, each in 16 bits; 79/2048 is near enough to 1/26.
@@ -86,19 +142,17 @@ fn letters(drawn: u64) -> [u8; 8] {
 }
 
 /// `size` bytes that start with the identity and go on with drawn letters.
-fn filler(identity: &str, size: u64, draw: u64) -> String {
-    let size = usize::try_from(size).expect("a value's size was checked when it was read");
-    let mut value = Vec::with_capacity(size.max(identity.len() + 1) + 8);
-    value.extend_from_slice(identity.as_bytes());
+fn filler(value: &mut Vec<u8>, (client, n): (&str, &str), size: usize, draw: u64) {
+    value.extend_from_slice(client.as_bytes());
+    value.push(b'/');
+    value.extend_from_slice(n.as_bytes());
     value.push(b' ');
     let mut state = draw;
     while value.len() < size {
         state = mix(state);
         value.extend_from_slice(&letters(state));
     }
-    let mut value = String::from_utf8(value).expect("a name and letters");
     value.truncate(size);
-    value
 }
 
 #[cfg(test)]

@@ -93,6 +93,14 @@ impl Expectations {
         }
     }
 
+    /// Whether traffic alone may decide an expectation or show a note now.
+    pub fn follow_traffic(&self) -> bool {
+        let is_open = |it: &Awaited| !it.reached && it.missed.is_none();
+        self.never.iter().any(|it| !it.missed && it.follows_traffic)
+            || (self.settle.is_some() && self.eventually.iter().any(is_open))
+            || self.notes.iter().flatten().any(|it| it.follows_traffic)
+    }
+
     /// Looks at every condition that `change` concerns, in the state after `cause`; gives the notes whose condition turned true.
     pub fn look(&mut self, view: &View<'_>, cause: EventId, change: Change, findings: &mut Vec<Finding>) -> Vec<u32> {
         let open = self.never.iter_mut().filter(|it| !it.missed && change.concerns(it.follows_traffic));

@@ -11,14 +11,14 @@ use oracle::{EndOfRun, Finding, Tally};
 use scenario::{Condition, FaultKind, Plan, Trigger, Unit, Until};
 use state::{ClusterState, DigestBuilder};
 use tokio::sync::SetOnce;
-use trace::{Event, EventId, EventKind, Name};
+use trace::{Event, EventId, EventKind, Name, Series};
 
 use crate::expectation::{Expectations, forgives};
 use crate::guests::{Fact, Guests, fact};
 use crate::past::Past;
 use crate::progress::Progress;
 use crate::reason;
-use crate::relevance::Change;
+use crate::relevance::{Change, is_routine};
 use crate::triggers::Triggers;
 use crate::view::View;
 
@@ -215,13 +215,21 @@ impl Judge {
     fn judge(&self, events: &[Event]) {
         let Some(last) = events.last() else { return };
         self.0.progress.reach(last.at);
-        events.iter().for_each(|event| self.observe(event));
         if self.0.pace == Pace::AtOnce {
+            events.iter().for_each(|event| self.observe(&mut self.0.folds.borrow_mut(), event));
             return self.announce();
         }
-        let Folds { oracles, findings, announced, .. } = &mut *self.0.folds.borrow_mut();
-        events.iter().for_each(|event| oracles.observe(event, findings));
-        if findings.len() > *announced {
+        let folds = &mut *self.0.folds.borrow_mut();
+        for series in Series::split(events) {
+            // A condition must be looked at after each record.
+            if is_routine(&series.first().kind) && self.0.triggers.is_empty() && !folds.expectations.follow_traffic() {
+                folds.state.apply_series(series);
+            } else {
+                series.events().iter().for_each(|event| self.observe(folds, event));
+            }
+            folds.oracles.observe_series(series, &mut folds.findings);
+        }
+        if folds.findings.len() > folds.announced {
             // It may have been overtaken before.
             let _ = self.0.overtaken.set(());
         }
@@ -237,9 +245,8 @@ impl Judge {
         self.0.overtaken.initialized()
     }
 
-    fn observe(&self, event: &Event) {
-        let mut folds = self.0.folds.borrow_mut();
-        let Folds { state, oracles, digest, expectations, past, findings, facts, .. } = &mut *folds;
+    fn observe(&self, folds: &mut Folds, event: &Event) {
+        let Folds { state, oracles, digest, expectations, past, findings, facts, .. } = folds;
         let change = Change::by(&event.kind);
         facts.extend(fact(event));
         if let EventKind::NodePanicked { message } = &event.kind {

@@ -58,6 +58,22 @@ impl Change {
     }
 }
 
+/// Whether the event is an everyday step of a frame or a record: no mark, no line of the story and no fact of a guest comes of it.
+pub fn is_routine(kind: &EventKind) -> bool {
+    use EventKind as K;
+    matches!(
+        kind,
+        K::FrameSent(_)
+            | K::FrameDelivered(_)
+            | K::RecordSent { .. }
+            | K::RecordAcked { .. }
+            | K::RecordPolled { .. }
+            | K::RecordProcessed { .. }
+            | K::Served { .. }
+            | K::ProduceAcked { .. }
+    )
+}
+
 /// Functions whose value neither traffic nor time changes.
 const STEADY: [&str; 10] =
     ["in-sync", "isr", "leader-epoch", "generations", "members", "sessions", "reached", "done", "failed", "refused"];

@@ -1,15 +1,22 @@
 //! The end-of-run disk scan: what really lies on every broker's disk, read by a parser that is not the broker's.
 
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 
-use host::{DiskView, World};
+use host::{DiskView, FileContent, World};
 use oracle::{ScannedBatch, ScannedReplica};
 use scenario::Plan;
-use trace::{Partition, broker_name};
+use trace::{Name, Partition, broker_name};
 
-/// Scans every replica on every broker's disk.
+/// The files of a log, by name.
+type Files = Vec<(String, FileContent)>;
+
+/// Scans every replica on every broker's disk. Replicas whose files are equal byte for byte are parsed once.
 pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
-    let (mut replicas, directories) = (Vec::new(), crate::nodes::log_dirs(&plan.cluster));
+    let directories = crate::nodes::log_dirs(&plan.cluster);
+    let mut replicas: Vec<ScannedReplica> = Vec::new();
+    // The files of each partition that were parsed last, and their place in `replicas`.
+    let mut parsed: BTreeMap<Partition, (Files, usize)> = BTreeMap::new();
     for id in 1..=plan.cluster.brokers {
         let node = broker_name(id as i32);
         let disk = world.disk(node.as_str());
@@ -20,40 +27,46 @@ pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
             for index in 0..plan.most_partitions(topic) as i32 {
                 let log = format!("{}-{index}", topic.name);
                 let Some(files) = files(&disk, &directories, &log) else { continue };
-                let scanned = log::scan::scan(&files, compacted);
-                let batches = scanned.batches.iter().map(|batch| ScannedBatch {
-                    base_offset: batch.base_offset,
-                    records: u32::try_from(batch.last_offset - batch.base_offset + 1).unwrap_or(0),
-                    leader_epoch: batch.leader_epoch,
-                    crc: batch.crc,
-                    crc_ok: batch.crc_ok,
-                });
-                replicas.push(ScannedReplica {
-                    node,
-                    partition: Partition::new(&topic.name, index),
-                    batches: batches.collect(),
-                    problems: scanned
-                        .problems
-                        .iter()
-                        .map(|it| format!("{} at byte {}: {}", it.file, it.position, it.what))
-                        .collect(),
-                });
+                let partition = Partition::new(&topic.name, index);
+                if let Some((_, place)) = parsed.get(&partition).filter(|(known, _)| *known == files) {
+                    replicas.push(ScannedReplica { node, ..replicas[*place].clone() });
+                    continue;
+                }
+                replicas.push(parse(node, partition, &files, compacted));
+                if !files.is_empty() {
+                    parsed.insert(partition, (files, replicas.len() - 1));
+                }
             }
         }
     }
     replicas
 }
 
+fn parse(node: Name, partition: Partition, files: &Files, compacted: bool) -> ScannedReplica {
+    let borrowed: Vec<_> = files.iter().map(|(name, content)| (name.as_str(), content.bytes())).collect();
+    let files: Vec<(&str, &[u8])> = borrowed.iter().map(|(name, bytes)| (*name, &**bytes)).collect();
+    let scanned = log::scan::scan_borrowed(&files, compacted);
+    let batches = scanned.batches.iter().map(|batch| ScannedBatch {
+        base_offset: batch.base_offset,
+        records: u32::try_from(batch.last_offset - batch.base_offset + 1).unwrap_or(0),
+        leader_epoch: batch.leader_epoch,
+        crc: batch.crc,
+        crc_ok: batch.crc_ok,
+    });
+    let problems = scanned.problems.iter().map(|it| format!("{} at byte {}: {}", it.file, it.position, it.what));
+    ScannedReplica { node, partition, batches: batches.collect(), problems: problems.collect() }
+}
+
 /// The files of a log, in the first log directory that has it; none if they cannot be read.
-fn files(disk: &DiskView, directories: &[String], log: &str) -> Option<Vec<(String, Vec<u8>)>> {
+fn files(disk: &DiskView, directories: &[String], log: &str) -> Option<Files> {
     for directory in directories {
         let path = format!("{directory}/{log}");
         match disk.list(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(_) => return None,
             Ok(entries) => {
-                let files = entries.into_iter().filter(|entry| !entry.directory);
-                let read = |name: String| disk.read(&format!("{path}/{name}")).ok().map(|bytes| (name, bytes));
+                let files = entries.into_iter().filter(|entry| !entry.directory && log::scan::is_scanned(&entry.name));
+                let read = |name: String| disk.content(&format!("{path}/{name}")).ok().map(|bytes| (name, bytes));
                 return Some(files.filter_map(|entry| read(entry.name)).collect());
             }
         }

@@ -4,8 +4,10 @@
 
 mod entry;
 mod map;
+mod search;
 mod set;
 
 pub use entry::Entry;
 pub use map::{Iter, Map};
+pub use search::partition_point_near_end;
 pub use set::Set;

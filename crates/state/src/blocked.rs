@@ -23,14 +23,21 @@ pub struct Blocked {
 
 impl Blocked {
     /// A record was handed to the producer.
+    #[inline]
     pub fn sent(&mut self, now: u64) {
         self.pending += 1;
         self.wait(now);
     }
 
     /// A record was acknowledged.
+    #[inline]
     pub fn acked(&mut self, now: u64) {
-        self.pending = self.pending.saturating_sub(1);
+        self.acked_together(now, 1);
+    }
+
+    /// So many records were acknowledged, at least one.
+    pub fn acked_together(&mut self, now: u64, count: u64) {
+        self.pending = self.pending.saturating_sub(count);
         self.end(now);
         self.since = self.waits().then_some(now);
     }
@@ -80,6 +87,7 @@ impl Blocked {
     }
 
     /// The outage that is not over, from when to when; `None` while it is too short to be one.
+    #[inline]
     pub fn outage(&self, now: u64) -> Option<(u64, u64)> {
         let (from, to) = (self.since?, self.idle.unwrap_or(now));
         (to.saturating_sub(from) > NOTICED).then_some((from, to))
@@ -90,10 +98,12 @@ impl Blocked {
     }
 
     /// How long the outage that is not over lasts.
+    #[inline]
     fn open(&self, now: u64) -> u64 {
         self.outage(now).map_or(0, |(from, to)| to - from)
     }
 
+    #[inline]
     fn wait(&mut self, now: u64) {
         if self.idle.is_some_and(|idle| now.saturating_sub(idle) > NOTICED) {
             self.end(now);
@@ -108,6 +118,7 @@ impl Blocked {
         }
     }
 
+    #[inline]
     fn end(&mut self, now: u64) {
         let lasted = self.open(now);
         self.longest = self.longest.max(lasted);

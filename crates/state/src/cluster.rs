@@ -2,7 +2,7 @@
 
 use sorted::Map;
 use trace::{
-    BrokerList, Event, EventId, EventKind, Name, Partition, Phase, QuorumRole, StopReason, ZabRole, broker_id,
+    BrokerList, Event, EventId, EventKind, Name, Partition, Phase, QuorumRole, Series, StopReason, ZabRole, broker_id,
     broker_name,
 };
 
@@ -236,18 +236,36 @@ impl ClusterState {
 
     /// Folds one event. Events must come in order.
     pub fn apply(&mut self, event: &Event) {
+        self.apply_series(Series::of(event));
+    }
+
+    /// Folds the events of a series, as [`ClusterState::apply`] would one by one.
+    #[inline]
+    pub fn apply_series(&mut self, series: Series<'_>) {
+        let event = series.last();
         self.at = event.at;
         self.last = event.id;
+        match &event.kind {
+            EventKind::FrameSent(_)
+            | EventKind::FrameDelivered(_)
+            | EventKind::Served { .. }
+            | EventKind::ProduceAcked { .. } => {}
+            EventKind::RecordSent { partition, .. }
+            | EventKind::RecordAcked { partition, .. }
+            | EventKind::RecordPolled { partition, .. }
+            | EventKind::RecordProcessed { partition, .. } => {
+                self.apply_client(event, *partition, series.count() as u64)
+            }
+            EventKind::Appended { .. } | EventKind::HighWatermarkMoved { .. } => self.apply_replica(event),
+            _ => self.apply_rare(event),
+        }
+    }
+
+    fn apply_rare(&mut self, event: &Event) {
         if transaction(&event.kind).is_some_and(|zxid| !self.delivered.is_news(zxid, event.node)) {
             return;
         }
         match &event.kind {
-            // First of all what happens most.
-            EventKind::FrameSent(_) | EventKind::FrameDelivered(_) => {}
-            EventKind::RecordSent { .. }
-            | EventKind::RecordAcked { .. }
-            | EventKind::RecordPolled { .. }
-            | EventKind::RecordProcessed { .. } => self.apply_client(event),
             EventKind::PhaseBegan { phase } => self.phase = Some((*phase, event.at)),
             EventKind::NodeStarted { .. }
             | EventKind::NodeStopped { .. }
@@ -276,7 +294,9 @@ impl ClusterState {
                 self.apply_ensemble(event);
                 self.apply_controller(event);
                 self.apply_replica(event);
-                self.apply_client(event);
+                if let Some(partition) = event.kind.partition().filter(|_| event.kind.of_client()) {
+                    self.apply_client(event, partition, 1);
+                }
             }
         }
     }
@@ -473,21 +493,20 @@ impl ClusterState {
         }
     }
 
-    fn apply_client(&mut self, event: &Event) {
-        let kind = &event.kind;
-        let Some(partition) = kind.partition().filter(|_| kind.of_client()) else { return };
+    /// `event` is the last of a series of `count`.
+    fn apply_client(&mut self, event: &Event, partition: Partition, count: u64) {
         let client = slot(&mut self.clients, event.node);
         client.event = event.id;
         let own = slot(&mut client.partitions, partition);
-        match kind {
+        match &event.kind {
             EventKind::RecordSent { .. } => {
                 client.sent += 1;
                 own.blocked.sent(event.at);
             }
             EventKind::RecordAcked { .. } => {
-                client.acked += 1;
-                own.acked += 1;
-                own.blocked.acked(event.at);
+                client.acked += count;
+                own.acked += count;
+                own.blocked.acked_together(event.at, count);
             }
             EventKind::RecordFailed { .. } => {
                 client.failed += 1;
@@ -504,13 +523,13 @@ impl ClusterState {
                 client.partitions.values_mut().for_each(|own| own.blocked.freed(event.at));
             }
             EventKind::RecordPolled { offset, .. } => {
-                client.polled += 1;
-                own.polled += 1;
+                client.polled += count;
+                own.polled += count;
                 own.position = Some(offset.saturating_add(1));
             }
             EventKind::PositionReset { to, .. } => own.position = Some(*to),
             EventKind::RecordProcessed { offset, .. } => {
-                client.processed += 1;
+                client.processed += count;
                 own.processed_to = offset.saturating_add(1);
             }
             _ => {}

@@ -117,11 +117,13 @@ impl BrokerList {
     }
 
     /// Whether `id` is in the list.
+    #[inline]
     pub fn contains(&self, id: i32) -> bool {
         self.iter().any(|member| member == id)
     }
 
     /// How many there are.
+    #[inline]
     pub fn len(&self) -> usize {
         self.iter().count()
     }
@@ -180,6 +182,7 @@ pub fn broker_name(id: i32) -> Name {
 }
 
 /// The id of the broker with this name, if it is one.
+#[inline]
 pub fn broker_id(node: Name) -> Option<i32> {
     node.as_str().strip_prefix("broker-")?.parse().ok()
 }

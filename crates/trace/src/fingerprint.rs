@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::Event;
+use crate::{Event, EventId, EventKind, Name};
 
 /// Folds events (never their ids, which are implied, nor record texts, which depend on the trace mode) into a hash.
 #[derive(Clone, Default)]
@@ -70,10 +70,15 @@ impl Hasher for Fold {
 impl Fingerprint {
     /// Folds one event.
     pub fn event(&mut self, event: &Event) {
-        self.0.write_u64(event.at);
-        self.0.write_u64(event.cause.0);
-        event.node.hash(&mut self.0);
-        event.kind.hash(&mut self.0);
+        self.parts(event.at, event.node, event.cause, &event.kind);
+    }
+
+    /// Folds an event that is not put together yet.
+    pub(crate) fn parts(&mut self, at: u64, node: Name, cause: EventId, kind: &EventKind) {
+        self.0.write_u64(at);
+        self.0.write_u64(cause.0);
+        node.hash(&mut self.0);
+        kind.hash(&mut self.0);
     }
 
     /// Folds bytes, such as a file's.

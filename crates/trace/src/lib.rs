@@ -11,6 +11,7 @@ mod kind;
 mod line;
 mod name;
 mod recorder;
+mod series;
 
 pub use event::{BrokerList, Event, EventId, Partition, broker_id, broker_name};
 pub use file::{Header, SCHEMA_VERSION, TraceError, TraceReader, TraceWriter, lines_of};
@@ -21,3 +22,4 @@ pub use kind::{
 };
 pub use name::Name;
 pub use recorder::{Mode, Recorder};
+pub use series::Series;

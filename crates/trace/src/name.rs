@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::num::NonZeroU32;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -26,6 +26,8 @@ type Chunk = Box<[OnceLock<Entry>]>;
 
 /// The first chunk: it holds all names of nearly every run, and is there from the start.
 static FIRST: [OnceLock<Entry>; CHUNK] = [const { OnceLock::new() }; CHUNK];
+/// Their digests again, side by side: every event and every lookup by name needs one.
+static DIGESTS: [AtomicU64; CHUNK] = [const { AtomicU64::new(0) }; CHUNK];
 /// The others; the place of the first stays empty.
 static TABLE: [OnceLock<Chunk>; CHUNKS] = [const { OnceLock::new() }; CHUNKS];
 static INDEX: Mutex<BTreeMap<&'static str, Name>> = Mutex::new(BTreeMap::new());
@@ -103,6 +105,10 @@ impl Name {
         let text: &'static str = Box::leak(text.into());
         let entry = Entry { text, digest, start: start(text) };
         assert!(chunk[position % CHUNK].set(entry).is_ok(), "a name's place is filled once");
+        if let Some(place) = DIGESTS.get(position) {
+            // A thread gets the name through the index's lock, or from a thread that has it.
+            place.store(digest, Ordering::Relaxed);
+        }
         let name = Name(NonZeroU32::new(position as u32 + 1).expect("one added"));
         index.insert(text, name);
         name
@@ -110,12 +116,23 @@ impl Name {
 
     #[inline]
     fn entry(self) -> &'static Entry {
-        let position = self.0.get() as usize - 1;
-        let place = match FIRST.get(position) {
-            Some(place) => place,
-            None => &TABLE[position / CHUNK].get().expect("a name's chunk exists")[position % CHUNK],
-        };
-        place.get().expect("a name's entry exists")
+        FIRST.get(self.position()).and_then(OnceLock::get).unwrap_or_else(|| self.later_entry())
+    }
+
+    #[cold]
+    fn later_entry(self) -> &'static Entry {
+        let chunk = TABLE[self.position() / CHUNK].get().expect("a name's chunk exists");
+        chunk[self.position() % CHUNK].get().expect("a name's entry exists")
+    }
+
+    #[inline]
+    fn position(self) -> usize {
+        self.0.get() as usize - 1
+    }
+
+    fn compare_texts(self, other: Name) -> std::cmp::Ordering {
+        let (own, other) = (self.entry(), other.entry());
+        own.start.cmp(&other.start).then_with(|| own.text.cmp(other.text))
     }
 
     /// The text.
@@ -127,7 +144,7 @@ impl Name {
     /// A stable 64-bit hash of the text.
     #[inline]
     pub fn digest(self) -> u64 {
-        self.entry().digest
+        DIGESTS.get(self.position()).map_or_else(|| self.later_entry().digest, |it| it.load(Ordering::Relaxed))
     }
 }
 
@@ -150,6 +167,7 @@ impl Hash for Name {
 }
 
 impl PartialOrd for Name {
+    #[inline]
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
@@ -158,11 +176,7 @@ impl PartialOrd for Name {
 impl Ord for Name {
     #[inline]
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        if self.0 == other.0 {
-            return std::cmp::Ordering::Equal;
-        }
-        let (own, other) = (self.entry(), other.entry());
-        own.start.cmp(&other.start).then_with(|| own.text.cmp(other.text))
+        if self == other { std::cmp::Ordering::Equal } else { self.compare_texts(*other) }
     }
 }
 

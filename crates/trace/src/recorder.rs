@@ -50,23 +50,25 @@ impl Recorder {
     ///
     /// # Panics
     /// If `cause` lies in the future: an effect without a cause is a bug in whoever emits.
+    #[inline]
     pub fn record(&mut self, at: u64, node: Name, cause: EventId, kind: EventKind) -> EventId {
         assert!(cause.0 <= self.last, "cause {cause} of {kind:?} has not happened yet (last event: {})", self.last);
         self.last += 1;
-        let event = Event { id: EventId(self.last), at, node, cause, kind };
-        self.fingerprint.event(&event);
-        match self.mode {
-            Mode::None => {}
-            Mode::Full => self.kept.push_back(event.clone()),
-            Mode::Ring => {
-                if self.kept.len() == Self::RING {
-                    self.kept.pop_front();
-                }
-                self.kept.push_back(event.clone());
-            }
+        self.fingerprint.parts(at, node, cause, &kind);
+        let id = EventId(self.last);
+        self.fresh.push(Event { id, at, node, cause, kind });
+        if self.mode != Mode::None {
+            self.keep_last();
         }
-        self.fresh.push(event);
-        EventId(self.last)
+        id
+    }
+
+    #[inline(never)]
+    fn keep_last(&mut self) {
+        if self.mode == Mode::Ring && self.kept.len() == Self::RING {
+            self.kept.pop_front();
+        }
+        self.kept.extend(self.fresh.last().cloned());
     }
 
     /// How many events there were.

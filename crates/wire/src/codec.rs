@@ -5,12 +5,14 @@ use kafka_protocol::protocol::StrBytes;
 use thiserror::Error;
 use uuid::Uuid;
 
+use crate::cursor::Cursor;
+
 /// Bytes that do not hold what their format promises.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error("malformed bytes: {0}")]
 pub struct Malformed(pub &'static str);
 
-const SHORT: Malformed = Malformed("fewer bytes than declared");
+pub(crate) const SHORT: Malformed = Malformed("fewer bytes than declared");
 
 /// A cursor over received bytes; slices it hands out share their memory.
 #[derive(Debug, Clone)]
@@ -50,6 +52,7 @@ impl Reader {
     }
 
     /// Reads one signed byte.
+    #[inline]
     pub fn i8(&mut self) -> Result<i8, Malformed> {
         Ok(self.u8()? as i8)
     }
@@ -81,32 +84,27 @@ impl Reader {
 
     /// Reads an unsigned 32-bit varint (at most five bytes).
     pub fn unsigned_varint(&mut self) -> Result<u32, Malformed> {
-        let value = self.base128(5)?;
-        u32::try_from(value).map_err(|_| Malformed("varint over 32 bits"))
+        self.step(|cursor| cursor.unsigned_varint())
     }
 
     /// Reads a zigzag 32-bit varint, as records use for lengths and offsets.
+    #[inline]
     pub fn varint(&mut self) -> Result<i32, Malformed> {
-        let value = self.unsigned_varint()?;
-        Ok((value >> 1) as i32 ^ -((value & 1) as i32))
+        self.step(|cursor| cursor.varint())
     }
 
     /// Reads a zigzag 64-bit varint, as records use for timestamps.
+    #[inline]
     pub fn varlong(&mut self) -> Result<i64, Malformed> {
-        let value = self.base128(10)?;
-        Ok((value >> 1) as i64 ^ -((value & 1) as i64))
+        self.step(|cursor| cursor.varlong())
     }
 
-    fn base128(&mut self, maximum: usize) -> Result<u64, Malformed> {
-        let mut value = 0u64;
-        for (index, &byte) in self.bytes[self.position..].iter().take(maximum).enumerate() {
-            value |= u64::from(byte & 0x7f) << (index * 7);
-            if byte < 0x80 {
-                self.position += index + 1;
-                return Ok(value);
-            }
-        }
-        Err(Malformed("varint without an end"))
+    #[inline]
+    fn step<T>(&mut self, read: impl FnOnce(&mut Cursor<'_>) -> T) -> T {
+        let mut cursor = Cursor(&self.bytes[self.position..]);
+        let value = read(&mut cursor);
+        self.position = self.bytes.len() - cursor.0.len();
+        value
     }
 
     /// Takes `length` bytes, sharing their memory.
@@ -120,6 +118,7 @@ impl Reader {
     }
 
     /// Takes bytes whose length is a zigzag varint; -1 is null.
+    #[inline]
     pub fn varint_bytes(&mut self) -> Result<Option<Bytes>, Malformed> {
         match self.varint()? {
             -1 => Ok(None),
@@ -200,6 +199,7 @@ impl Writer {
     }
 
     /// Writes one signed byte.
+    #[inline]
     pub fn i8(&mut self, value: i8) {
         self.bytes.push(value as u8);
     }
@@ -235,15 +235,18 @@ impl Writer {
     }
 
     /// Writes a zigzag 32-bit varint.
+    #[inline]
     pub fn varint(&mut self, value: i32) {
         self.base128(u64::from(((value << 1) ^ (value >> 31)) as u32));
     }
 
     /// Writes a zigzag 64-bit varint.
+    #[inline]
     pub fn varlong(&mut self, value: i64) {
         self.base128(((value << 1) ^ (value >> 63)) as u64);
     }
 
+    #[inline]
     fn base128(&mut self, mut value: u64) {
         while value >= 0x80 {
             self.bytes.push(value as u8 | 0x80);
@@ -253,6 +256,7 @@ impl Writer {
     }
 
     /// Writes nullable bytes after their length as a zigzag varint.
+    #[inline]
     pub fn varint_bytes(&mut self, value: Option<&[u8]>) {
         match value {
             None => self.varint(-1),
@@ -308,6 +312,7 @@ impl Writer {
 }
 
 /// Length in bytes of `value` as a zigzag 64-bit varint; a 32-bit one has the same length.
+#[inline]
 pub(crate) fn varlong_length(value: i64) -> usize {
     let zigzag = ((value << 1) ^ (value >> 63)) as u64;
     (64 - (zigzag | 1).leading_zeros() as usize).div_ceil(7)

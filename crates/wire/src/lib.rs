@@ -6,6 +6,7 @@
 pub mod batch;
 pub mod codec;
 pub mod control;
+mod cursor;
 mod frame;
 pub mod jute;
 pub mod kafka;

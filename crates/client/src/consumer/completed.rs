@@ -4,7 +4,8 @@ use bytes::Bytes;
 use sorted::Set;
 use trace::EventId;
 use wire::batch::{
-    Batch, BatchError, Batches, EndTransactionMarker, MarkerKind, Record, Records, batches, record_iterator, verify_crc,
+    Batch, BatchError, Batches, EndTransactionMarker, MarkerKind, RecordView, Records, batches, record_iterator,
+    verify_crc,
 };
 
 /// A transaction that was aborted: its producer's records from `first_offset` to the abort marker do not count.
@@ -18,9 +19,9 @@ pub(crate) struct Aborted {
 
 /// A record for the application, or the end of what was fetched.
 #[derive(Debug)]
-pub(crate) enum Step {
-    /// A record and the leader epoch of its batch.
-    Record(Record, i32),
+pub(crate) enum Step<T> {
+    /// What the caller made of a record.
+    Record(T),
     /// No more; the position is now this offset, after a batch of this epoch.
     End {
         /// The next offset.
@@ -78,18 +79,18 @@ impl Completed {
         Completed { misfilters, ..self }
     }
 
-    /// The next record.
+    /// Passes the next record to `take`, with the leader epoch of its batch.
     ///
     /// # Errors
     /// If a batch is malformed, or has another CRC than it says.
-    pub(crate) fn step(&mut self) -> Result<Step, BatchError> {
+    pub(crate) fn step<T>(&mut self, take: impl FnOnce(RecordView<'_>, i32) -> T) -> Result<Step<T>, BatchError> {
         loop {
             if let Some((records, epoch)) = &mut self.records {
-                match records.next() {
+                match records.next_view() {
                     Some(record) => {
                         let record = record?;
                         if record.offset >= self.from {
-                            return Ok(Step::Record(record, *epoch));
+                            return Ok(Step::Record(take(record, *epoch)));
                         }
                         continue;
                     }
@@ -162,8 +163,8 @@ mod tests {
         let mut completed = Completed::new(EventId::ROOT, Bytes::from(parts.concat()), from, true, aborted.to_vec());
         let mut records = Vec::new();
         loop {
-            match completed.step().unwrap() {
-                Step::Record(record, _) => {
+            match completed.step(|view, _| view.to_record()).unwrap() {
+                Step::Record(record) => {
                     records.push((record.offset, String::from_utf8(record.value.unwrap().to_vec()).unwrap()));
                 }
                 Step::End { offset, .. } => return (records, offset),
@@ -217,6 +218,6 @@ mod tests {
         let mut bytes = batch(0, &["a"], None);
         *bytes.last_mut().unwrap() ^= 1;
         let mut completed = Completed::new(EventId::ROOT, Bytes::from(bytes), 0, true, Vec::new());
-        assert!(matches!(completed.step(), Err(BatchError::Crc { .. })));
+        assert!(matches!(completed.step(|view, _| view.to_record()), Err(BatchError::Crc { .. })));
     }
 }

@@ -16,7 +16,7 @@ use host::{Address, Host, Later, LocalBoxFuture, Task, Time};
 use sorted::{Map, Set};
 use tokio::sync::Notify;
 use trace::{EventId, EventKind, Name, Partition};
-use wire::batch::Record;
+use wire::batch::RecordView;
 
 use self::completed::Step;
 use self::fetcher::Notice;
@@ -57,6 +57,11 @@ pub struct PolledRecord {
 }
 
 impl PolledRecord {
+    /// Its offset, its producer and the producer's number of it.
+    pub fn identity(&self) -> (i64, Name, u64) {
+        (self.offset, self.producer, self.sequence)
+    }
+
     /// What to commit when this record and all before it are done with.
     pub fn next(&self) -> (Partition, CommitOffset) {
         (self.partition, CommitOffset { offset: self.offset + 1, leader_epoch: self.leader_epoch })
@@ -104,6 +109,8 @@ struct Shared {
     /// The last answer that was looked at: the cause of what is asked next.
     last_notice: Cell<EventId>,
     origins: RefCell<OriginReader>,
+    /// See [`Consumer::without_values`].
+    returns_values: Cell<bool>,
     /// With `group.id`.
     group: Option<Group>,
     /// Wakes the fetcher.
@@ -133,6 +140,7 @@ impl Consumer {
             assignments: Cell::new(0),
             last_notice: Cell::new(EventId::ROOT),
             origins: RefCell::default(),
+            returns_values: Cell::new(true),
             wake,
             arrival: Notify::new(),
         });
@@ -143,6 +151,14 @@ impl Consumer {
             host.spawn("kafka group member", async move { running.run_group().await })
         });
         Consumer { shared, fetcher, member }
+    }
+
+    /// For a reader that only follows where records come from: polls return them without values and headers, which takes less time.
+    /// Records are fetched, checked and recorded as before.
+    #[must_use]
+    pub fn without_values(self) -> Consumer {
+        self.shared.returns_values.set(false);
+        self
     }
 
     /// Becomes a member of the group `group.id`, which shares out all partitions of the topics that its members want. Replaces an earlier
@@ -484,11 +500,13 @@ impl Shared {
         }
         let Some(mut completed) = state.completed.take() else { return false };
         while records.len() < self.config.max_poll_records {
-            match completed.step() {
-                Ok(Step::Record(record, epoch)) => {
-                    state.advance(record.offset + 1, epoch);
-                    records.push(self.delivered(partition, record, epoch, completed.cause));
-                }
+            let cause = completed.cause;
+            let take = |record: RecordView<'_>, epoch| {
+                state.advance(record.offset + 1, epoch);
+                records.push(self.delivered(partition, record, epoch, cause));
+            };
+            match completed.step(take) {
+                Ok(Step::Record(())) => {}
                 Ok(Step::End { offset, epoch }) => {
                     if let Some(epoch) = epoch {
                         state.advance(offset, epoch);
@@ -507,10 +525,17 @@ impl Shared {
         true
     }
 
-    fn delivered(&self, partition: Partition, record: Record, leader_epoch: i32, cause: EventId) -> PolledRecord {
-        let Record { offset, timestamp, key, value, headers } = record;
-        let origin = headers.iter().rev().find(|(name, _)| name.as_str() == ORIGIN_HEADER);
-        let origin = origin.and_then(|(_, value)| self.origins.borrow_mut().read(value.as_deref()?));
+    fn delivered(
+        &self,
+        partition: Partition,
+        record: RecordView<'_>,
+        leader_epoch: i32,
+        cause: EventId,
+    ) -> PolledRecord {
+        let (offset, timestamp, key) = (record.offset, record.timestamp, record.key());
+        let (value, headers) =
+            if self.returns_values.get() { (record.value(), record.headers()) } else { (None, Vec::new()) };
+        let origin = record.last_header(ORIGIN_HEADER).and_then(|value| self.origins.borrow_mut().read(value));
         let (producer, sequence) = origin.unwrap_or_else(|| (Name::new("unknown"), 0));
         let hash = key.as_deref().map_or(0, key_hash);
         let event = EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key: hash };

@@ -13,6 +13,9 @@ use crate::origin::{ORIGIN_HEADER, write_origin};
 
 /// Bytes that a record takes at most beside key, value and headers (Kafka's estimate).
 const RECORD_OVERHEAD: usize = 21;
+/// What a new batch has memory for; it takes more as it grows.
+const FIRST_BYTES: usize = 2048;
+const FIRST_RECORDS: usize = 16;
 /// Where the CRC is, and where the bytes it covers begin.
 const CRC: std::ops::Range<usize> = 17..21;
 
@@ -28,7 +31,7 @@ pub(crate) struct Pending {
 }
 
 enum Body {
-    Open(Box<BatchBuilder>),
+    Open(BatchBuilder),
     Closed(Bytes),
 }
 
@@ -62,11 +65,11 @@ pub(crate) struct Batch {
 
 /// How many bytes a record takes at most in a batch.
 pub(crate) fn record_size(record: &RecordBody, client: &str) -> usize {
-    let length = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
-    let headers: usize = record.headers.iter().map(|(name, value)| name.len() + length(value) + 10).sum();
+    let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
+    let headers: usize = record.headers.iter().map(|(name, value)| name.len() + length(value.as_deref()) + 10).sum();
     // The origin header: its name, lengths, a slash and up to 20 digits.
     let origin = ORIGIN_HEADER.len() + client.len() + 25;
-    RECORD_OVERHEAD + length(&record.key) + length(&record.value) + headers + origin
+    RECORD_OVERHEAD + length(record.key) + length(record.value) + headers + origin
 }
 
 impl Batch {
@@ -74,7 +77,7 @@ impl Batch {
     pub(crate) fn new(queue: usize, reserved: usize, now: Time, compression: Compression, factor: f32) -> Batch {
         Batch {
             queue,
-            records: Vec::new(),
+            records: Vec::with_capacity(FIRST_RECORDS),
             reserved,
             created: now,
             retries: 0,
@@ -85,7 +88,7 @@ impl Batch {
             cause: EventId::ROOT,
             compression,
             factor,
-            body: Body::Open(Box::new(BatchBuilder::with_capacity(1024))),
+            body: Body::Open(BatchBuilder::with_capacity(reserved.min(FIRST_BYTES))),
         }
     }
 
@@ -129,7 +132,7 @@ impl Batch {
         let Body::Open(builder) = &mut self.body else { panic!("appended to a closed batch") };
         write_origin(scratch, client, pending.sequence);
         let origin = (ORIGIN_HEADER, Some(scratch.as_bytes()));
-        let (key, value) = (record.key.as_deref(), record.value.as_deref());
+        let (key, value) = (record.key, record.value);
         if record.headers.is_empty() {
             builder.append(wall, key, value, &[origin]);
         } else {
@@ -215,7 +218,7 @@ mod tests {
 
     fn batch(count: u64) -> Batch {
         let mut batch = Batch::new(0, 16_384, Time::ZERO, Compression::None, 1.0);
-        let body = RecordBody { key: Some(Bytes::from_static(b"k")), value: None, headers: Vec::new() };
+        let body = RecordBody { key: Some(b"k"), value: None, headers: &[] };
         for sequence in 0..count {
             let pending = Pending { sequence, report: None };
             batch.append(&body, pending, 5, Name::new("p-0"), &mut String::new());
@@ -241,7 +244,7 @@ mod tests {
     fn a_records_own_headers_come_before_its_only_origin() {
         let mut batch = Batch::new(0, 16_384, Time::ZERO, Compression::None, 1.0);
         let header = |name: &str| (name.to_owned(), Some(Bytes::from_static(b"x")));
-        let body = RecordBody { key: None, value: None, headers: vec![header(ORIGIN_HEADER), header("own")] };
+        let body = RecordBody { key: None, value: None, headers: &[header(ORIGIN_HEADER), header("own")] };
         let pending = Pending { sequence: 4, report: None };
         batch.append(&body, pending, 5, Name::new("p-0"), &mut String::new());
         let records = records(&batch.close(false).0).unwrap();

@@ -4,7 +4,7 @@
 //! but no outcome, in sequence order, whether they are on the wire or wait for a retry. A batch that must be retried returns to
 //! `waiting` before everything that comes after it in sequence.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 use bytes::Bytes;
@@ -15,6 +15,7 @@ use trace::{EventId, Name, Partition};
 use super::batch::{Batch, BatchId, Pending, record_size};
 use super::ratios::Ratios;
 use super::sequences::{ProducerIdentity, Sequences};
+use super::unsettled::{ROOM_FOR_PARTS, Unsettled};
 use super::{Outcome, RecordBody};
 use crate::config::ProducerConfig;
 use crate::network::Sent;
@@ -99,9 +100,6 @@ pub(crate) enum NotTaken {
     TooLarge(usize),
 }
 
-/// Batches are numbered with room between them: where one is split, its parts take its place.
-const ROOM_FOR_PARTS: BatchId = 1 << 32;
-
 pub(super) struct Queue {
     pub(super) partition: Partition,
     pub(super) waiting: VecDeque<BatchId>,
@@ -127,8 +125,7 @@ pub(crate) struct ProducerCore {
     pub(super) queues: Vec<Queue>,
     places: Map<Partition, usize>,
     /// Every batch without an outcome. Ids grow with time, so the first is the oldest.
-    // Thousands wait while a leader is away, and the oldest end first, which a vector would pay for.
-    pub(super) batches: BTreeMap<BatchId, Batch>,
+    pub(super) batches: Unsettled<Batch>,
     next_batch: BatchId,
     pub(super) ratios: Ratios,
     pub(super) requests: Map<RequestId, Vec<(usize, BatchId)>>,
@@ -156,7 +153,7 @@ impl ProducerCore {
             client,
             queues: Vec::new(),
             places: Map::new(),
-            batches: BTreeMap::new(),
+            batches: Unsettled::new(),
             next_batch: 0,
             ratios: Ratios::default(),
             requests: Map::new(),
@@ -182,7 +179,7 @@ impl ProducerCore {
 
     /// Whether all batches below this number have their outcome.
     pub(crate) fn all_decided_below(&self, batch: BatchId) -> bool {
-        self.batches.first_key_value().is_none_or(|(oldest, _)| *oldest >= batch)
+        self.batches.oldest().is_none_or(|(oldest, _)| oldest >= batch)
     }
 
     /// Puts a record into its partition's last batch, or a new one.
@@ -439,6 +436,7 @@ impl ProducerCore {
     }
 
     /// The partition's first batch, unless order or sequence numbers forbid to send it whatever the time.
+    #[inline]
     fn first_unblocked(&self, place: usize) -> Option<(BatchId, &Batch)> {
         let queue = &self.queues[place];
         let id = *queue.waiting.front()?;
@@ -470,6 +468,7 @@ impl ProducerCore {
     }
 
     /// When a partition's first batch goes out, if the cluster lets it.
+    #[inline]
     fn due(&self, place: usize, batch: &Batch) -> Time {
         if batch.retries > 0 {
             return batch.not_before;
@@ -480,7 +479,7 @@ impl ProducerCore {
 
     /// Looks at every partition's first batch.
     pub(crate) fn outlook(&self, now: Time, cluster: &dyn Cluster) -> Outlook {
-        let expiry = self.batches.first_key_value().map(|(_, batch)| batch.created + self.config.delivery_timeout);
+        let expiry = self.batches.oldest().map(|(_, batch)| batch.created + self.config.delivery_timeout);
         let next_wakeup = expiry.unwrap_or(Time::NEVER);
         let mut outlook = Outlook { wanted: Map::new(), waits_for_leader: false, next_wakeup };
         for (place, queue) in self.queues.iter().enumerate() {

@@ -12,6 +12,7 @@ mod split;
 #[cfg(test)]
 mod tests;
 mod transactions;
+mod unsettled;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -91,10 +92,10 @@ impl Record {
 }
 
 /// What a batch is built from.
-pub(crate) struct RecordBody {
-    pub(crate) key: Option<Bytes>,
-    pub(crate) value: Option<Bytes>,
-    pub(crate) headers: Vec<(String, Option<Bytes>)>,
+pub(crate) struct RecordBody<'a> {
+    pub(crate) key: Option<&'a [u8]>,
+    pub(crate) value: Option<&'a [u8]>,
+    pub(crate) headers: &'a [(String, Option<Bytes>)],
 }
 
 /// What became of a record.
@@ -204,6 +205,19 @@ impl Producer {
     /// If the record was not taken: it is recorded as sent and failed then (with partition -1 if none was chosen).
     pub async fn send(&self, record: Record) -> Result<(), SendError> {
         self.shared.send(record, None).await
+    }
+
+    /// Hands over a record that the caller does not own, if that needs no waiting. Otherwise nothing is recorded, and
+    /// [`Producer::send`] waits or returns the reason.
+    #[must_use]
+    pub fn try_send(&self, topic: Name, sequence: u64, key: &[u8], value: &[u8]) -> bool {
+        let shared = &self.shared;
+        let count = shared.network.with_metadata(|metadata| metadata.partition_count(topic));
+        let Some(count) = count.filter(|_| shared.in_line.get() == 0) else { return false };
+        let partition = Partition { topic, index: shared.config.partitioner.choose(key, count) };
+        let body = RecordBody { key: Some(key), value: Some(value), headers: &[] };
+        let mut pending = Pending { sequence, report: None };
+        matches!(shared.try_append(partition, &body, key_hash(key), EventId::ROOT, &mut pending), Some(Ok(())))
     }
 
     /// Like [`Producer::send`]; the receiver gets the record's outcome.
@@ -343,7 +357,7 @@ impl Shared {
         let deadline = self.host.now() + self.config.max_block;
         let Record { topic, partition, key, value, headers, sequence, cause } = record;
         let key_hash = key.as_deref().map_or(0, key_hash);
-        let body = RecordBody { key, value, headers };
+        let body = RecordBody { key: key.as_deref(), value: value.as_deref(), headers: &headers };
         let mut pending = Pending { sequence, report };
         let mut target = Partition { topic, index: partition.unwrap_or(-1) };
         let refused = match self.choose(&mut target, &body, cause, deadline).await {
@@ -363,7 +377,7 @@ impl Shared {
     async fn choose(
         &self,
         target: &mut Partition,
-        body: &RecordBody,
+        body: &RecordBody<'_>,
         cause: EventId,
         deadline: Time,
     ) -> Result<(), SendError> {
@@ -428,7 +442,7 @@ impl Shared {
     async fn append(
         &self,
         partition: Partition,
-        body: &RecordBody,
+        body: &RecordBody<'_>,
         key: u32,
         cause: EventId,
         pending: &mut Pending,
@@ -467,7 +481,7 @@ impl Shared {
     fn try_append(
         &self,
         partition: Partition,
-        body: &RecordBody,
+        body: &RecordBody<'_>,
         key: u32,
         cause: EventId,
         pending: &mut Pending,
@@ -505,12 +519,18 @@ impl Shared {
         Some(Ok(()))
     }
 
-    fn emit_sent(&self, cause: EventId, partition: Partition, sequence: u64, key: u32, body: &RecordBody) -> EventId {
-        let readable =
-            |bytes: &Option<Bytes>| String::from_utf8_lossy(bytes.as_deref().unwrap_or_default()).into_owned();
+    fn emit_sent(
+        &self,
+        cause: EventId,
+        partition: Partition,
+        sequence: u64,
+        key: u32,
+        body: &RecordBody<'_>,
+    ) -> EventId {
+        let readable = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or_default()).into_owned();
         let text = self.host.wants_text().then(|| {
             let timestamp = self.host.wall();
-            Box::new(RecordText { key: readable(&body.key), value: readable(&body.value), timestamp })
+            Box::new(RecordText { key: readable(body.key), value: readable(body.value), timestamp })
         });
         self.host.emit(cause, EventKind::RecordSent { partition, sequence, key, text: Text(text) })
     }

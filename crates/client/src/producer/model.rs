@@ -180,7 +180,7 @@ impl Model {
     /// Hands over a record, unless there is no room.
     pub(super) fn send(&mut self, index: i32) {
         let partition = Partition::new("t", index % PARTITIONS);
-        let body = RecordBody { key: None, value: Some(Bytes::from_static(b"value")), headers: Vec::new() };
+        let body = RecordBody { key: None, value: Some(b"value"), headers: &[] };
         let pending = Pending { sequence: self.next_sequence, report: None };
         if let Ok(taken) = self.core.append(self.now, 0, partition, &body, pending) {
             let event = self.event();

@@ -162,19 +162,23 @@ impl Shared {
         }
         let mut outlook = self.core.borrow().outlook(now, &view);
         let mut wake_at = identity_due;
-        let has_work = !outlook.wanted.is_empty();
+        let mut has_work = false;
         for (broker, cause) in std::mem::take(&mut outlook.wanted) {
             if !self.network.ready(broker, cause)
                 && let Some(at) = self.network.retry_at(broker)
             {
                 wake_at = wake_at.min(at);
             }
+            has_work |= view.can_send(broker);
         }
         if has_work {
-            loop {
-                let plan = self.core.borrow_mut().drain(now, &view);
-                let Some(plan) = plan else { break };
+            let plans = std::iter::from_fn(|| self.core.borrow_mut().drain(now, &view));
+            let mut has_sent = false;
+            for plan in plans {
                 self.send_produce(plan);
+                has_sent = true;
+            }
+            if has_sent {
                 // Other batches are their partitions' first ones now.
                 outlook = self.core.borrow().outlook(now, &view);
             }
@@ -249,16 +253,15 @@ impl Shared {
 }
 
 fn answers(response: &ProduceResponse) -> Vec<Answer> {
-    let of_topic = |topic: &wire::kafka::messages::produce_response::TopicProduceResponse| {
-        let name = trace::Name::new(topic.name.as_str());
-        let of_partition =
-            move |partition: &wire::kafka::messages::produce_response::PartitionProduceResponse| Answer {
-                partition: Partition { topic: name, index: partition.index },
-                error: ErrorCode::from_code(partition.error_code),
-                base_offset: partition.base_offset,
-                log_start: partition.log_start_offset,
-            };
-        topic.partition_responses.iter().map(of_partition).collect::<Vec<_>>()
-    };
-    response.responses.iter().flat_map(of_topic).collect()
+    let mut answers = Vec::new();
+    for topic in &response.responses {
+        let name = Name::new(topic.name.as_str());
+        answers.extend(topic.partition_responses.iter().map(|partition| Answer {
+            partition: Partition { topic: name, index: partition.index },
+            error: ErrorCode::from_code(partition.error_code),
+            base_offset: partition.base_offset,
+            log_start: partition.log_start_offset,
+        }));
+    }
+    answers
 }

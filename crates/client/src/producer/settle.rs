@@ -92,10 +92,10 @@ impl ProducerCore {
     /// Gives up the batches whose `delivery.timeout.ms` has passed.
     pub(crate) fn expire(&mut self, now: Time) -> Effects {
         let mut effects = Effects::default();
-        while let Some((id, batch)) = self.batches.first_key_value()
+        while let Some((id, batch)) = self.batches.oldest()
             && batch.created + self.config.delivery_timeout <= now
         {
-            let (id, cause) = (*id, batch.cause);
+            let cause = batch.cause;
             self.give_up(id, Name::new("DELIVERY_TIMEOUT"), cause, &mut effects);
         }
         effects
@@ -104,8 +104,8 @@ impl ProducerCore {
     /// Gives up everything: the producer closes.
     pub(crate) fn abort(&mut self, error: Name) -> Effects {
         let mut effects = Effects::default();
-        while let Some((id, batch)) = self.batches.first_key_value() {
-            let (id, cause) = (*id, batch.cause);
+        while let Some((id, batch)) = self.batches.oldest() {
+            let cause = batch.cause;
             self.give_up(id, error, cause, &mut effects);
         }
         effects
@@ -114,10 +114,10 @@ impl ProducerCore {
     /// Gives up what was never sent.
     pub(crate) fn drop_unsent(&mut self, error: Name) -> Effects {
         let mut effects = Effects::default();
-        let unsent = self.batches.iter().filter(|(_, batch)| batch.place.is_none());
-        let unsent: Vec<(BatchId, EventId)> = unsent.map(|(id, batch)| (*id, batch.cause)).collect();
-        for (id, cause) in unsent {
-            self.decide(id, |_| Outcome::Failed { error }, cause, &mut effects);
+        for id in self.batches.ids() {
+            if let Batch { place: None, cause, .. } = self.batches[&id] {
+                self.decide(id, |_| Outcome::Failed { error }, cause, &mut effects);
+            }
         }
         effects
     }

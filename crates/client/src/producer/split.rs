@@ -22,8 +22,8 @@ impl ProducerCore {
         let (limit, factor) = (self.config.batch_size, self.ratios.factor(partition.topic));
         let mut parts: Vec<Batch> = Vec::new();
         for (record, pending) in records(&bytes).expect("we built it").into_iter().zip(whole.records.drain(..)) {
-            let headers = record.headers.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
-            let body = RecordBody { key: record.key, value: record.value, headers };
+            let headers: Vec<_> = record.headers.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
+            let body = RecordBody { key: record.key.as_deref(), value: record.value.as_deref(), headers: &headers };
             let size = super::batch::record_size(&body, self.client.as_str());
             if parts.last().is_none_or(|part| !part.has_room(size)) {
                 parts.push(Batch::new(whole.queue, limit, whole.created, self.config.compression, factor));

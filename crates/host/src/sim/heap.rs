@@ -4,7 +4,6 @@
 //! single one, and only for a deadline earlier than every armed one.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -13,6 +12,8 @@ use std::time::{Duration, Instant};
 
 use madsim::time::{Sleep, TimeHandle};
 
+pub(super) use super::timers::Key;
+use super::timers::Timers;
 use super::world::Inner;
 use super::{disk, net};
 
@@ -23,19 +24,13 @@ pub(super) enum Action {
     Disk(disk::Timer),
 }
 
-/// An entry's place: its deadline, then the order of insertion.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Key {
-    deadline: u64,
-    sequence: u64,
-}
-
 pub(super) struct Heap {
     time: TimeHandle,
     /// madsim's time zero.
     base: Instant,
-    sequence: Cell<u64>,
-    entries: RefCell<BTreeMap<Key, Action>>,
+    /// The time, during a poll.
+    instant: Cell<Option<u64>>,
+    entries: RefCell<Timers<Action>>,
     alarm: RefCell<Alarm>,
 }
 
@@ -52,30 +47,40 @@ impl Heap {
         Heap {
             base: time.now_instant() - time.elapsed(),
             time,
-            sequence: Cell::new(0),
+            instant: Cell::new(None),
             entries: RefCell::default(),
             alarm: RefCell::new(Alarm { sleep, armed: Vec::new(), driver: Waker::noop().clone() }),
         }
     }
 
     /// Nanoseconds since the start of the run.
+    #[inline]
     pub fn now(&self) -> u64 {
+        self.instant.get().unwrap_or_else(|| self.elapsed())
+    }
+
+    fn elapsed(&self) -> u64 {
         crate::clock::nanos(self.time.elapsed())
+    }
+
+    /// Runs one poll of a task. No time passes in it, so madsim's clock, which takes a lock, is read once.
+    pub fn in_one_instant<T>(&self, poll: impl FnOnce() -> T) -> T {
+        let outer = self.instant.replace(Some(self.now()));
+        let result = poll();
+        self.instant.set(outer);
+        result
     }
 
     /// Lets `action` happen at `deadline`; at once (but never before this returns) if that has passed.
     pub fn insert(&self, deadline: u64, action: Action) -> Key {
-        let sequence = self.sequence.get();
-        self.sequence.set(sequence + 1);
-        let key = Key { deadline, sequence };
-        self.entries.borrow_mut().insert(key, action);
+        let key = self.entries.borrow_mut().insert(self.now(), deadline, action);
         self.arm(deadline);
         key
     }
 
     /// Takes an entry out; nothing happens if it is gone.
     pub fn cancel(&self, key: Key) {
-        let removed = self.entries.borrow_mut().remove(&key);
+        let removed = self.entries.borrow_mut().remove(key);
         drop(removed); // after the borrow: a waker's drop may run a task's destructors
     }
 
@@ -93,9 +98,12 @@ impl Heap {
     }
 
     fn pop_due(&self, now: u64) -> Option<Action> {
-        let mut entries = self.entries.borrow_mut();
-        let first = entries.first_entry()?;
-        (first.key().deadline <= now).then(|| first.remove())
+        self.entries.borrow_mut().pop_due(now)
+    }
+
+    /// Whether the entry wakes this task.
+    fn wakes(&self, key: Key, task: &Waker) -> bool {
+        matches!(self.entries.borrow().get(key), Some(Action::Wake(waker)) if waker.will_wake(task))
     }
 
     /// Lets the driver task run soon.
@@ -124,7 +132,7 @@ impl Heap {
                 Action::Disk(timer) => disk::fire(world, timer),
             }
         }
-        let next = self.entries.borrow().first_key_value().map(|(key, _)| key.deadline);
+        let next = self.entries.borrow().next_deadline();
         if let Some(next) = next {
             self.arm(next);
         }
@@ -142,7 +150,7 @@ impl Heap {
 pub(super) async fn drive(world: Rc<Inner>) {
     std::future::poll_fn(|cx| {
         world.start_spawned();
-        world.heap.drive(&world, cx);
+        world.heap.in_one_instant(|| world.heap.drive(&world, cx));
         Poll::<()>::Pending
     })
     .await;
@@ -152,7 +160,7 @@ pub(super) async fn drive(world: Rc<Inner>) {
 pub(super) struct Deadline {
     world: Rc<Inner>,
     at: u64,
-    entry: Option<(Key, Waker)>,
+    entry: Option<Key>,
 }
 
 impl Deadline {
@@ -165,27 +173,25 @@ impl Future for Deadline {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        if let Some((key, waker)) = &self.entry {
+        if let Some(key) = &self.entry {
             if self.world.heap.now() >= self.at {
                 self.world.heap.cancel(*key);
                 self.entry = None;
                 return Poll::Ready(());
             }
-            if waker.will_wake(cx.waker()) {
+            if self.world.heap.wakes(*key, cx.waker()) {
                 return Poll::Pending;
             }
             self.world.heap.cancel(*key);
         }
-        let waker = cx.waker().clone();
-        let key = self.world.heap.insert(self.at, Action::Wake(waker.clone()));
-        self.entry = Some((key, waker));
+        self.entry = Some(self.world.heap.insert(self.at, Action::Wake(cx.waker().clone())));
         Poll::Pending
     }
 }
 
 impl Drop for Deadline {
     fn drop(&mut self) {
-        if let Some((key, _)) = &self.entry {
+        if let Some(key) = &self.entry {
             self.world.heap.cancel(*key);
         }
     }

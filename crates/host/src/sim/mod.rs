@@ -13,6 +13,7 @@ mod node;
 mod options;
 mod run;
 mod task;
+mod timers;
 mod world;
 
 use std::io;

@@ -43,7 +43,7 @@ impl Future for Guarded {
             return Poll::Pending;
         };
         let outer = CURRENT.replace(Some(process.clone()));
-        let result = catch_poll(future.as_mut(), cx);
+        let result = process.world.heap.in_one_instant(|| catch_poll(future.as_mut(), cx));
         CURRENT.set(outer);
         match result {
             Ok(Poll::Ready(())) if !process.is_dead() => Poll::Ready(()),

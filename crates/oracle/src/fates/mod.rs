@@ -12,7 +12,7 @@ pub use cause::FateCause;
 use crate::judge::Ending;
 use crate::moves::Move;
 use crate::records::{Outcome, READERS, Record};
-use crate::sparse::Table;
+use crate::sparse::{Table, recent_entry};
 use logs::{Kept, Logs};
 
 /// What became of a record for one reader.
@@ -127,13 +127,14 @@ pub(crate) fn tell(ending: &Ending) -> Vec<FateRow> {
     let mut logs = Logs::default();
     let mut readers: Table<Name, Vec<Reader>> = Table::default();
     let mut shares: Map<(Name, Name), Map<(Fate, Why), Share>> = Map::new();
+    let mut recent = 0;
     for (producer, sequence, record) in ending.records.iter().filter(|(_, _, it)| it.outcome == Outcome::Acked) {
         let partition = ending.records.partition(record.partition);
-        let readers = readers.entry(partition.topic).or_insert_with(|| readers_of(ending, partition.topic));
+        let readers = recent_entry(&mut readers, &mut recent, partition.topic, || readers_of(ending, partition.topic));
         for reader in readers {
             let is_processed = done(reader, record) == Some(Fate::Processed);
             if is_processed {
-                reader.processed.get_or_insert(Share::of(record, (EventId::ROOT, 0))).count += 1;
+                reader.processed.get_or_insert_with(|| Share::of(record, (EventId::ROOT, 0))).count += 1;
                 continue;
             }
             let shares = shares.entry((partition.topic, reader.name)).or_default();

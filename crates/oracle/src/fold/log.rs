@@ -88,11 +88,7 @@ impl ReplicaLog {
 
     /// How many batches begin at or before `offset`. Most questions are about the tail.
     fn upto(&self, offset: i64) -> usize {
-        let tail = self.batches.len().saturating_sub(8);
-        if self.batches.get(tail).is_some_and(|batch| batch.base <= offset) {
-            return tail + self.batches[tail..].iter().take_while(|batch| batch.base <= offset).count();
-        }
-        self.batches.partition_point(|batch| batch.base <= offset)
+        sorted::partition_point_near_end(&self.batches, |batch| batch.base <= offset)
     }
 
     /// What it holds at `offset`.
@@ -127,6 +123,11 @@ impl ReplicaLog {
         }
         let last = self.upto(to.saturating_sub(1)).max(first);
         &self.batches[first..last]
+    }
+
+    /// The batches from the last one that begins before `offset` back to the log's start.
+    pub fn back_from(&self, offset: i64) -> impl Iterator<Item = &Batch> {
+        self.batches[..self.upto(offset.saturating_sub(1))].iter().rev().take_while(|batch| batch.end() > self.start)
     }
 
     pub(super) fn append(&mut self, batch: Batch) {

@@ -17,9 +17,9 @@ pub(crate) use log::{Batch, Held};
 pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role, Term};
 pub(crate) use transactions::{Fate, Transactions};
 
-use crate::deed::Deed;
 use crate::deletions::Deletions;
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 use faults::Faults;
 
 /// A node's process and, for a broker, its registration.
@@ -128,9 +128,14 @@ impl World {
         self.deletions.are_under_way(partition.topic) || self.deletions.done(partition.topic) > recreated
     }
 
+    /// Whether any topic was deleted.
+    pub fn has_formers(&self) -> bool {
+        self.recreates || !self.deletions.is_empty()
+    }
+
     /// Whether what happened at `event` concerns a former topic of that name: the partition is deleted, or was created again since.
     pub fn is_former(&self, partition: Partition, event: EventId) -> bool {
-        if !self.recreates && self.deletions.is_empty() {
+        if !self.has_formers() {
             return false;
         }
         self.is_deleted(partition) || self.partition(partition).is_some_and(|fold| fold.recreated > Some(event))
@@ -231,14 +236,14 @@ impl World {
 
     /// Folds an event in.
     pub fn apply(&mut self, event: &Event, place: Option<usize>) {
-        match Deed::of(&event.kind) {
+        match Traffic::of(&event.kind) {
             // Who sends is there.
-            Some(Deed::Sent) => {
+            Some(Traffic::Sent) => {
                 self.node_mut(event.node);
                 return;
             }
-            Some(_) => return,
-            None => {}
+            Some(Traffic::Resolved | Traffic::Polled | Traffic::Processed) => return,
+            _ => {}
         }
         let broker = self.node_mut(event.node).broker;
         if matches!(event.kind, EventKind::TransactionStored { .. } | EventKind::TransactionMarked { .. })

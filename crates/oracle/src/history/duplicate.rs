@@ -7,43 +7,26 @@
 //! Not checked: that an application sent the same thing twice, as two records (H13), except a scenario's producer with `resends`; records
 //! that were sent before their topic was deleted (brokers forget their producers with it, so that a retry may reach the next topic of that name).
 
-use trace::{EventId, EventKind, Name, Partition};
+use trace::{EventKind, Name, Partition};
 
-use crate::deed::Deed;
+use super::sightings::Sightings;
 use crate::finding::{Charge, Findings};
 use crate::fold::{Held, World};
 use crate::judge::{Ending, Moment, Oracle};
 use crate::records::Record;
-use crate::sparse::{Sparse, Table};
+use crate::sparse::Table;
 use crate::stored::Found;
-
-/// Where a record was seen first.
-#[derive(Clone, Copy, Default)]
-struct Place {
-    partition: Option<Partition>,
-    /// The offset plus one; 0 is none.
-    after: i64,
-    event: EventId,
-}
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Duplicate {
-    seen: Table<Name, Sparse<Place>>,
-    /// The same for records that were seen in a second partition: a service sent them again itself.
-    elsewhere: Table<(Name, u64, Partition), Place>,
+    /// By producer and partition: a record that a service sent again itself may be in two.
+    seen: Table<(Name, Partition), Sightings>,
     /// By partition, producer id and producer epoch: up to where the leader had the log from before its start when that epoch began.
     before_start: Table<(Partition, i64, i16), i64>,
 }
 
 impl Duplicate {
-    fn place(&mut self, producer: Name, sequence: u64, partition: Partition) -> &mut Place {
-        let place = self.seen.entry(producer).or_default().slot(sequence);
-        if place.partition.is_none_or(|known| known == partition) {
-            return place;
-        }
-        self.elsewhere.entry((producer, sequence, partition)).or_default()
-    }
-
     fn note_epoch(&mut self, moment: &Moment) {
         let EventKind::Appended { leading: true, partition, producer_id, producer_epoch, sequence: 0, .. } =
             &moment.event.kind
@@ -75,45 +58,51 @@ impl Duplicate {
 }
 
 impl Oracle for Duplicate {
-    fn looks_at(&self, deed: Deed) -> bool {
-        deed == Deed::Polled
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        matches!(traffic, Traffic::Polled | Traffic::Appended)
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         self.note_epoch(moment);
-        let EventKind::RecordPolled { partition, offset, sequence, producer, .. } = &moment.event.kind else { return };
-        let promises = moment.subject.sender.map_or_else(|| moment.records.promises(*producer), |it| it.promises);
-        let is_former = |record: &Record| moment.world.is_former(*partition, record.sent);
-        if !promises.unique || moment.subject.record.is_some_and(is_former) {
+        let EventKind::RecordPolled { partition, producer, .. } = &moment.event.kind else { return };
+        if !moment.records.promises(*producer).unique {
             return;
         }
-        findings.fact();
-        let place = self.place(*producer, *sequence, *partition);
-        if place.after == 0 {
-            let (partition, after) = (Some(*partition), offset.saturating_add(1));
-            *place = Place { partition, after, event: moment.event.id };
-        } else if place.after != offset.saturating_add(1) {
-            let (before, first) = (place.after - 1, place.event);
-            let (kind, why) = self.why(moment.world, *partition, (before, *offset), "polled");
+        let key = (*producer, *partition);
+        if !moment.world.has_formers() && self.seen.entry(key).or_default().take(moment.series) {
+            return findings.facts(moment.series.count());
+        }
+        let is_former = |record: &Record| moment.world.is_former(*partition, record.sent);
+        for (event, offset, sequence) in moment.series.records() {
+            if moment.records.record(*producer, sequence).is_some_and(is_former) {
+                continue;
+            }
+            findings.fact();
+            let (before, first) = self.seen.entry(key).or_default().first(sequence, (offset, event.id));
+            if before == offset {
+                continue;
+            }
+            let (kind, why) = self.why(moment.world, *partition, (before, offset), "polled");
             let summary = format!(
                 "{partition}: {producer}'s record {sequence} was polled at offset {offset}, and before at offset {before}{why}"
             );
-            findings.raise(Charge::at(moment.event, Some(*partition), kind, summary).proven_by([first]));
+            findings.raise(Charge::at(event, Some(*partition), kind, summary).proven_by([first]));
         }
     }
 
     fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
         for read in ending.stored {
+            if read.survey.ascends && !ending.world.has_formers() {
+                findings.facts(read.survey.count(|producer| ending.records.promises(producer).unique));
+                continue;
+            }
             let mut first: Table<(Name, u64), i64> = Table::default();
-            for Found { offset, producer, sequence, promises, record } in &read.found {
+            for Found { offset, producer, sequence, promises, record } in read.found() {
                 let is_former = record.is_some_and(|record| ending.world.is_former(read.partition, record.sent));
                 if !promises.unique || is_former {
                     continue;
                 }
                 findings.fact();
-                if read.ascends {
-                    continue;
-                }
                 let known = *first.entry((*producer, *sequence)).or_insert(*offset);
                 if known != *offset {
                     let (kind, why) = self.why(ending.world, read.partition, (known, *offset), "stored");

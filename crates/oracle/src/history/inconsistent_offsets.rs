@@ -8,10 +8,10 @@
 
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::judge::{Ending, Moment, Oracle};
 use crate::sparse::{Sparse, Table};
+use crate::traffic::Traffic;
 
 /// What an offset was first read to hold.
 #[derive(Clone, Copy, Default)]
@@ -26,13 +26,8 @@ pub(crate) struct InconsistentOffsets {
     values: Table<Partition, Sparse<Value>>,
 }
 
-impl InconsistentOffsets {
-    /// Remembers a read; gives back an earlier one of another record.
-    fn read(&mut self, partition: Partition, offset: i64, value: Value) -> Option<Value> {
-        read(self.values.entry(partition).or_default(), offset, value)
-    }
-}
-
+/// Remembers a read; returns an earlier one of another record.
+#[inline]
 fn read(values: &mut Sparse<Value>, offset: i64, value: Value) -> Option<Value> {
     let known = values.slot(offset as u64);
     if known.producer.is_none() {
@@ -53,20 +48,23 @@ fn describe(partition: Partition, offset: i64, known: &Value, value: &Value) -> 
 }
 
 impl Oracle for InconsistentOffsets {
-    fn looks_at(&self, deed: Deed) -> bool {
-        deed == Deed::Polled
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Polled
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let EventKind::RecordPolled { partition, offset, sequence, producer, .. } = &moment.event.kind else { return };
+        let EventKind::RecordPolled { partition, producer, .. } = &moment.event.kind else { return };
         if moment.world.was_deleted(partition.topic) {
             return;
         }
-        findings.fact();
-        let value = Value { producer: Some(*producer), sequence: *sequence, event: moment.event.id };
-        if let Some(known) = self.read(*partition, *offset, value) {
-            let summary = describe(*partition, *offset, &known, &value);
-            findings.raise(Charge::at(moment.event, Some(*partition), "polled", summary).proven_by([known.event]));
+        findings.facts(moment.series.count());
+        let values = self.values.entry(*partition).or_default();
+        for (event, offset, sequence) in moment.series.records() {
+            let value = Value { producer: Some(*producer), sequence, event: event.id };
+            if let Some(known) = read(values, offset, value) {
+                let summary = describe(*partition, offset, &known, &value);
+                findings.raise(Charge::at(event, Some(*partition), "polled", summary).proven_by([known.event]));
+            }
         }
     }
 

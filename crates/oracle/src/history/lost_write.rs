@@ -16,6 +16,7 @@ use crate::invariant::retention::superseded;
 use crate::judge::{Ending, Moment, Oracle};
 use crate::records::{Outcome, Record};
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 
 /// Records that a leader acknowledged after another had taken over.
 struct Deposed {
@@ -44,6 +45,10 @@ struct Lost {
 }
 
 impl Oracle for LostWrite {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::ProduceAcked
+    }
+
     fn observe(&mut self, moment: &Moment, _: &mut Findings) {
         let EventKind::ProduceAcked { partition, base_offset, records, leader_epoch, .. } = &moment.event.kind else {
             return;

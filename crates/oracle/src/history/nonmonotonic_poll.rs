@@ -7,22 +7,24 @@
 
 use trace::EventKind;
 
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::judge::{Moment, Oracle};
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct NonmonotonicPoll;
 
 impl Oracle for NonmonotonicPoll {
-    fn looks_at(&self, deed: Deed) -> bool {
-        deed == Deed::Polled
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Polled
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let EventKind::RecordPolled { partition, offset, .. } = &moment.event.kind else { return };
         let name = moment.event.node;
-        let Some(position) = moment.subject.position else { return };
+        // Within a series each offset follows the one before.
+        findings.facts(moment.series.count() - 1);
+        let Some(position) = moment.position else { return };
         findings.fact();
         if *offset < position.next {
             let summary = format!("{partition}: {name} polled offset {offset} when its position was {}", position.next);

@@ -21,15 +21,19 @@ impl Oracle for OutOfOrder {
     fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
         for read in ending.stored {
             let recreated = ending.world.partition(read.partition).and_then(|fold| fold.recreated);
+            if read.survey.is_regular() && recreated.is_none() {
+                findings.facts(read.survey.count(|producer| ending.records.promises(producer).ordered));
+                continue;
+            }
             // The last sequence of each producer's key, and where it is.
             let mut last: Table<(Name, u32), (u64, i64)> = Table::default();
             let mut stored: Table<(Name, u64), ()> = Table::default();
-            for Found { offset, producer, sequence, promises, record } in &read.found {
+            for Found { offset, producer, sequence, promises, record } in read.found() {
                 let Some(record) = record.filter(|_| promises.ordered) else { continue };
                 if recreated > Some(record.sent) {
                     continue;
                 }
-                if read.ascends {
+                if read.survey.ascends {
                     findings.fact();
                     continue;
                 }

@@ -8,20 +8,20 @@
 use trace::EventKind;
 
 use crate::Commits;
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::judge::{Moment, Oracle};
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Redelivery;
 
 impl Oracle for Redelivery {
-    fn looks_at(&self, deed: Deed) -> bool {
-        deed == Deed::Processed
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Processed
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let EventKind::RecordProcessed { partition, offset, sequence, producer, .. } = &moment.event.kind else {
+        let EventKind::RecordProcessed { partition, producer, .. } = &moment.event.kind else {
             return;
         };
         let client = moment.event.node;
@@ -31,14 +31,16 @@ impl Oracle for Redelivery {
             _ if moment.context.wants("redelivery") => "processed-again",
             _ => return,
         };
-        findings.fact();
-        if moment.subject.record.is_none_or(|record| record.done & moment.records.bit_of(client) == 0) {
-            return;
+        findings.facts(moment.series.count());
+        let bit = moment.records.bit_of(client);
+        let is_done =
+            |sequence| moment.records.record(*producer, sequence).is_some_and(|record| record.done & bit != 0);
+        for (event, offset, sequence) in moment.series.records().filter(|(_, _, sequence)| is_done(*sequence)) {
+            let summary = format!(
+                "{partition}: {client} does its work for {producer}'s record {sequence} at offset {offset}, which its group had done before"
+            );
+            findings.raise(Charge::at(event, Some(*partition), kind, summary));
         }
-        let summary = format!(
-            "{partition}: {client} does its work for {producer}'s record {sequence} at offset {offset}, which its group had done before"
-        );
-        findings.raise(Charge::at(moment.event, Some(*partition), kind, summary));
     }
 }
 

@@ -7,11 +7,11 @@
 
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::fold::Fate;
 use crate::judge::{Ending, Moment, Oracle};
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 
 /// A record that a service did its work for: the offset, the event and its time.
 type Done = (i64, EventId, u64);
@@ -23,18 +23,19 @@ pub(crate) struct AbortedRead {
 }
 
 impl Oracle for AbortedRead {
-    fn looks_at(&self, deed: Deed) -> bool {
-        matches!(deed, Deed::Polled | Deed::Processed)
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        matches!(traffic, Traffic::Polled | Traffic::Processed)
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         check(moment, Fate::Aborted, ("aborted", "whose transaction was aborted"), findings);
         let event = moment.event;
-        let EventKind::RecordProcessed { partition, offset, producer, .. } = &event.kind else { return };
+        let EventKind::RecordProcessed { partition, producer, .. } = &event.kind else { return };
         let facts = |name: &Name| moment.context.clients.get(name);
         if facts(producer).is_some_and(|it| it.transactional) && facts(&event.node).is_some_and(|it| !it.read_committed)
         {
-            self.done.entry((event.node, *partition)).or_default().push((*offset, event.id, event.at));
+            let done = moment.series.records().map(|(event, offset, _)| (offset, event.id, event.at));
+            self.done.entry((event.node, *partition)).or_default().extend(done);
         }
     }
 
@@ -59,8 +60,8 @@ impl Oracle for AbortedRead {
 pub(crate) struct PrecommittedRead;
 
 impl Oracle for PrecommittedRead {
-    fn looks_at(&self, deed: Deed) -> bool {
-        deed == Deed::Polled
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Polled
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
@@ -69,17 +70,19 @@ impl Oracle for PrecommittedRead {
 }
 
 fn check(moment: &Moment, wrong: Fate, (kind, words): (&str, &str), findings: &mut Findings) {
-    let EventKind::RecordPolled { partition, offset, sequence, producer, .. } = &moment.event.kind else { return };
+    let EventKind::RecordPolled { partition, producer, .. } = &moment.event.kind else { return };
     let reader = moment.event.node;
     if !moment.context.clients.get(&reader).is_some_and(|facts| facts.read_committed) {
         return;
     }
-    let Some(fate) = moment.world.fate(*partition, *offset) else { return };
-    findings.fact();
-    if fate == wrong {
-        let summary =
-            format!("{partition}: {reader} polled {producer}'s record {sequence} at offset {offset}, {words}");
-        findings.raise(Charge::at(moment.event, Some(*partition), kind, summary));
+    for (event, offset, sequence) in moment.series.records() {
+        let Some(fate) = moment.world.fate(*partition, offset) else { continue };
+        findings.fact();
+        if fate == wrong {
+            let summary =
+                format!("{partition}: {reader} polled {producer}'s record {sequence} at offset {offset}, {words}");
+            findings.raise(Charge::at(event, Some(*partition), kind, summary));
+        }
     }
 }
 

@@ -52,7 +52,7 @@ fn check(
         |offset| partition.is_some_and(|number| ending.records.skipped(place, number as u32, offset, since).is_some());
     let mut missed = 0;
     let mut first = None;
-    for Found { offset, producer, sequence, record, .. } in read.found.iter().filter(|it| it.offset < committed) {
+    for Found { offset, producer, sequence, record, .. } in read.found().iter().filter(|it| it.offset < committed) {
         let Some(record) = record.filter(|record| record.outcome == Outcome::Acked) else { continue };
         findings.fact();
         if record.done & (1 << place) == 0 && (wanted || !is_skipped(*offset)) {

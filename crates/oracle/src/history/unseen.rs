@@ -44,13 +44,16 @@ fn reads(ending: &Ending, reader: &Reader, partition: Partition) -> bool {
 }
 
 fn check(ending: &Ending, read: &Stored, (place, reader): (usize, &Reader), findings: &mut Findings) {
+    if read.survey.is_as_acked && read.survey.seen & (1 << place) != 0 {
+        return findings.facts(read.survey.count(|_| true));
+    }
     let mut unseen = 0;
     let mut first = None;
     let partition = ending.records.partitions.get_index_of(&read.partition);
     let since = ending.world.partition(read.partition).and_then(|fold| fold.recreated);
     let is_skipped =
         |offset| partition.is_some_and(|number| ending.records.skipped(place, number as u32, offset, since).is_some());
-    for Found { offset, producer, sequence, record, .. } in &read.found {
+    for Found { offset, producer, sequence, record, .. } in read.found() {
         let Some(record) = record.filter(|record| record.outcome == Outcome::Acked) else { continue };
         findings.fact();
         if record.seen & (1 << place) == 0 && !is_skipped(*offset) {

@@ -7,15 +7,15 @@
 //! Not checked: where a position ends that moved (poll-skip and nonmonotonic-poll judge what is polled next); a client that still
 //! returns what it had fetched before its topic was deleted.
 
-use trace::{EventId, EventKind, Name, Partition};
+use trace::{Event, EventId, EventKind, Name, Partition};
 
 use super::incarnation::Incarnations;
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::fold::{Loss, PartitionFold, Replica};
 use crate::judge::{Moment, Oracle};
-use crate::records::Outcome;
+use crate::records::{Outcome, Record};
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 
 /// Answers about one partition that may be on their way to a client at once.
 const UNDER_WAY: usize = 8;
@@ -28,8 +28,8 @@ pub(crate) struct ClientContract {
 }
 
 impl Oracle for ClientContract {
-    fn looks_at(&self, deed: Deed) -> bool {
-        matches!(deed, Deed::Polled | Deed::Resolved)
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        matches!(traffic, Traffic::Polled | Traffic::Resolved | Traffic::Served)
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
@@ -37,10 +37,15 @@ impl Oracle for ClientContract {
         self.incarnations.observe(moment, findings);
         match &event.kind {
             EventKind::RecordPolled { partition, offset, .. } => check_declared(moment, *partition, *offset, findings),
-            EventKind::RecordAcked { partition, sequence, .. }
-            | EventKind::RecordFailed { partition, sequence, .. }
+            EventKind::RecordAcked { partition, .. } => {
+                let Some(sender) = moment.records.senders.get(&event.node) else { return };
+                for (event, _, sequence) in moment.series.records() {
+                    check_outcome(event, *partition, sequence, sender.record(sequence), findings);
+                }
+            }
+            EventKind::RecordFailed { partition, sequence, .. }
             | EventKind::RecordUnknown { partition, sequence, .. } => {
-                check_outcome(moment, *partition, *sequence, findings);
+                check_outcome(event, *partition, *sequence, moment.records.record(event.node, *sequence), findings);
             }
             EventKind::OffsetServed { partition, offset, client, .. } => {
                 let told = self.told.entry((*client, *partition)).or_default();
@@ -69,20 +74,21 @@ fn check_declared(moment: &Moment, partition: Partition, offset: i64, findings: 
     if !moment.records.knows(client) || moment.world.partition(partition).is_none() {
         return;
     }
-    findings.fact();
-    if moment.subject.position.is_none() {
+    findings.facts(moment.series.count());
+    if moment.position.is_none() {
         let summary = format!("{partition}: {client} polled offset {offset} and never said where it begins");
         findings.raise(Charge::at(moment.event, Some(partition), "undeclared-position", summary));
     }
 }
 
-fn check_outcome(moment: &Moment, partition: Partition, sequence: u64, findings: &mut Findings) {
-    let producer = moment.event.node;
-    let Some(record) = moment.subject.record else { return };
+#[inline]
+fn check_outcome(event: &Event, partition: Partition, sequence: u64, record: Option<&Record>, findings: &mut Findings) {
+    let producer = event.node;
+    let Some(record) = record else { return };
     findings.fact();
     if record.outcome != Outcome::Pending {
         let summary = format!("{partition}: {producer} was told a second time what became of its record {sequence}");
-        let charge = Charge::at(moment.event, Some(partition), "resolved-twice", summary);
+        let charge = Charge::at(event, Some(partition), "resolved-twice", summary);
         findings.raise(charge.proven_by([record.sent, record.resolved]));
     }
 }

@@ -15,6 +15,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::{Batch, Held, PartitionFold, Replica, Term};
 use crate::judge::{Ending, Moment, Oracle};
 use crate::sparse::Slots;
+use crate::traffic::Traffic;
 
 /// A committed batch, and what committed it.
 #[derive(Clone, Copy)]
@@ -39,11 +40,8 @@ struct Committed {
 impl Committed {
     /// The commit that begins at `base`.
     fn find(&self, base: i64) -> Result<usize, usize> {
-        match self.commits.last() {
-            Some(last) if last.batch.base < base => Err(self.commits.len()),
-            Some(last) if last.batch.base == base => Ok(self.commits.len() - 1),
-            _ => self.commits.binary_search_by_key(&base, |commit| commit.batch.base),
-        }
+        let place = sorted::partition_point_near_end(&self.commits, |commit| commit.batch.base < base);
+        if self.commits.get(place).is_some_and(|commit| commit.batch.base == base) { Ok(place) } else { Err(place) }
     }
 }
 
@@ -53,6 +51,10 @@ pub(crate) struct CommittedDurability {
 }
 
 impl Oracle for CommittedDurability {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        matches!(traffic, Traffic::HighWatermarkMoved | Traffic::ProduceAcked)
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let fold = &moment.world.partitions[place];
@@ -294,9 +296,10 @@ fn check_read(ending: &Ending, fold: &PartitionFold, committed: &Committed, find
     let is_due = |commit: &&Commit| {
         !commit.batch.is_control() && commit.batch.base >= start && ending.records.is_before_checks(commit.by)
     };
+    let mut next = 0;
     for commit in committed.commits.iter().filter(is_due) {
         findings.fact();
-        let next = offsets.partition_point(|offset| *offset < commit.batch.base);
+        next += offsets[next..].iter().take_while(|offset| **offset < commit.batch.base).count();
         if offsets.get(next).is_none_or(|offset| *offset >= commit.batch.end()) {
             let summary = format!(
                 "{}: a reader from start to end got no record of the committed batch at offset {} of epoch {}",

@@ -16,11 +16,11 @@ use std::collections::VecDeque;
 
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::fold::{Held, Replica};
 use crate::judge::{Moment, Oracle};
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 
 /// Commits of one partition that are remembered.
 const REMEMBERED: usize = 256;
@@ -82,8 +82,8 @@ pub(crate) struct GroupOffsets {
 }
 
 impl Oracle for GroupOffsets {
-    fn looks_at(&self, deed: Deed) -> bool {
-        deed == Deed::Polled
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Polled
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
@@ -325,7 +325,7 @@ impl GroupOffsets {
 
     /// Follows what a member of a group is given.
     fn follow(&mut self, moment: &Moment) {
-        let event = moment.event;
+        let event = moment.series.last();
         match &event.kind {
             EventKind::RecordPolled { partition, offset, .. } => {
                 let Some(reach) = self.reaches.get_mut(&(event.node, *partition)) else { return };

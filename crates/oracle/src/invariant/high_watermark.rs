@@ -15,6 +15,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::{Difference, Matched, PartitionFold, Replica, Role};
 use crate::judge::{Moment, Oracle};
 use crate::sparse::Slots;
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct HighWatermark {
@@ -22,6 +23,10 @@ pub(crate) struct HighWatermark {
 }
 
 impl Oracle for HighWatermark {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::HighWatermarkMoved
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let fold = &moment.world.partitions[place];

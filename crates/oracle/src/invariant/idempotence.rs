@@ -14,11 +14,16 @@ use crate::judge::{Ending, Moment, Oracle};
 use crate::records::Outcome;
 use crate::sparse::Table;
 use crate::stored::{Found, Stored};
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Idempotence;
 
 impl Oracle for Idempotence {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Appended
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let fold = &moment.world.partitions[place];
@@ -51,8 +56,8 @@ fn next_sequence(last: &Batch) -> i32 {
 }
 
 fn check_append(moment: &Moment, fold: &PartitionFold, replica: &Replica, batch: &Batch, findings: &mut Findings) {
-    let known = replica.log.range(replica.log.start, batch.base);
-    let mut earlier = known.iter().rev().filter(|old| old.producer_id == batch.producer_id && !old.is_control());
+    let mut earlier =
+        replica.log.back_from(batch.base).filter(|old| old.producer_id == batch.producer_id && !old.is_control());
     // After a power loss nobody may know what the producer sent last.
     let Some(last) = earlier.next().filter(|last| replica.log.is_known_from(last.end())) else { return };
     let expected = match batch.producer_epoch.cmp(&last.producer_epoch) {
@@ -107,18 +112,19 @@ fn check_duplicate(
 
 /// An acknowledged record that is in the log must (also) be where it was said to be.
 fn check_acked_offsets(ending: &Ending, read: &Stored, findings: &mut Findings) {
-    let mut idempotent: Table<Name, bool> = Table::default();
-    let mut is_judged = |found: &&Found| {
-        let is_idempotent = || ending.context.clients.get(&found.producer).is_some_and(|facts| facts.idempotent);
-        let is_acked = found.record.is_some_and(|it| it.outcome == Outcome::Acked && it.offset >= 0);
-        is_acked && *idempotent.entry(found.producer).or_insert_with(is_idempotent)
+    let is_idempotent = |producer: Name| ending.context.clients.get(&producer).is_some_and(|facts| facts.idempotent);
+    if read.survey.is_regular() {
+        return findings.facts(read.survey.count(is_idempotent));
+    }
+    let is_judged = |found: &&Found| {
+        found.record.is_some_and(|it| it.outcome == Outcome::Acked && it.offset >= 0) && is_idempotent(found.producer)
     };
     // The offset where each record was read: its own, if it is there too.
     let mut copies: Table<(Name, u64), Found> = Table::default();
     let mut singles = Vec::new();
-    for found in read.found.iter().filter(|found| is_judged(found)) {
+    for found in read.found().iter().filter(is_judged) {
         let is_there = found.record.is_some_and(|record| record.offset == found.offset);
-        if read.ascends {
+        if read.survey.ascends {
             findings.fact();
             singles.extend((!is_there).then_some(*found));
         } else {

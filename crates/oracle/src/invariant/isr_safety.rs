@@ -14,6 +14,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::{Decision, PartitionFold, Replica, Role};
 use crate::judge::{Moment, Oracle};
 use crate::sparse::Slots;
+use crate::traffic::Traffic;
 
 /// A stored state: version, leader epoch, ISR.
 #[derive(Clone, Copy)]
@@ -30,6 +31,10 @@ pub(crate) struct IsrSafety {
 }
 
 impl Oracle for IsrSafety {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::HighWatermarkMoved
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let fold = &moment.world.partitions[place];

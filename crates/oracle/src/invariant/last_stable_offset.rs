@@ -13,6 +13,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::World;
 use crate::judge::{Ending, Moment, Oracle};
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 
 /// The transactions that are open in a partition's log, by producer id: the offset of the first record, and the event that says so.
 type Open = Map<i64, (i64, EventId)>;
@@ -39,6 +40,10 @@ pub(crate) struct LastStableOffset {
 }
 
 impl Oracle for LastStableOffset {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        matches!(traffic, Traffic::Appended | Traffic::Served)
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         if let EventKind::TransactionStored { producer_id, state, partitions, .. } = &moment.event.kind
             && !moment.world.is_of_former_coordinator(moment.event)

@@ -21,11 +21,11 @@ use super::outage::Outages;
 use super::progress::Progress;
 use super::rebalance::Rebalances;
 use super::withheld::Withheld;
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::fold::{PartitionFold, World};
 use crate::judge::{Ending, Moment, Oracle};
 use crate::records::{Outcome, Record, Records};
+use crate::traffic::Traffic;
 use crate::{Context, Excuse};
 
 /// A producer that has waited longer than this is no longer just at work, ns.
@@ -52,14 +52,14 @@ pub(crate) struct Liveness {
 
 impl Oracle for Liveness {
     /// Its bounds are over whatever happens next.
-    fn looks_at(&self, _: Deed) -> bool {
+    fn looks_at(&self, _: Traffic) -> bool {
         true
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let event = moment.event;
-        self.outages.observe(event, (moment.world, moment.records), moment.context, findings);
-        self.progress.observe(event);
+        self.outages.observe(moment.series, (moment.world, moment.records), moment.context, findings);
+        self.progress.observe(moment.series.last());
         self.rebalances.observe(event, moment.context, findings);
         self.withheld.observe(event);
         match event.kind {

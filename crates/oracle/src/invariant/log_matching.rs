@@ -15,6 +15,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::{Batch, Difference, Held, Matched, PartitionFold, Replica, appended};
 use crate::judge::{Moment, Oracle};
 use crate::sparse::Slots;
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct LogMatching {
@@ -22,6 +23,10 @@ pub(crate) struct LogMatching {
 }
 
 impl Oracle for LogMatching {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        matches!(traffic, Traffic::Appended | Traffic::HighWatermarkMoved)
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let fold = &moment.world.partitions[place];

@@ -12,11 +12,16 @@ use trace::{EventKind, Partition};
 use crate::finding::{Charge, Findings, ScannedReplica};
 use crate::fold::{Batch, Held, Replica, appended};
 use crate::judge::{Ending, Moment, Oracle};
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct LogShape;
 
 impl Oracle for LogShape {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Appended
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let Some(replica) = moment.world.replica(place, moment.event.node).filter(|replica| replica.loaded) else {

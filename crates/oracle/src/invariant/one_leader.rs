@@ -11,6 +11,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::Role;
 use crate::judge::{Moment, Oracle};
 use crate::sparse::Slots;
+use crate::traffic::Traffic;
 
 /// Who was made, became, and acted as leader in an epoch, each with the event that first told; 0 is nobody.
 #[derive(Clone, Copy, Default)]
@@ -27,6 +28,10 @@ pub(crate) struct OneLeader {
 }
 
 impl Oracle for OneLeader {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Appended
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let event = moment.event;

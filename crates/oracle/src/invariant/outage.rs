@@ -6,7 +6,7 @@
 //! How long it may take after that is bounded here: requests that were lost before must time out first.
 
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, Name, Partition, Phase, QuorumRole, ZabRole, broker_id};
+use trace::{Event, EventId, EventKind, Name, Partition, Phase, QuorumRole, Series, ZabRole, broker_id};
 
 use super::former::holds_up;
 use crate::Context;
@@ -78,11 +78,12 @@ struct Change {
 impl Outages {
     pub fn observe(
         &mut self,
-        event: &Event,
+        series: Series<'_>,
         (world, records): (&World, &Records),
         context: &Context,
         findings: &mut Findings,
     ) {
+        let event = series.first();
         // Oracles see the world as it was before an event. What one instant changed, such as a thousand new partitions, is looked at once.
         if let Some(change) = self.changed.take_if(|change| change.at < event.at) {
             self.look(change, world, context);
@@ -97,7 +98,7 @@ impl Outages {
             }
             self.report(event, (world, records), context, findings);
         }
-        self.follow(event, context);
+        self.follow(series, context);
         match effect(&event.kind) {
             Effect::None => {}
             Effect::On(partition) => self.change(event, Some(partition)),
@@ -114,7 +115,8 @@ impl Outages {
         self.changed = Some(Change { at: event.at, event: event.id, only });
     }
 
-    fn follow(&mut self, event: &Event, context: &Context) {
+    fn follow(&mut self, series: Series<'_>, context: &Context) {
+        let event = series.last();
         let client = event.node;
         match &event.kind {
             EventKind::ZabRoleChanged { role, .. } => drop(self.members.insert(client, *role)),
@@ -152,21 +154,21 @@ impl Outages {
             }
             EventKind::RecordAcked { partition, .. } => {
                 let progress = Since { at: event.at, event: event.id, reported: false };
-                self.resolve(client, *partition, Some(progress));
+                self.resolve(client, *partition, series.count(), Some(progress));
             }
             EventKind::ProduceRefused { partition, .. } => {
                 self.refused.insert(*partition, (event.at, event.id));
             }
             EventKind::RecordFailed { partition, .. } | EventKind::RecordUnknown { partition, .. } => {
-                self.resolve(client, *partition, None);
+                self.resolve(client, *partition, 1, None);
             }
             _ => {}
         }
     }
 
-    fn resolve(&mut self, client: Name, partition: Partition, progress: Option<Since>) {
+    fn resolve(&mut self, client: Name, partition: Partition, count: usize, progress: Option<Since>) {
         if let Some(waiting) = self.waiting.get_mut(&(client, partition)) {
-            waiting.pending = waiting.pending.saturating_sub(1);
+            waiting.pending = waiting.pending.saturating_sub(count as u64);
             waiting.progress = progress.unwrap_or(waiting.progress);
         }
     }

@@ -11,6 +11,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::{Held, appended};
 use crate::judge::{Moment, Oracle};
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct ProducerFencing {
@@ -42,6 +43,10 @@ impl ProducerFencing {
 }
 
 impl Oracle for ProducerFencing {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Appended
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         if let EventKind::TransactionBegan { id } = &moment.event.kind {
             self.check_turns(moment, *id, findings);

@@ -13,6 +13,7 @@ use trace::EventKind;
 use crate::finding::{Charge, Findings};
 use crate::judge::{Moment, Oracle};
 use crate::sparse::{Slots, Table};
+use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Recovery {
@@ -21,6 +22,10 @@ pub(crate) struct Recovery {
 }
 
 impl Oracle for Recovery {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::ProduceAcked
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         let event = moment.event;

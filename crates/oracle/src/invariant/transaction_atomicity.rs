@@ -6,12 +6,12 @@
 
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
-use crate::deed::Deed;
 use crate::finding::{Charge, Findings};
 use crate::fold::Fate;
 use crate::judge::{Ending, Moment, Oracle};
 use crate::records::{Outcome, Record};
 use crate::sparse::Table;
+use crate::traffic::Traffic;
 
 /// A transaction as its producer has it.
 struct Told {
@@ -32,8 +32,8 @@ pub(crate) struct TransactionAtomicity {
 }
 
 impl Oracle for TransactionAtomicity {
-    fn looks_at(&self, deed: Deed) -> bool {
-        deed == Deed::Sent
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Sent
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {

@@ -13,6 +13,7 @@ use crate::finding::{Charge, Findings};
 use crate::fold::LossCause;
 use crate::judge::{Moment, Oracle};
 use crate::sparse::Slots;
+use crate::traffic::Traffic;
 
 /// A batch as it was served first.
 #[derive(Clone, Copy)]
@@ -31,6 +32,10 @@ pub(crate) struct Visibility {
 }
 
 impl Oracle for Visibility {
+    fn looks_at(&self, traffic: Traffic) -> bool {
+        traffic == Traffic::Served
+    }
+
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let Some(place) = moment.place else { return };
         if let EventKind::BecameLeader { .. } = &moment.event.kind {

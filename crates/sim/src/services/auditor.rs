@@ -7,7 +7,7 @@ use client::PolledRecord;
 use host::{Address, Host};
 use oracle::FreshRead;
 use scenario::{Core, Plan, Topic};
-use trace::{Name, Partition};
+use trace::Partition;
 
 use super::{SharedLedger, bootstrap};
 
@@ -39,18 +39,13 @@ fn sources(plan: &Plan, all: Vec<Address>) -> Vec<Vec<Address>> {
     }
 }
 
-/// What oracles ask of a record that was read: its offset, its producer and the producer's number of it.
-fn identity(record: &PolledRecord) -> (i64, Name, u64) {
-    (record.offset, record.producer, record.sequence)
-}
-
 /// Reads every partition: all at once, and those alone that do not come to their end so.
 pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger) {
     let partitions = ledger.to_read.borrow().clone();
     let mut sources: Vec<_> =
         sources(plan, ledger.addresses(plan)).into_iter().map(|it| (it, BTreeMap::new())).collect();
     for (source, read) in &mut sources {
-        *read = client::read_together_as(&host, source.clone(), &partitions, SILENCE, identity).await;
+        *read = client::read_identities(&host, source.clone(), &partitions, SILENCE).await;
     }
     for partition in partitions {
         let mut reads = Vec::new();
@@ -59,7 +54,7 @@ pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger) {
                 Some(records) => (records, None),
                 None => {
                     let (records, error) = client::read_far(&host, source.clone(), partition, PATIENCE).await;
-                    (records.iter().map(identity).collect(), error)
+                    (records.iter().map(PolledRecord::identity).collect(), error)
                 }
             };
             reads.push(FreshRead { partition, records, error: error.map(|error| error.to_string()) });

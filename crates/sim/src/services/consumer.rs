@@ -33,7 +33,7 @@ pub async fn consume(
         let work = Duration::from_nanos(consumer.process.nanos());
         host.spawn("calls", direct::serve(host.clone(), consumer.name.clone(), work, ledger.clone()));
     }
-    let kafka = Consumer::new(host.clone(), bootstrap(plan), config(&host, plan, consumer));
+    let kafka = Consumer::new(host.clone(), bootstrap(plan), config(&host, plan, consumer)).without_values();
     let service = Service { host, plan: consumer, ledger, kafka };
     match &consumer.group {
         None => service.read_alone().await,

@@ -184,12 +184,7 @@ async fn answer(
         let Some(Call { correlation, sequence, key, caller }) = Call::decode(&frame.bytes) else { return Ok(()) };
         let index = host.name().as_str().rsplit('-').next().and_then(|index| index.parse().ok()).unwrap_or(0);
         let partition = Partition::new(consumer, index);
-        let offset = {
-            let mut taken = ledger.next.borrow_mut();
-            let next = taken.entry(host.name()).or_default();
-            *next += 1;
-            (*next - 1) as i64
-        };
+        let offset = ledger.take_number(host) as i64;
         let (producer, leader_epoch) = (caller, 0);
         let polled = EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key };
         let polled = host.emit(frame.cause, polled);

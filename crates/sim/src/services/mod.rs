@@ -47,7 +47,7 @@ pub struct Ledger {
     /// Whether producers should stop.
     pub stop_producing: Cell<bool>,
     /// The next record's number of each producing node.
-    pub next: RefCell<Map<Name, u64>>,
+    next: RefCell<Map<Name, Rc<Cell<u64>>>>,
     /// How long consumers work on a record while a fault slows them.
     pub pace: RefCell<Map<Name, Duration>>,
     /// Services whose process gave up, for their supervisor.
@@ -94,11 +94,14 @@ impl Ledger {
     }
 
     /// The number of a node's next record.
+    pub fn next_number(&self, host: &Host) -> Rc<Cell<u64>> {
+        self.next.borrow_mut().entry(host.name()).or_default().clone()
+    }
+
+    /// Takes that number.
     pub fn take_number(&self, host: &Host) -> u64 {
-        let mut all = self.next.borrow_mut();
-        let next = all.entry(host.name()).or_default();
-        *next += 1;
-        *next - 1
+        let next = self.next_number(host);
+        next.replace(next.get() + 1)
     }
 
     /// Works on one record: as long as the service needs, or as a fault makes it need.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use broker::Flaw;
 use client::{Delivery, Outcome, Producer, ProducerConfig, ProducerFlaws, Record};
 use host::Host;
-use scenario::{Config, Plan};
+use scenario::{Config, Plan, Renderer};
 use tokio::sync::mpsc::UnboundedReceiver;
 use trace::Name;
 
@@ -36,20 +36,21 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, place: usize, index: u32, ledg
         _ => None,
     };
     let interval = Duration::from_nanos(producer.rate.interval().nanos());
+    let mut source = Source { topic: Name::new(&producer.topic), renderer: producer.renderer(plan.seed, index) };
     let began = host.now();
-    let first = ledger.next.borrow().get(&host.name()).copied().unwrap_or(0);
+    let next = ledger.next_number(&host);
+    let first = next.get();
     for n in first.. {
         let due = interval * u32::try_from(n - first).expect("a run sends fewer than 2^32 records");
         host.sleep_until(began + due).await;
         if ledger.stop_producing.get() {
             break;
         }
-        ledger.next.borrow_mut().insert(host.name(), n + 1);
+        next.set(n + 1);
         match &publish {
             Publish::ToKafka(kafka) => {
-                send_again(kafka, outcomes.as_mut(), |n| record(plan, producer, index, n)).await;
-                let record = record(plan, producer, index, n);
-                if publish_one(kafka, record, transacting.as_mut()).await.is_err() {
+                send_again(kafka, outcomes.as_mut(), &mut source).await;
+                if publish_one(kafka, &mut source, n, transacting.as_mut()).await.is_err() {
                     return ledger.give_up(&host);
                 }
             }
@@ -68,7 +69,7 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, place: usize, index: u32, ledg
             return ledger.give_up(&host);
         }
         kafka.flush().await;
-        while send_again(kafka, outcomes.as_mut(), |n| record(plan, producer, index, n)).await {
+        while send_again(kafka, outcomes.as_mut(), &mut source).await {
             kafka.flush().await;
             host.sleep(PAUSE).await;
         }
@@ -88,11 +89,7 @@ enum Publish {
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Sends again what Kafka's producer has given up since the last time, if the service does that. Returns whether there was any.
-async fn send_again(
-    kafka: &Producer,
-    outcomes: Option<&mut UnboundedReceiver<Delivery>>,
-    record: impl Fn(u64) -> Record,
-) -> bool {
+async fn send_again(kafka: &Producer, outcomes: Option<&mut UnboundedReceiver<Delivery>>, source: &mut Source) -> bool {
     let Some(outcomes) = outcomes else { return false };
     // What is refused at once is reported at once: it waits for the next time.
     let since: Vec<Delivery> = std::iter::from_fn(|| outcomes.try_recv().ok()).collect();
@@ -100,20 +97,23 @@ async fn send_again(
     let mut any = false;
     for delivery in given_up {
         any = true;
-        // If that fails as well, an event records it.
-        let _ = kafka.send(record(delivery.sequence)).await;
+        source.send(kafka, delivery.sequence).await;
     }
     any
 }
 
-async fn publish_one(kafka: &Producer, record: Record, transacting: Option<&mut Transacting>) -> Result<(), Over> {
+async fn publish_one(
+    kafka: &Producer,
+    source: &mut Source,
+    n: u64,
+    transacting: Option<&mut Transacting>,
+) -> Result<(), Over> {
     let Some(transacting) = transacting else {
-        // A refused record is told by its event; a service that publishes mails goes on with the next.
-        let _ = kafka.send(record).await;
+        source.send(kafka, n).await;
         return Ok(());
     };
     transacting.before(kafka)?;
-    let _ = kafka.send(record).await;
+    source.send(kafka, n).await;
     transacting.after(kafka).await
 }
 
@@ -138,8 +138,19 @@ pub(super) fn kafka(host: &Host, plan: &Plan, name: &str, config: &Config, id: O
     Producer::new(host.clone(), bootstrap(plan), config)
 }
 
-fn record(plan: &Plan, producer: &scenario::Producer, index: u32, n: u64) -> Record {
-    let rendered = producer.render(plan.seed, index, n);
-    // The client itself adds the record's identity, as a header.
-    Record::new(Name::new(&producer.topic), n).key(rendered.key).value(rendered.value)
+/// Where a service's records come from.
+struct Source {
+    topic: Name,
+    renderer: Renderer,
+}
+
+impl Source {
+    /// Hands record `n` over. The client adds its identity, as a header.
+    async fn send(&mut self, kafka: &Producer, n: u64) {
+        let (key, value) = self.renderer.render(n);
+        if !kafka.try_send(self.topic, n, key, value) {
+            // An event records a refusal, and the service goes on with the next record.
+            let _ = Box::pin(kafka.send(Record::new(self.topic, n).key(key.to_vec()).value(value.to_vec()))).await;
+        }
+    }
 }

@@ -50,6 +50,7 @@ impl BatchHeader {
     ///
     /// # Errors
     /// If there are fewer than 61 bytes, the magic is not 2 or the length cannot hold a header. The CRC is not checked.
+    #[inline]
     pub fn parse(bytes: &[u8]) -> Result<Self, BatchError> {
         // The magic comes before the length check: an old message set may be shorter than a header, and should be
         // named for what it is.
@@ -191,7 +192,7 @@ pub(super) fn whole<'a>(header: &BatchHeader, bytes: &'a [u8]) -> Result<&'a [u8
 
 /// CRC-32C of a whole batch.
 pub(super) fn crc(batch: &[u8]) -> u32 {
-    crc32c::crc32c(&batch[ATTRIBUTES..])
+    crc_fast::crc32_iscsi(&batch[ATTRIBUTES..])
 }
 
 /// Stores the CRC of a whole batch in its header.

@@ -20,7 +20,7 @@ pub use header::{BatchHeader, HEADER_LENGTH, LOG_OVERHEAD, NO_SEQUENCE, incremen
 pub use marker::{EndTransactionMarker, MarkerKind};
 pub use patch::{relocated, set_append_time, set_base_offset, set_leader_epoch};
 pub use recompress::recompressed;
-pub use records::{Header, Record, Records, record_iterator, records};
+pub use records::{Header, Record, RecordView, Records, record_iterator, records};
 pub use split::{Batch, Batches, batches};
 
 use thiserror::Error;

@@ -5,7 +5,7 @@ use kafka_protocol::protocol::StrBytes;
 
 use super::header::whole;
 use super::{BatchError, BatchHeader, HEADER_LENGTH};
-use crate::codec::Reader;
+use crate::cursor::Cursor;
 
 /// A record's key and value share the memory of its (inflated) batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,7 +35,7 @@ const SMALLEST_RECORD: usize = 7;
 pub fn records(batch: &Bytes) -> Result<Vec<Record>, BatchError> {
     let iterator = record_iterator(batch)?;
     // The declared count is only a wish until the bytes prove it.
-    let mut records = Vec::with_capacity((iterator.left as usize).min(iterator.reader.remaining() / SMALLEST_RECORD));
+    let mut records = Vec::with_capacity((iterator.left as usize).min(iterator.body.len() / SMALLEST_RECORD));
     for record in iterator {
         records.push(record?);
     }
@@ -51,14 +51,15 @@ pub fn record_iterator(batch: &Bytes) -> Result<Records, BatchError> {
     let length = whole(&header, batch)?.len();
     let left = u32::try_from(header.record_count).map_err(|_| BatchError::Records("negative record count"))?;
     let body = header.compression()?.inflate(batch.slice(HEADER_LENGTH..length))?;
-    Ok(Records { header, reader: Reader::new(body), left, done: false })
+    Ok(Records { header, body, position: 0, left, done: false })
 }
 
 /// See [`record_iterator`].
 #[derive(Debug, Clone)]
 pub struct Records {
     header: BatchHeader,
-    reader: Reader,
+    body: Bytes,
+    position: usize,
     left: u32,
     done: bool,
 }
@@ -67,59 +68,124 @@ impl Iterator for Records {
     type Item = Result<Record, BatchError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.done {
-            return None;
-        }
-        if self.left == 0 {
-            self.done = true;
-            return (self.reader.remaining() > 0).then_some(Err(BatchError::Records("bytes after the last record")));
-        }
-        self.left -= 1;
-        let record = self.record();
-        self.done = record.is_err();
-        Some(record)
+        Some(self.next_view()?.map(|view| view.to_record()))
     }
 }
 
 impl Records {
-    fn record(&mut self) -> Result<Record, BatchError> {
-        let length = usize::try_from(self.reader.varint()?).map_err(|_| BatchError::Records("negative length"))?;
-        let end = self.reader.remaining().checked_sub(length).ok_or(BatchError::Records("record beyond its batch"))?;
-        let reader = &mut self.reader;
-        reader.i8()?;
-        let timestamp_delta = reader.varlong()?;
-        let offset_delta = reader.varint()?;
-        let key = reader.varint_bytes()?;
-        let value = reader.varint_bytes()?;
-        let headers = headers(reader)?;
-        if reader.remaining() != end {
-            return Err(BatchError::Records("record of another length than declared"));
+    /// The next record, checked like any other and left where it is.
+    #[inline(always)]
+    pub fn next_view(&mut self) -> Option<Result<RecordView<'_>, BatchError>> {
+        if self.done {
+            return None;
         }
-        let timestamp = if self.header.is_log_append_time() {
-            self.header.max_timestamp
-        } else {
-            self.header.base_timestamp.saturating_add(timestamp_delta)
-        };
-        let offset = self.header.base_offset.saturating_add(i64::from(offset_delta));
-        Ok(Record { offset, timestamp, key, value, headers })
+        let mut rest = Cursor(&self.body[self.position..]);
+        if self.left == 0 {
+            self.done = true;
+            return (!rest.0.is_empty()).then_some(Err(BatchError::Records("bytes after the last record")));
+        }
+        self.left -= 1;
+        let view = RecordView::read(&self.header, &self.body, &mut rest);
+        (self.position, self.done) = (self.body.len() - rest.0.len(), view.is_err());
+        Some(view)
     }
 }
 
-/// More may be a lie: memory for them is taken when they are there.
-const FEW_HEADERS: usize = 16;
+/// A [`Record`] that borrows from its batch.
+#[derive(Debug, Clone, Copy)]
+pub struct RecordView<'a> {
+    /// See [`Record::offset`].
+    pub offset: i64,
+    /// See [`Record::timestamp`].
+    pub timestamp: i64,
+    key: Option<&'a [u8]>,
+    value: Option<&'a [u8]>,
+    headers: Cursor<'a>,
+    body: &'a Bytes,
+}
 
-fn headers(reader: &mut Reader) -> Result<Vec<Header>, BatchError> {
-    let count = usize::try_from(reader.varint()?).map_err(|_| BatchError::Records("negative header count"))?;
+impl<'a> RecordView<'a> {
+    #[inline(always)]
+    fn read(batch: &BatchHeader, body: &'a Bytes, rest: &mut Cursor<'a>) -> Result<RecordView<'a>, BatchError> {
+        let length = usize::try_from(rest.varint()?).map_err(|_| BatchError::Records("negative length"))?;
+        let end = rest.0.len().checked_sub(length).ok_or(BatchError::Records("record beyond its batch"))?;
+        let _attributes = rest.take(1)?;
+        let (timestamp_delta, offset_delta) = (rest.varlong()?, rest.varint()?);
+        let (key, value) = (rest.varint_bytes()?, rest.varint_bytes()?);
+        let headers = headers(rest)?;
+        if rest.0.len() != end {
+            return Err(BatchError::Records("record of another length than declared"));
+        }
+        let timestamp = if batch.is_log_append_time() {
+            batch.max_timestamp
+        } else {
+            batch.base_timestamp.saturating_add(timestamp_delta)
+        };
+        let offset = batch.base_offset.saturating_add(i64::from(offset_delta));
+        Ok(RecordView { offset, timestamp, key, value, headers, body })
+    }
+
+    /// Its key, sharing the batch's memory.
+    #[inline]
+    pub fn key(&self) -> Option<Bytes> {
+        self.key.map(|key| self.body.slice_ref(key))
+    }
+
+    /// Its value, sharing the batch's memory.
+    pub fn value(&self) -> Option<Bytes> {
+        self.value.map(|value| self.body.slice_ref(value))
+    }
+
+    /// Its headers, in order.
+    pub fn headers(&self) -> Vec<Header> {
+        let shared = |bytes: &[u8]| self.body.slice_ref(bytes);
+        self.borrowed_headers().map(|(key, value)| (text(shared(key)), value.map(shared))).collect()
+    }
+
+    /// The value of its last header with this key.
+    #[inline]
+    pub fn last_header(&self, wanted: &str) -> Option<&'a [u8]> {
+        self.borrowed_headers().filter(|(key, _)| *key == wanted.as_bytes()).last()?.1
+    }
+
+    /// All of it, sharing the batch's memory.
+    pub fn to_record(&self) -> Record {
+        Record {
+            offset: self.offset,
+            timestamp: self.timestamp,
+            key: self.key(),
+            value: self.value(),
+            headers: self.headers(),
+        }
+    }
+
+    #[inline]
+    fn borrowed_headers(&self) -> impl Iterator<Item = BorrowedHeader<'a>> + use<'a> {
+        let mut rest = self.headers;
+        std::iter::from_fn(move || if rest.0.is_empty() { None } else { header(&mut rest).ok() })
+    }
+}
+
+type BorrowedHeader<'a> = (&'a [u8], Option<&'a [u8]>);
+
+/// Checks a record's headers; returns their bytes.
+#[inline(always)]
+fn headers<'a>(rest: &mut Cursor<'a>) -> Result<Cursor<'a>, BatchError> {
+    let count = usize::try_from(rest.varint()?).map_err(|_| BatchError::Records("negative header count"))?;
+    let all = rest.0;
     // A header takes at least two bytes.
-    if count > reader.remaining() / 2 {
+    if count > all.len() / 2 {
         return Err(BatchError::Records("more headers than bytes"));
     }
-    let mut headers = Vec::with_capacity(count.min(FEW_HEADERS));
     for _ in 0..count {
-        let key = reader.varint_bytes()?.ok_or(BatchError::Records("null header key"))?;
-        headers.push((text(key), reader.varint_bytes()?));
+        header(rest)?;
     }
-    Ok(headers)
+    Ok(Cursor(&all[..all.len() - rest.0.len()]))
+}
+
+#[inline(always)]
+fn header<'a>(rest: &mut Cursor<'a>) -> Result<BorrowedHeader<'a>, BatchError> {
+    Ok((rest.varint_bytes()?.ok_or(BatchError::Records("null header key"))?, rest.varint_bytes()?))
 }
 
 fn text(bytes: Bytes) -> StrBytes {

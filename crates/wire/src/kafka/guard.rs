@@ -19,21 +19,23 @@ use crate::codec::Malformed;
 pub(crate) fn decode<T: Decodable>(bytes: Bytes, version: i16, flexible: bool) -> Result<T, Malformed> {
     const UNREADABLE: Malformed = Malformed("the body does not match its schema");
     if !flexible {
-        let mut probe = Guarded { bytes: bytes.clone(), probing: true };
+        let mut probe = Guarded { whole: &bytes, bytes: &bytes, probing: true };
         T::decode(&mut probe, version).map_err(|_| UNREADABLE)?;
     }
-    T::decode(&mut Guarded { bytes, probing: false }, version).map_err(|_| UNREADABLE)
+    T::decode(&mut Guarded { whole: &bytes, bytes: &bytes, probing: false }, version).map_err(|_| UNREADABLE)
 }
 
 /// A tag may be a larger number than there are bytes left: `[100, 0]` is an empty field 100. No tag comes near this.
 const HIGHEST_TAG: usize = 128;
 
-struct Guarded {
-    bytes: Bytes,
+struct Guarded<'a> {
+    whole: &'a Bytes,
+    /// What is not read yet.
+    bytes: &'a [u8],
     probing: bool,
 }
 
-impl Guarded {
+impl Guarded<'_> {
     /// The unsigned varint that begins here, if a whole one does.
     fn peek_varint(&self) -> Option<u64> {
         let mut value = 0u64;
@@ -47,13 +49,13 @@ impl Guarded {
     }
 }
 
-impl Buf for Guarded {
+impl Buf for Guarded<'_> {
     fn remaining(&self) -> usize {
         self.bytes.len()
     }
 
     fn chunk(&self) -> &[u8] {
-        &self.bytes
+        self.bytes
     }
 
     fn advance(&mut self, count: usize) {
@@ -88,12 +90,14 @@ impl Buf for Guarded {
     }
 }
 
-impl ByteBuf for Guarded {
+impl ByteBuf for Guarded<'_> {
     fn peek_bytes(&mut self, range: std::ops::Range<usize>) -> Bytes {
-        self.bytes.slice(range)
+        self.whole.slice_ref(&self.bytes[range])
     }
 
     fn get_bytes(&mut self, size: usize) -> Bytes {
-        self.bytes.split_to(size)
+        let taken = self.peek_bytes(0..size);
+        self.advance(size);
+        taken
     }
 }

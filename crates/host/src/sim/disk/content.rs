@@ -1,21 +1,20 @@
 //! A file's bytes: what the page cache shows, and what would survive a power loss.
 
-use std::collections::BTreeMap;
+use std::cell::Ref;
 
 use bytes::Bytes;
 use rand::Rng;
+use sorted::Map;
 use trace::EventId;
 
 use super::super::Keep;
+use super::Data;
 use crate::Entropy;
 
 /// What the kernel writes back as one.
 pub(super) const PAGE: usize = 4096;
 /// What the device writes as one: a page can be torn between sectors.
 const SECTOR: usize = 512;
-
-/// From here on a file has room for four times its bytes when it grows.
-const LARGE: usize = 1 << 16;
 
 /// The durable bytes of a page that is dirty, shorter than a page where the durable file ends in it.
 type Image = Box<[u8]>;
@@ -24,10 +23,10 @@ type Image = Box<[u8]>;
 #[derive(Default)]
 pub(super) struct Content {
     /// What a process reads, faults aside.
-    data: Vec<u8>,
+    data: Data,
     durable_length: usize,
     /// Dirty pages and what they were when last captured by a sync.
-    dirty: BTreeMap<usize, Image>,
+    dirty: Map<usize, Image>,
     /// The dirty page written last: appending asks for it again and again.
     last_dirty: Option<usize>,
     /// What a sync in progress has captured.
@@ -37,7 +36,7 @@ pub(super) struct Content {
 }
 
 struct Syncing {
-    pages: BTreeMap<usize, Image>,
+    pages: Map<usize, Image>,
     length: usize,
 }
 
@@ -56,13 +55,28 @@ pub(super) struct Survivors {
 }
 
 impl Content {
+    /// The content of a new file.
+    pub fn new(data: Data) -> Content {
+        assert_eq!(data.len(), 0, "a new file is empty");
+        Content { data, ..Content::default() }
+    }
+
+    pub fn data(&self) -> &Data {
+        &self.data
+    }
+
+    /// Whether a fault may change what is read.
+    pub fn is_masked(&self) -> bool {
+        !self.masks.is_empty()
+    }
+
     pub fn len(&self) -> usize {
         self.data.len()
     }
 
     /// The data without faults.
-    pub fn pristine(&self) -> &[u8] {
-        &self.data
+    pub fn pristine(&self) -> Ref<'_, [u8]> {
+        self.data.bytes()
     }
 
     pub fn is_dirty(&self) -> bool {
@@ -72,11 +86,7 @@ impl Content {
     pub fn append(&mut self, bytes: &[u8]) -> usize {
         let position = self.data.len();
         self.touch(position, bytes.len());
-        // Room that no one writes to costs nothing. A file that grows has its bytes copied to new memory less often.
-        if position > LARGE && self.data.capacity() - position < bytes.len() {
-            self.data.reserve(3 * position + bytes.len());
-        }
-        self.data.extend_from_slice(bytes);
+        self.data.append(bytes);
         position
     }
 
@@ -84,23 +94,23 @@ impl Content {
         let end = position + bytes.len();
         self.touch(position, bytes.len());
         if end > self.data.len() {
-            self.data.resize(end, 0);
+            self.data.resize(end);
         }
-        self.data[position..end].copy_from_slice(bytes);
+        self.data.overwrite(position, bytes);
     }
 
     pub fn set_len(&mut self, length: usize) {
         if length < self.data.len() {
             self.touch(length, self.data.len() - length);
         }
-        self.data.resize(length, 0);
+        self.data.resize(length);
     }
 
     /// Returns what is read, and the faults that changed it.
     pub fn read(&self, position: u64, length: usize) -> (Bytes, Vec<EventId>) {
         let from = usize::try_from(position).unwrap_or(usize::MAX).min(self.data.len());
         let to = from.saturating_add(length).min(self.data.len());
-        let pristine = &self.data[from..to];
+        let pristine = &self.pristine()[from..to];
         if self.masks.is_empty() {
             return (Bytes::copy_from_slice(pristine), Vec::new());
         }
@@ -135,13 +145,10 @@ impl Content {
 
     fn keep_image(&mut self, page: usize) {
         self.last_dirty = Some(page);
-        if self.dirty.contains_key(&page) {
-            return;
-        }
+
         let captured = self.syncing.as_ref().map_or(self.durable_length, |syncing| syncing.length);
         let end = ((page + 1) * PAGE).min(captured).min(self.data.len());
-        let image = self.data.get(page * PAGE..end).unwrap_or_default();
-        self.dirty.insert(page, image.into());
+        self.dirty.entry(page).or_insert_with(|| self.data.bytes().get(page * PAGE..end).unwrap_or_default().into());
     }
 
     // ---- syncing
@@ -170,10 +177,10 @@ impl Content {
 
     /// The machine loses its power: `keep` of the unsynced pages survives.
     pub fn power_loss(&mut self, keep: Keep, entropy: &mut Entropy) -> Survivors {
-        let captured = self.syncing.take().map_or_else(BTreeMap::new, |syncing| syncing.pages);
+        let captured = self.syncing.take().map_or_else(Map::new, |syncing| syncing.pages);
         let dirty = std::mem::take(&mut self.dirty);
         self.last_dirty = None;
-        let current = std::mem::take(&mut self.data);
+        let current = self.data.bytes();
         let length = match keep {
             Keep::None => self.durable_length,
             Keep::All => current.len(),
@@ -181,7 +188,7 @@ impl Content {
         };
         let pages: std::collections::BTreeSet<usize> = captured.keys().chain(dirty.keys()).copied().collect();
         let mut survivors = Survivors::default();
-        let mut data = current.clone();
+        let mut data = current.to_vec();
         data.resize(length.max(current.len()), 0);
         for page in pages {
             let durable = captured.get(&page).or(dirty.get(&page)).expect("a page of either");
@@ -190,7 +197,14 @@ impl Content {
             if whole { survivors.kept += 1 } else { survivors.lost += 1 }
         }
         data.truncate(length);
-        self.data = data;
+        // A file that only lost its end goes on sharing its memory.
+        let is_shortened = current.starts_with(&data);
+        drop(current);
+        if is_shortened {
+            self.data.resize(length)
+        } else {
+            self.data = data.into()
+        }
         self.durable_length = length;
         survivors
     }
@@ -222,11 +236,11 @@ impl Content {
         let meant: Vec<u8> = bytes
             .iter()
             .enumerate()
-            .map(|(place, byte)| byte ^ self.data.get(position + place).unwrap_or(&0))
+            .map(|(place, byte)| byte ^ self.pristine().get(position + place).unwrap_or(&0))
             .collect();
         self.write(position, bytes);
         let there: Vec<u8> =
-            self.data[wrong..wrong + bytes.len()].iter().zip(bytes).map(|(old, new)| old ^ new).collect();
+            self.pristine()[wrong..wrong + bytes.len()].iter().zip(bytes).map(|(old, new)| old ^ new).collect();
         self.masks.push(Mask { fault, position, bytes: meant });
         self.masks.push(Mask { fault, position: wrong, bytes: there });
         true
@@ -307,7 +321,7 @@ mod tests {
         for keep in [Keep::None, Keep::All, Keep::Random] {
             let mut content = synced(&[7; 10_000]);
             assert_eq!(content.power_loss(keep, &mut entropy(1)), Survivors::default());
-            assert_eq!(content.pristine(), [7; 10_000]);
+            assert_eq!(*content.pristine(), [7; 10_000]);
         }
     }
 
@@ -319,7 +333,7 @@ mod tests {
         content.set_len(100);
         content.append(&[4; 50]);
         content.power_loss(Keep::None, &mut entropy(1));
-        assert_eq!(content.pristine(), [1; 9000]);
+        assert_eq!(*content.pristine(), [1; 9000]);
     }
 
     #[test]
@@ -331,7 +345,7 @@ mod tests {
         content.append(&[3; 10]);
         content.end_sync(true);
         content.power_loss(Keep::None, &mut entropy(1));
-        assert_eq!(content.pristine(), [2; 100]);
+        assert_eq!(*content.pristine(), [2; 100]);
     }
 
     #[test]
@@ -342,7 +356,7 @@ mod tests {
         content.write(0, &[3; 100]);
         content.end_sync(false);
         content.power_loss(Keep::None, &mut entropy(1));
-        assert_eq!(content.pristine(), [1; 100]);
+        assert_eq!(*content.pristine(), [1; 100]);
     }
 
     #[test]
@@ -353,7 +367,8 @@ mod tests {
             content.write(0, &[2; 4 * PAGE]);
             content.append(&[2; PAGE]);
             content.power_loss(Keep::Random, &mut entropy(seed));
-            let pages: Vec<&[u8]> = content.pristine().chunks(PAGE).collect();
+            let bytes = content.pristine();
+            let pages: Vec<&[u8]> = bytes.chunks(PAGE).collect();
             torn |= pages.iter().any(|page| page.contains(&1) && page.contains(&2));
             holes |= pages[0][0] == 1 && pages[1][0] == 2;
             zeros |= pages.len() == 5 && pages[4].contains(&0);
@@ -371,7 +386,7 @@ mod tests {
         let (read, faults) = content.read(0, 1000);
         assert_ne!(read, vec![0; 1000]);
         assert_eq!(faults, [fault]);
-        assert_eq!(content.pristine(), [0; 1000]);
+        assert_eq!(*content.pristine(), [0; 1000]);
         content.write(100, &[0; 10]);
         assert_eq!(content.read(0, 1000), (vec![0; 1000].into(), vec![]));
     }

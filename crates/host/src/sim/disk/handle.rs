@@ -7,6 +7,7 @@ use bytes::Bytes;
 
 use super::super::node::Process;
 use super::SimDisk;
+use super::content::Content;
 use super::device::{self, Target};
 use super::tree::{Directory, File, Item};
 use crate::disk::parent;
@@ -84,8 +85,8 @@ impl DiskHandle {
             (None, Open::Existing) => return Err(error(ErrorKind::NotFound, path)),
             (None, Open::Create | Open::New) => {
                 self.disk.check_space(path, 0)?;
-                let file = Rc::<File>::default();
-                file.linked.set(true);
+                let content = Content::new(self.process.world.namesakes.create(path));
+                let file = Rc::new(File { content: content.into(), linked: true.into() });
                 directory.link(name, Item::File(file.clone()));
                 file
             }
@@ -221,6 +222,17 @@ impl FileHandle {
         let (bytes, faults) = self.file.content.borrow().read(position, length);
         faults.into_iter().for_each(|fault| self.disk.hit(fault));
         Ok(bytes)
+    }
+
+    pub fn look_at<T>(&self, position: u64, length: usize, look: impl FnOnce(&[u8]) -> T) -> io::Result<T> {
+        let content = self.file.content.borrow();
+        if content.is_masked() {
+            return Ok(look(&self.read_at(position, length)?));
+        }
+        self.check()?;
+        let bytes = content.pristine();
+        let rest = usize::try_from(position).ok().and_then(|from| bytes.get(from..)).unwrap_or_default();
+        Ok(look(&rest[..length.min(rest.len())]))
     }
 
     pub fn len(&self) -> u64 {

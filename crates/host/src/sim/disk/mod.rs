@@ -2,6 +2,7 @@
 //! synced. Faults are an overlay on pristine data, and the disk outlives its node's processes.
 
 mod content;
+mod data;
 mod device;
 mod handle;
 mod tree;
@@ -18,6 +19,7 @@ use super::latency::Table;
 use super::world::Inner;
 use super::{DiskFault, Keep};
 use crate::Entropy;
+pub(crate) use data::{Data, Namesakes};
 use device::Device;
 pub(super) use device::{Timer, fire};
 pub(crate) use handle::{DiskHandle, FileHandle};
@@ -196,7 +198,7 @@ impl SimDisk {
         let mut fingerprint = Fingerprint::default();
         self.root.walk("", &mut |path, file| {
             fingerprint.bytes(path.as_bytes());
-            fingerprint.bytes(file.content.borrow().pristine());
+            fingerprint.bytes(&file.content.borrow().pristine());
         });
         fingerprint.finish()
     }

@@ -3,8 +3,8 @@
 use std::io;
 use std::rc::Rc;
 
-use super::SimDisk;
 use super::tree::{File, Item};
+use super::{Data, SimDisk};
 use crate::Entry;
 
 /// A node's disk, to look at only: what is in its page cache, with faults or without.
@@ -44,6 +44,10 @@ impl DiskView {
     /// `NotFound`, `IsADirectory`.
     pub fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         Ok(self.file(path)?.content.borrow().pristine().to_vec())
+    }
+
+    pub(crate) fn data(&self, path: &str) -> io::Result<Data> {
+        Ok(self.file(path)?.content.borrow().data().clone())
     }
 
     /// A file's content as its process would read it: with rotten bits and misdirected writes.

@@ -1,0 +1,129 @@
+//! Values in the order of their deadlines. Cancelling one takes constant time: most timers are timeouts that never fire.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+/// Deadlines within this time have a small heap of their own, ns: they would pass every timeout on their way to the top.
+const SOON: u64 = 20_000_000;
+/// Cancelled keys that may stay in the heaps, beyond one per timer.
+const SLACK: usize = 64;
+
+/// A timer's place: its deadline, then the order of insertion.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Key {
+    deadline: u64,
+    sequence: u64,
+    slot: usize,
+}
+
+/// A timer's value, with the sequence of its key.
+type Slot<T> = Option<(u64, T)>;
+
+/// See the module.
+pub(super) struct Timers<T> {
+    /// What is due soon, and the rest. The top of each is never cancelled.
+    heaps: [BinaryHeap<Reverse<Key>>; 2],
+    slots: Vec<Slot<T>>,
+    free: Vec<usize>,
+    sequence: u64,
+}
+
+impl<T> Default for Timers<T> {
+    fn default() -> Timers<T> {
+        Timers { heaps: Default::default(), slots: Vec::new(), free: Vec::new(), sequence: 0 }
+    }
+}
+
+impl<T> Timers<T> {
+    pub fn insert(&mut self, now: u64, deadline: u64, value: T) -> Key {
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            self.slots.len() - 1
+        });
+        self.sequence += 1;
+        self.slots[slot] = Some((self.sequence, value));
+        let key = Key { deadline, sequence: self.sequence, slot };
+        self.heaps[usize::from(deadline.saturating_sub(now) > SOON)].push(Reverse(key));
+        key
+    }
+
+    /// The value of a timer that has neither fired nor been removed.
+    pub fn get(&self, key: Key) -> Option<&T> {
+        value(&self.slots, key)
+    }
+
+    /// Takes a timer out, unless it is gone.
+    pub fn remove(&mut self, key: Key) -> Option<T> {
+        let (_, removed) = self.slots.get_mut(key.slot)?.take_if(|(sequence, _)| *sequence == key.sequence)?;
+        self.free.push(key.slot);
+        let is_live = |key: &Reverse<Key>| value(&self.slots, key.0).is_some();
+        for heap in &mut self.heaps {
+            if heap.len() > 2 * (self.slots.len() - self.free.len()) + SLACK {
+                heap.retain(is_live);
+            }
+            while heap.peek().is_some_and(|key| !is_live(key)) {
+                heap.pop();
+            }
+        }
+        Some(removed)
+    }
+
+    /// The earliest deadline.
+    pub fn next_deadline(&self) -> Option<u64> {
+        self.first().map(|key| key.deadline)
+    }
+
+    /// Takes out the first timer, if it is due.
+    pub fn pop_due(&mut self, now: u64) -> Option<T> {
+        self.remove(self.first().filter(|key| key.deadline <= now)?)
+    }
+
+    fn first(&self) -> Option<Key> {
+        self.heaps[0].peek().max(self.heaps[1].peek()).map(|key| key.0)
+    }
+}
+
+fn value<T>(slots: &[Slot<T>], key: Key) -> Option<&T> {
+    let (sequence, value) = slots.get(key.slot)?.as_ref()?;
+    (*sequence == key.sequence).then_some(value)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+    use crate::Entropy;
+
+    #[test]
+    fn timers_fire_in_the_order_of_a_sorted_map_whatever_is_cancelled() {
+        let mut entropy = Entropy::new(1, &["timers"]);
+        let (mut timers, mut model) = (Timers::default(), BTreeMap::new());
+        let (mut keys, mut now) = (Vec::new(), 0);
+        for number in 0..20_000 {
+            let key = timers.insert(now, now + entropy.below(40) * SOON / 8, number);
+            model.insert(key, number);
+            keys.push(key);
+            let recent = keys[number.saturating_sub(entropy.below(100) as usize)];
+            assert_eq!(timers.remove(recent), model.remove(&recent));
+            now += entropy.below(2) * SOON / 8;
+            while let Some(due) = model.first_entry().filter(|first| first.key().deadline <= now) {
+                assert_eq!(timers.pop_due(now), Some(due.remove()));
+            }
+            assert_eq!(timers.pop_due(now), None);
+            assert_eq!(timers.next_deadline(), model.keys().next().map(|key| key.deadline));
+        }
+    }
+
+    #[test]
+    fn cancelled_timeouts_do_not_pile_up() {
+        let mut timers = Timers::default();
+        timers.insert(0, 2 * SOON, "stays");
+        for _ in 0..10_000 {
+            let key = timers.insert(0, 3 * SOON, "is cancelled");
+            timers.remove(key);
+        }
+        assert!(timers.heaps[1].len() <= 2 + SLACK);
+        assert_eq!(timers.pop_due(u64::MAX), Some("stays"));
+    }
+}

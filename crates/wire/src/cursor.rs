@@ -1,0 +1,59 @@
+//! Varints and what they measure, read from borrowed bytes: all that a record consists of.
+
+use crate::codec::{Malformed, SHORT};
+
+/// The bytes that are not read yet.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Cursor<'a>(pub &'a [u8]);
+
+impl<'a> Cursor<'a> {
+    #[inline]
+    pub fn take(&mut self, length: usize) -> Result<&'a [u8], Malformed> {
+        let (taken, rest) = self.0.split_at_checked(length).ok_or(SHORT)?;
+        self.0 = rest;
+        Ok(taken)
+    }
+
+    #[inline(always)]
+    pub fn unsigned_varint(&mut self) -> Result<u32, Malformed> {
+        u32::try_from(self.base128(5)?).map_err(|_| Malformed("varint over 32 bits"))
+    }
+
+    #[inline(always)]
+    pub fn varint(&mut self) -> Result<i32, Malformed> {
+        self.unsigned_varint().map(|value| (value >> 1) as i32 ^ -((value & 1) as i32))
+    }
+
+    #[inline(always)]
+    pub fn varlong(&mut self) -> Result<i64, Malformed> {
+        self.base128(10).map(|value| (value >> 1) as i64 ^ -((value & 1) as i64))
+    }
+
+    /// Bytes after their length; -1 is null.
+    #[inline(always)]
+    pub fn varint_bytes(&mut self) -> Result<Option<&'a [u8]>, Malformed> {
+        match self.varint()? {
+            -1 => Ok(None),
+            length => self.take(usize::try_from(length).map_err(|_| Malformed("negative length"))?).map(Some),
+        }
+    }
+
+    #[inline(always)]
+    fn base128(&mut self, maximum: usize) -> Result<u64, Malformed> {
+        let (value, rest) = match self.0 {
+            [only @ ..0x80, rest @ ..] => (u64::from(*only), rest),
+            [low, high @ ..0x80, rest @ ..] => (u64::from(low & 0x7f) | u64::from(*high) << 7, rest),
+            longer => long_base128(longer, maximum).ok_or(Malformed("varint without an end"))?,
+        };
+        self.0 = rest;
+        Ok(value)
+    }
+}
+
+/// A varint of at most `maximum` bytes, and what follows it.
+#[cold]
+fn long_base128(bytes: &[u8], maximum: usize) -> Option<(u64, &[u8])> {
+    let last = bytes.iter().take(maximum).position(|byte| *byte < 0x80)?;
+    let (own, rest) = bytes.split_at(last + 1);
+    Some((own.iter().rfold(0, |value, byte| value << 7 | u64::from(byte & 0x7f)), rest))
+}
