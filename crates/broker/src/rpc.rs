@@ -1,5 +1,6 @@
 //! Requests from one broker to another: one connection, one request at a time.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use host::{Address, Connection, Host};
@@ -63,9 +64,10 @@ impl Rpc {
         self.correlation = self.correlation.wrapping_add(1) & i32::MAX;
         let correlation = self.correlation;
         let mut sent = None;
-        let exchange = exchange(self, connection, (correlation, version), cause, request, &mut sent);
-        let host = self.host.clone();
-        let result = host.timeout(timeout, exchange).await;
+        let result = {
+            let exchange = pin!(exchange(self, connection, (correlation, version), cause, request, &mut sent));
+            self.host.timeout(timeout, exchange).await
+        };
         match result {
             Ok(Ok((connection, answer))) => {
                 self.connection = Some(connection);

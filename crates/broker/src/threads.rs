@@ -14,7 +14,10 @@ impl Threads {
 
     /// Waits until a handler is free, in the order in which requests came.
     pub async fn turn(&self) {
-        drop(self.occupy().await);
+        // As long as one is free, no request waits.
+        if self.0.available_permits() == 0 {
+            drop(self.occupy().await);
+        }
     }
 
     /// Keeps a handler busy until the result is dropped.

@@ -23,19 +23,25 @@ pub(crate) struct OriginReader {
 impl OriginReader {
     /// Client and sequence; none if the value is not what [`write_origin`] writes.
     pub(crate) fn read(&mut self, value: &[u8]) -> Option<(Name, u64)> {
-        let slash = value.iter().rposition(|byte| *byte == b'/')?;
-        let (client, sequence) = (&value[..slash], number(&value[slash + 1..])?);
-        let name = match self.last.filter(|name| name.as_str().as_bytes() == client) {
-            Some(name) => name,
-            None => *self.last.insert(Name::new(std::str::from_utf8(client).ok()?)),
-        };
+        let of_last = self
+            .last
+            .and_then(|name| Some((name, number(value.strip_prefix(name.as_str().as_bytes())?.strip_prefix(b"/")?)?)));
+        of_last.or_else(|| self.read_another(value))
+    }
+
+    fn read_another(&mut self, value: &[u8]) -> Option<(Name, u64)> {
+        let (client, sequence) = std::str::from_utf8(value).ok()?.rsplit_once('/')?;
+        let sequence = sequence.parse().ok()?;
+        let name = *self.last.insert(Name::new(client));
         Some((name, sequence))
     }
 }
 
+/// A number of at most 19 digits, which cannot overflow.
 fn number(digits: &[u8]) -> Option<u64> {
-    let append = |sum: u64, digit: &u8| sum.checked_mul(10)?.checked_add(char::from(*digit).to_digit(10)?.into());
-    digits.iter().try_fold(0, append).filter(|_| !digits.is_empty())
+    let append =
+        |sum: u64, digit: &u8| digit.is_ascii_digit().then(|| sum.wrapping_mul(10).wrapping_add(u64::from(digit & 15)));
+    digits.iter().try_fold(0, append).filter(|_| (1..20).contains(&digits.len()))
 }
 
 #[cfg(test)]
@@ -54,6 +60,14 @@ mod tests {
     fn a_foreign_header_is_no_origin() {
         for value in [&b""[..], b"order-service-0", b"order-service-0/x", b"/", b"a/18446744073709551616", b"\xff/1"] {
             assert_eq!(OriginReader::default().read(value), None);
+        }
+    }
+
+    #[test]
+    fn the_client_before_has_no_influence() {
+        for value in ["a/0", "a/", "a/1/2", "ab/3", "a/1x", "a/18446744073709551615", "a/18446744073709551616"] {
+            let mut reader = OriginReader { last: Some(Name::new("a")) };
+            assert_eq!(reader.read(value.as_bytes()), OriginReader::default().read(value.as_bytes()), "{value}");
         }
     }
 }

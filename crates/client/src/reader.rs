@@ -67,7 +67,7 @@ fn read_with<'a, T: 'a>(
     partitions: &'a [Partition],
     timeout: Duration,
     prepare: fn(Consumer) -> Consumer,
-    of: fn(&PolledRecord) -> T,
+    of: impl Fn(&PolledRecord) -> T + Copy + 'a,
 ) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
     Box::pin(async move {
         let config = ConsumerConfig {
@@ -90,14 +90,18 @@ fn read_with<'a, T: 'a>(
             {
                 break;
             }
-            let records = consumer.poll(POLL.min(deadline - host.now())).await;
+            let placed = |record: PolledRecord| (record.partition, record.offset, of(&record));
+            let records = consumer.poll_assigned(deadline.min(host.now() + POLL), placed).await;
             if !records.is_empty() || open.len() < before {
                 deadline = host.now() + timeout;
             }
             // Records of one partition come one after the other.
-            for run in records.chunk_by(|one, next| one.partition == next.partition) {
-                let (partition, end) = (run[0].partition, ends[&run[0].partition]);
-                read.entry(partition).or_default().extend(run.iter().filter(|record| record.offset < end).map(of));
+            let mut records = records.into_iter().peekable();
+            while let Some(&(partition, ..)) = records.peek() {
+                let (own, end) = (std::iter::from_fn(|| records.next_if(|next| next.0 == partition)), ends[&partition]);
+                read.entry(partition)
+                    .or_default()
+                    .extend(own.filter(|(_, offset, _)| *offset < end).map(|(.., it)| it));
             }
         }
         read.retain(|partition, _| !open.contains(partition));

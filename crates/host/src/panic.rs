@@ -37,10 +37,13 @@ pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     let outer = CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(work));
     CATCHING.set(outer);
-    result.map_err(|payload| {
-        let place = PLACE.take().unwrap_or_else(|| "an unknown place".into());
-        format!("{} at {place}", message(payload.as_ref()))
-    })
+    result.map_err(placed)
+}
+
+#[cold]
+fn placed(payload: Box<dyn Any + Send>) -> String {
+    let place = PLACE.take().unwrap_or_else(|| "an unknown place".into());
+    format!("{} at {place}", message(payload.as_ref()))
 }
 
 /// A panic's message.

@@ -252,6 +252,10 @@ impl Tally {
                 self.records.processed(series, partition, producer);
                 self.readings.entry(event.node).or_default().processed += count;
             }
+            EventKind::Appended { .. }
+            | EventKind::HighWatermarkMoved { .. }
+            | EventKind::Served { .. }
+            | EventKind::ProduceAcked { .. } => {}
             _ => self.observe_rare(event),
         }
     }

@@ -132,38 +132,43 @@ impl Template {
     }
 }
 
-/// A letter for each byte: what remains of it by 26. Four bytes at once, each in 16 bits; 79/2048 is near enough to 1/26.
-fn letters(drawn: u64) -> [u8; 8] {
-    const LOW: u64 = 0x00ff_00ff_00ff_00ff;
-    const QUOTIENTS: u64 = 0x001f_001f_001f_001f;
-    const FIRST: u64 = 0x0061_0061_0061_0061;
-    let of_each = |bytes: u64| bytes - (((bytes * 79) >> 11) & QUOTIENTS) * 26 + FIRST;
-    (of_each(drawn & LOW) | of_each(drawn >> 8 & LOW) << 8).to_le_bytes()
-}
-
 /// `size` bytes that start with the identity and go on with drawn letters.
 fn filler(value: &mut Vec<u8>, (client, n): (&str, &str), size: usize, draw: u64) {
     value.extend_from_slice(client.as_bytes());
     value.push(b'/');
     value.extend_from_slice(n.as_bytes());
     value.push(b' ');
+    let start = value.len();
+    // Whole vectors of 16 bytes, which the processor turns into letters at once.
+    value.resize(start + size.saturating_sub(start).next_multiple_of(16), 0);
     let mut state = draw;
-    while value.len() < size {
+    for word in value[start..].as_chunks_mut::<8>().0 {
         state = mix(state);
-        value.extend_from_slice(&letters(state));
+        *word = state.to_le_bytes();
     }
+    value[start..].iter_mut().for_each(|byte| *byte = b'a' + *byte % 26);
     value.truncate(size);
 }
 
 #[cfg(test)]
 mod tests {
-    use super::letters;
+    use super::*;
 
     #[test]
-    fn every_byte_has_the_letter_of_its_remainder() {
-        for byte in 0..=u8::MAX {
-            assert_eq!(letters(u64::from_le_bytes([byte; 8])), [b'a' + byte % 26; 8]);
-            assert_eq!(letters(u64::from(byte) << 24)[..4], [b'a', b'a', b'a', b'a' + byte % 26]);
-        }
+    fn a_filler_has_its_size_and_begins_like_every_longer_one() {
+        let of_size = |size| {
+            let mut value = Vec::new();
+            filler(&mut value, ("mail-0", "7"), size, 1);
+            value
+        };
+        let long = of_size(100);
+        assert!(long.starts_with(b"mail-0/7 ") && long[9..].iter().all(u8::is_ascii_lowercase));
+        (0..100).for_each(|size| assert_eq!(of_size(size), long[..size]));
+    }
+
+    #[test]
+    fn braces_around_anything_except_a_name_stay() {
+        let template = Template::new("{{n}}{k}{ü} {n", &["n", "k"]);
+        assert_eq!(template.fill(&["{k}", "2"], &mut "old".to_owned()), "{{k}}2{ü} {n");
     }
 }

@@ -36,7 +36,7 @@ pub enum Pace {
 }
 
 /// So many events are gathered.
-const GATHERED: u64 = 512;
+const GATHERED: u64 = 4096;
 
 /// The judge of one run. Cloning shares it.
 #[derive(Clone)]
@@ -220,12 +220,15 @@ impl Judge {
             return self.announce();
         }
         let folds = &mut *self.0.folds.borrow_mut();
+        // A condition that is waited for must be looked at after each record.
+        let waits = |folds: &Folds| !self.0.triggers.is_empty() || folds.expectations.follow_traffic();
+        let mut is_waiting = waits(folds);
         for series in Series::split(events) {
-            // A condition must be looked at after each record.
-            if is_routine(&series.first().kind) && self.0.triggers.is_empty() && !folds.expectations.follow_traffic() {
+            if is_routine(&series.first().kind) && !is_waiting {
                 folds.state.apply_series(series);
             } else {
                 series.events().iter().for_each(|event| self.observe(folds, event));
+                is_waiting = waits(folds);
             }
             folds.oracles.observe_series(series, &mut folds.findings);
         }

@@ -71,6 +71,8 @@ pub fn is_routine(kind: &EventKind) -> bool {
             | K::RecordProcessed { .. }
             | K::Served { .. }
             | K::ProduceAcked { .. }
+            | K::Appended { leading: false, .. }
+            | K::HighWatermarkMoved { .. }
     )
 }
 

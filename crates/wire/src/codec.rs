@@ -256,7 +256,7 @@ impl Writer {
     }
 
     /// Writes nullable bytes after their length as a zigzag varint.
-    #[inline]
+    #[inline(always)]
     pub fn varint_bytes(&mut self, value: Option<&[u8]>) {
         match value {
             None => self.varint(-1),
@@ -315,5 +315,5 @@ impl Writer {
 #[inline]
 pub(crate) fn varlong_length(value: i64) -> usize {
     let zigzag = ((value << 1) ^ (value >> 63)) as u64;
-    (64 - (zigzag | 1).leading_zeros() as usize).div_ceil(7)
+    if zigzag < 0x80 { 1 } else { zigzag.ilog2() as usize / 7 + 1 }
 }

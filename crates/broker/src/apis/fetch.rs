@@ -98,12 +98,13 @@ pub async fn handle(
     // Nothing changes between the first look and this: no one else runs.
     let purgatory = if follower { &partitions.replicated } else { &partitions.consumed };
     let watch = match (found(&reads).suffices(enough), turn.all()) {
-        (true, _) => purgatory.watch(Vec::new()),
-        (false, Some(all)) => purgatory.watch_sorted(all),
-        (false, None) => purgatory.watch(reads.iter().filter_map(|(_, read)| read.partition()).collect()),
+        (true, _) => None,
+        (false, Some(all)) => Some(purgatory.watch_sorted(all)),
+        (false, None) => Some(purgatory.watch(reads.iter().filter_map(|(_, read)| read.partition()).collect())),
     };
-    let waits = watch.is_for_any();
-    while waits && !found(&reads).suffices(enough) {
+    while let Some(watch) = watch.as_ref().filter(|watch| watch.is_for_any())
+        && !found(&reads).suffices(enough)
+    {
         let left = deadline - partitions.local.host.now();
         if left.is_zero() {
             break;

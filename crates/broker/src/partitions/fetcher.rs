@@ -20,7 +20,7 @@ use wire::kafka::messages::fetch_response::PartitionData;
 use wire::kafka::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use wire::kafka::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use wire::kafka::messages::{FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest};
-use wire::kafka::{BrokerId, ErrorCode, Response};
+use wire::kafka::{BrokerId, ErrorCode, Response, StrBytes, TopicName};
 
 use super::calm::Calm;
 use super::fetch_session::{Question, Session};
@@ -86,6 +86,8 @@ fn start(partitions: &Rc<Partitions>, leader: i32, address: Address) -> Fetcher 
         leader,
         rpc,
         session: Session::default(),
+        truncates: partitions.local.settings.truncates_on_fetch(),
+        names_ids: partitions.local.settings.fetches_by_topic_id(),
         asked: Map::new(),
         calm: Rc::default(),
         shared: shared.clone(),
@@ -99,6 +101,9 @@ struct Loop {
     leader: i32,
     rpc: Rpc,
     session: Session,
+    /// What the version of the protocol between brokers allows. Asked once: versions are compared by their text.
+    truncates: bool,
+    names_ids: bool,
     /// What the session asks for.
     asked: Map<Partition, Asked>,
     /// Partitions of which it asks the same until something changes here.
@@ -117,9 +122,8 @@ impl Loop {
                 self.truncate(truncating).await;
                 continue;
             }
-            let ready = self.shared.borrow().ready(Stage::Fetching, now).into_iter();
-            let (waiting, fetching): (Vec<Asked>, Vec<Asked>) = ready.partition(|asked| self.must_wait(asked));
-            waiting.iter().for_each(|asked| self.delay(asked));
+            let mut fetching = self.shared.borrow().ready(Stage::Fetching, now);
+            fetching.extract_if(.., |asked| self.must_wait(asked)).for_each(|asked| self.delay(&asked));
             self.ask_for(fetching);
             if !self.asked.is_empty() {
                 self.fetch().await;
@@ -280,7 +284,7 @@ impl Loop {
         if self.partitions.truncate(&asked.0, to, cause).await.is_err() {
             return self.partitions.disk_failed(&asked.0, cause);
         }
-        let fetches = complete || self.partitions.local.settings.truncates_on_fetch();
+        let fetches = complete || self.truncates;
         let stage = if fetches { Stage::Fetching } else { Stage::Truncating };
         self.update(asked, |it| it.stage = stage);
     }
@@ -339,14 +343,12 @@ impl Loop {
     /// Names those of which the last request of the session asked something else.
     fn fetch_request(&mut self) -> FetchRequest {
         let settings = self.partitions.local.settings.clone();
-        // Asked once: versions are compared by their text.
-        let (truncates, names_ids) = (settings.truncates_on_fetch(), settings.fetches_by_topic_id());
         let question = |(replica, epoch): &Asked| Question {
             offset: replica.log_end(),
             log_start: replica.state().log.start_offset(),
             leader_epoch: self.named(*epoch),
-            last_epoch: replica.latest_epoch().filter(|_| truncates).unwrap_or(-1),
-            topic_id: names_ids.then(|| replica.topic_id.get()),
+            last_epoch: replica.latest_epoch().filter(|_| self.truncates).unwrap_or(-1),
+            topic_id: self.names_ids.then(|| replica.topic_id.get()),
         };
         let asks = |partition: &Partition| (*partition, self.asked.get(partition).map(question));
         let awake: Vec<_> = self.shared.borrow().awake.iter().map(asks).collect();
@@ -366,7 +368,7 @@ impl Loop {
                 Some(topic) => topic.partitions.push(asked),
                 None => topics.push(
                     FetchTopic::default()
-                        .with_topic(topic_name(partition.topic.as_str()))
+                        .with_topic(TopicName(StrBytes::from_static_str(partition.topic.as_str())))
                         .with_partitions(vec![asked])
                         .with_unknown_tagged_fields(replica_state::topic_fields(question.topic_id)),
                 ),

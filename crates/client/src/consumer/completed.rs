@@ -79,6 +79,11 @@ impl Completed {
         Completed { misfilters, ..self }
     }
 
+    /// About how many records are left, if each takes 100 bytes.
+    pub(crate) fn expected(&self) -> usize {
+        self.batches.remainder().len() / 100
+    }
+
     /// Passes the next record to `take`, with the leader epoch of its batch.
     ///
     /// # Errors

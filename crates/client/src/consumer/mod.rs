@@ -318,19 +318,24 @@ impl Consumer {
             if let Some(group) = &self.shared.group {
                 self.shared.commit_automatically(group);
             }
-            let waiting = async {
-                loop {
-                    let mut arrival = pin!(self.shared.arrival.notified());
-                    arrival.as_mut().enable();
-                    let records = self.shared.take_records();
-                    if !records.is_empty() {
-                        return records;
-                    }
-                    arrival.await;
-                }
-            };
-            until(&self.shared.host, deadline, waiting).await.unwrap_or_default()
+            self.poll_assigned(deadline, std::convert::identity).await
         })
+    }
+
+    /// Polls partitions that are assigned by hand; returns what `of` makes of each record.
+    pub(crate) async fn poll_assigned<T>(&self, deadline: Time, of: impl Fn(PolledRecord) -> T + Copy) -> Vec<T> {
+        let waiting = pin!(async {
+            loop {
+                let mut arrival = pin!(self.shared.arrival.notified());
+                arrival.as_mut().enable();
+                let records = self.shared.take_records(of);
+                if !records.is_empty() {
+                    return records;
+                }
+                arrival.await;
+            }
+        });
+        until(&self.shared.host, deadline, waiting).await.unwrap_or_default()
     }
 
     async fn poll_for_records(&self, deadline: Time) -> Vec<PolledRecord> {
@@ -476,12 +481,12 @@ impl Shared {
     }
 
     /// What has arrived, up to `max.poll.records`.
-    fn take_records(&self) -> Vec<PolledRecord> {
+    fn take_records<T>(&self, of: impl Fn(PolledRecord) -> T + Copy) -> Vec<T> {
         let mut records = Vec::new();
         let mut kept = VecDeque::new();
         while records.len() < self.config.max_poll_records {
             let Some(partition) = self.arrived.borrow_mut().pop_front() else { break };
-            if self.take_from(partition, &mut records) {
+            if self.take_from(partition, &mut records, of) {
                 kept.push_back(partition);
             }
         }
@@ -492,18 +497,19 @@ impl Shared {
     }
 
     /// Takes records of one partition; whether there may be more of them.
-    fn take_from(&self, partition: Partition, records: &mut Vec<PolledRecord>) -> bool {
+    fn take_from<T>(&self, partition: Partition, records: &mut Vec<T>, of: impl Fn(PolledRecord) -> T) -> bool {
         let mut partitions = self.partitions.borrow_mut();
         let Some(state) = partitions.get_mut(&partition) else { return false };
         if !state.delivers() {
             return state.completed.is_some();
         }
         let Some(mut completed) = state.completed.take() else { return false };
+        records.reserve(completed.expected().min(self.config.max_poll_records - records.len()));
         while records.len() < self.config.max_poll_records {
             let cause = completed.cause;
             let take = |record: RecordView<'_>, epoch| {
                 state.advance(record.offset + 1, epoch);
-                records.push(self.delivered(partition, record, epoch, cause));
+                records.push(of(self.delivered(partition, record, epoch, cause)));
             };
             match completed.step(take) {
                 Ok(Step::Record(())) => {}
@@ -525,6 +531,7 @@ impl Shared {
         true
     }
 
+    #[inline(always)]
     fn delivered(
         &self,
         partition: Partition,

@@ -123,6 +123,6 @@ impl SimHost {
     }
 
     pub fn wants_text(&self) -> bool {
-        self.0.world.recorder.borrow().wants_text()
+        self.0.world.options.trace == trace::Mode::Full
     }
 }

@@ -1,6 +1,6 @@
 //! A node's tasks: each poll is guarded, so that a panic is a finding and the dead never run.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
@@ -14,12 +14,12 @@ use crate::panic::{catch, catch_poll};
 
 thread_local! {
     /// The process whose task is being polled: madsim spawns onto the node of the current task.
-    static CURRENT: RefCell<Option<Rc<Process>>> = const { RefCell::new(None) };
+    static CURRENT: Cell<*const Process> = const { Cell::new(std::ptr::null()) };
 }
 
 /// Whether a task of `process` is being polled.
 pub(super) fn is_current(process: &Rc<Process>) -> bool {
-    CURRENT.with_borrow(|current| current.as_ref().is_some_and(|current| Rc::ptr_eq(current, process)))
+    CURRENT.get() == Rc::as_ptr(process)
 }
 
 /// The future of a task.
@@ -38,11 +38,11 @@ impl Future for Guarded {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        let process = self.process.clone();
-        let Some(future) = self.future.as_mut().filter(|_| !process.is_dead()) else {
+        let Guarded { process, future } = &mut *self;
+        let Some(future) = future.as_mut().filter(|_| !process.is_dead()) else {
             return Poll::Pending;
         };
-        let outer = CURRENT.replace(Some(process.clone()));
+        let outer = CURRENT.replace(Rc::as_ptr(process));
         let result = process.world.heap.in_one_instant(|| catch_poll(future.as_mut(), cx));
         CURRENT.set(outer);
         match result {

@@ -5,18 +5,32 @@ use std::collections::BinaryHeap;
 
 /// Deadlines within this time have a small heap of their own, ns: they would pass every timeout on their way to the top.
 const SOON: u64 = 20_000_000;
-/// Cancelled keys that may stay in the heaps, beyond one per timer.
+/// Cancelled keys that may stay in the heaps, beyond two per slot.
 const SLACK: usize = 64;
 
 /// A timer's place: its deadline, then the order of insertion.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Key {
-    deadline: u64,
-    sequence: u64,
-    slot: usize,
+pub(super) struct Key(u128);
+
+/// The lowest bits of a key name its slot. As one number, keys are compared without a branch.
+const SLOT_BITS: u32 = 24;
+
+impl Key {
+    fn deadline(self) -> u64 {
+        (self.0 >> 64) as u64
+    }
+
+    /// What no other timer has: its sequence and its slot.
+    fn ticket(self) -> u64 {
+        self.0 as u64
+    }
+
+    fn slot(self) -> usize {
+        self.0 as usize % (1 << SLOT_BITS)
+    }
 }
 
-/// A timer's value, with the sequence of its key.
+/// A timer's value, with the ticket of its key.
 type Slot<T> = Option<(u64, T)>;
 
 /// See the module.
@@ -37,12 +51,13 @@ impl<T> Default for Timers<T> {
 impl<T> Timers<T> {
     pub fn insert(&mut self, now: u64, deadline: u64, value: T) -> Key {
         let slot = self.free.pop().unwrap_or_else(|| {
+            assert!(self.slots.len() < 1 << SLOT_BITS, "over 16 million timers at once");
             self.slots.push(None);
             self.slots.len() - 1
         });
-        self.sequence += 1;
-        self.slots[slot] = Some((self.sequence, value));
-        let key = Key { deadline, sequence: self.sequence, slot };
+        self.sequence += 1 << SLOT_BITS;
+        let key = Key(u128::from(deadline) << 64 | u128::from(self.sequence | slot as u64));
+        self.slots[slot] = Some((key.ticket(), value));
         self.heaps[usize::from(deadline.saturating_sub(now) > SOON)].push(Reverse(key));
         key
     }
@@ -54,15 +69,19 @@ impl<T> Timers<T> {
 
     /// Takes a timer out, unless it is gone.
     pub fn remove(&mut self, key: Key) -> Option<T> {
-        let (_, removed) = self.slots.get_mut(key.slot)?.take_if(|(sequence, _)| *sequence == key.sequence)?;
-        self.free.push(key.slot);
+        let (_, removed) = self.slots.get_mut(key.slot())?.take_if(|(ticket, _)| *ticket == key.ticket())?;
+        self.free.push(key.slot());
         let is_live = |key: &Reverse<Key>| value(&self.slots, key.0).is_some();
         for heap in &mut self.heaps {
-            if heap.len() > 2 * (self.slots.len() - self.free.len()) + SLACK {
-                heap.retain(is_live);
-            }
-            while heap.peek().is_some_and(|key| !is_live(key)) {
+            if heap.peek() == Some(&Reverse(key)) {
                 heap.pop();
+                while heap.peek().is_some_and(|key| !is_live(key)) {
+                    heap.pop();
+                }
+                break;
+            }
+            if heap.len() > 2 * self.slots.len() + SLACK {
+                heap.retain(is_live);
             }
         }
         Some(removed)
@@ -70,12 +89,12 @@ impl<T> Timers<T> {
 
     /// The earliest deadline.
     pub fn next_deadline(&self) -> Option<u64> {
-        self.first().map(|key| key.deadline)
+        self.first().map(|key| key.deadline())
     }
 
     /// Takes out the first timer, if it is due.
     pub fn pop_due(&mut self, now: u64) -> Option<T> {
-        self.remove(self.first().filter(|key| key.deadline <= now)?)
+        self.remove(self.first().filter(|key| key.deadline() <= now)?)
     }
 
     fn first(&self) -> Option<Key> {
@@ -84,8 +103,8 @@ impl<T> Timers<T> {
 }
 
 fn value<T>(slots: &[Slot<T>], key: Key) -> Option<&T> {
-    let (sequence, value) = slots.get(key.slot)?.as_ref()?;
-    (*sequence == key.sequence).then_some(value)
+    let (ticket, value) = slots.get(key.slot())?.as_ref()?;
+    (*ticket == key.ticket()).then_some(value)
 }
 
 #[cfg(test)]
@@ -107,11 +126,11 @@ mod tests {
             let recent = keys[number.saturating_sub(entropy.below(100) as usize)];
             assert_eq!(timers.remove(recent), model.remove(&recent));
             now += entropy.below(2) * SOON / 8;
-            while let Some(due) = model.first_entry().filter(|first| first.key().deadline <= now) {
+            while let Some(due) = model.first_entry().filter(|first| first.key().deadline() <= now) {
                 assert_eq!(timers.pop_due(now), Some(due.remove()));
             }
             assert_eq!(timers.pop_due(now), None);
-            assert_eq!(timers.next_deadline(), model.keys().next().map(|key| key.deadline));
+            assert_eq!(timers.next_deadline(), model.keys().next().map(|key| key.deadline()));
         }
     }
 
@@ -123,7 +142,7 @@ mod tests {
             let key = timers.insert(0, 3 * SOON, "is cancelled");
             timers.remove(key);
         }
-        assert!(timers.heaps[1].len() <= 2 + SLACK);
+        assert!(timers.heaps[1].len() <= 2 * timers.slots.len() + SLACK && timers.slots.len() == 2);
         assert_eq!(timers.pop_due(u64::MAX), Some("stays"));
     }
 }

@@ -8,6 +8,8 @@
 //! power loss is excused until it has caught up (committed-durability tells if that did harm); an unclean leader.
 //! Not checked: who is eligible outside the ISR (KIP-966, KRaft only); replica sets after a reassignment.
 
+use std::borrow::Cow;
+
 use trace::{BrokerList, EventId, EventKind};
 
 use crate::finding::{Charge, Findings};
@@ -43,7 +45,7 @@ impl Oracle for IsrSafety {
                 check_size(moment, fold, *to, findings);
                 if let Some(decision) = &fold.decided {
                     let members = running(moment, fold, decision);
-                    let at = Presumed { broker: moment.event.node.to_string(), hw: *to };
+                    let at = Presumed { broker: moment.event.node.as_str().into(), hw: *to };
                     members.for_each(|member| check_member(moment, fold, member, &at, findings));
                 }
             }
@@ -69,7 +71,7 @@ impl Oracle for IsrSafety {
 
 /// A broker that believes to lead, and what it counts as committed.
 struct Presumed {
-    broker: String,
+    broker: Cow<'static, str>,
     hw: i64,
 }
 
@@ -125,7 +127,7 @@ fn check_member(moment: &Moment, fold: &PartitionFold, member: &Replica, leader:
 /// Who believes to lead now.
 fn presumed(fold: &PartitionFold) -> impl Iterator<Item = Presumed> {
     let leading = fold.replicas.iter().filter(|replica| replica.role.leads());
-    leading.map(|replica| Presumed { broker: format!("broker {}", replica.broker), hw: replica.hw })
+    leading.map(|replica| Presumed { broker: format!("broker {}", replica.broker).into(), hw: replica.hw })
 }
 
 fn check_truncation(moment: &Moment, fold: &PartitionFold, to: i64, findings: &mut Findings) {

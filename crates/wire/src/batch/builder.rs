@@ -90,6 +90,7 @@ impl BatchBuilder {
     }
 
     /// Appends a record right after the last one; returns its offset relative to the batch. `timestamp` is in ms.
+    #[inline]
     pub fn append(
         &mut self,
         timestamp: i64,

@@ -37,6 +37,7 @@ struct Guarded<'a> {
 
 impl Guarded<'_> {
     /// The unsigned varint that begins here, if a whole one does.
+    #[inline(never)]
     fn peek_varint(&self) -> Option<u64> {
         let mut value = 0u64;
         for (index, byte) in self.bytes.iter().take(5).enumerate() {
@@ -64,6 +65,7 @@ impl Buf for Guarded<'_> {
 
     // A varint is read byte by byte through this method. Checking at each of its bytes is sound: a later byte only
     // starts a smaller number. Booleans come this way too, but no encoder writes one with the high bit set.
+    #[inline]
     fn try_get_u8(&mut self) -> Result<u8, TryGetError> {
         let available = self.bytes.len();
         let first = *self.bytes.first().ok_or(TryGetError { requested: 1, available })?;
@@ -78,6 +80,7 @@ impl Buf for Guarded<'_> {
         Ok(first)
     }
 
+    #[inline]
     fn try_get_i32(&mut self) -> Result<i32, TryGetError> {
         let available = self.bytes.len();
         let Some(bytes) = self.bytes.first_chunk::<4>() else {

@@ -125,7 +125,7 @@ impl Shared {
                 Advance::Tell(polled) => return Ok(polled),
                 Advance::Wait(at) => at,
             };
-            let records = self.take_records();
+            let records = self.take_records(std::convert::identity);
             if !records.is_empty() || self.host.now() >= deadline {
                 return Ok(Polled::Records(records));
             }

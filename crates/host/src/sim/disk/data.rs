@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
 /// A buffer that outgrows this gets [`AMPLE`] room at least. Room that no one writes to costs no memory, and moving the bytes does.
-const LARGE: usize = 1 << 18;
+const LARGE: usize = 1 << 19;
 const AMPLE: usize = 1 << 24;
 
 /// The bytes of one file: the first `length` of a buffer. A clone keeps them, whatever happens to the file.
