@@ -111,3 +111,14 @@ fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
         text.lines().find(|line| line.contains("fault cut: isolate broker-1")).unwrap_or_else(|| panic!("{text}"));
     assert!(located.contains(" 29."), "{located}");
 }
+
+#[test]
+fn judging_by_batch_gives_the_tables_of_judging_by_record() {
+    for name in ["chaos/clients", "chaos/transactions"] {
+        let plan = plan(name, 3, None, &Options::default());
+        let [by_batch, by_record] = [trace::Mode::None, trace::Mode::Ring]
+            .map(|trace| sim::run_plan(&plan, &sim::RunOptions { trace, ..Default::default() }).unwrap());
+        assert_eq!(by_batch.tables, by_record.tables, "{name}");
+        assert_eq!(by_batch.record.fingerprint, by_record.record.fingerprint, "{name}");
+    }
+}

@@ -16,6 +16,7 @@ mod evidence;
 mod fates;
 mod faults;
 mod hostile_traces;
+mod idle_partitions;
 mod live_core;
 mod nearest;
 mod own_cluster;

@@ -6,6 +6,7 @@ mod entry;
 mod map;
 mod search;
 mod set;
+mod sort;
 
 pub use entry::Entry;
 pub use map::{Iter, Map};

@@ -210,7 +210,7 @@ impl<K: Ord, V> FromIterator<(K, V)> for Map<K, V> {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(all: I) -> Map<K, V> {
         let mut entries: Vec<(K, V)> = all.into_iter().collect();
         if !entries.is_sorted_by(|(a, _), (b, _)| a < b) {
-            entries.sort_by(|(a, _), (b, _)| a.cmp(b));
+            crate::sort::sort_by(&mut entries, |(a, _), (b, _)| a.cmp(b));
             // The last of equal keys counts.
             entries.dedup_by(|later, earlier| {
                 let equal = later.0 == earlier.0;

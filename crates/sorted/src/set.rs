@@ -136,7 +136,7 @@ impl<T: Ord> FromIterator<T> for Set<T> {
     fn from_iter<I: IntoIterator<Item = T>>(all: I) -> Set<T> {
         let mut items: Vec<T> = all.into_iter().collect();
         if !items.is_sorted_by(|a, b| a < b) {
-            items.sort();
+            crate::sort::sort_by(&mut items, T::cmp);
             items.dedup();
         }
         Set { items }

@@ -123,7 +123,6 @@ pub async fn handle(
         for (replica, read) in reads.iter().filter_map(|(_, read)| Some((read.replica.as_ref()?, read))) {
             partitions.count_copied(replica, Side::Leader, read.records.len());
         }
-        leave_out(&request, &reads, &mut turn);
     } else if let Some(Err(wait)) = allowance.map(|it| it.take(found(&reads).bytes, partitions.local.host.now())) {
         // It has to ask again, and knows no more than before.
         let id = sessions.go_on(turn, request.topics);
@@ -132,6 +131,7 @@ pub async fn handle(
     } else {
         cause = served(partitions, context, &reads, cause);
     }
+    leave_out(&request, &reads, &mut turn);
     let response = respond(context, &request, reads, &mut turn);
     let slots = partitions.local.settings.max_incremental_fetch_session_cache_slots;
     let slots = usize::try_from(slots).unwrap_or(0);
@@ -158,19 +158,27 @@ fn found(reads: &Reads) -> Found {
     Found { bytes: reads.iter().map(|(_, read)| read.records.len()).sum(), urgent: reads.iter().any(urgent) }
 }
 
-/// A follower in sync that has all of a partition comes for it again when something has changed there.
+/// A consumer, or a follower in sync, that has all of a partition comes for it again when something has changed there.
 fn leave_out(request: &FetchRequest, reads: &Reads, turn: &mut Turn) {
+    // Which replica is nearest to a rack may change at any time (KIP-392).
+    if turn.told.is_none() || !request.rack_id.is_empty() {
+        return;
+    }
     let follower = request.replica_id.0;
     let Some(calm) = turn.calm(request, reads.iter().map(|(_, read)| read.partition()).collect()) else { return };
     for (place, read) in reads {
         let asked = &request.topics[place.0].partitions[place.1];
         let (Some(replica), Some(offsets)) = (&read.replica, read.offsets) else { continue };
         // This very fetch may have moved the high watermark: the next answer says so.
-        let knows_all = offsets.log_end == asked.fetch_offset && offsets.high_watermark == replica.high_watermark();
-        if knows_all && !read.is_urgent() && replica.has_in_sync(follower) {
-            replica.leave_out_by(follower, &calm);
-            turn.leave_out(*place);
+        let end = if follower >= 0 { offsets.log_end } else { offsets.high_watermark };
+        let knows_all = end == asked.fetch_offset && offsets.high_watermark == replica.high_watermark();
+        match follower {
+            _ if !knows_all || read.is_urgent() => continue,
+            0.. if replica.has_in_sync(follower) => replica.leave_out_by(follower, &calm),
+            ..0 if replica.leads() => replica.leave_out(&calm),
+            _ => continue,
         }
+        turn.leave_out(*place);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Fetch sessions (KIP-227): a request names only the partitions of which it asks something else than the one before, and its answer only
 //! those with news. The session of a fetcher that is gone stays until its place is needed.
 //!
-//! A follower has all that is in most partitions, so that a request looks at those alone in which something has changed ([`Calm`]).
+//! A fetcher has all that is in most partitions, so that a request looks at those alone in which something has changed ([`Calm`]).
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use host::Time;
 use sorted::{Map, Set};
-use trace::Partition;
+use trace::{Name, Partition};
 use wire::kafka::ErrorCode;
 use wire::kafka::messages::FetchRequest;
 use wire::kafka::messages::fetch_request::{FetchTopic, ForgottenTopic};
@@ -20,6 +20,9 @@ use crate::partitions::calm::Calm;
 
 /// A session that was used since is not given up for another: Kafka's `min.incremental.fetch.session.eviction.ms`, which is fixed there too.
 const KEPT: Duration = Duration::from_secs(120);
+
+/// After a consumer's request that names or forgets more partitions than this, all are looked at.
+const ADAPTED: usize = 64;
 
 /// What a fetcher was told last of a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -38,7 +41,7 @@ impl Told {
 /// Where a partition is among those of a request: its topic's place, and its own there.
 pub type Place = (usize, usize);
 
-/// Which partitions of a follower's session to look at.
+/// Which partitions of a session to look at.
 #[derive(Debug)]
 pub struct Attention {
     /// Those that are not left out.
@@ -50,6 +53,40 @@ pub struct Attention {
     topics: Map<String, usize>,
     /// What the follower said of its broker.
     broker: BTreeMap<i32, Bytes>,
+    /// The follower's id; negative for a consumer.
+    fetcher: i32,
+}
+
+impl Attention {
+    /// Whether it is kept when partitions come and go. A consumer forgets each one until its records are polled. A follower's leader
+    /// counts on its fetches for all that it left out, so there it begins again.
+    fn adapts(&self) -> bool {
+        self.fetcher < 0
+    }
+
+    /// With one more partition.
+    fn with(mut self, topic: &str, index: i32, place: Place) -> Option<Attention> {
+        let partition = Partition { topic: Name::known(topic).filter(|_| self.adapts())?, index };
+        if let Err(at) = self.all.binary_search(&partition) {
+            self.all = [&self.all[..at], &[partition], &self.all[at..]].concat().into();
+        }
+        self.topics.insert(topic.to_owned(), place.0);
+        self.awake.insert(place);
+        Some(self)
+    }
+
+    /// Without some partitions of the topic at `place`; `stays` says for each of its partitions whether it does.
+    fn without(mut self, forgotten: &ForgottenTopic, place: usize, stays: &[bool]) -> Attention {
+        let is_gone =
+            |it: &Partition| forgotten.partitions.contains(&it.index) && it.topic.as_str() == forgotten.topic.as_str();
+        self.all = self.all.iter().copied().filter(|it| !is_gone(it)).collect();
+        let moved = |(topic, own): Place| match topic == place {
+            true => stays[own].then(|| (topic, stays[..own].iter().filter(|stays| **stays).count())),
+            false => Some((topic, own)),
+        };
+        self.awake = self.awake.into_iter().filter_map(moved).collect();
+        self
+    }
 }
 
 /// A session's partitions in the order in which they were first named, and what was told of each.
@@ -111,7 +148,7 @@ impl Turn {
         }
     }
 
-    /// What the follower may leave out from now on. Nothing as long as one of the partitions `looked` at was not to be had here.
+    /// What the fetcher may leave out from now on. Nothing as long as one of the partitions `looked` at was not to be had here.
     pub fn calm(&mut self, request: &FetchRequest, looked: Option<Vec<Partition>>) -> Option<Rc<Calm>> {
         let Some(mut looked) = looked.filter(|_| self.told.is_some() && !self.by_id) else {
             self.attention = None;
@@ -125,6 +162,7 @@ impl Turn {
                 all: looked.into(),
                 topics: request.topics.iter().enumerate().map(|(place, it)| (it.topic.to_string(), place)).collect(),
                 broker: request.unknown_tagged_fields.clone(),
+                fetcher: request.replica_id.0,
             });
             self.came();
         }
@@ -168,11 +206,23 @@ impl Sessions {
         let mut content = content.ok_or(ErrorCode::InvalidFetchSessionEpoch)?;
         session.epoch = session.epoch.checked_add(1).unwrap_or(1);
         session.used = now;
+        // Each partition that comes or goes costs an attention one pass over all.
+        let changes = request
+            .topics
+            .iter()
+            .map(|it| it.partitions.len())
+            .chain(request.forgotten_topics_data.iter().map(|it| it.partitions.len().max(1)));
+        let is_much = changes.sum::<usize>() > ADAPTED;
+        content.attention.take_if(|attention| attention.adapts() && is_much);
         std::mem::take(&mut request.topics).into_iter().for_each(|topic| content.name(topic));
         request.forgotten_topics_data.iter().for_each(|topic| content.forget(topic));
         let Content { topics, told, attention } = content;
         request.topics = topics;
-        let attention = attention.filter(|it| it.broker == request.unknown_tagged_fields);
+        let attention = attention.filter(|it| {
+            it.broker == request.unknown_tagged_fields
+                && it.fetcher == request.replica_id.0
+                && request.rack_id.is_empty()
+        });
         Ok(Turn { id, by_id, began: now, is_whole: false, told: Some(told), attention })
     }
 
@@ -219,7 +269,12 @@ impl Content {
     /// Takes over what is asked of a topic's partitions now.
     fn name(&mut self, named: FetchTopic) {
         let Some(place) = self.place_of(named.topic_id, named.topic.as_str()) else {
-            self.attention = None;
+            let mut added = named.partitions.iter().enumerate();
+            self.attention = self.attention.take().filter(|_| !named.partitions.is_empty()).and_then(|attention| {
+                added.try_fold(attention, |it, (own, asked)| {
+                    it.with(&named.topic, asked.partition, (self.topics.len(), own))
+                })
+            });
             self.told.push(vec![Told::NOTHING; named.partitions.len()]);
             return self.topics.push(named);
         };
@@ -234,7 +289,8 @@ impl Content {
                     }
                 }
                 None => {
-                    self.attention = None;
+                    let at = (place, topic.partitions.len());
+                    self.attention = self.attention.take().and_then(|it| it.with(&topic.topic, asked.partition, at));
                     topic.partitions.push(asked);
                     told.push(Told::NOTHING);
                 }
@@ -244,14 +300,15 @@ impl Content {
 
     fn forget(&mut self, forgotten: &ForgottenTopic) {
         let Some(place) = self.place_of(forgotten.topic_id, forgotten.topic.as_str()) else { return };
-        self.attention = None;
         let (topic, told) = (&mut self.topics[place], &mut self.told[place]);
         let stays: Vec<bool> =
             topic.partitions.iter().map(|it| !forgotten.partitions.contains(&it.partition)).collect();
+        self.attention = self.attention.take().filter(Attention::adapts).map(|it| it.without(forgotten, place, &stays));
         let (mut of_asked, mut of_told) = (stays.iter(), stays.iter());
         topic.partitions.retain(|_| *of_asked.next().expect("one for each"));
         told.retain(|_| *of_told.next().expect("one for each"));
-        if topic.partitions.is_empty() {
+        // An attention knows the topics by their places.
+        if topic.partitions.is_empty() && self.attention.is_none() {
             self.topics.remove(place);
             self.told.remove(place);
         }
@@ -374,5 +431,34 @@ mod tests {
         assert_eq!(fetch(&sessions, whole(), 0).unwrap().0, 0);
         assert_eq!(fetch(&sessions, whole(), 1).unwrap().0, 7);
         assert_eq!(fetch(&sessions, whole(), 1).unwrap().0, 0);
+    }
+
+    #[test]
+    fn a_consumers_idle_partitions_stay_left_out_while_others_come_and_go() {
+        let sessions = Sessions::default();
+        let mut first = request(0, 0, vec![topic("a", &[(0, 0), (1, 0), (2, 0)])]);
+        let mut turn = sessions.begin(&mut first, false, NOW).unwrap();
+        let a = |index| Partition::new("a", index);
+        let calm = turn.calm(&first, Some(vec![a(0), a(1), a(2)])).unwrap();
+        turn.leave_out((0, 1));
+        let id = sessions.end(turn, first.topics, 1, || 7);
+        // The partitions that are looked at, and those that are watched.
+        let look = |mut request: FetchRequest| {
+            let mut turn = sessions.begin(&mut request, false, NOW).unwrap();
+            let places = turn.places(&request.topics).into_iter();
+            let looked: Vec<i32> = places.map(|(topic, own)| request.topics[topic].partitions[own].partition).collect();
+            let watched = turn.all().unwrap().to_vec();
+            sessions.go_on(turn, request.topics);
+            (looked, watched)
+        };
+        let forgotten = ForgottenTopic::default().with_topic(topic_name("a")).with_partitions(vec![0]);
+        assert_eq!(
+            look(request(id, 1, Vec::new()).with_forgotten_topics_data(vec![forgotten])),
+            (vec![2], vec![a(1), a(2)])
+        );
+        let watched = vec![a(0), a(1), a(2), Partition::new("b", 9)];
+        assert_eq!(look(request(id, 2, vec![topic("a", &[(0, 5)]), topic("b", &[(9, 0)])])), (vec![2, 0, 9], watched));
+        calm.ends_for(a(1));
+        assert_eq!(look(request(id, 3, Vec::new())).0, [1, 2, 0, 9]);
     }
 }

@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use host::Time;
-use sorted::Map;
+use sorted::{Map, Set};
 use trace::{EventId, Name, Partition};
-use wire::kafka::messages::fetch_request::{FetchPartition, FetchTopic};
+use wire::kafka::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
 use wire::kafka::messages::fetch_response::PartitionData;
 use wire::kafka::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use wire::kafka::messages::offset_for_leader_epoch_response::EpochEndOffset;
@@ -15,6 +15,7 @@ use wire::kafka::{BrokerId, ErrorCode, Request, Response, StrBytes};
 use super::Shared;
 use super::completed::{Aborted, Completed};
 use super::position::{PartitionState, Question, Remedy, Want, remedy};
+use super::session::{Asking, Coverage};
 use crate::config::{Isolation, OffsetReset};
 use crate::error::ConsumerError;
 use crate::network::{Failure, Reply, topic_name};
@@ -77,6 +78,10 @@ impl Shared {
                 let count = self.network.with_metadata(|metadata| metadata.partition_count(*topic)).unwrap_or(0);
                 (0..count).for_each(|index| self.add_partition(Partition { topic: *topic, index }));
             }
+        }
+        let changes = (version, self.assignments.get());
+        if self.followed.replace(changes) == changes {
+            return;
         }
         for state in self.partitions.borrow_mut().values_mut() {
             let topic = state.partition.topic;
@@ -166,20 +171,28 @@ impl Shared {
         let request = match kind {
             Kind::Offset => self.offset_request(&questions),
             Kind::EpochEnd => epoch_end_request(&questions),
-            Kind::Records => self.fetch_request(&questions),
+            Kind::Records => self.fetch_request(self.sessions.borrow_mut().entry(broker).or_default().next(&questions)),
             Kind::Committed => unreachable!("the coordinator is asked elsewhere"),
         };
-        let mut partitions = self.partitions.borrow_mut();
-        for question in &questions {
-            partitions.get_mut(&question.partition).expect("only assigned partitions ask").asked();
-        }
-        drop(partitions);
+        self.for_each_asked(&questions, |state, _| state.asked());
         let shared = self.clone();
         let done = Box::new(move |result| {
             shared.notices.borrow_mut().push_back(Notice { broker, questions, result });
             shared.wake.notify_one();
         });
         self.network.send(broker, self.last_notice.get(), &request, true, done);
+    }
+
+    /// Passes each question to `visit` whose partition is still assigned. Both are sorted, so this takes one walk.
+    fn for_each_asked(&self, questions: &[Question], mut visit: impl FnMut(&mut PartitionState, Question)) {
+        let mut partitions = self.partitions.borrow_mut();
+        let mut states = partitions.iter_mut().peekable();
+        for question in questions {
+            while states.next_if(|(partition, _)| **partition < question.partition).is_some() {}
+            if let Some((_, state)) = states.next_if(|(partition, _)| **partition == question.partition) {
+                visit(state, *question);
+            }
+        }
     }
 
     fn offset_request(&self, questions: &[Question]) -> Request {
@@ -192,9 +205,9 @@ impl Shared {
         list_offsets_request(&asked, self.config.isolation)
     }
 
-    fn fetch_request(&self, questions: &[Question]) -> Request {
+    fn fetch_request(&self, asking: Asking) -> Request {
         let mut topics: Vec<FetchTopic> = Vec::new();
-        for question in questions {
+        for question in asking.named {
             let Want::Records(offset) = question.want else { unreachable!("grouped by kind") };
             let entry = FetchPartition::default()
                 .with_partition(question.partition.index)
@@ -203,11 +216,15 @@ impl Shared {
                 .with_log_start_offset(-1)
                 .with_partition_max_bytes(self.config.max_partition_fetch_bytes);
             let name = question.partition.topic;
-            match topics.iter_mut().find(|topic| topic.topic.as_str() == name.as_str()) {
+            match topics.last_mut().filter(|topic| topic.topic.as_str() == name.as_str()) {
                 Some(topic) => topic.partitions.push(entry),
                 None => topics.push(FetchTopic::default().with_topic(topic_name(name)).with_partitions(vec![entry])),
             }
         }
+        let forgotten = asking.forgotten.chunk_by(|one, next| one.topic == next.topic).map(|partitions| {
+            let topic = ForgottenTopic::default().with_topic(topic_name(partitions[0].topic));
+            topic.with_partitions(partitions.iter().map(|partition| partition.index).collect())
+        });
         let max_wait = i32::try_from(self.config.fetch_max_wait.as_millis()).unwrap_or(i32::MAX);
         let little = self.host.buggify("client/fetches-little", self.last_notice.get());
         FetchRequest::default()
@@ -216,8 +233,9 @@ impl Shared {
             .with_min_bytes(self.config.fetch_min_bytes)
             .with_max_bytes(if little { 1 } else { self.config.fetch_max_bytes })
             .with_isolation_level(self.config.isolation.code())
-            .with_session_id(0)
-            .with_session_epoch(-1)
+            .with_session_id(asking.id)
+            .with_session_epoch(asking.epoch)
+            .with_forgotten_topics_data(forgotten.collect())
             .with_rack_id(
                 self.config.rack.map_or_else(StrBytes::default, |rack| StrBytes::from_static_str(rack.as_str())),
             )
@@ -231,6 +249,9 @@ impl Shared {
             let Some(Notice { broker, questions, result }) = notice else { return };
             if questions.first().is_some_and(|question| kind(question.want) == Kind::Records) {
                 self.fetching.borrow_mut().remove(&broker);
+                if result.is_err() {
+                    self.sessions.borrow_mut().entry(broker).or_default().lost();
+                }
             }
             self.last_notice.set(match &result {
                 Ok(Reply { cause, .. }) | Err(Failure { cause, .. }) => *cause,
@@ -319,8 +340,14 @@ impl Shared {
         }
     }
 
-    fn fetched(&self, broker: i32, questions: Vec<Question>, mut response: FetchResponse, cause: EventId) {
+    fn fetched(&self, broker: i32, mut questions: Vec<Question>, mut response: FetchResponse, cause: EventId) {
         let error = ErrorCode::from_code(response.error_code);
+        let coverage = self.sessions.borrow_mut().entry(broker).or_default().answered(error, response.session_id);
+        if coverage != Coverage::All {
+            // A partition without news is simply asked for again.
+            self.for_each_asked(&questions, |state, question| _ = state.answered(question));
+            questions = with_news(&questions, &response);
+        }
         for question in questions {
             match take_data(&mut response, question.partition) {
                 _ if !error.is_none() => self.failed(question, error, cause),
@@ -407,6 +434,18 @@ fn epoch_end_request(questions: &[Question]) -> Request {
 fn epoch_end(response: &OffsetForLeaderEpochResponse, partition: Partition) -> Option<&EpochEndOffset> {
     let topic = response.topics.iter().find(|topic| topic.topic.as_str() == partition.topic.as_str())?;
     topic.partitions.iter().find(|answer| answer.partition == partition.index)
+}
+
+/// The questions that the response has an answer to.
+fn with_news(questions: &[Question], response: &FetchResponse) -> Vec<Question> {
+    let answered = response
+        .responses
+        .iter()
+        .flat_map(|topic| topic.partitions.iter().map(|data| (topic.topic.as_str(), data.partition_index)));
+    let key = |question: &Question| (question.partition.topic.as_str(), question.partition.index);
+    let places: Set<usize> =
+        answered.filter_map(|wanted| questions.binary_search_by(|it| key(it).cmp(&wanted)).ok()).collect();
+    places.into_iter().map(|place| questions[place]).collect()
 }
 
 fn take_data(response: &mut FetchResponse, partition: Partition) -> Option<PartitionData> {

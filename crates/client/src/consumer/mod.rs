@@ -4,6 +4,7 @@ mod completed;
 mod fetcher;
 mod group;
 mod position;
+mod session;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -24,6 +25,7 @@ pub use self::group::{CommitOffset, Polled, assignor};
 use self::group::{Group, Pattern};
 use self::position::{Moved, PartitionState};
 pub(crate) use self::position::{Remedy, remedy};
+use self::session::Session;
 use crate::config::ConsumerConfig;
 use crate::error::{ClientError, CommitError, ConsumerError, GroupError};
 use crate::hash::key_hash;
@@ -102,8 +104,12 @@ struct Shared {
     arrived: RefCell<VecDeque<Partition>>,
     /// Brokers that have a Fetch request of ours.
     fetching: RefCell<Set<i32>>,
+    /// Fetch sessions, by broker.
+    sessions: RefCell<Map<i32, Session>>,
     notices: RefCell<VecDeque<Notice>>,
     seen_metadata: Cell<u64>,
+    /// The version of the metadata and the count of assignments that the partitions have taken over.
+    followed: Cell<(u64, u32)>,
     /// Partitions ever assigned.
     assignments: Cell<u32>,
     /// The last answer that was looked at: the cause of what is asked next.
@@ -135,8 +141,10 @@ impl Consumer {
             topics: RefCell::default(),
             arrived: RefCell::default(),
             fetching: RefCell::default(),
+            sessions: RefCell::default(),
             notices: RefCell::default(),
             seen_metadata: Cell::new(0),
+            followed: Cell::default(),
             assignments: Cell::new(0),
             last_notice: Cell::new(EventId::ROOT),
             origins: RefCell::default(),

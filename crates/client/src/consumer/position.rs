@@ -55,6 +55,13 @@ pub(crate) struct Question {
     generation: u64,
 }
 
+impl Question {
+    /// Whether nothing except delivery has moved the partition since `earlier` was asked.
+    pub(crate) fn continues(&self, earlier: &Question) -> bool {
+        self.generation == earlier.generation
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Stage {
     /// The position must come from the group's committed offset.

@@ -119,7 +119,7 @@ mod tests {
         let mut entropy = Entropy::new(1, &["timers"]);
         let (mut timers, mut model) = (Timers::default(), BTreeMap::new());
         let (mut keys, mut now) = (Vec::new(), 0);
-        for number in 0..20_000 {
+        for number in 0..20_000_usize {
             let key = timers.insert(now, now + entropy.below(40) * SOON / 8, number);
             model.insert(key, number);
             keys.push(key);

@@ -6,6 +6,7 @@
 mod events;
 mod groups;
 mod quorum;
+mod series;
 mod transactions;
 
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition};

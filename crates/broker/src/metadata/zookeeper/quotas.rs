@@ -109,7 +109,7 @@ pub async fn change(zookeeper: &ZooKeeper, of: &Entity, changes: &Changes, cause
             all.insert(of.clone(), limits);
             all.retain(|_, limits| !limits.is_empty());
             zookeeper.view.set_quotas(all);
-            announce(zookeeper, &DescribeClientQuotasRequest::default().into(), cause);
+            announce(zookeeper, DescribeClientQuotasRequest::default().into(), cause);
             return Ok(cause);
         }
     }

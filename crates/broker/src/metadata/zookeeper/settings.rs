@@ -148,11 +148,12 @@ fn announce_settings(zookeeper: &ZooKeeper, of: Owner<'_>, cause: EventId) {
         .with_resource_type(kind)
         .with_resource_name(StrBytes::from_string(name))
         .with_configuration_keys(Some(Vec::new()));
-    announce(zookeeper, &DescribeConfigsRequest::default().with_resources(vec![resource]).into(), cause);
+    announce(zookeeper, DescribeConfigsRequest::default().with_resources(vec![resource]).into(), cause);
 }
 
 /// Asks every other broker to describe what was changed, and so to look at it.
-pub(super) fn announce(zookeeper: &ZooKeeper, request: &Request, cause: EventId) {
+pub(super) fn announce(zookeeper: &ZooKeeper, request: Request, cause: EventId) {
+    let request = Rc::new(request);
     let (local, view) = (&zookeeper.local, &zookeeper.view);
     let others: Vec<i32> = view.cache().alive().keys().copied().filter(|id| *id != local.id).collect();
     for id in others {
@@ -161,7 +162,7 @@ pub(super) fn announce(zookeeper: &ZooKeeper, request: &Request, cause: EventId)
 }
 
 /// Asks one broker, until it answers or is gone: a broker that starts again reads all settings by itself.
-async fn send(local: Rc<Local>, view: Rc<View>, id: i32, request: Request, cause: EventId) {
+async fn send(local: Rc<Local>, view: Rc<View>, id: i32, request: Rc<Request>, cause: EventId) {
     const RETRY: Duration = Duration::from_millis(500);
     let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
     loop {

@@ -1,0 +1,70 @@
+//! Judging a series must find what judging its events one by one finds, whatever is wrong with them.
+
+use proptest::prelude::*;
+use state::ClusterState;
+use trace::{EventKind, Name, Series};
+
+use super::{PRODUCER, Story, email};
+use crate::{ClientKind, Judge, SLUGS};
+
+/// What happens, the first offset, how far the producer's numbers are off, and to how many records.
+type Step = (u8, i64, u64, i64);
+
+/// Offsets 0 to 3 are committed, 4 to 6 aborted and those from 8 on open. Then clients do anything with them, all in one instant.
+fn story(mut story: Story, steps: &[Step]) -> Story {
+    story.wants("redelivery").commit(4).opens(&[0]).produce_in_transaction(1, 3).decides(false).marks(false);
+    story.completes(false).opens(&[0]).produce_in_transaction(1, 4).replicate_all();
+    (0..14).for_each(|sequence| _ = story.sent(sequence));
+    let consumers = story.context.clients.iter().filter(|(_, facts)| facts.kind == ClientKind::Consumer);
+    let consumers: Vec<&str> = consumers.map(|(name, _)| name.as_str()).collect();
+    let (partition, producer, begin) = (email(), Name::new(PRODUCER), story.events.len());
+    for &(what, first, shift, count) in steps {
+        let consumer = consumers[usize::from(what) % consumers.len()];
+        for offset in first..first + count {
+            let sequence = offset as u64 + shift;
+            match what {
+                0 => story.acked(sequence, offset),
+                1..=4 => story.polled_by(consumer, offset, sequence),
+                5..=6 => {
+                    story.tell(consumer, EventKind::RecordProcessed { partition, offset, sequence, producer, key: 0 })
+                }
+                _ => story.reset(-1, offset),
+            };
+        }
+    }
+    story.events[begin..].iter_mut().for_each(|event| event.at = story.now);
+    story.read(&[(0, 0), (1, 1), (2, 2), (3, 3)]);
+    story
+}
+
+/// Everything that comes of judging, as text.
+fn judged<'a>(story: &Story, all: impl Iterator<Item = Series<'a>>) -> String {
+    let (mut judge, mut state) = (Judge::new(story.context.clone(), &SLUGS), ClusterState::default());
+    let mut findings = Vec::new();
+    for series in all {
+        judge.observe_series(series, &mut findings);
+        state.apply_series(series);
+    }
+    judge.finish(&story.end, &mut findings);
+    findings.sort_by_key(|finding| finding.oracle);
+    format!("{:#?}", (findings, judge.report(), judge.take_tally().summary(), judge.fates(), state))
+}
+
+proptest! {
+    #[test]
+    fn a_series_is_judged_as_its_events_one_by_one(
+        is_grouped in any::<bool>(),
+        steps in prop::collection::vec((0..8u8, 0..10i64, 0..2u64, 1..6i64), 1..12),
+    ) {
+        let story = story(if is_grouped { Story::grouped("duplicate") } else { Story::transactional("duplicate") }, &steps);
+        prop_assert_eq!(judged(&story, Series::split(&story.events)), judged(&story, story.events.iter().map(Series::of)));
+    }
+}
+
+#[test]
+fn a_duplicate_in_the_middle_of_a_series_is_found() {
+    let story = story(Story::transactional("duplicate"), &[(1, 1, 1, 1), (1, 0, 0, 4)]);
+    assert_eq!(Series::split(&story.events).last().map(Series::count), Some(4));
+    let found = judged(&story, Series::split(&story.events));
+    assert!(found.contains("record 2 was polled at offset 2, and before at offset 1"), "{found}");
+}

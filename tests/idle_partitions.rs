@@ -1,0 +1,24 @@
+//! Consumers of many partitions use fetch sessions (KIP-227).
+
+use scenario::Options;
+use sim::RunOptions;
+use trace::{EventKind, Mode, Name};
+
+use crate::support::plan;
+
+#[test]
+fn a_consumer_reads_everything_without_naming_its_idle_partitions() {
+    let plan = plan("../tests/cases/many-idle-partitions", 1, None, &Options::default());
+    let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
+    let record = outcome.record;
+    assert!(record.reason.starts_with("PASS"), "{}", record.reason);
+    assert!(record.records.acked > 2000 && record.records.delivered == record.records.acked);
+    let (reader, fetch) = (Name::new("reader-0"), Name::new("Fetch"));
+    let sizes = outcome.events.iter().filter(|event| event.node == reader).filter_map(|event| match event.kind {
+        EventKind::FrameSent(frame) if frame.api == fetch => Some(frame.bytes),
+        _ => None,
+    });
+    // A partition takes 33 bytes, and a broker leads 50.
+    let (whole, short): (Vec<u32>, Vec<u32>) = sizes.partition(|bytes| *bytes > 500);
+    assert!(short.len() > 20 * whole.len(), "{} short requests, {} whole ones", short.len(), whole.len());
+}
