@@ -403,7 +403,8 @@ impl Records {
 
     /// The bit of the reader that a consumer belongs to; none beyond the first 64.
     pub fn bit_of(&self, consumer: Name) -> u64 {
-        self.consumers.get(&consumer).map_or(0, |(reader, _)| bit(*reader))
+        let reader = self.group_of(consumer).unwrap_or(consumer);
+        self.readers.iter().position(|known| known.name == reader).map_or(0, bit)
     }
 
     /// A service did its work for records of `producer`, perhaps not for the first time.

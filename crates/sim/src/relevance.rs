@@ -58,7 +58,7 @@ impl Change {
     }
 }
 
-/// Whether the event is an everyday step of a frame or a record: no mark, no line of the story and no fact of a guest comes of it.
+/// Whether the event is an everyday step of a frame or a record: it adds nothing to the run's `Past`, its story or its guests' facts.
 pub fn is_routine(kind: &EventKind) -> bool {
     use EventKind as K;
     matches!(

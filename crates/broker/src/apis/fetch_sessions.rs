@@ -404,7 +404,7 @@ mod tests {
         let all = || Some([("a", 0), ("a", 1), ("b", 0)].map(|(topic, index)| Partition::new(topic, index)).into());
         // One request of the session. Its follower has all that it looks at, so that all is left out then.
         let places = |request: FetchRequest, looked: Option<Vec<Partition>>| {
-            let mut request = request;
+            let mut request = request.with_replica_id(2.into());
             let mut turn = sessions.begin(&mut request, false, NOW).unwrap();
             let places = turn.places(&request.topics);
             let calm = turn.calm(&request, looked);

@@ -68,3 +68,10 @@ fn a_duplicate_in_the_middle_of_a_series_is_found() {
     let found = judged(&story, Series::split(&story.events));
     assert!(found.contains("record 2 was polled at offset 2, and before at offset 1"), "{found}");
 }
+
+#[test]
+fn work_that_a_new_member_does_again_is_found_in_its_first_series() {
+    let story = story(Story::grouped("redelivery"), &[(6, 8, 1, 3), (5, 5, 1, 4)]);
+    let found = judged(&story, Series::split(&story.events));
+    assert!(found.contains("record 9 at offset 8, which its group had done before"), "{found}");
+}
