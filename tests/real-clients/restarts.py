@@ -9,6 +9,10 @@ from checks import check, equal, finish, until
 from cluster import Cluster, wait_for_port
 
 LOAD = 20_000
+# Coordinators move only when a check stops their broker. By default they also move 5 s after a new controller begins. If that meets a commit,
+# librdkafka 2.16 fails the queued commit as it changes its connection, drops the new coordinator for that, and may repeat this until its
+# session ends.
+SETTINGS = ["auto.leader.rebalance.enable=false"]
 
 
 def create(cluster, topic, partitions=3):
@@ -159,7 +163,8 @@ def offsets_kept(cluster):
             cluster.start(node)
     ready(cluster)
     create(cluster, "kept", 1)
-    producer = Producer({"bootstrap.servers": cluster.bootstrap})
+    # One request at a time: the new leader may refuse the first one, and the check needs the order.
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "max.in.flight": 1})
     for n in range(20):
         producer.produce("kept", str(n))
     producer.flush(30)
@@ -192,7 +197,7 @@ def offsets_kept(cluster):
 
 
 if __name__ == "__main__":
-    with Cluster(apart=True) as cluster:
+    with Cluster(apart=True, settings=SETTINGS) as cluster:
         for place in range(3):
             wait_for_port(cluster.port + place)
         check("three processes become a cluster", lambda: ready(cluster))
