@@ -122,3 +122,15 @@ fn judging_by_batch_gives_the_tables_of_judging_by_record() {
         assert_eq!(by_batch.record.fingerprint, by_record.record.fingerprint, "{name}");
     }
 }
+
+#[test]
+fn a_run_on_madsims_executor_is_the_same_run() {
+    // Any check of a guest brings a run onto that executor.
+    let check = sim::Check { name: "nothing".into(), judge: std::sync::Arc::new(|_| Vec::new()) };
+    let guests = sim::Guests { checks: vec![check], ..sim::Guests::default() };
+    for name in ["chaos/failovers", "chaos/groups"] {
+        let plan = plan(name, 2, None, &Options::default());
+        let on_madsim = sim::run_plan_with(&plan, &RunOptions::default(), &guests).expect("it runs");
+        assert_eq!(on_madsim.record.fingerprint, run(&plan).record.fingerprint, "{name}");
+    }
+}

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Address, Host, Later};
-use tokio::sync::Notify;
+use host::{Address, Host, Later, Notify};
 use trace::{EventId, Name, Partition};
 use wire::kafka::messages::create_partitions_request::CreatePartitionsTopic;
 use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};

@@ -7,6 +7,7 @@ const MULTIPLIER: u32 = 0x5bd1_e995;
 const SHIFT: u32 = 24;
 
 /// MurmurHash2 (32 bits, Kafka's seed) of a key. Events carry it as the key's hash.
+#[inline]
 pub fn key_hash(key: &[u8]) -> u32 {
     let mut hash = SEED ^ key.len() as u32;
     let (words, tail) = key.as_chunks::<4>();
@@ -31,9 +32,13 @@ pub fn key_hash(key: &[u8]) -> u32 {
 /// # Panics
 /// If `partitions` is not positive.
 pub fn partition_for_key(key: &[u8], partitions: i32) -> i32 {
+    partition_for_hash(key_hash(key), partitions)
+}
+
+fn partition_for_hash(hash: u32, partitions: i32) -> i32 {
     assert!(partitions > 0, "a topic has at least one partition");
     // Kafka's `toPositive` clears the sign bit; it does not take the absolute value.
-    (key_hash(key) & 0x7fff_ffff) as i32 % partitions
+    (hash & 0x7fff_ffff) as i32 % partitions
 }
 
 /// How a key chooses its partition, by librdkafka's names.
@@ -51,8 +56,13 @@ impl Partitioner {
     /// # Panics
     /// If `partitions` is not positive.
     pub fn choose(self, key: &[u8], partitions: i32) -> i32 {
+        self.choose_hashed(key, key_hash(key), partitions)
+    }
+
+    /// The same for a caller that has the [`key_hash`] already.
+    pub(crate) fn choose_hashed(self, key: &[u8], hash: u32, partitions: i32) -> i32 {
         match self {
-            Partitioner::Murmur2 => partition_for_key(key, partitions),
+            Partitioner::Murmur2 => partition_for_hash(hash, partitions),
             Partitioner::Crc32 => (crc32fast::hash(key) % partitions as u32) as i32,
         }
     }

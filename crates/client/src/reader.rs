@@ -7,11 +7,14 @@ use host::{Address, Host, Later};
 use trace::{Name, Partition};
 
 use crate::config::{ConsumerConfig, OffsetReset};
-use crate::consumer::{Consumer, PolledRecord};
+use crate::consumer::{Consumer, Delivered, PolledRecord};
 use crate::error::ClientError;
 
 /// Short waits: a log that ends with control records moves the position without a record to return.
 const POLL: Duration = Duration::from_millis(50);
+
+/// Memory is reserved for at most so many records of a partition: a compacted one has fewer records than offsets.
+const MOST_EXPECTED: i64 = 1 << 16;
 
 /// Reads a partition from its start to what is its end when this is called. Every record is recorded as polled by this host.
 ///
@@ -45,7 +48,7 @@ pub fn read_together_as<'a, T: 'a>(
     timeout: Duration,
     of: fn(&PolledRecord) -> T,
 ) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
-    read_with(host, bootstrap, partitions, timeout, |consumer| consumer, of)
+    read_with(host, bootstrap, partitions, timeout, move |it| of(&it.to_record()))
 }
 
 /// The same, with each record's [`PolledRecord::identity`] in its place.
@@ -55,7 +58,7 @@ pub fn read_identities<'a>(
     partitions: &'a [Partition],
     timeout: Duration,
 ) -> Later<'a, BTreeMap<Partition, Vec<Identity>>> {
-    read_with(host, bootstrap, partitions, timeout, Consumer::without_values, PolledRecord::identity)
+    read_with(host, bootstrap, partitions, timeout, |it| (it.receipt.offset, it.receipt.producer, it.receipt.sequence))
 }
 
 /// See [`PolledRecord::identity`].
@@ -66,8 +69,7 @@ fn read_with<'a, T: 'a>(
     bootstrap: Vec<Address>,
     partitions: &'a [Partition],
     timeout: Duration,
-    prepare: fn(Consumer) -> Consumer,
-    of: impl Fn(&PolledRecord) -> T + Copy + 'a,
+    of: impl Fn(&Delivered<'_>) -> T + Copy + 'a,
 ) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
     Box::pin(async move {
         let config = ConsumerConfig {
@@ -75,7 +77,7 @@ fn read_with<'a, T: 'a>(
             max_poll_records: 10_000,
             ..ConsumerConfig::default()
         };
-        let consumer = prepare(Consumer::new(host.clone(), bootstrap, config));
+        let consumer = Consumer::new(host.clone(), bootstrap, config);
         let Ok(ends) = consumer.end_offsets(partitions, timeout).await else { return BTreeMap::new() };
         consumer.assign_partitions(partitions);
         let mut read: BTreeMap<Partition, Vec<T>> =
@@ -90,18 +92,20 @@ fn read_with<'a, T: 'a>(
             {
                 break;
             }
-            let placed = |record: PolledRecord| (record.partition, record.offset, of(&record));
+            let placed = |record: &Delivered<'_>| (record.receipt.partition, record.receipt.offset, of(record));
             let records = consumer.poll_assigned(deadline.min(host.now() + POLL), placed).await;
             if !records.is_empty() || open.len() < before {
                 deadline = host.now() + timeout;
             }
             // Records of one partition come one after the other.
-            let mut records = records.into_iter().peekable();
-            while let Some(&(partition, ..)) = records.peek() {
-                let (own, end) = (std::iter::from_fn(|| records.next_if(|next| next.0 == partition)), ends[&partition]);
-                read.entry(partition)
-                    .or_default()
-                    .extend(own.filter(|(_, offset, _)| *offset < end).map(|(.., it)| it));
+            let mut records = records.into_iter();
+            while let Some(&(partition, first, _)) = records.as_slice().first() {
+                let count = records.as_slice().iter().take_while(|next| next.0 == partition).count();
+                let (own, end) = (read.entry(partition).or_default(), ends[&partition]);
+                if own.is_empty() {
+                    own.reserve(end.saturating_sub(first).clamp(0, MOST_EXPECTED) as usize);
+                }
+                own.extend(records.by_ref().take(count).filter(|(_, offset, _)| *offset < end).map(|(.., it)| it));
             }
         }
         read.retain(|partition, _| !open.contains(partition));

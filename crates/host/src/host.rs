@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use trace::{ConnectFailure, EventId, EventKind, Name};
 
+use crate::sleep::Sleep;
 use crate::{Address, Connection, Disk, Elapsed, Entropy, Framing, Listener, Time, real, sim};
 
 /// All that a process may touch. Cheap to clone, bound to its thread.
@@ -42,6 +43,7 @@ impl Host {
     }
 
     /// The node's name, such as `broker-1`.
+    #[inline]
     pub fn name(&self) -> Name {
         on_host!(self, host => host.name())
     }
@@ -57,11 +59,13 @@ impl Host {
     }
 
     /// The node's monotonic clock.
+    #[inline]
     pub fn now(&self) -> Time {
         on_host!(self, host => host.now())
     }
 
     /// The node's wall clock: milliseconds since the epoch. It can jump both ways.
+    #[inline]
     pub fn wall(&self) -> i64 {
         on_host!(self, host => host.wall())
     }
@@ -80,8 +84,12 @@ impl Host {
     }
 
     /// Waits until `at` on the node's own clock. Always yields at least once.
-    pub async fn sleep_until(&self, at: Time) {
-        on_host!(self, host => host.sleep_until(at).await)
+    #[inline(always)]
+    pub fn sleep_until(&self, at: Time) -> impl Future<Output = ()> {
+        match &self.0 {
+            Kind::Simulated(host) => Sleep::Simulated(host.sleep_until(at)),
+            Kind::Real(host) => Sleep::Real(crate::sleep::really(host, at)),
+        }
     }
 
     /// Runs `future` for at most `duration`. If both are due at once, the future wins.
@@ -90,7 +98,7 @@ impl Host {
     /// [`Elapsed`] if it was not done in time; it is dropped then.
     pub async fn timeout<F: Future>(&self, duration: Duration, future: F) -> Result<F::Output, Elapsed> {
         let mut future = pin!(future);
-        let mut deadline = pin!(self.sleep(duration));
+        let mut deadline = pin!(self.sleep_until(self.now() + duration));
         poll_fn(|cx| {
             if let Poll::Ready(output) = future.as_mut().poll(cx) {
                 return Poll::Ready(Ok(output));
@@ -147,6 +155,7 @@ impl Host {
     /// Whether to take a rare but legal path here, for once: true with a probability of a quarter where the run has
     /// switched `mark` on, and recorded then; never on the real host. (FoundationDB's buggify: marks are switched on per
     /// run, so that each run exaggerates other things.)
+    #[inline]
     pub fn buggify(&self, mark: &'static str, cause: EventId) -> bool {
         on_host!(self, host => host.buggify(mark, cause))
     }
@@ -161,11 +170,22 @@ impl Host {
     }
 
     /// Records that `kind` happened here because of `cause`. From a dead process nothing is recorded and `cause` returned.
+    #[inline]
     pub fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
         on_host!(self, host => host.emit(cause, kind))
     }
 
+    /// As [`Host::emit`], for what happens to every record. It is compiled into its caller, and the event is not copied.
+    #[inline(always)]
+    pub fn emit_with(&self, cause: EventId, kind: impl FnOnce() -> EventKind) -> EventId {
+        match &self.0 {
+            Kind::Simulated(host) => host.emit_with(cause, kind),
+            Kind::Real(host) => host.emit(cause, kind()),
+        }
+    }
+
     /// Whether the trace keeps records' texts.
+    #[inline]
     pub fn wants_text(&self) -> bool {
         on_host!(self, host => host.wants_text())
     }

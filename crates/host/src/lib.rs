@@ -18,12 +18,15 @@ mod entropy;
 mod guest;
 mod host;
 mod network;
+mod notify;
 #[cfg(madsim)]
 mod panic;
 #[cfg(madsim)]
 pub mod real;
 #[cfg(madsim)]
 pub mod sim;
+#[cfg(madsim)]
+mod sleep;
 #[cfg(madsim)]
 mod world;
 
@@ -37,6 +40,7 @@ pub use entropy::Entropy;
 pub use guest::{act_on, acting_on, current};
 pub use host::{Host, Task};
 pub use network::{Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener};
+pub use notify::{Notified, Notify};
 pub use trace::{CloseReason, ConnectFailure};
 pub use world::{DiskView, FileContent, World};
 

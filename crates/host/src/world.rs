@@ -133,7 +133,24 @@ impl World {
         on_world!(self, world => world.changed().await)
     }
 
+    /// Starts a task of the world that calls `follower` whenever [`World::changed`] would return.
+    pub fn follow(&self, follower: impl Fn() + 'static) {
+        match &self.0 {
+            Kind::Simulated(world) => world.follow(follower),
+            Kind::Real(world) => {
+                let followed = world.clone();
+                world.spawn(async move {
+                    loop {
+                        followed.changed().await;
+                        follower();
+                    }
+                });
+            }
+        }
+    }
+
     /// The last event of all.
+    #[inline]
     pub fn last_event(&self) -> EventId {
         on_world!(self, world => world.last_event())
     }

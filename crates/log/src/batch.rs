@@ -38,6 +38,7 @@ impl AppendedBatch {
     ///
     /// # Errors
     /// If its offsets cannot be: negative, none at all, or fewer than its records. A batch without records is the cleaner's.
+    #[inline]
     pub fn from_header(header: &BatchHeader) -> Result<AppendedBatch, &'static str> {
         let records = u32::try_from(header.record_count).map_err(|_| "negative record count")?;
         if header.last_offset_delta < 0 {

@@ -178,6 +178,7 @@ impl Log {
         self.segments.last_mut().expect("a log has an active segment").write_index(&self.disk, &self.directory)
     }
 
+    #[inline]
     pub(crate) fn active(&self) -> &Segment {
         self.segments.last().expect("a log has an active segment")
     }

@@ -89,7 +89,7 @@ impl Segment {
             length += header.total_length();
             read.batches.push(batch);
         }
-        read.bytes = Bytes::copy_from_slice(&bytes[..length]);
+        read.bytes = wire::buffer::copy(&bytes[..length]);
         Ok(read)
     }
 

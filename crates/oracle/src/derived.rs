@@ -26,6 +26,7 @@ impl Derived {
         Derived { processors: processors.collect(), ..Derived::default() }
     }
 
+    #[inline]
     pub fn observe(&mut self, event: &Event) {
         if !self.processors.contains(&event.node) {
             return;

@@ -267,13 +267,29 @@ impl Judge {
     }
 
     /// Judges the next events together. It finds what [`Judge::observe`] would find one by one, in the order of the oracles.
+    #[inline]
     pub fn observe_series(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
-        let event = series.first();
-        let judged = matters(&event.kind) || (self.world.recreates && is_about_metadata(&event.kind));
-        if !judged {
-            return;
+        let kind = &series.first().kind;
+        if let EventKind::RecordSent { .. } = kind {
+            self.show_sent(series, findings);
+        } else if matters(kind) || (self.world.recreates && is_about_metadata(kind)) {
+            self.show_any(series, findings);
         }
-        let traffic = Traffic::of(&event.kind);
+    }
+
+    /// Records are sent one by one, so this is the most frequent series. It has its own copy of [`Judge::show`], without the other cases.
+    fn show_sent(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
+        let EventKind::RecordSent { .. } = series.first().kind else { unreachable!("the caller has checked") };
+        self.show(series, Some(Traffic::Sent), findings);
+    }
+
+    fn show_any(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
+        self.show(series, Traffic::of(&series.first().kind), findings);
+    }
+
+    #[inline(always)]
+    fn show(&mut self, series: Series<'_>, traffic: Option<Traffic>, findings: &mut Vec<Finding>) {
+        let event = series.first();
         let place = if traffic.is_some_and(Traffic::is_of_client) { None } else { self.world.locate(event) };
         let Judge { context, world, tally, seats, audience, .. } = self;
         let records = &tally.records;
@@ -370,6 +386,7 @@ fn applies(slug: &str, context: &Context) -> bool {
 }
 
 /// Whether any oracle looks at such an event. Most events are frames, and no oracle judges those.
+#[inline]
 fn matters(kind: &EventKind) -> bool {
     !matches!(
         kind,

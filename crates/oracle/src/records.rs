@@ -5,7 +5,7 @@ use trace::{Event, EventId, EventKind, Name, Partition, Phase, Series};
 use crate::derived::Derived;
 use crate::fold::{Fate, World};
 use crate::moves::{Move, Past, Skip};
-use crate::sparse::{Sparse, Table};
+use crate::sparse::{Busy, Sparse, Table};
 use crate::stored::Survey;
 use crate::{Context, EndOfRun};
 
@@ -155,8 +155,8 @@ fn bit(reader: usize) -> u64 {
 /// Everything that clients told.
 #[derive(Default)]
 pub(crate) struct Records {
-    pub partitions: Table<Partition, ()>,
-    pub senders: Table<Name, Sender>,
+    pub partitions: Busy<Partition, ()>,
+    pub senders: Busy<Name, Sender>,
     pub readers: Vec<Reader>,
     pub skips: Vec<Skip>,
     /// What readers did again first: by reader, producer and the producer's number.
@@ -167,11 +167,11 @@ pub(crate) struct Records {
     /// How far retention went in each partition, at least.
     log_starts: Table<u32, i64>,
     /// By consumer and partition.
-    pub positions: Table<(Name, u32), Position>,
+    pub positions: Busy<(Name, u32), Position>,
     /// Where they stood when the end-of-run checks began.
     positions_at_checks: Table<(Name, u32), Position>,
     /// Which reader a consumer belongs to, and whether it runs.
-    consumers: Table<Name, (usize, bool)>,
+    consumers: Busy<Name, (usize, bool)>,
     /// The begin of the end-of-run checks.
     verifying: Option<EventId>,
     groups: Table<Name, Name>,
@@ -181,6 +181,35 @@ pub(crate) struct Records {
     pub derived: Derived,
     /// One per fresh read, once the run is over.
     pub surveys: Vec<Survey>,
+}
+
+/// Walks through the records that were sent. The checks at the end do that several times, and nested adapters cost a call per record.
+struct Sent<'a, P> {
+    pages: P,
+    producer: Option<Name>,
+    /// The producer's number of the first of `slots`.
+    next: u64,
+    slots: std::slice::Iter<'a, Record>,
+}
+
+impl<'a, P: Iterator<Item = (Name, (u64, &'a [Record]))>> Iterator for Sent<'a, P> {
+    type Item = (Name, u64, &'a Record);
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<Self::Item> {
+        loop {
+            let Some(record) = self.slots.next() else {
+                let (producer, (first, slots)) = self.pages.next()?;
+                (self.producer, self.next, self.slots) = (Some(producer), first, slots.iter());
+                continue;
+            };
+            let sequence = self.next;
+            self.next = sequence.wrapping_add(1);
+            if record.outcome != Outcome::Unsent {
+                return Some((self.producer?, sequence, record));
+            }
+        }
+    }
 }
 
 /// A poll that returned a known record.
@@ -235,7 +264,7 @@ impl Records {
     /// before `since` was in a former topic.
     pub fn reached(&self, reader: usize, partition: u32, since: Option<EventId>) -> Option<i64> {
         let own = self.consumers.iter().filter(|(_, (place, _))| *place == reader);
-        let all = if self.verifying() { &self.positions_at_checks } else { &self.positions };
+        let all = if self.verifying() { &self.positions_at_checks } else { &*self.positions };
         let positions = own.filter_map(|(name, _)| all.get(&(*name, partition)));
         positions.filter(|position| Some(position.event) > since).map(|position| position.next).max()
     }
@@ -257,10 +286,9 @@ impl Records {
 
     /// All records sent, by producer and sequence.
     pub fn iter(&self) -> impl Iterator<Item = (Name, u64, &Record)> {
-        self.senders.iter().flat_map(|(name, sender)| {
-            let sent = sender.records.iter().filter(|(_, record)| record.outcome != Outcome::Unsent);
-            sent.map(|(sequence, record)| (*name, sequence, record))
-        })
+        let pages =
+            self.senders.iter().flat_map(|(name, sender)| sender.records.pages().map(move |page| (*name, page)));
+        Sent { pages, producer: None, next: 0, slots: [].iter() }
     }
 
     /// Where `reader` passed over `offset`: it started, or was reset, behind it. What came before `since` was in a former topic.
@@ -302,9 +330,10 @@ impl Records {
     }
 
     /// A service sent a record to the partition at `partition`.
+    #[inline]
     pub fn sent(&mut self, event: &Event, partition: u32, sequence: u64, key: u32) {
         self.derived.observe(event);
-        let record = self.senders.entry(event.node).or_default().records.slot(sequence);
+        let record = self.senders.slot(event.node, Sender::default).records.slot(sequence);
         if record.outcome == Outcome::Unsent {
             (record.partition, record.key, record.offset) = (partition, key, -1);
             (record.sent, record.sent_at, record.outcome) = (event.id, event.at, Outcome::Pending);
@@ -330,7 +359,7 @@ impl Records {
         let (last, offset, _) = series.records().next_back().expect("a series of polls");
         let bit = bit(self.consumer(last.node).0);
         let unmoved = Position { next: 0, event: last.id, moved: Move::default() };
-        let position = self.positions.entry((last.node, partition)).or_insert(unmoved);
+        let position = self.positions.slot((last.node, partition), || unmoved);
         (position.next, position.event) = (offset.saturating_add(1), last.id);
         // Once the end-of-run checks read, a poll says nothing of the services.
         let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
@@ -393,7 +422,7 @@ impl Records {
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => {
                 self.verifying = Some(event.id);
-                self.positions_at_checks = self.positions.clone();
+                self.positions_at_checks = Table::clone(&self.positions);
             }
             EventKind::NodeStarted { .. } => self.started(event.node),
             EventKind::NodeStopped { .. } if !self.verifying() => self.stopped(event),
@@ -431,6 +460,7 @@ impl Records {
     }
 
     /// The partition's number, made on first sight.
+    #[inline]
     pub fn place(&mut self, partition: Partition) -> u32 {
         if let Some(place) = self.partitions.get_index_of(&partition) {
             return place as u32;

@@ -2,8 +2,60 @@
 
 use std::collections::BTreeMap;
 use std::hash::Hash;
+use std::ops::{Deref, DerefMut};
 
+use state::Hints;
 pub(crate) use state::Table;
+
+/// A [`Table`] that every record or batch is looked up in, with its [`Hints`].
+pub(crate) struct Busy<K, V> {
+    table: Table<K, V>,
+    hints: Hints,
+}
+
+impl<K, V> Default for Busy<K, V> {
+    fn default() -> Busy<K, V> {
+        Busy { table: Table::default(), hints: Hints::default() }
+    }
+}
+
+impl<K, V> Deref for Busy<K, V> {
+    type Target = Table<K, V>;
+
+    fn deref(&self) -> &Table<K, V> {
+        &self.table
+    }
+}
+
+impl<K, V> DerefMut for Busy<K, V> {
+    fn deref_mut(&mut self) -> &mut Table<K, V> {
+        &mut self.table
+    }
+}
+
+impl<K: Hash + Eq, V> Busy<K, V> {
+    #[inline(always)]
+    pub fn get_index_of(&self, key: &K) -> Option<usize> {
+        self.hints.find(&self.table, key)
+    }
+
+    #[inline(always)]
+    pub fn get(&self, key: &K) -> Option<&V> {
+        Some(&self.table[self.get_index_of(key)?])
+    }
+
+    #[inline(always)]
+    pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+        self.get_index_of(key).map(|place| &mut self.table[place])
+    }
+
+    /// The value at `key`, made on first use.
+    #[inline(always)]
+    pub fn slot(&mut self, key: K, make: impl FnOnce() -> V) -> &mut V {
+        let place = self.get_index_of(&key).unwrap_or_else(|| self.table.insert_full(key, make()).0);
+        &mut self.table[place]
+    }
+}
 
 /// The value at `key`, made on first use, for a loop whose key seldom changes. `recent` keeps the place of the last one.
 #[inline]
@@ -36,7 +88,7 @@ pub(crate) struct Sparse<T> {
 }
 
 impl<T: Clone + Default> Sparse<T> {
-    /// What is at `place`, if its page exists; empty slots hold the default.
+    /// What is at `place`, unless its page ends before; empty slots hold the default.
     #[inline]
     pub fn get(&self, place: u64) -> Option<&T> {
         let page = place / PAGE;
@@ -55,10 +107,14 @@ impl<T: Clone + Default> Sparse<T> {
     /// The slot at `place`.
     #[inline]
     pub fn slot(&mut self, place: u64) -> &mut T {
-        let page = place / PAGE;
+        let (page, place) = (place / PAGE, (place % PAGE) as usize);
         let is_there = page < NEAR && self.near.get(page as usize).is_some_and(|slots| !slots.is_empty());
         let slots = if is_there { &mut self.near[page as usize] } else { self.make(page) };
-        &mut slots[(place % PAGE) as usize]
+        // A page grows as it is used: filled at once, it would have left the processor's cache by then.
+        while slots.len() <= place {
+            slots.push(T::default());
+        }
+        &mut slots[place]
     }
 
     /// The page, new if need be.
@@ -72,15 +128,19 @@ impl<T: Clone + Default> Sparse<T> {
             }
             &mut self.near[page as usize]
         };
-        slots.resize(PAGE as usize, T::default());
+        slots.reserve_exact(PAGE as usize - slots.len());
         slots
+    }
+
+    /// All pages in order, each with the place of its first slot.
+    pub fn pages(&self) -> impl Iterator<Item = (u64, &[T])> {
+        let near = self.near.iter().enumerate().map(|(page, slots)| (page as u64, slots));
+        near.chain(self.far.iter().map(|(page, slots)| (*page, slots))).map(|(page, slots)| (page * PAGE, &slots[..]))
     }
 
     /// All slots of all pages in order.
     pub fn iter(&self) -> impl Iterator<Item = (u64, &T)> {
-        let near = self.near.iter().enumerate().map(|(page, slots)| (page as u64, slots));
-        let pages = near.chain(self.far.iter().map(|(page, slots)| (*page, slots)));
-        pages.flat_map(|(page, slots)| (0..PAGE).map(move |place| page * PAGE + place).zip(slots))
+        self.pages().flat_map(|(first, slots)| (0..PAGE).map(move |place| first + place).zip(slots))
     }
 }
 
@@ -113,7 +173,7 @@ mod tests {
         *sparse.slot(1 << 60) = 2;
         *sparse.slot(3) = 1;
         assert_eq!(sparse.get(3), Some(&1));
-        assert_eq!(sparse.get(4), Some(&0));
+        assert_eq!((sparse.get(2), sparse.get(4)), (Some(&0), None));
         assert_eq!(sparse.get(1 << 20), None);
         let filled: Vec<_> = sparse.iter().filter(|(_, value)| **value > 0).collect();
         assert_eq!(filled, [(3, &1), (1 << 60, &2)]);

@@ -6,7 +6,7 @@ use trace::{Name, Partition};
 
 use crate::FreshRead;
 use crate::records::{Outcome, Promises, Record, Records, Sender};
-use crate::sparse::Table;
+use crate::sparse::{Busy, Table};
 
 /// A record that was read.
 #[derive(Clone, Copy)]
@@ -41,7 +41,7 @@ struct Share {
 
 impl Survey {
     /// Goes through the read of the partition at `place`, and notes in each record's history that it was found.
-    pub fn take(read: &FreshRead, place: Option<u32>, senders: &mut Table<Name, Sender>) -> Survey {
+    pub fn take(read: &FreshRead, place: Option<u32>, senders: &mut Busy<Name, Sender>) -> Survey {
         let mut survey = Survey { ascends: true, is_as_acked: true, seen: u64::MAX, producers: Table::default() };
         for batch in read.records.chunk_by(|one, next| one.1 == next.1) {
             let (share, mut sender) = (survey.producers.entry(batch[0].1).or_default(), senders.get_mut(&batch[0].1));

@@ -8,7 +8,7 @@ use trace::{Event, EventId, EventKind, Name, Partition, Series};
 use crate::deletions::Deletions;
 use crate::group_tally::{GroupRow, GroupTally};
 use crate::records::{Outcome, Record, Records};
-use crate::sparse::{Table, recent_entry};
+use crate::sparse::{Busy, Table, recent_entry};
 use crate::{Context, EndOfRun};
 
 /// What became of records. Every count is of records, not of events.
@@ -38,6 +38,7 @@ pub struct RecordCounts {
 }
 
 impl RecordCounts {
+    #[inline]
     fn add(&mut self, other: &RecordCounts) {
         self.sent += other.sent;
         self.acked += other.acked;
@@ -183,7 +184,7 @@ struct Reading {
 pub struct Tally {
     pub(crate) records: Records,
     /// By producer and partition.
-    blocked: Table<(Name, u32), Blocked>,
+    blocked: Busy<(Name, u32), Blocked>,
     failures: Map<(Name, Name), u64>,
     refusals: Map<(Name, Name), u64>,
     /// How far partitions could be read that could not be read to their end.
@@ -191,9 +192,9 @@ pub struct Tally {
     /// The end of the run.
     now: u64,
     /// From sent to first polled, by consumer, producer and topic.
-    end_to_end: Table<(Name, Name, Name), Vec<u64>>,
+    end_to_end: Busy<(Name, Name, Name), Vec<u64>>,
     /// What each consuming client did.
-    readings: Table<Name, Reading>,
+    readings: Busy<Name, Reading>,
     /// Partitions that were read at the end: how far they were cleaned, and each key's last offset where that matters.
     read: Table<Partition, (i64, Table<u32, i64>)>,
     /// How far partitions were cleaned.
@@ -212,13 +213,13 @@ impl Tally {
     pub fn new(context: &Context) -> Tally {
         Tally {
             records: Records::new(context),
-            blocked: Table::default(),
+            blocked: Busy::default(),
             failures: Map::new(),
             refusals: Map::new(),
             unread_from: Table::default(),
             now: 0,
-            end_to_end: Table::default(),
-            readings: Table::default(),
+            end_to_end: Busy::default(),
+            readings: Busy::default(),
             read: Table::default(),
             cleaned: Table::default(),
             expiring: context.topics.keys().copied().filter(|topic| context.may_expire(*topic)).collect(),
@@ -234,14 +235,20 @@ impl Tally {
         self.observe_series(Series::of(event));
     }
 
+    #[inline(always)]
     pub(crate) fn observe_series(&mut self, series: Series<'_>) {
+        let event = series.first();
+        let EventKind::RecordSent { partition, sequence, key, .. } = event.kind else {
+            return self.observe_other(series);
+        };
+        let place = self.records.place(partition);
+        self.records.sent(event, place, sequence, key);
+        self.blocked.slot((event.node, place), Blocked::default).sent(event.at);
+    }
+
+    fn observe_other(&mut self, series: Series<'_>) {
         let (event, count) = (series.first(), series.count() as u64);
         match event.kind {
-            EventKind::RecordSent { partition, sequence, key, .. } => {
-                let place = self.records.place(partition);
-                self.records.sent(event, place, sequence, key);
-                self.blocked.entry((event.node, place)).or_default().sent(event.at);
-            }
             EventKind::RecordAcked { partition, .. } => {
                 self.records.acked(series);
                 self.blocked(event.node, partition).acked_together(event.at, count);
@@ -250,7 +257,7 @@ impl Tally {
             EventKind::RecordProcessed { partition, producer, .. } => {
                 self.groups.processed(series, producer, &self.records.derived);
                 self.records.processed(series, partition, producer);
-                self.readings.entry(event.node).or_default().processed += count;
+                self.readings.slot(event.node, Reading::default).processed += count;
             }
             EventKind::Appended { .. }
             | EventKind::HighWatermarkMoved { .. }
@@ -295,7 +302,7 @@ impl Tally {
 
     fn blocked(&mut self, producer: Name, partition: Partition) -> &mut Blocked {
         let place = self.records.partitions.get_index_of(&partition).unwrap_or(0) as u32;
-        self.blocked.entry((producer, place)).or_default()
+        self.blocked.slot((producer, place), Blocked::default)
     }
 
     /// Every partition that this client writes to.
@@ -305,7 +312,7 @@ impl Tally {
 
     fn polled(&mut self, series: Series<'_>, partition: Partition, producer: Name) {
         let (event, place) = (series.first(), self.records.place(partition));
-        let samples = self.end_to_end.entry((event.node, producer, partition.topic)).or_default();
+        let samples = self.end_to_end.slot((event.node, producer, partition.topic), Vec::new);
         let (mut polled, mut redelivered) = (0, 0);
         self.records.polled(series, place, producer, |delivery| {
             polled += 1;
@@ -316,7 +323,7 @@ impl Tally {
             }
         });
         if polled > 0 {
-            let reading = self.readings.entry(event.node).or_default();
+            let reading = self.readings.slot(event.node, Reading::default);
             reading.polled += polled;
             reading.redelivered += redelivered;
         }
@@ -334,7 +341,7 @@ impl Tally {
             }
             let cleaned = self.cleaned.get(&read.partition).copied().unwrap_or(0);
             let (_, last_offsets) = self.read.entry(read.partition).or_insert((cleaned, Table::default()));
-            for (offset, producer, sequence) in read.records.iter().filter(|_| cleaned > 0) {
+            for (offset, producer, sequence) in read.records.iter().take_while(|_| cleaned > 0) {
                 let Some(record) = self.records.record(*producer, *sequence) else { continue };
                 let last_offset = last_offsets.entry(record.key).or_insert(*offset);
                 *last_offset = (*offset).max(*last_offset);
@@ -397,7 +404,7 @@ impl Tally {
         let mut topics: Map<Name, Sums> = Map::new();
         let blank = |partition: &Partition| PartitionRow { partition: *partition, unavailable_ns: 0, longest_ns: 0 };
         summary.partitions = self.records.partitions.keys().map(blank).collect();
-        for ((_, place), blocked) in &self.blocked {
+        for ((_, place), blocked) in self.blocked.iter() {
             let row = &mut summary.partitions[*place as usize];
             row.unavailable_ns = row.unavailable_ns.max(blocked.total(self.now));
             row.longest_ns = row.longest_ns.max(blocked.longest(self.now));
@@ -412,7 +419,7 @@ impl Tally {
             let (ack, end_to_end) = (Latency::of(sum.ack), Latency::of(sum.end_to_end));
             summary.clients.push(ClientRow { client, topic, records: sum.records, ack, end_to_end });
         }
-        for (client, reading) in &self.readings {
+        for (client, reading) in self.readings.iter() {
             let Reading { polled, redelivered, processed } = *reading;
             let own = self.end_to_end.iter().filter(|((reader, ..), _)| reader == client);
             let end_to_end = Latency::of(own.flat_map(|(_, samples)| samples).copied().collect());

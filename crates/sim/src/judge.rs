@@ -36,7 +36,7 @@ pub enum Pace {
 }
 
 /// So many events are gathered.
-const GATHERED: u64 = 4096;
+const GATHERED: u64 = 16_384;
 
 /// The judge of one run. Cloning shares it.
 #[derive(Clone)]
@@ -141,12 +141,7 @@ impl Judge {
     /// Judges for ever: woken by events, and by time.
     pub fn start(&self) {
         let judge = self.clone();
-        self.0.world.spawn(async move {
-            loop {
-                judge.0.world.changed().await;
-                judge.follow();
-            }
-        });
+        self.0.world.follow(move || judge.follow());
         if self.needs_ticks() {
             let judge = self.clone();
             self.0.world.spawn(async move {
@@ -163,6 +158,7 @@ impl Judge {
     }
 
     /// Judges what there is. If that can wait, it only notes how far it would have come.
+    #[inline]
     fn follow(&self) {
         let last = self.0.world.last_event();
         if self.gathers() && last.0 - self.judged().0 < GATHERED {
@@ -200,6 +196,7 @@ impl Judge {
     }
 
     /// Judges all that was recorded since the last time, what it records itself included.
+    #[inline(never)]
     pub fn catch_up(&self) {
         let mut events = self.0.room.take();
         loop {

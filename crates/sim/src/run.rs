@@ -74,14 +74,16 @@ pub fn run_plan(plan: &Plan, options: &RunOptions) -> Result<Outcome, RunError> 
 /// # Errors
 /// As [`run_plan`].
 pub fn run_plan_with(plan: &Plan, options: &RunOptions, guests: &Guests) -> Result<Outcome, RunError> {
+    let has_guests = !guests.services.is_empty() || !guests.checks.is_empty();
     let attempt = |pace| {
         let (owned, progress, guests) = (plan.clone(), options.progress.clone(), guests.clone());
         let run = move |world: host::sim::World| {
             Box::pin(main(world.into(), Rc::new(owned), progress, guests, None, pace)) as _
         };
-        host::sim::run(world_options(plan, options), run).map_err(|panic| RunError::Broke(panic.to_string()))
+        let run_world = if has_guests { host::sim::run } else { host::sim::run_without_guests };
+        run_world(world_options(plan, options), run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
-    let raw = if may_gather(plan, options, guests) { attempt(Pace::Gathered)? } else { None };
+    let raw = if !has_guests && may_gather(plan, options) { attempt(Pace::Gathered)? } else { None };
     let raw = match raw {
         Some(raw) => raw,
         None => attempt(Pace::AtOnce)?.expect("a judge at once is never overtaken"),
@@ -90,10 +92,9 @@ pub fn run_plan_with(plan: &Plan, options: &RunOptions, guests: &Guests) -> Resu
 }
 
 /// Whether the judge will hardly have to record something in a run whose trace no one reads. If it has to all the same, the run begins again.
-fn may_gather(plan: &Plan, options: &RunOptions, guests: &Guests) -> bool {
+fn may_gather(plan: &Plan, options: &RunOptions) -> bool {
     let is_sound = plan.cluster.flaws.is_empty() && plan.expect.violation.is_empty();
-    let has_guests = !guests.services.is_empty() || !guests.checks.is_empty();
-    options.trace == Mode::None && is_sound && plan.notes.is_empty() && !has_guests
+    options.trace == Mode::None && is_sound && plan.notes.is_empty()
 }
 
 fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {

@@ -9,7 +9,7 @@ use trace::{
 use crate::Blocked;
 use crate::groups::{self, ConsumerGroup, Membership};
 use crate::replica::{BatchState, ReplicaRole, ReplicaState};
-use crate::table::{Table, slot};
+use crate::table::{Hints, Table};
 use crate::transactions::{self, Transaction, partition_for};
 
 /// A node's process.
@@ -215,6 +215,7 @@ pub struct ClusterState {
     pub partitions: Map<Partition, PartitionState>,
     /// All clients that sent or polled something, sorted.
     pub clients: Table<Name, ClientState>,
+    hints: Hints,
     /// All consumer groups.
     pub groups: Map<Name, ConsumerGroup>,
     /// The last transaction of every `transactional.id`.
@@ -286,7 +287,7 @@ impl ClusterState {
             EventKind::GroupJoined { .. }
             | EventKind::PartitionsAssigned { .. }
             | EventKind::PartitionsRevoked { .. } => {
-                let client = slot(&mut self.clients, event.node);
+                let client = self.hints.slot(&mut self.clients, event.node);
                 client.membership.apply(&event.kind);
                 client.event = event.id;
             }
@@ -495,9 +496,9 @@ impl ClusterState {
 
     /// `event` is the last of a series of `count`.
     fn apply_client(&mut self, event: &Event, partition: Partition, count: u64) {
-        let client = slot(&mut self.clients, event.node);
+        let client = self.hints.slot(&mut self.clients, event.node);
         client.event = event.id;
-        let own = slot(&mut client.partitions, partition);
+        let own = self.hints.slot(&mut client.partitions, partition);
         match &event.kind {
             EventKind::RecordSent { .. } => {
                 client.sent += 1;

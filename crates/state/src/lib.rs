@@ -36,5 +36,5 @@ pub use key_frames::KeyFrames;
 pub use obstacle::Obstacle;
 pub use replica::{BatchState, ReplicaRole, ReplicaState};
 pub use silence::may_silence;
-pub use table::{Mix, Table};
+pub use table::{Hints, Mix, Table};
 pub use transactions::{Transaction, partition_for};

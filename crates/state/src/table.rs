@@ -1,6 +1,8 @@
 //! Maps of the hot path: keys are found by their hash, and come in the same order in every run.
 
-use std::hash::{BuildHasherDefault, Hash, Hasher};
+use std::fmt;
+use std::hash::{BuildHasher, BuildHasherDefault, Hash, Hasher};
+use std::sync::atomic::{AtomicU16, Ordering};
 
 use indexmap::IndexMap;
 
@@ -39,10 +41,51 @@ impl Hasher for Mix {
 /// An insertion-ordered map with that hasher: the same iteration order on every run.
 pub type Table<K, V> = IndexMap<K, V, BuildHasherDefault<Mix>>;
 
-/// The value at `key` of a map whose keys stay sorted, made on first use.
-pub(crate) fn slot<K: Hash + Ord, V: Default>(map: &mut Table<K, V>, key: K) -> &mut V {
-    let place = map.get_index_of(&key).unwrap_or_else(|| map.insert_sorted(key, V::default()).0);
-    &mut map[place]
+/// Where in a [`Table`] keys were found last, for tables that every record is looked up in. Checking a hint takes a third of a lookup.
+pub struct Hints([AtomicU16; 256]);
+
+impl Default for Hints {
+    fn default() -> Hints {
+        Hints([const { AtomicU16::new(0) }; 256])
+    }
+}
+
+/// Hints change no result, so a copy starts without any.
+impl Clone for Hints {
+    fn clone(&self) -> Hints {
+        Hints::default()
+    }
+}
+
+impl fmt::Debug for Hints {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Hints")
+    }
+}
+
+impl Hints {
+    /// As [`IndexMap::get_index_of`].
+    #[inline(always)]
+    pub fn find<K: Hash + Eq, V>(&self, table: &Table<K, V>, key: &K) -> Option<usize> {
+        let hint = &self.0[(table.hasher().hash_one(key) >> 56) as usize];
+        let place = usize::from(hint.load(Ordering::Relaxed));
+        if table.get_index(place).is_some_and(|(known, _)| known == key) {
+            return Some(place);
+        }
+        look_up(table, key, hint)
+    }
+
+    /// The value at `key` of a map whose keys stay sorted, made on first use.
+    #[inline(always)]
+    pub(crate) fn slot<'a, K: Hash + Ord, V: Default>(&self, map: &'a mut Table<K, V>, key: K) -> &'a mut V {
+        let place = self.find(map, &key).unwrap_or_else(|| map.insert_sorted(key, V::default()).0);
+        &mut map[place]
+    }
+}
+
+#[inline(never)]
+fn look_up<K: Hash + Eq, V>(table: &Table<K, V>, key: &K, hint: &AtomicU16) -> Option<usize> {
+    table.get_index_of(key).inspect(|place| hint.store(*place as u16, Ordering::Relaxed))
 }
 
 #[cfg(test)]
@@ -51,10 +94,21 @@ mod tests {
 
     #[test]
     fn keys_stay_sorted_whenever_they_come() {
-        let mut map = Table::default();
+        let (mut map, hints) = (Table::default(), Hints::default());
         for key in [3, 1, 2, 1] {
-            *slot(&mut map, key) += key;
+            *hints.slot(&mut map, key) += key;
         }
         assert_eq!(map.into_iter().collect::<Vec<_>>(), [(1, 2), (2, 2), (3, 3)]);
+    }
+
+    #[test]
+    fn a_hint_that_is_outdated_or_shared_finds_what_a_lookup_finds() {
+        let (mut map, hints): (Table<u32, ()>, _) = ((0..70_000).map(|key| (key, ())).collect(), Hints::default());
+        for round in 0..4 {
+            for key in (0..71_000).step_by(7).flat_map(|key| [key, key]) {
+                assert_eq!(hints.find(&map, &key), map.get_index_of(&key));
+            }
+            map.shift_remove(&(7 * round));
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::{Event, EventId, EventKind, Name};
+use crate::{Event, EventId, EventKind, Name, Partition};
 
 /// Folds events (never their ids, which are implied, nor record texts, which depend on the trace mode) into a hash.
 #[derive(Clone, Default)]
@@ -23,6 +23,48 @@ impl Default for Fold {
     }
 }
 
+impl Fold {
+    /// Most events are a record's. They are folded without a call, and short fields two at a time.
+    #[inline(always)]
+    fn kind(self, kind: &EventKind) -> Fold {
+        match *kind {
+            EventKind::RecordSent { partition, sequence, key, text: _ } => {
+                self.record(1, partition, [sequence, key.into()])
+            }
+            EventKind::RecordAcked { partition, offset, sequence } => {
+                self.record(2, partition, [sequence, offset as u64])
+            }
+            EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key } => {
+                self.record(3, partition, [sequence, offset as u64, producer.digest(), pair(leader_epoch, key)])
+            }
+            EventKind::RecordProcessed { partition, offset, sequence, producer, key } => {
+                self.record(4, partition, [sequence, offset as u64, producer.digest(), key.into()])
+            }
+            _ => self.any(kind),
+        }
+    }
+
+    #[inline(always)]
+    fn record<const N: usize>(mut self, step: u32, partition: Partition, fields: [u64; N]) -> Fold {
+        // With the high bit no other kind begins alike.
+        self.write_u64(pair(partition.index, step | 1 << 31));
+        partition.topic.hash(&mut self);
+        fields.into_iter().for_each(|field| self.write_u64(field));
+        self
+    }
+
+    #[inline(never)]
+    fn any(mut self, kind: &EventKind) -> Fold {
+        kind.hash(&mut self);
+        self
+    }
+}
+
+#[inline]
+fn pair(high: i32, low: u32) -> u64 {
+    u64::from(high as u32) << 32 | u64::from(low)
+}
+
 impl Hasher for Fold {
     fn finish(&self) -> u64 {
         let mut last = self.clone();
@@ -31,7 +73,17 @@ impl Hasher for Fold {
     }
 
     fn write(&mut self, bytes: &[u8]) {
-        let (words, rest) = bytes.as_chunks::<8>();
+        // Four folds side by side: one alone would wait for each of its products.
+        let (blocks, rest) = bytes.as_chunks::<32>();
+        if !blocks.is_empty() {
+            let mut lanes = [0, 1, 2, 3].map(|lane| Fold(START.rotate_left(16 * lane)));
+            for block in blocks {
+                let words = block.as_chunks::<8>().0;
+                lanes.iter_mut().zip(words).for_each(|(lane, word)| lane.write_u64(u64::from_le_bytes(*word)));
+            }
+            lanes.iter().for_each(|lane| self.write_u64(lane.0));
+        }
+        let (words, rest) = rest.as_chunks::<8>();
         words.iter().for_each(|word| self.write_u64(u64::from_le_bytes(*word)));
         let mut last = [0; 8];
         last[..rest.len()].copy_from_slice(rest);
@@ -74,11 +126,14 @@ impl Fingerprint {
     }
 
     /// Folds an event that is not put together yet.
+    #[inline(always)]
     pub(crate) fn parts(&mut self, at: u64, node: Name, cause: EventId, kind: &EventKind) {
-        self.0.write_u64(at);
-        self.0.write_u64(cause.0);
-        node.hash(&mut self.0);
-        kind.hash(&mut self.0);
+        // A copy stays in a register.
+        let mut fold = self.0.clone();
+        fold.write_u64(at);
+        fold.write_u64(cause.0);
+        node.hash(&mut fold);
+        self.0 = fold.kind(kind);
     }
 
     /// Folds bytes, such as a file's.
@@ -133,8 +188,8 @@ mod tests {
             fingerprint.finish()
         };
         let mut all = vec![of(b""), of(b"\0"), of(b"\0\0"), of(&[0; 8]), of(&[0; 9]), of(&[0; 16])];
-        all.extend((0..20).map(|place| {
-            let mut bytes = [0; 20];
+        all.extend((0..84).map(|place| {
+            let mut bytes = [0; 84];
             bytes[place] = 1;
             of(&bytes)
         }));
@@ -142,6 +197,28 @@ mod tests {
         all.sort_unstable();
         all.dedup();
         assert_eq!(all.len(), count);
+    }
+
+    #[test]
+    fn every_field_of_a_records_events_changes_the_fingerprint() {
+        let mut kinds = Vec::new();
+        for changed in 0..8 {
+            let field = |place| u8::from(changed == place);
+            let name = |place| Name::new(["a", "b"][usize::from(field(place))]);
+            let (partition, producer) = (Partition { topic: name(1), index: field(2).into() }, name(3));
+            let (offset, sequence, key, leader_epoch) =
+                (field(4).into(), field(5).into(), field(6).into(), field(7).into());
+            kinds.extend([
+                EventKind::RecordSent { partition, sequence, key, text: Text(None) },
+                EventKind::RecordAcked { partition, offset, sequence },
+                EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key },
+                EventKind::RecordProcessed { partition, offset, sequence, producer, key },
+            ]);
+        }
+        let of = |kind: &EventKind| fingerprint(&Event { kind: kind.clone(), ..sent(None) });
+        for (one, other) in kinds.iter().flat_map(|one| kinds.iter().map(move |other| (one, other))) {
+            assert_eq!(of(one) == of(other), one == other, "{one:?} and {other:?}");
+        }
     }
 
     #[test]

@@ -144,7 +144,8 @@ impl Name {
     /// A stable 64-bit hash of the text.
     #[inline]
     pub fn digest(self) -> u64 {
-        DIGESTS.get(self.position()).map_or_else(|| self.later_entry().digest, |it| it.load(Ordering::Relaxed))
+        let position = self.position();
+        if position < CHUNK { DIGESTS[position].load(Ordering::Relaxed) } else { self.later_entry().digest }
     }
 }
 

@@ -1,10 +1,11 @@
 //! The recorder: numbers events, folds them into the fingerprint, keeps what the trace mode asks for.
 
 use std::collections::VecDeque;
+use std::mem::ManuallyDrop;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Event, EventId, EventKind, Fingerprint, Name};
+use crate::{Event, EventId, EventKind, Fingerprint, Name, Text};
 
 /// How much of a run is kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -52,11 +53,21 @@ impl Recorder {
     /// If `cause` lies in the future: an effect without a cause is a bug in whoever emits.
     #[inline]
     pub fn record(&mut self, at: u64, node: Name, cause: EventId, kind: EventKind) -> EventId {
-        assert!(cause.0 <= self.last, "cause {cause} of {kind:?} has not happened yet (last event: {})", self.last);
+        self.record_with(at, node, cause, || kind)
+    }
+
+    /// As [`Recorder::record`], and the event is made where it is kept.
+    #[inline(always)]
+    pub fn record_with(&mut self, at: u64, node: Name, cause: EventId, kind: impl FnOnce() -> EventKind) -> EventId {
+        if cause.0 > self.last {
+            without_cause(cause, self.last, kind());
+        }
         self.last += 1;
-        self.fingerprint.parts(at, node, cause, &kind);
         let id = EventId(self.last);
-        self.fresh.push(Event { id, at, node, cause, kind });
+        // What a panic would have to drop cannot stay in registers.
+        let kind = ManuallyDrop::new(kind());
+        self.fingerprint.parts(at, node, cause, &kind);
+        self.fresh.extend(std::iter::once_with(|| Event { id, at, node, cause, kind: ManuallyDrop::into_inner(kind) }));
         if self.mode != Mode::None {
             self.keep_last();
         }
@@ -72,19 +83,20 @@ impl Recorder {
     }
 
     /// How many events there were.
+    #[inline]
     pub fn count(&self) -> u64 {
         self.last
     }
 
     /// Moves the events recorded since the last call into `into`, which is cleared first.
     pub fn take_fresh(&mut self, into: &mut Vec<Event>) {
-        into.clear();
+        clear(into);
         std::mem::swap(&mut self.fresh, into);
     }
 
     /// As [`Recorder::take_fresh`], and leaves what came after `last` for the next call.
     pub fn take_fresh_until(&mut self, last: EventId, into: &mut Vec<Event>) {
-        into.clear();
+        clear(into);
         let count = self.fresh.partition_point(|event| event.id <= last);
         into.extend(self.fresh.drain(..count));
     }
@@ -103,6 +115,25 @@ impl Recorder {
     pub fn into_kept(self) -> Vec<Event> {
         self.kept.into()
     }
+}
+
+/// Drops all events. Most are a record's and own no memory, so they need no call.
+fn clear(events: &mut Vec<Event>) {
+    use EventKind as K;
+    while let Some(event) = events.last() {
+        match event.kind {
+            K::RecordSent { text: Text(None), .. }
+            | K::RecordAcked { .. }
+            | K::RecordPolled { .. }
+            | K::RecordProcessed { .. } => std::mem::forget(events.pop()),
+            _ => events.truncate(events.len() - 1),
+        }
+    }
+}
+
+#[cold]
+fn without_cause(cause: EventId, last: u64, kind: EventKind) -> ! {
+    panic!("cause {cause} of {kind:?} has not happened yet (last event: {last})")
 }
 
 #[cfg(test)]

@@ -37,6 +37,12 @@ impl Reader {
         self.bytes.slice(self.position..)
     }
 
+    /// As [`Reader::rest`], and takes no other share of the memory.
+    pub fn into_rest(mut self) -> Bytes {
+        bytes::Buf::advance(&mut self.bytes, self.position);
+        self.bytes
+    }
+
     fn array<const N: usize>(&mut self) -> Result<[u8; N], Malformed> {
         let end = self.position + N;
         let bytes = self.bytes.get(self.position..end).ok_or(SHORT)?;
@@ -246,8 +252,17 @@ impl Writer {
         self.base128(((value << 1) ^ (value >> 63)) as u64);
     }
 
-    #[inline]
-    fn base128(&mut self, mut value: u64) {
+    #[inline(always)]
+    fn base128(&mut self, value: u64) {
+        match value {
+            ..0x80 => self.bytes.push(value as u8),
+            0x80..0x4000 => self.bytes.extend_from_slice(&[value as u8 | 0x80, (value >> 7) as u8]),
+            _ => self.long_base128(value),
+        }
+    }
+
+    #[cold]
+    fn long_base128(&mut self, mut value: u64) {
         while value >= 0x80 {
             self.bytes.push(value as u8 | 0x80);
             value >>= 7;

@@ -31,6 +31,7 @@ pub struct Label {
 }
 
 /// Total length (prefix included) of the frame that `buffered` begins with, or none if the prefix is incomplete.
+#[inline]
 pub(crate) fn total_length(buffered: &[u8], maximum: usize) -> Result<Option<usize>, FrameError> {
     let Some(length) = read_i32(buffered, 0) else { return Ok(None) };
     let positive = usize::try_from(length).map_err(|_| FrameError::Negative(length))?;
@@ -41,11 +42,13 @@ pub(crate) fn total_length(buffered: &[u8], maximum: usize) -> Result<Option<usi
 }
 
 /// The big-endian `i16` at `position`, if there is one.
+#[inline]
 pub(crate) fn read_i16(bytes: &[u8], position: usize) -> Option<i16> {
     Some(i16::from_be_bytes(bytes.get(position..position + 2)?.try_into().ok()?))
 }
 
 /// The big-endian `i32` at `position`, if there is one.
+#[inline]
 pub(crate) fn read_i32(bytes: &[u8], position: usize) -> Option<i32> {
     Some(i32::from_be_bytes(bytes.get(position..position + 4)?.try_into().ok()?))
 }

@@ -4,6 +4,7 @@
 //! read is an error, never a panic, and what it allocates is bounded by the bytes it was given.
 
 pub mod batch;
+pub mod buffer;
 pub mod codec;
 pub mod control;
 mod cursor;

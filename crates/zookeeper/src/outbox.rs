@@ -4,8 +4,8 @@ use std::cell::Cell;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use host::{FrameSender, Host, Task};
-use tokio::sync::{Notify, mpsc};
+use host::{FrameSender, Host, Notify, Task};
+use tokio::sync::mpsc;
 use trace::EventId;
 
 /// A connection's sending half. Dropping it sends what is queued, and then closes.

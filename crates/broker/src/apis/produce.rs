@@ -26,10 +26,10 @@ use crate::request::Context;
 use crate::util::{is_internal, is_legal_topic, throttle_time_ms};
 
 /// One partition of the request.
-struct Part {
+struct Part<'a> {
     topic: usize,
     place: usize,
-    name: String,
+    name: &'a str,
     index: i32,
     result: Result<(Rc<Replica>, Written), ErrorCode>,
 }
@@ -89,7 +89,12 @@ fn size(request: &ProduceRequest) -> usize {
     all.map(|partition| partition.records.as_ref().map_or(0, Bytes::len)).sum()
 }
 
-async fn append(transactions: &Rc<Transactions>, context: Context, request: &ProduceRequest, acks: i16) -> Vec<Part> {
+async fn append<'a>(
+    transactions: &Rc<Transactions>,
+    context: Context,
+    request: &'a ProduceRequest,
+    acks: i16,
+) -> Vec<Part<'a>> {
     let mut parts = Vec::new();
     for (topic, data) in request.topic_data.iter().enumerate() {
         for (place, partition) in data.partition_data.iter().enumerate() {
@@ -101,7 +106,7 @@ async fn append(transactions: &Rc<Transactions>, context: Context, request: &Pro
             } else {
                 Err(ErrorCode::InvalidRequiredAcks)
             };
-            parts.push(Part { topic, place, name: name.to_owned(), index: partition.index, result });
+            parts.push(Part { topic, place, name, index: partition.index, result });
         }
     }
     parts
@@ -131,7 +136,7 @@ async fn append_one(
 }
 
 /// Waits until every appended part is replicated, refused or out of time. Returns the event that ended the wait.
-async fn replicate(partitions: &Partitions, parts: &mut [Part], timeout_ms: i32, cause: EventId) -> EventId {
+async fn replicate(partitions: &Partitions, parts: &mut [Part<'_>], timeout_ms: i32, cause: EventId) -> EventId {
     let waiting: Vec<Waiting> = parts
         .iter()
         .enumerate()
@@ -185,8 +190,8 @@ fn account(partitions: &Partitions, part: &Part, acks: i16, cause: EventId) -> E
             };
             partitions.local.host.emit(if acks == -1 { cause } else { written.event }, acked)
         }
-        Err(error) if is_legal_topic(&part.name) => {
-            let partition = Partition { topic: Name::told(&part.name), index: part.index };
+        Err(error) if is_legal_topic(part.name) => {
+            let partition = Partition { topic: Name::told(part.name), index: part.index };
             partitions.local.host.emit(cause, EventKind::ProduceRefused { partition, error: Name::new(error.name()) })
         }
         Err(_) => cause,
@@ -209,7 +214,7 @@ fn refused_records(request: &ProduceRequest, part: &Part) -> Vec<BatchIndexAndEr
 }
 
 fn is_compacted(partitions: &Partitions, part: &Part) -> bool {
-    partitions.find_or_error(&part.name, part.index).is_ok_and(|replica| replica.settings.borrow().is_compacted())
+    partitions.find_or_error(part.name, part.index).is_ok_and(|replica| replica.settings.borrow().is_compacted())
 }
 
 /// Kafka's words about a batch with such records.

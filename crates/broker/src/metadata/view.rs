@@ -3,8 +3,8 @@
 use std::cell::{Cell, Ref, RefCell, RefMut};
 use std::rc::Rc;
 
+use host::Notify;
 use sorted::Map;
-use tokio::sync::Notify;
 use trace::EventId;
 
 use super::cache::MetadataCache;

@@ -6,9 +6,8 @@
 use std::cell::RefCell;
 use std::io;
 
-use host::Host;
+use host::{Host, Notify};
 use sorted::Map;
-use tokio::sync::Notify;
 use trace::EventId;
 
 /// The log directories of a broker.

@@ -11,9 +11,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{Address, Task};
+use host::{Address, Notify, Task};
 use sorted::Map;
-use tokio::sync::Notify;
 use trace::{EventId, Partition};
 use wire::kafka::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
 use wire::kafka::messages::fetch_response::PartitionData;

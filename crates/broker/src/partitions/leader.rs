@@ -156,13 +156,10 @@ impl Leader {
         self.followers.get(&id)
     }
 
-    /// The largest ISR that may be stored: while a change is pending nobody knows whether it took effect, so what it
+    /// Whether the largest ISR that may be stored has it: while a change is pending no one knows whether it took effect, so what it
     /// adds counts already and what it removes counts still (`maximalIsr` in Kafka, AsyncIsr.tla).
-    pub fn maximal_isr(&self) -> Vec<i32> {
-        let mut maximal = self.isr.clone();
-        let proposed = self.pending.iter().flat_map(|change| &change.isr);
-        maximal.extend(proposed.filter(|id| !self.isr.contains(id)));
-        maximal
+    fn is_in_maximal_isr(&self, id: i32) -> bool {
+        self.isr.contains(&id) || self.pending.as_ref().is_some_and(|change| change.isr.contains(&id))
     }
 
     /// A follower tells where its log starts: retention is each replica's own. Returns whether that is news.
@@ -233,9 +230,9 @@ impl Leader {
             return None;
         }
         let optimistic = flaws.has(Flaw::OptimisticIsrHw) && self.pending.is_some();
-        let maximal = if optimistic { self.isr.clone() } else { self.maximal_isr() };
-        let counts = |id: i32, progress: &Progress| {
-            maximal.contains(&id) || (!optimistic && progress.keeps_up(leader_end, now, lag_max) && alive(id))
+        let counts = |id: i32, progress: &Progress| match optimistic {
+            true => self.isr.contains(&id),
+            false => self.is_in_maximal_isr(id) || (progress.keeps_up(leader_end, now, lag_max) && alive(id)),
         };
         let ends = self.followers.iter().filter(|(id, progress)| counts(**id, progress)).map(|(_, it)| it.log_end);
         let lowest = ends.fold(leader_end, i64::min);
@@ -397,7 +394,7 @@ mod tests {
         expanding.fetched(2, 10, 10, at(100));
         expanding.fetched(3, 10, 10, at(100));
         let change = expanding.expand(3, 10, |_| true, Flaws::NONE).expect("3 is in sync");
-        assert_eq!(expanding.maximal_isr(), [1, 2, 3]);
+        assert_eq!([1, 2, 3, 4].map(|id| expanding.is_in_maximal_isr(id)), [true, true, true, false]);
         expanding.fetched(2, 12, 12, at(200));
         assert_eq!(hw(&expanding, 12, 10, 200), None, "3 may be in the ISR already");
         assert!(expanding.stored(&change, 8));

@@ -4,10 +4,10 @@ use std::cell::{Cell, Ref, RefCell, RefMut};
 use std::rc::{Rc, Weak};
 use std::time::Duration;
 
-use host::{Host, Time};
+use host::{Host, Notify, Time};
 use log::{AppendedBatch, EndedTransaction, EpochEnd, Log, ReadBatches};
 use sorted::Map;
-use tokio::sync::{Mutex, Notify, OnceCell};
+use tokio::sync::{Mutex, OnceCell};
 use trace::{EventId, EventKind, Partition};
 use uuid::Uuid;
 use wire::kafka::ErrorCode;

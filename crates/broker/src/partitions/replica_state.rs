@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use bytes::{Buf, BufMut, Bytes, BytesMut};
+use bytes::{Buf, Bytes};
 use uuid::Uuid;
 
 const TAG: i32 = 103;
@@ -14,11 +14,9 @@ pub fn fields(broker: i32, broker_epoch: i64) -> BTreeMap<i32, Bytes> {
     if broker_epoch < 0 {
         return BTreeMap::new();
     }
-    let mut state = BytesMut::new();
-    state.put_i32(broker);
-    state.put_i64(broker_epoch);
-    state.put_u8(0); // no tagged fields of its own
-    BTreeMap::from([(TAG, state.freeze())])
+    // The last byte says that it has no tagged fields of its own.
+    let state = [&broker.to_be_bytes()[..], &broker_epoch.to_be_bytes(), &[0]].concat();
+    BTreeMap::from([(TAG, state.into())])
 }
 
 /// The broker epoch that these fields name, -1 if none.
@@ -30,7 +28,7 @@ pub fn broker_epoch(fields: &BTreeMap<i32, Bytes>) -> i64 {
 /// The fields of one topic in a follower's request; none for a topic without an id.
 pub fn topic_fields(id: Option<Uuid>) -> BTreeMap<i32, Bytes> {
     let id = id.filter(|id| !id.is_nil());
-    id.map(|id| (TOPIC_ID, Bytes::copy_from_slice(id.as_bytes()))).into_iter().collect()
+    id.map_or_else(BTreeMap::new, |id| [(TOPIC_ID, Bytes::copy_from_slice(id.as_bytes()))].into())
 }
 
 /// The topic id that these fields name.

@@ -4,6 +4,7 @@ mod completed;
 mod fetcher;
 mod group;
 mod position;
+mod record;
 mod session;
 
 use std::cell::{Cell, RefCell};
@@ -12,10 +13,8 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
-use host::{Address, Host, Later, LocalBoxFuture, Task, Time};
+use host::{Address, Host, Later, LocalBoxFuture, Notify, Task, Time};
 use sorted::{Map, Set};
-use tokio::sync::Notify;
 use trace::{EventId, EventKind, Name, Partition};
 use wire::batch::RecordView;
 
@@ -25,6 +24,8 @@ pub use self::group::{CommitOffset, Polled, assignor};
 use self::group::{Group, Pattern};
 use self::position::{Moved, PartitionState};
 pub(crate) use self::position::{Remedy, remedy};
+pub(crate) use self::record::Delivered;
+pub use self::record::{PolledRecord, Receipt};
 use self::session::Session;
 use crate::config::ConsumerConfig;
 use crate::error::{ClientError, CommitError, ConsumerError, GroupError};
@@ -32,43 +33,6 @@ use crate::hash::key_hash;
 use crate::network::{Network, until};
 use crate::offsets::{OffsetSpec, list_offsets};
 use crate::origin::{ORIGIN_HEADER, OriginReader};
-
-/// A record that a poll returned.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct PolledRecord {
-    /// Its partition.
-    pub partition: Partition,
-    /// Its offset.
-    pub offset: i64,
-    /// The leader epoch of its batch.
-    pub leader_epoch: i32,
-    /// Its timestamp in ms.
-    pub timestamp: i64,
-    /// Its key.
-    pub key: Option<Bytes>,
-    /// Its value.
-    pub value: Option<Bytes>,
-    /// Its headers, in order.
-    pub headers: Vec<wire::batch::Header>,
-    /// The client that sent it; `unknown` if the record does not say.
-    pub producer: Name,
-    /// Its number at that client; 0 if the record does not say.
-    pub sequence: u64,
-    /// Its `RecordPolled` event: the cause of what is done with it.
-    pub cause: EventId,
-}
-
-impl PolledRecord {
-    /// Its offset, its producer and the producer's number of it.
-    pub fn identity(&self) -> (i64, Name, u64) {
-        (self.offset, self.producer, self.sequence)
-    }
-
-    /// What to commit when this record and all before it are done with.
-    pub fn next(&self) -> (Partition, CommitOffset) {
-        (self.partition, CommitOffset { offset: self.offset + 1, leader_epoch: self.leader_epoch })
-    }
-}
 
 /// Who a consumer is in its group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -318,24 +282,35 @@ impl Consumer {
     /// Up to `max.poll.records` records; waits up to `max_wait` for the first. A member of a group that does not want to hear of its
     /// assignment may use this too: it gives partitions up at once, and [`Consumer::group_error`] tells why nothing comes any more.
     pub fn poll(&self, max_wait: Duration) -> Later<'_, Vec<PolledRecord>> {
-        Box::pin(async move {
-            let deadline = self.shared.host.now() + max_wait;
-            if self.shared.group.as_ref().is_some_and(Group::is_subscribed) {
-                return self.poll_for_records(deadline).await;
-            }
-            if let Some(group) = &self.shared.group {
-                self.shared.commit_automatically(group);
-            }
-            self.poll_assigned(deadline, std::convert::identity).await
-        })
+        Box::pin(self.poll_as(max_wait, std::convert::identity, |it| it.to_record()))
+    }
+
+    /// As [`Consumer::poll`], for a reader that only follows where records come from. Records are fetched, checked and recorded alike.
+    pub fn poll_receipts(&self, max_wait: Duration) -> Later<'_, Vec<Receipt>> {
+        Box::pin(self.poll_as(max_wait, |record| record.receipt(), |it| it.receipt))
+    }
+
+    async fn poll_as<T>(
+        &self,
+        max_wait: Duration,
+        of_group: fn(PolledRecord) -> T,
+        of: impl Fn(&Delivered<'_>) -> T + Copy,
+    ) -> Vec<T> {
+        let deadline = self.shared.host.now() + max_wait;
+        if self.shared.group.as_ref().is_some_and(Group::is_subscribed) {
+            return self.poll_for_records(deadline).await.into_iter().map(of_group).collect();
+        }
+        if let Some(group) = &self.shared.group {
+            self.shared.commit_automatically(group);
+        }
+        self.poll_assigned(deadline, of).await
     }
 
     /// Polls partitions that are assigned by hand; returns what `of` makes of each record.
-    pub(crate) async fn poll_assigned<T>(&self, deadline: Time, of: impl Fn(PolledRecord) -> T + Copy) -> Vec<T> {
+    pub(crate) async fn poll_assigned<T>(&self, deadline: Time, of: impl Fn(&Delivered<'_>) -> T + Copy) -> Vec<T> {
         let waiting = pin!(async {
             loop {
-                let mut arrival = pin!(self.shared.arrival.notified());
-                arrival.as_mut().enable();
+                let arrival = self.shared.arrival.notified();
                 let records = self.shared.take_records(of);
                 if !records.is_empty() {
                     return records;
@@ -362,9 +337,13 @@ impl Consumer {
 
     /// Records that the service has done its work for this record.
     pub fn processed(&self, record: &PolledRecord) -> EventId {
-        let PolledRecord { partition, offset, sequence, producer, .. } = *record;
-        let key = record.key.as_deref().map_or(0, key_hash);
-        self.shared.host.emit(record.cause, EventKind::RecordProcessed { partition, offset, sequence, producer, key })
+        self.processed_by_receipt(&record.receipt())
+    }
+
+    /// As [`Consumer::processed`].
+    pub fn processed_by_receipt(&self, receipt: &Receipt) -> EventId {
+        let Receipt { partition, offset, sequence, producer, key, cause } = *receipt;
+        self.shared.host.emit_with(cause, || EventKind::RecordProcessed { partition, offset, sequence, producer, key })
     }
 
     /// The offset of the next record that poll would return.
@@ -489,8 +468,8 @@ impl Shared {
     }
 
     /// What has arrived, up to `max.poll.records`.
-    fn take_records<T>(&self, of: impl Fn(PolledRecord) -> T + Copy) -> Vec<T> {
-        let mut records = Vec::new();
+    fn take_records<T>(&self, of: impl Fn(&Delivered<'_>) -> T + Copy) -> Vec<T> {
+        let mut records = Vec::with_capacity(self.expected().min(self.config.max_poll_records));
         let mut kept = VecDeque::new();
         while records.len() < self.config.max_poll_records {
             let Some(partition) = self.arrived.borrow_mut().pop_front() else { break };
@@ -504,20 +483,27 @@ impl Shared {
         records
     }
 
+    /// About how many records have arrived.
+    fn expected(&self) -> usize {
+        let (arrived, partitions) = (self.arrived.borrow(), self.partitions.borrow());
+        let of = |partition| Some(partitions.get(partition)?.completed.as_ref()?.expected());
+        // A poll seldom gets further, and a thousand partitions may wait.
+        arrived.iter().take(16).filter_map(of).sum()
+    }
+
     /// Takes records of one partition; whether there may be more of them.
-    fn take_from<T>(&self, partition: Partition, records: &mut Vec<T>, of: impl Fn(PolledRecord) -> T) -> bool {
+    fn take_from<T>(&self, partition: Partition, records: &mut Vec<T>, of: impl Fn(&Delivered<'_>) -> T) -> bool {
         let mut partitions = self.partitions.borrow_mut();
         let Some(state) = partitions.get_mut(&partition) else { return false };
         if !state.delivers() {
             return state.completed.is_some();
         }
         let Some(mut completed) = state.completed.take() else { return false };
-        records.reserve(completed.expected().min(self.config.max_poll_records - records.len()));
         while records.len() < self.config.max_poll_records {
             let cause = completed.cause;
             let take = |record: RecordView<'_>, epoch| {
                 state.advance(record.offset + 1, epoch);
-                records.push(of(self.delivered(partition, record, epoch, cause)));
+                records.push(of(&self.delivered(partition, record, epoch, cause)));
             };
             match completed.step(take) {
                 Ok(Step::Record(())) => {}
@@ -540,24 +526,22 @@ impl Shared {
     }
 
     #[inline(always)]
-    fn delivered(
+    fn delivered<'a>(
         &self,
         partition: Partition,
-        record: RecordView<'_>,
+        view: RecordView<'a>,
         leader_epoch: i32,
         cause: EventId,
-    ) -> PolledRecord {
-        let (offset, timestamp, key) = (record.offset, record.timestamp, record.key());
-        let (value, headers) =
-            if self.returns_values.get() { (record.value(), record.headers()) } else { (None, Vec::new()) };
-        let origin = record.last_header(ORIGIN_HEADER).and_then(|value| self.origins.borrow_mut().read(value));
+    ) -> Delivered<'a> {
+        let origin = view.last_header(ORIGIN_HEADER).and_then(|value| self.origins.borrow_mut().read(value));
         let (producer, sequence) = origin.unwrap_or_else(|| (Name::new("unknown"), 0));
-        let hash = key.as_deref().map_or(0, key_hash);
-        let event = EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key: hash };
-        let cause = self.host.emit(cause, event);
+        let (offset, key) = (view.offset, view.borrowed_key().map_or(0, key_hash));
+        let polled = || EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key };
+        let cause = self.host.emit_with(cause, polled);
         if let Some(group) = &self.group {
             group.last_record.set(cause);
         }
-        PolledRecord { partition, offset, leader_epoch, timestamp, key, value, headers, producer, sequence, cause }
+        let receipt = Receipt { partition, offset, producer, sequence, key, cause };
+        Delivered { receipt, view, leader_epoch, has_values: self.returns_values.get() }
     }
 }

@@ -7,8 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{Address, Connection, Frame, FrameReceiver, FrameSender, Host, Task, Time};
-use tokio::sync::Notify;
+use host::{Address, Connection, Frame, FrameReceiver, FrameSender, Host, Notify, Task, Time};
 use trace::{EventId, EventKind};
 use wire::kafka::messages::ApiVersionsRequest;
 use wire::kafka::messages::api_versions_response::ApiVersion;

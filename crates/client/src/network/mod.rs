@@ -3,13 +3,12 @@
 mod link;
 
 use std::cell::{Cell, RefCell};
-use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Address, Entropy, Host, Task, Time};
+use host::{Address, Entropy, Host, Notify, Task, Time};
 use sorted::Map;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::oneshot;
 use trace::{EventId, Name, Partition};
 use wire::kafka::messages::MetadataRequest;
 use wire::kafka::messages::metadata_request::MetadataRequestTopic;
@@ -262,8 +261,7 @@ impl Network {
     /// Waits until `check` gives something; it is asked again whenever a connection, an answer or the metadata changes.
     pub(crate) async fn wait_for<T>(&self, mut check: impl FnMut() -> Option<T>) -> T {
         loop {
-            let mut changed = pin!(self.0.signal.0.changed.notified());
-            changed.as_mut().enable();
+            let changed = self.0.signal.0.changed.notified();
             if let Some(found) = check() {
                 return found;
             }

@@ -9,7 +9,7 @@ use wire::batch::{BatchBuilder, BatchHeader, Compression, HEADER_LENGTH, recompr
 use super::sequences::Place;
 use super::{Delivery, RecordBody};
 use crate::network::Sent;
-use crate::origin::{ORIGIN_HEADER, write_origin};
+use crate::origin::{ORIGIN_HEADER, OriginWriter};
 
 /// Bytes that a record takes at most beside key, value and headers (Kafka's estimate).
 const RECORD_OVERHEAD: usize = 21;
@@ -64,11 +64,12 @@ pub(crate) struct Batch {
 }
 
 /// How many bytes a record takes at most in a batch.
-pub(crate) fn record_size(record: &RecordBody, client: &str) -> usize {
+#[inline]
+pub(crate) fn record_size(record: &RecordBody, origins: &OriginWriter) -> usize {
     let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
     let headers: usize = record.headers.iter().map(|(name, value)| name.len() + length(value.as_deref()) + 10).sum();
     // The origin header: its name, lengths, a slash and up to 20 digits.
-    let origin = ORIGIN_HEADER.len() + client.len() + 25;
+    let origin = ORIGIN_HEADER.len() + origins.client_length() + 25;
     RECORD_OVERHEAD + length(record.key) + length(record.value) + headers + origin
 }
 
@@ -93,6 +94,7 @@ impl Batch {
     }
 
     /// Whether a record of this size fits; the first always does.
+    #[inline]
     pub(crate) fn has_room(&self, size: usize) -> bool {
         match &self.body {
             Body::Open(builder) => builder.is_empty() || self.size() + size <= self.reserved,
@@ -101,6 +103,7 @@ impl Batch {
     }
 
     /// Whether it is as full as it can get.
+    #[inline]
     pub(crate) fn is_full(&self) -> bool {
         match &self.body {
             Body::Open(_) => self.size() >= self.reserved,
@@ -109,6 +112,7 @@ impl Batch {
     }
 
     /// Its size in bytes; while it is open, what it will probably be.
+    #[inline]
     pub(crate) fn size(&self) -> usize {
         match &self.body {
             Body::Open(builder) if self.compression == Compression::None => builder.size(),
@@ -117,21 +121,13 @@ impl Batch {
         }
     }
 
-    /// Appends a record; `scratch` is memory to reuse.
+    /// Appends a record.
     ///
     /// # Panics
     /// If the batch is closed.
-    pub(crate) fn append(
-        &mut self,
-        record: &RecordBody,
-        pending: Pending,
-        wall: i64,
-        client: trace::Name,
-        scratch: &mut String,
-    ) {
+    pub(crate) fn append(&mut self, record: &RecordBody, pending: Pending, wall: i64, origins: &mut OriginWriter) {
         let Body::Open(builder) = &mut self.body else { panic!("appended to a closed batch") };
-        write_origin(scratch, client, pending.sequence);
-        let origin = (ORIGIN_HEADER, Some(scratch.as_bytes()));
+        let origin = (ORIGIN_HEADER, Some(origins.write(pending.sequence)));
         let (key, value) = (record.key, record.value);
         if record.headers.is_empty() {
             builder.append(wall, key, value, &[origin]);
@@ -221,7 +217,7 @@ mod tests {
         let body = RecordBody { key: Some(b"k"), value: None, headers: &[] };
         for sequence in 0..count {
             let pending = Pending { sequence, report: None };
-            batch.append(&body, pending, 5, Name::new("p-0"), &mut String::new());
+            batch.append(&body, pending, 5, &mut OriginWriter::new(Name::new("p-0")));
         }
         batch
     }
@@ -246,7 +242,7 @@ mod tests {
         let header = |name: &str| (name.to_owned(), Some(Bytes::from_static(b"x")));
         let body = RecordBody { key: None, value: None, headers: &[header(ORIGIN_HEADER), header("own")] };
         let pending = Pending { sequence: 4, report: None };
-        batch.append(&body, pending, 5, Name::new("p-0"), &mut String::new());
+        batch.append(&body, pending, 5, &mut OriginWriter::new(Name::new("p-0")));
         let records = records(&batch.close(false).0).unwrap();
         let headers: Vec<_> =
             records[0].headers.iter().map(|(name, value)| (name.as_str(), value.as_deref())).collect();

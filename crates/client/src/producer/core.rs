@@ -19,6 +19,7 @@ use super::unsettled::{ROOM_FOR_PARTS, Unsettled};
 use super::{Outcome, RecordBody};
 use crate::config::ProducerConfig;
 use crate::network::Sent;
+use crate::origin::OriginWriter;
 
 /// How many batches a broker remembers per producer and partition (KAFKA-5494). With more undecided, spread over an old and a new
 /// leader, a retry of the first could look like a gap.
@@ -49,22 +50,33 @@ pub(crate) struct ProduceRequestPlan {
     pub(crate) cause: EventId,
 }
 
-/// A record's fate, for the shell to tell.
+/// The fate of a batch's records, for the shell to report.
 pub(crate) struct Decided {
-    /// Its partition.
+    /// Their partition.
     pub(crate) partition: Partition,
-    /// The record.
-    pub(crate) record: Pending,
-    /// What became of it.
+    /// The records, in order.
+    pub(crate) records: Vec<Pending>,
+    /// What became of the first. The others have the next offsets, if it has one.
     pub(crate) outcome: Outcome,
     /// The event that decided it.
     pub(crate) cause: EventId,
 }
 
+impl Decided {
+    /// Each record with its own outcome.
+    #[inline]
+    pub(crate) fn into_outcomes(self) -> impl Iterator<Item = (Pending, Outcome)> {
+        self.records.into_iter().zip(0..).map(move |(record, delta)| match self.outcome {
+            Outcome::Acked { offset: first @ 0.. } => (record, Outcome::Acked { offset: first + delta }),
+            outcome => (record, outcome),
+        })
+    }
+}
+
 /// What came of an answer or its lack.
 #[derive(Default)]
 pub(crate) struct Effects {
-    /// Records decided.
+    /// Batches decided.
     pub(crate) decided: Vec<Decided>,
     /// The event that shows the metadata to be old.
     pub(crate) stale_metadata: Option<EventId>,
@@ -107,6 +119,15 @@ pub(super) struct Queue {
     /// Batches in requests without an answer, also those given up meanwhile.
     pub(super) on_the_wire: usize,
     pub(super) sequences: Sequences,
+    /// The last batch, until it is full or sent, and the end of its `linger.ms`. The sender looks at every queue whenever it wakes up.
+    lingering: Option<(BatchId, Time)>,
+}
+
+impl Queue {
+    /// The batch takes no more records.
+    fn close(&mut self, id: BatchId) {
+        self.lingering.take_if(|(lingering, _)| *lingering == id);
+    }
 }
 
 /// What becomes of the batches that may be in the log when their partition gets new sequence numbers.
@@ -121,7 +142,6 @@ pub(super) enum InDoubt {
 /// See the module.
 pub(crate) struct ProducerCore {
     pub(super) config: Rc<ProducerConfig>,
-    pub(super) client: Name,
     pub(super) queues: Vec<Queue>,
     places: Map<Partition, usize>,
     /// Every batch without an outcome. Ids grow with time, so the first is the oldest.
@@ -141,7 +161,9 @@ pub(crate) struct ProducerCore {
     pub(super) enlisted: Option<Set<Partition>>,
     /// Everything goes out at once: somebody flushes, waits for room or closes.
     pub(crate) in_a_hurry: bool,
-    scratch: String,
+    pub(super) origins: OriginWriter,
+    /// The attempt of a batch until [`ProducerCore::on_the_wire`] gives it its own.
+    unsent: Sent,
 }
 
 impl ProducerCore {
@@ -150,7 +172,6 @@ impl ProducerCore {
             free_memory: config.buffer_memory,
             enlisted: config.transactional_id.map(|_| Set::new()),
             config,
-            client,
             queues: Vec::new(),
             places: Map::new(),
             batches: Unsettled::new(),
@@ -163,7 +184,8 @@ impl ProducerCore {
             to_renumber: Map::new(),
             next_queue: 0,
             in_a_hurry: false,
-            scratch: String::new(),
+            origins: OriginWriter::new(client),
+            unsent: Sent::default(),
         }
     }
 
@@ -194,24 +216,21 @@ impl ProducerCore {
         record: &RecordBody,
         pending: Pending,
     ) -> Result<Taken, (NotTaken, Pending)> {
-        let size = record_size(record, self.client.as_str());
+        let size = record_size(record, &self.origins);
         let place = self.queue(partition);
-        let (client, scratch) = (self.client, &mut self.scratch);
-        if let Some(id) = self.queues[place].waiting.back().copied()
-            && let Some(batch) = self.batches.get_mut(&id).filter(|batch| batch.has_room(size))
-        {
-            batch.append(record, pending, wall, client, scratch);
-            self.records += 1;
-            return Ok(Taken { batch: id, wake_sender: batch.is_full(), size });
-        }
-        let id = match self.begin_batch(place, size, now) {
+        let last = self.queues[place].lingering.map(|(id, _)| id).filter(|id| self.batches[id].has_room(size));
+        let id = match last.map_or_else(|| self.begin_batch(place, size, now), Ok) {
             Ok(id) => id,
             Err(error) => return Err((error, pending)),
         };
-        let batch = self.batches.get_mut(&id).expect("just begun");
-        batch.append(record, pending, wall, client, &mut self.scratch);
+        let batch = self.batches.get_mut(&id).expect("it is open");
+        batch.append(record, pending, wall, &mut self.origins);
         self.records += 1;
-        Ok(Taken { batch: id, wake_sender: true, size })
+        let is_full = batch.is_full();
+        if is_full {
+            self.queues[place].close(id);
+        }
+        Ok(Taken { batch: id, wake_sender: is_full || last.is_none(), size })
     }
 
     /// The event of a record just appended: why its batch goes out.
@@ -233,6 +252,7 @@ impl ProducerCore {
             undecided: Vec::new(),
             on_the_wire: 0,
             sequences: Sequences::NEW,
+            lingering: None,
         });
         place
     }
@@ -251,6 +271,7 @@ impl ProducerCore {
         let factor = self.ratios.factor(self.queues[queue].partition.topic);
         self.batches.insert(id, Batch::new(queue, reserved, now, self.config.compression, factor));
         self.queues[queue].waiting.push_back(id);
+        self.queues[queue].lingering = Some((id, now + self.config.linger));
         Ok(id)
     }
 
@@ -304,7 +325,7 @@ impl ProducerCore {
                 let (doubt, cause) = (self.batches[&id].doubt, self.batches[&id].cause);
                 if let Some(doubt) = doubt.filter(|_| !sent_again) {
                     let error = Name::new("IN_DOUBT_AT_EPOCH_BUMP");
-                    self.decide(id, |_| Outcome::Unknown { error }, doubt.max(cause), &mut effects);
+                    self.decide(id, Outcome::Unknown { error }, doubt.max(cause), &mut effects);
                 }
             }
             let queue = &mut self.queues[place];
@@ -414,6 +435,7 @@ impl ProducerCore {
         let queue = &mut self.queues[place];
         let first = queue.waiting.pop_front();
         assert_eq!(first, Some(id), "only the first batch of a partition is sent");
+        queue.close(id);
         queue.on_the_wire += 1;
         let batch = self.batches.get_mut(&id).expect("waiting batches exist");
         if let Some(identity) = self.identity
@@ -426,33 +448,35 @@ impl ProducerCore {
             batch.place = Some(queue.sequences.assign(batch.count()));
             queue.undecided.push(id);
         }
-        batch.attempt = Some(Sent::default());
+        batch.attempt = Some(self.unsent.clone());
         batch
     }
 
     /// The partition's first batch, if it may go out now.
     fn sendable(&self, place: usize, now: Time) -> Option<(BatchId, &Batch)> {
-        self.first_unblocked(place).filter(|(_, batch)| self.due(place, batch) <= now)
+        self.due(place).filter(|due| *due <= now).and_then(|_| self.first_unblocked(place))
     }
 
-    /// The partition's first batch, unless order or sequence numbers forbid to send it whatever the time.
-    #[inline]
     fn first_unblocked(&self, place: usize) -> Option<(BatchId, &Batch)> {
+        let id = *self.queues[place].waiting.front()?;
+        Some((id, &self.batches[&id])).filter(|(id, batch)| self.is_unblocked(place, *id, batch))
+    }
+
+    /// Whether order and sequence numbers allow to send a partition's first batch.
+    fn is_unblocked(&self, place: usize, id: BatchId, batch: &Batch) -> bool {
         let queue = &self.queues[place];
-        let id = *queue.waiting.front()?;
-        let batch = &self.batches[&id];
         let is_muted = self.config.max_in_flight == 1 && queue.on_the_wire > 0;
         // Within a transaction nothing is numbered again. What has a number is sent, so that a broker decides it.
         let awaits_numbers =
             self.to_renumber.contains_key(&place) && (self.enlisted.is_none() || batch.place.is_none());
         if is_muted || self.needs_identity() || awaits_numbers {
-            return None;
+            return false;
         }
         if self.enlisted.as_ref().is_some_and(|enlisted| !enlisted.contains(&queue.partition)) {
-            return None;
+            return false;
         }
-        let Some(identity) = self.identity else { return Some((id, batch)) };
-        let may_go = if batch.place.is_some() {
+        let Some(identity) = self.identity else { return true };
+        if batch.place.is_some() {
             // A retry goes when everything before it in sequence is decided: one at a time.
             queue.undecided.first() == Some(&id)
         } else {
@@ -463,18 +487,18 @@ impl ProducerCore {
             let window = if queue.sequences.has_begun() { REMEMBERED_BATCHES } else { 1 };
             let fits_window = queue.undecided.len() < window;
             !is_stale && fits_window && queue.sequences.unresolved().is_none()
-        };
-        may_go.then_some((id, batch))
+        }
     }
 
     /// When a partition's first batch goes out, if the cluster lets it.
-    #[inline]
-    fn due(&self, place: usize, batch: &Batch) -> Time {
-        if batch.retries > 0 {
-            return batch.not_before;
+    #[inline(always)]
+    fn due(&self, place: usize) -> Option<Time> {
+        let queue = &self.queues[place];
+        if let Some((_, until)) = queue.lingering.filter(|_| queue.waiting.len() == 1) {
+            return Some(if self.in_a_hurry { Time::ZERO } else { until });
         }
-        let at_once = self.in_a_hurry || batch.is_full() || self.queues[place].waiting.len() > 1;
-        if at_once { Time::ZERO } else { batch.created + self.config.linger }
+        let first = &self.batches[queue.waiting.front()?];
+        Some(if first.retries > 0 { first.not_before } else { Time::ZERO })
     }
 
     /// Looks at every partition's first batch.
@@ -483,10 +507,10 @@ impl ProducerCore {
         let next_wakeup = expiry.unwrap_or(Time::NEVER);
         let mut outlook = Outlook { wanted: Map::new(), waits_for_leader: false, next_wakeup };
         for (place, queue) in self.queues.iter().enumerate() {
+            let Some(due) = self.due(place).filter(|due| *due <= now || *due < outlook.next_wakeup) else { continue };
             let Some((_, batch)) = self.first_unblocked(place) else { continue };
-            let due = self.due(place, batch);
             if due > now {
-                outlook.next_wakeup = outlook.next_wakeup.min(due);
+                outlook.next_wakeup = due;
             } else if let Some(broker) = cluster.leader(queue.partition) {
                 let cause = outlook.wanted.entry(broker).or_insert(EventId::ROOT);
                 *cause = batch.cause.max(*cause);
@@ -498,15 +522,10 @@ impl ProducerCore {
     }
 
     /// Takes a batch out of everything and decides its records.
-    pub(super) fn decide(
-        &mut self,
-        id: BatchId,
-        outcome: impl Fn(i64) -> Outcome,
-        cause: EventId,
-        effects: &mut Effects,
-    ) {
+    pub(super) fn decide(&mut self, id: BatchId, outcome: Outcome, cause: EventId, effects: &mut Effects) {
         let batch = self.batches.remove(&id).expect("a batch is decided once");
         let queue = &mut self.queues[batch.queue];
+        queue.close(id);
         queue.waiting.retain(|waiting| *waiting != id);
         queue.undecided.retain(|undecided| *undecided != id);
         if batch.retries == 0 || !self.config.flaws.leaks_buffer_memory {
@@ -514,11 +533,6 @@ impl ProducerCore {
         }
         assert!(self.free_memory <= self.config.buffer_memory, "more memory returned than taken");
         self.records -= batch.records.len();
-        let partition = queue.partition;
-        let records = batch.records.into_iter().enumerate();
-        effects.decided.extend(records.map(|(delta, record)| {
-            let outcome = outcome(delta as i64);
-            Decided { partition, record, outcome, cause }
-        }));
+        effects.decided.push(Decided { partition: queue.partition, records: batch.records, outcome, cause });
     }
 }

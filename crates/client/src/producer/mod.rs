@@ -16,14 +16,13 @@ mod unsettled;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
-use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{Address, Host, Later, LocalBoxFuture, Task, Time};
+use host::{Address, Host, Later, LocalBoxFuture, Notify, Task, Time};
 use sorted::Map;
-use tokio::sync::{Mutex, Notify, mpsc, oneshot};
+use tokio::sync::{Mutex, mpsc, oneshot};
 use trace::{EventId, EventKind, Name, Partition, RecordText, Text};
 
 use self::batch::Pending;
@@ -214,10 +213,11 @@ impl Producer {
         let shared = &self.shared;
         let count = shared.network.with_metadata(|metadata| metadata.partition_count(topic));
         let Some(count) = count.filter(|_| shared.in_line.get() == 0) else { return false };
-        let partition = Partition { topic, index: shared.config.partitioner.choose(key, count) };
+        let hash = key_hash(key);
+        let partition = Partition { topic, index: shared.config.partitioner.choose_hashed(key, hash, count) };
         let body = RecordBody { key: Some(key), value: Some(value), headers: &[] };
         let mut pending = Pending { sequence, report: None };
-        matches!(shared.try_append(partition, &body, key_hash(key), EventId::ROOT, &mut pending), Some(Ok(())))
+        matches!(shared.try_append(partition, &body, hash, EventId::ROOT, &mut pending), Some(Ok(())))
     }
 
     /// Like [`Producer::send`]; the receiver gets the record's outcome.
@@ -369,7 +369,7 @@ impl Shared {
         };
         let sent = self.emit_sent(cause, target, sequence, key_hash, &body);
         let outcome = Outcome::Failed { error: refused.name() };
-        self.tell(Decided { partition: target, record: pending, outcome, cause: sent });
+        self.tell(Decided { partition: target, records: vec![pending], outcome, cause: sent });
         Err(refused)
     }
 
@@ -461,8 +461,7 @@ impl Shared {
         let waiting = async {
             let _turn = self.line.lock().await;
             loop {
-                let mut progress = pin!(self.progress.notified());
-                progress.as_mut().enable();
+                let progress = self.progress.notified();
                 if let Some(result) = self.try_append(partition, body, key, cause, pending) {
                     return result;
                 }
@@ -519,6 +518,7 @@ impl Shared {
         Some(Ok(()))
     }
 
+    #[inline]
     fn emit_sent(
         &self,
         cause: EventId,
@@ -532,15 +532,14 @@ impl Shared {
             let timestamp = self.host.wall();
             Box::new(RecordText { key: readable(body.key), value: readable(body.value), timestamp })
         });
-        self.host.emit(cause, EventKind::RecordSent { partition, sequence, key, text: Text(text) })
+        self.host.emit_with(cause, || EventKind::RecordSent { partition, sequence, key, text: Text(text) })
     }
 
     async fn flush(&self) {
         let _hurry = Hurry::begin(self);
         let bound = self.core.borrow().next_batch();
         loop {
-            let mut progress = pin!(self.progress.notified());
-            progress.as_mut().enable();
+            let progress = self.progress.notified();
             if self.core.borrow().all_decided_below(bound) {
                 return;
             }
@@ -569,21 +568,26 @@ impl Shared {
     }
 
     fn tell(&self, decided: Decided) {
-        let Decided { partition, record, outcome, cause } = decided;
-        let sequence = record.sequence;
-        let event = self.host.emit(
-            cause,
-            match outcome {
-                Outcome::Acked { offset } => EventKind::RecordAcked { partition, offset, sequence },
-                Outcome::Failed { error } => EventKind::RecordFailed { partition, sequence, error },
-                Outcome::Unknown { error } => EventKind::RecordUnknown { partition, sequence, error },
-            },
-        );
-        let delivery = Delivery { partition, sequence, outcome, cause: event };
-        if let Some(report) = record.report {
-            // Nobody has to listen.
-            let _ = report.send(delivery);
+        let Decided { partition, cause, .. } = decided;
+        let mut listeners = self.listeners.borrow_mut();
+        for (Pending { sequence, report }, outcome) in decided.into_outcomes() {
+            let event = match outcome {
+                Outcome::Acked { offset } => {
+                    self.host.emit_with(cause, || EventKind::RecordAcked { partition, offset, sequence })
+                }
+                Outcome::Failed { error } => {
+                    self.host.emit(cause, EventKind::RecordFailed { partition, sequence, error })
+                }
+                Outcome::Unknown { error } => {
+                    self.host.emit(cause, EventKind::RecordUnknown { partition, sequence, error })
+                }
+            };
+            let delivery = Delivery { partition, sequence, outcome, cause: event };
+            if let Some(report) = report {
+                // No one has to listen.
+                let _ = report.send(delivery);
+            }
+            listeners.retain(|listener| listener.send(delivery).is_ok());
         }
-        self.listeners.borrow_mut().retain(|listener| listener.send(delivery).is_ok());
     }
 }

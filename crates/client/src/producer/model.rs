@@ -219,7 +219,10 @@ impl Model {
 
     fn tell(&mut self, effects: Effects) {
         for decided in effects.decided {
-            self.outcomes.entry(decided.record.sequence).or_default().push((decided.partition, decided.outcome));
+            let partition = decided.partition;
+            for (record, outcome) in decided.into_outcomes() {
+                self.outcomes.entry(record.sequence).or_default().push((partition, outcome));
+            }
         }
     }
 

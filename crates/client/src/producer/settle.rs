@@ -66,7 +66,7 @@ impl ProducerCore {
         for (queue, id) in self.requests.remove(&request).unwrap_or_default() {
             self.queues[queue].on_the_wire -= 1;
             if self.batches.contains_key(&id) {
-                self.decide(id, |_| Outcome::Acked { offset: -1 }, cause, &mut effects);
+                self.decide(id, Outcome::Acked { offset: -1 }, cause, &mut effects);
             }
         }
         effects
@@ -116,7 +116,7 @@ impl ProducerCore {
         let mut effects = Effects::default();
         for id in self.batches.ids() {
             if let Batch { place: None, cause, .. } = self.batches[&id] {
-                self.decide(id, |_| Outcome::Failed { error }, cause, &mut effects);
+                self.decide(id, Outcome::Failed { error }, cause, &mut effects);
             }
         }
         effects
@@ -129,9 +129,7 @@ impl ProducerCore {
         if let Some(place) = batch.place {
             self.queues[batch.queue].sequences.acknowledge(place);
         }
-        let base = answer.base_offset;
-        let offset = move |delta| if base < 0 { -1 } else { base + delta };
-        self.decide(id, |delta| Outcome::Acked { offset: offset(delta) }, cause, effects);
+        self.decide(id, Outcome::Acked { offset: answer.base_offset.max(-1) }, cause, effects);
     }
 
     /// The connection ended before the answer.
@@ -251,8 +249,8 @@ impl ProducerCore {
             (Some(place), Some(_)) => self.queues[queue].sequences.leave_unresolved(place),
         }
         match doubt {
-            None => self.decide(id, |_| Outcome::Failed { error }, cause, effects),
-            Some(doubt) => self.decide(id, |_| Outcome::Unknown { error }, doubt.max(cause), effects),
+            None => self.decide(id, Outcome::Failed { error }, cause, effects),
+            Some(doubt) => self.decide(id, Outcome::Unknown { error }, doubt.max(cause), effects),
         }
     }
 }

@@ -24,12 +24,12 @@ impl ProducerCore {
         for (record, pending) in records(&bytes).expect("we built it").into_iter().zip(whole.records.drain(..)) {
             let headers: Vec<_> = record.headers.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
             let body = RecordBody { key: record.key.as_deref(), value: record.value.as_deref(), headers: &headers };
-            let size = super::batch::record_size(&body, self.client.as_str());
+            let size = super::batch::record_size(&body, &self.origins);
             if parts.last().is_none_or(|part| !part.has_room(size)) {
                 parts.push(Batch::new(whole.queue, limit, whole.created, self.config.compression, factor));
             }
             let part = parts.last_mut().expect("just begun");
-            part.append(&body, pending, record.timestamp, self.client, &mut String::new());
+            part.append(&body, pending, record.timestamp, &mut self.origins);
         }
         let ids: Vec<BatchId> = (id..).take(parts.len()).collect();
         assert!(

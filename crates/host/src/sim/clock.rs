@@ -28,17 +28,23 @@ impl NodeClock {
     }
 
     /// The monotonic clock.
+    #[inline]
     pub fn now(&self, true_now: u64) -> Time {
         if self.setting.drift_ppm == 0 {
             // Nearly always, and asked for all the time: without a division.
             return Time::from_nanos(self.local_base + (true_now - self.true_base));
         }
+        self.drifted(true_now)
+    }
+
+    fn drifted(&self, true_now: u64) -> Time {
         let passed = i128::from(true_now - self.true_base);
         let local = i128::from(self.local_base) + passed * (MILLION + i128::from(self.setting.drift_ppm)) / MILLION;
         Time::from_nanos(local as u64)
     }
 
     /// The wall clock, in milliseconds since the epoch.
+    #[inline]
     pub fn wall(&self, true_now: u64) -> i64 {
         let wall = i128::from(self.now(true_now).as_nanos()) + self.wall_minus_monotonic;
         // Dividing 128 bits takes ten times as long.

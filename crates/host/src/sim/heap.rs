@@ -1,4 +1,4 @@
-//! One cancellable heap of all that is due later, driven by one madsim timer.
+//! One cancellable heap of all that is due later, driven by one timer of the executor.
 //!
 //! madsim's own `sleep` lasts at least a millisecond, cannot be cancelled, and adds a timer at each poll; so this heap arms a
 //! single one, and only for a deadline earlier than every armed one.
@@ -14,11 +14,15 @@ use madsim::time::{Sleep, TimeHandle};
 
 pub(super) use super::timers::Key;
 use super::timers::Timers;
+use super::wake::{self, TaskId};
 use super::world::Inner;
 use super::{disk, net};
 
 /// What happens at a deadline.
 pub(super) enum Action {
+    /// A task of the scheduler is woken.
+    Turn(TaskId),
+    /// Any other task is woken.
     Wake(Waker),
     Net(net::Timer),
     Disk(disk::Timer),
@@ -26,30 +30,42 @@ pub(super) enum Action {
 
 pub(super) struct Heap {
     time: TimeHandle,
-    /// madsim's time zero.
-    base: Instant,
-    /// The time, during a poll.
+    /// The time: during a poll, and always where the scheduler keeps it.
     instant: Cell<Option<u64>>,
     entries: RefCell<Timers<Action>>,
     alarm: RefCell<Alarm>,
 }
 
 struct Alarm {
-    sleep: Pin<Box<Sleep>>,
-    /// Deadlines armed at madsim and not yet passed, latest first: madsim cannot take them back.
+    /// madsim's timer and its time zero; none where the scheduler calls [`Heap::move_to`].
+    sleep: Option<(Pin<Box<Sleep>>, Instant)>,
+    /// Deadlines armed and not yet passed, latest first: madsim cannot take them back.
     armed: Vec<u64>,
     driver: Waker,
 }
 
 impl Heap {
-    pub fn new(time: TimeHandle) -> Heap {
-        let sleep = Box::pin(time.sleep(Duration::ZERO));
+    pub fn new(time: TimeHandle, is_on_madsim: bool) -> Heap {
+        let sleep = is_on_madsim.then(|| (Box::pin(time.sleep(Duration::ZERO)), time.now_instant() - time.elapsed()));
         Heap {
-            base: time.now_instant() - time.elapsed(),
+            instant: Cell::new((!is_on_madsim).then(|| crate::clock::nanos(time.elapsed()))),
             time,
-            instant: Cell::new(None),
             entries: RefCell::default(),
             alarm: RefCell::new(Alarm { sleep, armed: Vec::new(), driver: Waker::noop().clone() }),
+        }
+    }
+
+    /// The earliest deadline that is armed.
+    pub fn next_alarm(&self) -> Option<u64> {
+        self.alarm.borrow().armed.last().copied()
+    }
+
+    /// The scheduler lets time pass.
+    #[inline]
+    pub fn move_to(&self, now: u64) {
+        self.instant.set(Some(now));
+        if self.next_alarm().is_some_and(|alarm| alarm <= now) {
+            self.wake_driver();
         }
     }
 
@@ -59,11 +75,13 @@ impl Heap {
         self.instant.get().unwrap_or_else(|| self.elapsed())
     }
 
+    #[cold]
     fn elapsed(&self) -> u64 {
         crate::clock::nanos(self.time.elapsed())
     }
 
     /// Runs one poll of a task. No time passes in it, so madsim's clock, which takes a lock, is read once.
+    #[inline]
     pub fn in_one_instant<T>(&self, poll: impl FnOnce() -> T) -> T {
         let outer = self.instant.replace(Some(self.now()));
         let result = poll();
@@ -72,6 +90,7 @@ impl Heap {
     }
 
     /// Lets `action` happen at `deadline`; at once (but never before this returns) if that has passed.
+    #[inline]
     pub fn insert(&self, deadline: u64, action: Action) -> Key {
         let key = self.entries.borrow_mut().insert(self.now(), deadline, action);
         self.arm(deadline);
@@ -84,6 +103,7 @@ impl Heap {
         drop(removed); // after the borrow: a waker's drop may run a task's destructors
     }
 
+    #[inline]
     fn arm(&self, deadline: u64) {
         let mut alarm = self.alarm.borrow_mut();
         let Alarm { sleep, armed, driver } = &mut *alarm;
@@ -91,8 +111,14 @@ impl Heap {
             return;
         }
         armed.push(deadline);
-        sleep.as_mut().reset(self.base + Duration::from_nanos(deadline));
-        if sleep.as_mut().poll(&mut Context::from_waker(driver)).is_ready() {
+        let has_passed = match sleep {
+            Some((sleep, zero)) => {
+                sleep.as_mut().reset(*zero + Duration::from_nanos(deadline));
+                sleep.as_mut().poll(&mut Context::from_waker(driver)).is_ready()
+            }
+            None => deadline <= self.now(),
+        };
+        if has_passed {
             driver.wake_by_ref();
         }
     }
@@ -103,7 +129,11 @@ impl Heap {
 
     /// Whether the entry wakes this task.
     fn wakes(&self, key: Key, task: &Waker) -> bool {
-        matches!(self.entries.borrow().get(key), Some(Action::Wake(waker)) if waker.will_wake(task))
+        match self.entries.borrow().get(key) {
+            Some(Action::Turn(id)) => wake::task_of(task) == Some(*id),
+            Some(Action::Wake(waker)) => waker.will_wake(task),
+            _ => false,
+        }
     }
 
     /// Lets the driver task run soon.
@@ -127,6 +157,7 @@ impl Heap {
         }
         while let Some(action) = self.pop_due(now) {
             match action {
+                Action::Turn(task) => wake::wake(task),
                 Action::Wake(waker) => waker.wake(),
                 Action::Net(timer) => net::fire(world, timer),
                 Action::Disk(timer) => disk::fire(world, timer),
@@ -147,52 +178,55 @@ impl Heap {
 }
 
 /// The driver task's future.
-pub(super) async fn drive(world: Rc<Inner>) {
-    std::future::poll_fn(|cx| {
+pub(super) fn drive(world: Rc<Inner>) -> impl Future<Output = ()> {
+    std::future::poll_fn(move |cx| {
         world.start_spawned();
         world.heap.in_one_instant(|| world.heap.drive(&world, cx));
-        Poll::<()>::Pending
+        Poll::Pending
     })
-    .await;
 }
 
 /// Waits for an instant of simulated time. Yields at least once; dropping it takes it out of the heap.
-pub(super) struct Deadline {
-    world: Rc<Inner>,
+pub(super) struct Deadline<'a> {
+    heap: &'a Heap,
     at: u64,
     entry: Option<Key>,
 }
 
-impl Deadline {
-    pub fn new(world: Rc<Inner>, at: u64) -> Deadline {
-        Deadline { world, at, entry: None }
+impl Deadline<'_> {
+    #[inline]
+    pub fn new(heap: &Heap, at: u64) -> Deadline<'_> {
+        Deadline { heap, at, entry: None }
     }
 }
 
-impl Future for Deadline {
+impl Future for Deadline<'_> {
     type Output = ();
 
+    #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         if let Some(key) = &self.entry {
-            if self.world.heap.now() >= self.at {
-                self.world.heap.cancel(*key);
+            if self.heap.now() >= self.at {
+                self.heap.cancel(*key);
                 self.entry = None;
                 return Poll::Ready(());
             }
-            if self.world.heap.wakes(*key, cx.waker()) {
+            if self.heap.wakes(*key, cx.waker()) {
                 return Poll::Pending;
             }
-            self.world.heap.cancel(*key);
+            self.heap.cancel(*key);
         }
-        self.entry = Some(self.world.heap.insert(self.at, Action::Wake(cx.waker().clone())));
+        let action = wake::task_of(cx.waker()).map_or_else(|| Action::Wake(cx.waker().clone()), Action::Turn);
+        self.entry = Some(self.heap.insert(self.at, action));
         Poll::Pending
     }
 }
 
-impl Drop for Deadline {
+impl Drop for Deadline<'_> {
+    #[inline]
     fn drop(&mut self) {
         if let Some(key) = &self.entry {
-            self.world.heap.cancel(*key);
+            self.heap.cancel(*key);
         }
     }
 }

@@ -2,22 +2,27 @@
 //!
 //! madsim 0.2.34 gives the executor, virtual time, kill, restart and pause of nodes, and the interception of std's time and
 //! entropy. Its TCP, endpoints and file system are not used: a partitioned TCP connection never breaks there, unsynced data
-//! survives, nothing is per link, and no clock is skewed.
+//! survives, nothing is per link, and no clock is skewed. A world without guests may run on scheduler.rs, which does what that executor does.
 
 mod clock;
 pub(crate) mod disk;
+mod executor;
 mod heap;
 mod latency;
 pub(crate) mod net;
 mod node;
 mod options;
 mod run;
+mod scheduler;
 mod task;
 mod timers;
+mod wake;
 mod world;
 
 use std::io;
+use std::pin::Pin;
 use std::rc::Rc;
+use std::task::{Context, Poll};
 
 use trace::{ConnectFailure, EventId, EventKind, Name, StopReason};
 
@@ -30,13 +35,25 @@ use node::Process;
 pub use disk::DiskView;
 pub(crate) use latency::Table as LatencyTable;
 pub use options::{ClockSetting, DiskFault, Finished, HoldRule, Keep, Latency, Panic, WorldOptions};
-pub use run::run;
+pub use run::{run, run_without_guests};
 pub(crate) use task::SimTask;
 pub use world::World;
 
 /// The simulated side of [`crate::Host`].
 #[derive(Clone)]
 pub(crate) struct SimHost(Rc<Process>);
+
+/// A process's wait for its own clock.
+pub(crate) struct Sleep<'a> {
+    process: &'a Process,
+    deadline: Deadline<'a>,
+}
+
+impl Sleep<'_> {
+    pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        if self.process.is_dead() { Poll::Pending } else { Pin::new(&mut self.deadline).poll(cx) }
+    }
+}
 
 /// The host of the task that runs now, if it is a node's.
 pub(crate) fn current() -> Option<SimHost> {
@@ -53,6 +70,7 @@ impl SimHost {
         self.0.acting_on.get()
     }
 
+    #[inline]
     pub fn name(&self) -> Name {
         self.0.node.name
     }
@@ -65,10 +83,12 @@ impl SimHost {
         self.0.started
     }
 
+    #[inline]
     pub fn now(&self) -> Time {
         self.0.node.clock.borrow().now(self.0.world.heap.now())
     }
 
+    #[inline]
     pub fn wall(&self) -> i64 {
         self.0.node.clock.borrow().wall(self.0.world.heap.now())
     }
@@ -77,12 +97,10 @@ impl SimHost {
         self.0.spawn(future)
     }
 
-    pub async fn sleep_until(&self, at: Time) {
-        let due = self.0.node.clock.borrow().true_time(at);
-        Deadline::new(self.0.world.clone(), due).await;
-        if self.0.is_dead() {
-            std::future::pending().await
-        }
+    #[inline(always)]
+    pub fn sleep_until(&self, at: Time) -> Sleep<'_> {
+        let deadline = Deadline::new(&self.0.world.heap, self.0.node.clock.borrow().true_time(at));
+        Sleep { process: &self.0, deadline }
     }
 
     pub fn exit(&self, cause: EventId) {
@@ -110,6 +128,7 @@ impl SimHost {
         Entropy::new(self.0.world.options.seed, &["node", self.0.node.name.as_str(), &incarnation, stream])
     }
 
+    #[inline]
     pub fn buggify(&self, mark: &'static str, cause: EventId) -> bool {
         let fires = !self.0.is_dead() && self.0.world.is_marked(mark) && self.0.flips(mark);
         if fires {
@@ -118,10 +137,17 @@ impl SimHost {
         fires
     }
 
+    #[inline]
     pub fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
         self.0.emit(cause, kind)
     }
 
+    #[inline(always)]
+    pub fn emit_with(&self, cause: EventId, kind: impl FnOnce() -> EventKind) -> EventId {
+        if self.0.is_dead() { cause } else { self.0.world.record_with(self.0.node.name, cause, kind) }
+    }
+
+    #[inline]
     pub fn wants_text(&self) -> bool {
         self.0.world.options.trace == trace::Mode::Full
     }

@@ -6,26 +6,27 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 
-use madsim::task::{JoinHandle, NodeId};
+use madsim::task::NodeId;
 use sorted::Map;
 use trace::{EventId, EventKind, Name, StopReason};
 
 use super::clock::NodeClock;
-use super::task::{Guarded, SimTask, TaskState, is_current};
+use super::executor::Handle;
+use super::task::{SimTask, TaskState, Work, is_current};
 use super::world::Inner;
 use super::{disk, net};
 use crate::{Entropy, Host, LocalBoxFuture};
 
 type Boot = dyn Fn(Host) -> LocalBoxFuture<()>;
 /// A task spawned from outside of its node, on its way to the root task.
-type Spawned = (Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<JoinHandle<()>>>>);
+type Spawned = (Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<Handle>>>);
 
 /// A machine. It outlives its processes.
 pub(super) struct Node {
     pub name: Name,
     boot: RefCell<Option<Rc<Boot>>>,
-    /// madsim's node, from the first start on.
-    id: Cell<Option<NodeId>>,
+    /// madsim's node, from the first start on, where madsim runs the tasks.
+    pub id: Cell<Option<NodeId>>,
     pub process: RefCell<Option<Rc<Process>>>,
     starts: Cell<u32>,
     pub paused: Cell<bool>,
@@ -59,8 +60,8 @@ impl Node {
         self.process.borrow().is_some()
     }
 
-    pub fn id(&self) -> Option<NodeId> {
-        self.id.get()
+    pub fn id(&self) -> NodeId {
+        self.id.get().expect("a started node has an id")
     }
 
     /// Forgets what keeps the world alive.
@@ -86,6 +87,7 @@ pub(crate) struct Process {
 }
 
 impl Process {
+    #[inline]
     pub fn is_dead(&self) -> bool {
         self.dead.get()
     }
@@ -100,6 +102,7 @@ impl Process {
         entropy.below(4) == 0
     }
 
+    #[inline]
     pub fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
         if self.is_dead() {
             return cause;
@@ -112,7 +115,7 @@ impl Process {
             return SimTask(TaskState::Never);
         }
         if is_current(self) {
-            return SimTask(TaskState::Running(madsim::task::spawn_local(Guarded::new(self.clone(), future))));
+            return SimTask(TaskState::Running(self.world.executor.spawn(Work::of(self.clone(), future))));
         }
         let future = Rc::new(RefCell::new(Some(future)));
         let handle = Rc::new(RefCell::new(None));
@@ -129,8 +132,7 @@ impl Process {
             self.root.replace(Some(cx.waker().clone()));
             while let Some((future, handle)) = { self.spawned.borrow_mut().pop_front() } {
                 if let Some(future) = future.take() {
-                    let guarded = Guarded::new(self.clone(), future);
-                    handle.replace(Some(madsim::task::spawn_local(guarded)));
+                    handle.replace(Some(self.world.executor.spawn(Work::of(self.clone(), future))));
                 }
             }
             Poll::<()>::Pending
@@ -170,7 +172,7 @@ impl Process {
         net::process_died(self, stopped, reason == StopReason::PowerLoss);
         drop((listeners, self.spawned.take(), self.root.take()));
         // Last, and with nothing borrowed: killing a paused node drops its futures in here.
-        self.world.handle.kill(node.id.get().expect("a started node has an id"));
+        self.world.executor.kill(self);
         stopped
     }
 }
@@ -192,38 +194,23 @@ pub(super) fn start(world: &Rc<Inner>, node: &Rc<Node>, cause: EventId) -> Event
         root: RefCell::default(),
         marks: RefCell::default(),
     });
-    node.process.replace(Some(process));
-    match node.id.get() {
-        Some(id) => world.handle.restart(id),
-        None => {
-            let name = node.name;
-            // Send + Sync as madsim asks: the world is fetched from the thread.
-            let builder = world.handle.create_node().name(name.as_str()).init(move || root(name));
-            node.id.set(Some(builder.build().id()));
-        }
-    }
+    node.process.replace(Some(process.clone()));
+    world.executor.start(&process);
     started
 }
 
 /// The root task of a node's new process. It starts `boot` as a task of its own, since it must outlive it: its own return would
 /// be an exit that madsim does behind our back.
-fn root(name: Name) -> impl Future<Output = ()> + 'static {
-    let process = super::world::current(|world| world.node(name).process.borrow().clone()).flatten();
-    async move {
-        let Some(process) = process else { return std::future::pending().await };
-        let starter = process.clone();
-        Guarded::new(
-            process,
-            Box::pin(async move {
-                let Some(boot) = starter.node.boot.borrow().clone() else { return };
-                let main = starter.clone();
-                drop(starter.spawn(Box::pin(async move {
-                    boot(Host::simulated(super::SimHost(main.clone()))).await;
-                    main.stop(main.started, StopReason::Exit);
-                })));
-                starter.start_spawned().await;
-            }),
-        )
-        .await;
-    }
+pub(super) fn root(process: Rc<Process>) -> Work {
+    let starter = process.clone();
+    let start = async move {
+        let Some(boot) = starter.node.boot.borrow().clone() else { return };
+        let main = starter.clone();
+        drop(starter.spawn(Box::pin(async move {
+            boot(Host::simulated(super::SimHost(main.clone()))).await;
+            main.stop(main.started, StopReason::Exit);
+        })));
+        starter.start_spawned().await;
+    };
+    Work::of(process, Box::pin(start))
 }

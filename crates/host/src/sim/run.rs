@@ -1,5 +1,6 @@
 //! Runs a world: a fresh thread, a fresh madsim runtime.
 
+use std::cell::Cell;
 use std::future::poll_fn;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
@@ -7,7 +8,10 @@ use std::task::Poll;
 
 use madsim::runtime::Runtime;
 
+use super::executor::Executor;
 use super::heap;
+use super::scheduler::Scheduler;
+use super::task::Work;
 use super::world::{self, Inner, World};
 use super::{Panic, WorldOptions};
 use crate::LocalBoxFuture;
@@ -24,9 +28,37 @@ pub fn run<T: Send + 'static>(
     options: WorldOptions,
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
+    run_with(Tasks::OfMadsim, options, main)
+}
+
+/// As [`run`], with the same result bit for bit and in less time, for a world whose nodes do everything through their [`crate::Host`].
+/// They cannot use madsim's tasks and timers, the standard library's clocks or [`crate::current`].
+///
+/// # Errors
+/// As [`run`].
+pub fn run_without_guests<T: Send + 'static>(
+    options: WorldOptions,
+    main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
+) -> Result<T, Panic> {
+    run_with(Tasks::OfScheduler, options, main)
+}
+
+/// Which [`Executor`] a run gets.
+#[derive(Clone, Copy)]
+enum Tasks {
+    OfMadsim,
+    OfScheduler,
+}
+
+fn run_with<T: Send + 'static>(
+    tasks: Tasks,
+    options: WorldOptions,
+    main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
+) -> Result<T, Panic> {
     let output = Arc::new(Mutex::new(None));
     let slot = output.clone();
     run_boxed(
+        tasks,
         options,
         Box::new(move |world| {
             let main = main(world);
@@ -41,10 +73,10 @@ pub fn run<T: Send + 'static>(
 }
 
 /// Without a type parameter, so that the runtime is compiled once and not anew for each test.
-fn run_boxed(options: WorldOptions, main: Main) -> Result<(), Panic> {
+fn run_boxed(tasks: Tasks, options: WorldOptions, main: Main) -> Result<(), Panic> {
     install_hook();
     // A fresh OS thread: std's RandomState is seeded once a thread, by madsim from the schedule seed.
-    let thread = std::thread::Builder::new().name("simulation".into()).spawn(move || in_thread(options, main));
+    let thread = std::thread::Builder::new().name("simulation".into()).spawn(move || in_thread(tasks, options, main));
     let thread = thread.map_err(|error| Panic { message: format!("cannot start a thread: {error}") })?;
     match thread.join() {
         Ok(result) => result.map_err(|message| Panic { message }),
@@ -52,18 +84,31 @@ fn run_boxed(options: WorldOptions, main: Main) -> Result<(), Panic> {
     }
 }
 
-fn in_thread(options: WorldOptions, main: Main) -> Result<(), String> {
+fn in_thread(tasks: Tasks, options: WorldOptions, main: Main) -> Result<(), String> {
     let runtime = Runtime::with_seed_and_config(options.schedule_seed, madsim::Config::default());
-    let result = catch(|| runtime.block_on(in_runtime(options, main)));
+    let result = catch(|| runtime.block_on(in_runtime(tasks, options, main)));
     world::leave();
     drop(runtime);
     result?
 }
 
-async fn in_runtime(options: WorldOptions, main: Main) -> Result<(), String> {
-    let inner = Rc::new(Inner::new(options));
+async fn in_runtime(tasks: Tasks, options: WorldOptions, main: Main) -> Result<(), String> {
+    let executor = match tasks {
+        Tasks::OfMadsim => Executor::Madsim(madsim::runtime::Handle::current()),
+        Tasks::OfScheduler => Executor::Own(Scheduler::new(options.schedule_seed)),
+    };
+    let inner = Rc::new(Inner::new(options, executor));
     world::enter(&inner);
-    let driver = madsim::task::spawn_local(heap::drive(inner.clone()));
+    let whole = run_world(inner.clone(), main);
+    let Executor::Own(scheduler) = &inner.executor else { return whole.await };
+    let result = Rc::new(Cell::new(None));
+    let slot = result.clone();
+    scheduler.run(&inner.heap, Work::OfWorld(Box::pin(async move { slot.set(Some(whole.await)) })));
+    result.take().expect("the main task has ended")
+}
+
+async fn run_world(inner: Rc<Inner>, main: Main) -> Result<(), String> {
+    let driver = inner.executor.spawn(Work::OfWorld(Box::pin(heap::drive(inner.clone()))));
     let result = run_main(&inner, main).await;
     inner.end();
     driver.abort();

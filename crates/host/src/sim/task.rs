@@ -6,8 +6,7 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll};
 
-use madsim::task::JoinHandle;
-
+use super::executor::Handle;
 use super::node::Process;
 use crate::LocalBoxFuture;
 use crate::panic::{catch, catch_poll};
@@ -22,21 +21,47 @@ pub(super) fn is_current(process: &Rc<Process>) -> bool {
     CURRENT.get() == Rc::as_ptr(process)
 }
 
-/// The future of a task.
+/// What a task does.
+pub(super) enum Work {
+    OfNode(Guarded),
+    OfWorld(LocalBoxFuture<()>),
+}
+
+impl Work {
+    pub fn of(process: Rc<Process>, future: LocalBoxFuture<()>) -> Work {
+        Work::OfNode(Guarded { process, future: Some(future) })
+    }
+
+    pub fn process(&self) -> Option<Rc<Process>> {
+        match self {
+            Work::OfNode(guarded) => Some(guarded.process.clone()),
+            Work::OfWorld(_) => None,
+        }
+    }
+}
+
+impl Future for Work {
+    type Output = ();
+
+    #[inline]
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
+        match self.get_mut() {
+            Work::OfNode(guarded) => Pin::new(guarded).poll(cx),
+            Work::OfWorld(future) => future.as_mut().poll(cx),
+        }
+    }
+}
+
+/// The future of a node's task.
 pub(super) struct Guarded {
     process: Rc<Process>,
     future: Option<LocalBoxFuture<()>>,
 }
 
-impl Guarded {
-    pub fn new(process: Rc<Process>, future: LocalBoxFuture<()>) -> Guarded {
-        Guarded { process, future: Some(future) }
-    }
-}
-
 impl Future for Guarded {
     type Output = ();
 
+    #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let Guarded { process, future } = &mut *self;
         let Some(future) = future.as_mut().filter(|_| !process.is_dead()) else {
@@ -69,9 +94,9 @@ impl Drop for Guarded {
 pub(crate) struct SimTask(pub(super) TaskState);
 
 pub(super) enum TaskState {
-    Running(JoinHandle<()>),
+    Running(Handle),
     /// Spawned from outside of its node; the node's root task starts it.
-    Waiting(Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<JoinHandle<()>>>>),
+    Waiting(Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<Handle>>>),
     /// Its process was dead already.
     Never,
 }

@@ -49,6 +49,7 @@ impl<T> Default for Timers<T> {
 }
 
 impl<T> Timers<T> {
+    #[inline]
     pub fn insert(&mut self, now: u64, deadline: u64, value: T) -> Key {
         let slot = self.free.pop().unwrap_or_else(|| {
             assert!(self.slots.len() < 1 << SLOT_BITS, "over 16 million timers at once");
@@ -68,20 +69,14 @@ impl<T> Timers<T> {
     }
 
     /// Takes a timer out, unless it is gone.
+    #[inline]
     pub fn remove(&mut self, key: Key) -> Option<T> {
-        let (_, removed) = self.slots.get_mut(key.slot())?.take_if(|(ticket, _)| *ticket == key.ticket())?;
-        self.free.push(key.slot());
-        let is_live = |key: &Reverse<Key>| value(&self.slots, key.0).is_some();
-        for heap in &mut self.heaps {
-            if heap.peek() == Some(&Reverse(key)) {
-                heap.pop();
-                while heap.peek().is_some_and(|key| !is_live(key)) {
-                    heap.pop();
-                }
-                break;
-            }
-            if heap.len() > 2 * self.slots.len() + SLACK {
-                heap.retain(is_live);
+        let removed = self.release(key)?;
+        for heap in 0..self.heaps.len() {
+            if self.heaps[heap].peek() == Some(&Reverse(key)) {
+                self.pop(heap);
+            } else if self.heaps[heap].len() > 2 * self.slots.len() + SLACK {
+                self.heaps[heap].retain(|key| value(&self.slots, key.0).is_some());
             }
         }
         Some(removed)
@@ -93,8 +88,30 @@ impl<T> Timers<T> {
     }
 
     /// Takes out the first timer, if it is due.
+    #[inline]
     pub fn pop_due(&mut self, now: u64) -> Option<T> {
-        self.remove(self.first().filter(|key| key.deadline() <= now)?)
+        let key = self.first().filter(|key| key.deadline() <= now)?;
+        let heap = usize::from(self.heaps[0].peek() != Some(&Reverse(key)));
+        let value = self.release(key);
+        self.pop(heap);
+        value
+    }
+
+    /// Frees the slot of a timer that is still there.
+    #[inline]
+    fn release(&mut self, key: Key) -> Option<T> {
+        let (_, value) = self.slots.get_mut(key.slot())?.take_if(|(ticket, _)| *ticket == key.ticket())?;
+        self.free.push(key.slot());
+        Some(value)
+    }
+
+    /// Takes the top off a heap, and the cancelled keys below it.
+    fn pop(&mut self, heap: usize) {
+        let heap = &mut self.heaps[heap];
+        heap.pop();
+        while heap.peek().is_some_and(|key| value(&self.slots, key.0).is_none()) {
+            heap.pop();
+        }
     }
 
     fn first(&self) -> Option<Key> {

@@ -4,18 +4,20 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::rc::Rc;
-use std::task::{Poll, Waker};
+use std::task::{Context, Poll, Waker};
 
-use madsim::task::{JoinHandle, NodeId};
+use madsim::task::NodeId;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Recorder, StopReason};
 
 use super::clock::NodeClock;
+use super::executor::{Executor, Handle};
 use super::heap::{Deadline, Heap};
 use super::node::{self, Node, Process};
+use super::task::Work;
 use super::{ClockSetting, DiskFault, DiskView, Finished, HoldRule, Keep, Latency, WorldOptions};
 use super::{disk, net};
-use crate::panic::catch_poll;
+use crate::panic::catch;
 use crate::{Entropy, Host, LocalBoxFuture, Time};
 
 /// Among so many orders of scheduling a reseeded world chooses.
@@ -64,18 +66,20 @@ impl Failure {
 
 pub(super) struct Inner {
     pub options: WorldOptions,
-    pub handle: madsim::runtime::Handle,
+    pub executor: Executor,
     pub heap: Heap,
     pub recorder: RefCell<Recorder>,
     pub net: net::Net,
     pub namesakes: disk::Namesakes,
     pub failure: Failure,
     nodes: RefCell<Map<Name, Rc<Node>>>,
-    judge: RefCell<Vec<Waker>>,
-    /// The last event that the judge knows to be there.
+    /// Tasks that wait for the next event, and whether there is any.
+    followers: RefCell<Vec<Waker>>,
+    is_followed: Cell<bool>,
+    /// The last event that they know to be there.
     seen: Cell<EventId>,
     spawned: RefCell<VecDeque<LocalBoxFuture<()>>>,
-    tasks: RefCell<Vec<JoinHandle<()>>>,
+    tasks: RefCell<Vec<Handle>>,
     finished: Cell<bool>,
     /// Buggify marks fire no more.
     calm: Cell<bool>,
@@ -84,16 +88,17 @@ pub(super) struct Inner {
 
 impl Inner {
     /// Must be called inside of madsim's runtime.
-    pub fn new(options: WorldOptions) -> Inner {
+    pub fn new(options: WorldOptions, executor: Executor) -> Inner {
         Inner {
-            handle: madsim::runtime::Handle::current(),
-            heap: Heap::new(madsim::time::TimeHandle::current()),
+            heap: Heap::new(madsim::time::TimeHandle::current(), matches!(executor, Executor::Madsim(_))),
+            executor,
             recorder: RefCell::new(Recorder::new(options.trace)),
             net: net::Net::new(&options),
             namesakes: disk::Namesakes::default(),
             failure: Failure::default(),
             nodes: RefCell::default(),
-            judge: RefCell::default(),
+            followers: RefCell::default(),
+            is_followed: Cell::new(false),
             seen: Cell::default(),
             spawned: RefCell::default(),
             tasks: RefCell::default(),
@@ -104,20 +109,41 @@ impl Inner {
         }
     }
 
+    #[inline(never)]
     pub fn record(&self, node: Name, cause: EventId, kind: EventKind) -> EventId {
+        self.record_with(node, cause, || kind)
+    }
+
+    #[inline(always)]
+    pub fn record_with(&self, node: Name, cause: EventId, kind: impl FnOnce() -> EventKind) -> EventId {
         if self.finished.get() {
             return cause;
         }
-        let id = self.recorder.borrow_mut().record(self.heap.now(), node, cause, kind);
-        if !self.judge.borrow().is_empty() {
-            let mut wakers = self.judge.take();
-            wakers.drain(..).for_each(Waker::wake);
-            // Its memory is needed again at once.
-            self.judge.replace(wakers);
+        let id = self.recorder.borrow_mut().record_with(self.heap.now(), node, cause, kind);
+        if self.is_followed.get() {
+            self.wake_followers();
         }
         id
     }
 
+    fn wake_followers(&self) {
+        self.is_followed.set(false);
+        self.followers.borrow_mut().drain(..).for_each(Waker::wake);
+    }
+
+    /// Whether there are events that were not there at the last call. If not, the next one wakes the task.
+    #[inline]
+    fn poll_changed(&self, cx: &Context<'_>) -> Poll<()> {
+        let last = EventId(self.recorder.borrow().count());
+        if self.seen.replace(last) < last {
+            return Poll::Ready(());
+        }
+        self.followers.borrow_mut().push(cx.waker().clone());
+        self.is_followed.set(true);
+        Poll::Pending
+    }
+
+    #[inline]
     pub fn is_marked(&self, mark: &str) -> bool {
         !self.calm.get() && self.options.buggify.iter().any(|on| on.as_str() == mark)
     }
@@ -129,7 +155,7 @@ impl Inner {
     /// The process that runs on madsim's node `id`.
     pub fn running(&self, id: NodeId) -> Option<Rc<Process>> {
         let nodes = self.nodes.borrow();
-        let node = nodes.values().find(|node| node.id() == Some(id))?;
+        let node = nodes.values().find(|node| node.id.get() == Some(id))?;
         node.process.borrow().clone()
     }
 
@@ -138,23 +164,24 @@ impl Inner {
     }
 
     /// Starts what was spawned: here, in the driver's poll, madsim's current node is the main one, whoever called spawn.
+    #[inline]
     pub fn start_spawned(&self) {
         while let Some(future) = { self.spawned.borrow_mut().pop_front() } {
             let mut tasks = self.tasks.borrow_mut();
             tasks.retain(|task| !task.is_finished());
-            tasks.push(madsim::task::spawn_local(future));
+            tasks.push(self.executor.spawn(Work::OfWorld(future)));
         }
     }
 
-    /// Takes the world apart: wakers hold tasks, tasks hold the world, and the world holds the wakers. madsim drops the futures
-    /// of what is killed and aborted here before its `block_on` returns.
+    /// Takes the world apart: wakers hold tasks, tasks hold the world, and the world holds the wakers. The executor drops the futures
+    /// of what is killed and aborted here before it returns.
     pub fn end(&self) {
         self.finished.set(true);
         for node in self.nodes.take().values() {
             let process = node.process.borrow().clone();
-            if let (Some(process), Some(id)) = (process, node.id()) {
+            if let Some(process) = process {
                 process.bury();
-                self.handle.kill(id);
+                self.executor.kill(&process);
             }
             node.clear();
             node.disk.borrow().clear();
@@ -164,7 +191,7 @@ impl Inner {
         }
         self.heap.clear();
         self.net.clear();
-        drop((self.spawned.take(), self.judge.take(), self.failure.waker.take()));
+        drop((self.spawned.take(), self.followers.take(), self.failure.waker.take()));
     }
 }
 
@@ -185,14 +212,14 @@ impl World {
 
     /// Waits until `ns` nanoseconds after the start of the run.
     pub async fn sleep_until(&self, ns: u64) {
-        Deadline::new(self.0.clone(), ns).await;
+        Deadline::new(&self.0.heap, ns).await;
     }
 
     /// Starts a task of the world itself: no node's death ends it. A panic in it ends the run.
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
         let world = self.0.clone();
-        let mut future: LocalBoxFuture<()> = Box::pin(future);
-        let guarded = poll_fn(move |cx| match catch_poll(future.as_mut(), cx) {
+        let mut future = Box::pin(future);
+        let guarded = poll_fn(move |cx| match catch(|| future.as_mut().poll(cx)) {
             Ok(poll) => poll,
             Err(message) => {
                 world.failure.report(message);
@@ -260,16 +287,16 @@ impl World {
 
     fn set_paused(&self, name: Name, cause: EventId, pause: bool) -> EventId {
         let node = self.0.node(name);
-        let Some(id) = node.id().filter(|_| node.is_up() && node.paused.get() != pause) else {
+        let Some(process) = node.process.borrow().clone().filter(|_| node.paused.get() != pause) else {
             return cause;
         };
         node.paused.set(pause);
         if pause {
-            self.0.handle.pause(id);
+            self.0.executor.pause(&process);
             self.0.record(name, cause, EventKind::NodePaused)
         } else {
             let resumed = self.0.record(name, cause, EventKind::NodeResumed);
-            self.0.handle.resume(id);
+            self.0.executor.resume(&process);
             resumed
         }
     }
@@ -296,18 +323,22 @@ impl World {
 
     /// Waits until there are events that were not there when the last call returned.
     pub async fn changed(&self) {
-        poll_fn(|cx| {
-            let last = self.last_event();
-            if self.0.seen.replace(last) < last {
-                return Poll::Ready(());
+        poll_fn(|cx| self.0.poll_changed(cx)).await;
+    }
+
+    /// Starts a task of the world that calls `follower` whenever [`World::changed`] would return.
+    pub fn follow(&self, follower: impl Fn() + 'static) {
+        let world = self.0.clone();
+        self.spawn(poll_fn(move |cx| {
+            while world.poll_changed(cx).is_ready() {
+                follower();
             }
-            self.0.judge.borrow_mut().push(cx.waker().clone());
             Poll::Pending
-        })
-        .await;
+        }));
     }
 
     /// The last event of all.
+    #[inline]
     pub fn last_event(&self) -> EventId {
         EventId(self.0.recorder.borrow().count())
     }
@@ -335,11 +366,11 @@ impl World {
     /// From here on all randomness is drawn anew, as `seed` decides: every named stream, and the order of scheduling.
     pub fn reseed(&self, seed: u64) {
         crate::entropy::reseed(seed);
-        // madsim's generator cannot be seeded in a run, but it can be led elsewhere: each number drawn here is one that
+        // The executor's generator cannot be seeded in a run, but it can be led elsewhere: each number drawn here is one that
         // scheduling does not see.
         let skipped = self.entropy("reseed").below(RESEED_SKIPS);
         for _ in 0..=skipped {
-            madsim::rand::random::<u64>();
+            self.0.executor.random();
         }
     }
 
@@ -440,10 +471,11 @@ impl World {
     pub fn finish(self) -> Finished {
         self.0.finished.set(true);
         let mut recorder = self.0.recorder.take();
+        let mut hashes = disk::Hashes::default();
         for node in self.0.nodes.borrow().values() {
-            recorder.fingerprint_mut().number(node.disk.borrow().hash());
+            recorder.fingerprint_mut().number(node.disk.borrow().hash(&mut hashes));
         }
-        recorder.fingerprint_mut().number(madsim::rand::random());
+        recorder.fingerprint_mut().number(self.0.executor.random());
         let (event_count, fingerprint) = (recorder.count(), recorder.fingerprint_mut().finish());
         Finished { events: recorder.into_kept(), event_count, fingerprint }
     }

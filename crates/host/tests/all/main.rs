@@ -6,6 +6,7 @@ mod chaos;
 mod conformance;
 mod determinism;
 mod disk;
+mod executors;
 mod network;
 mod partitions;
 mod real;

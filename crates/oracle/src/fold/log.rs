@@ -87,7 +87,16 @@ impl ReplicaLog {
     }
 
     /// How many batches begin at or before `offset`. Most questions are about the tail.
+    #[inline]
     fn upto(&self, offset: i64) -> usize {
+        match &self.batches[..] {
+            [.., last] if last.base <= offset => self.batches.len(),
+            [.., before, _] if before.base <= offset => self.batches.len() - 1,
+            _ => self.search(offset),
+        }
+    }
+
+    fn search(&self, offset: i64) -> usize {
         sorted::partition_point_near_end(&self.batches, |batch| batch.base <= offset)
     }
 
@@ -99,6 +108,14 @@ impl ReplicaLog {
         match self.upto(offset).checked_sub(1).map(|place| &self.batches[place]) {
             Some(batch) if batch.end() > offset => Held::Batch(batch),
             _ => Held::Nothing,
+        }
+    }
+
+    /// As [`ReplicaLog::at`], for a caller that expects the batch at `place` to begin at `offset`.
+    pub fn at_or_near(&self, offset: i64, place: usize) -> Held<'_> {
+        match self.batches.get(place) {
+            Some(batch) if batch.base == offset && batch.records > 0 && self.is_known() => Held::Batch(batch),
+            _ => self.at(offset),
         }
     }
 

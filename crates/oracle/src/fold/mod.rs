@@ -18,7 +18,7 @@ pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role
 pub(crate) use transactions::{Fate, Transactions};
 
 use crate::deletions::Deletions;
-use crate::sparse::Table;
+use crate::sparse::{Busy, Table};
 use crate::traffic::Traffic;
 use faults::Faults;
 
@@ -60,10 +60,10 @@ pub(crate) struct World {
     pub groups: Table<Name, Group>,
     /// Transactions by their producers.
     pub transactions: Transactions,
-    nodes: Table<Name, Node>,
+    nodes: Busy<Name, Node>,
     /// The place in `nodes` of every broker.
-    brokers: Table<i32, usize>,
-    places: Table<Partition, usize>,
+    brokers: Busy<i32, usize>,
+    places: Busy<Partition, usize>,
 }
 
 impl World {
@@ -235,16 +235,17 @@ impl World {
     }
 
     /// Folds an event in.
+    #[inline]
     pub fn apply(&mut self, event: &Event, place: Option<usize>) {
         match Traffic::of(&event.kind) {
             // Who sends is there.
-            Some(Traffic::Sent) => {
-                self.node_mut(event.node);
-                return;
-            }
-            Some(Traffic::Resolved | Traffic::Polled | Traffic::Processed) => return,
-            _ => {}
+            Some(Traffic::Sent) => _ = self.node_mut(event.node),
+            Some(Traffic::Resolved | Traffic::Polled | Traffic::Processed) => {}
+            _ => self.apply_to_cluster(event, place),
         }
+    }
+
+    fn apply_to_cluster(&mut self, event: &Event, place: Option<usize>) {
         let broker = self.node_mut(event.node).broker;
         if matches!(event.kind, EventKind::TransactionStored { .. } | EventKind::TransactionMarked { .. })
             && !self.is_of_former_coordinator(event)
@@ -259,10 +260,16 @@ impl World {
         }
     }
 
+    #[inline]
     fn node_mut(&mut self, name: Name) -> &mut Node {
-        if let Some(place) = self.nodes.get_index_of(&name) {
-            return &mut self.nodes[place];
+        match self.nodes.get_index_of(&name) {
+            Some(place) => &mut self.nodes[place],
+            None => self.add_node(name),
         }
+    }
+
+    #[cold]
+    fn add_node(&mut self, name: Name) -> &mut Node {
         let broker = name.as_str().strip_prefix("broker-").and_then(|id| id.parse().ok());
         if let Some(id) = broker {
             self.brokers.insert(id, self.nodes.len());

@@ -60,44 +60,10 @@ impl Oracle for Liveness {
         let event = moment.event;
         self.outages.observe(moment.series, (moment.world, moment.records), moment.context, findings);
         self.progress.observe(moment.series.last());
-        self.rebalances.observe(event, moment.context, findings);
-        self.withheld.observe(event);
-        match event.kind {
-            EventKind::ControllerElected { .. } => self.controller = Some(event.node),
-            EventKind::FaultBegan { kind, .. } if matches!(kind.as_str(), "shutdown" | "rolling-restart") => {
-                self.asked.insert(event.id);
-            }
-            EventKind::FaultBegan { fault, kind, .. } if kind.as_str() == "log-dir-error" => {
-                self.directories.insert(fault);
-            }
-            EventKind::FaultEnded { fault } if self.directories.contains(&fault) => {
-                self.asked.insert(event.id);
-            }
-            EventKind::ControllerResigned { .. } if self.controller == Some(event.node) => self.controller = None,
-            _ => {}
-        }
-        let Some(settle) = moment.world.settle_at else { return };
-        let ended = matches!(event.kind, EventKind::NodeStopped { reason: StopReason::Exit });
-        let is_broker = || moment.world.node(event.node).is_some_and(|node| node.broker.is_some());
-        let healed = || moment.context.core.as_ref().is_none_or(|core| core.contains(&event.node));
-        if ended && is_broker() && healed() && !self.asked.contains(&event.cause) && !self.finds_no_controller(moment) {
-            let summary = format!("{} ended by itself, although everything is healed", event.node);
-            findings.raise(Charge::at(event, None, "halted", summary));
-        }
-        if !self.deadline_passed {
-            // A state lasts until the event that changes it, so looking right before each change sees them all.
-            if let (Some(place), true) = (moment.place, changes_health(&event.kind)) {
-                let fold = &moment.world.partitions[place];
-                if unhealthy(moment.world, moment.context, fold).is_none() {
-                    self.recovered.insert(fold.partition);
-                }
-            }
-            if event.at >= settle.saturating_add(moment.context.bounds.liveness()) {
-                self.pass_deadline(moment.world, moment.context, event, findings);
-            }
-        }
-        if matches!(event.kind, EventKind::PhaseBegan { phase: Phase::Verify }) {
-            self.conclude(moment.world, moment.records, moment.context, event, findings);
+        let deadline = |settle: u64| settle.saturating_add(moment.context.bounds.liveness());
+        let is_due = !self.deadline_passed && moment.world.settle_at.is_some_and(|settle| event.at >= deadline(settle));
+        if is_due || Traffic::of(&event.kind).is_none() {
+            self.observe_rare(moment, is_due, findings);
         }
     }
 
@@ -119,6 +85,53 @@ impl Oracle for Liveness {
 }
 
 impl Liveness {
+    /// An event that is no traffic, or the first at the deadline for recovery.
+    #[inline(never)]
+    fn observe_rare(&mut self, moment: &Moment, is_due: bool, findings: &mut Findings) {
+        let event = moment.event;
+        self.rebalances.observe(event, moment.context, findings);
+        self.withheld.observe(event);
+        match event.kind {
+            EventKind::ControllerElected { .. } => self.controller = Some(event.node),
+            EventKind::FaultBegan { kind, .. } if matches!(kind.as_str(), "shutdown" | "rolling-restart") => {
+                self.asked.insert(event.id);
+            }
+            EventKind::FaultBegan { fault, kind, .. } if kind.as_str() == "log-dir-error" => {
+                self.directories.insert(fault);
+            }
+            EventKind::FaultEnded { fault } if self.directories.contains(&fault) => {
+                self.asked.insert(event.id);
+            }
+            EventKind::ControllerResigned { .. } if self.controller == Some(event.node) => self.controller = None,
+            _ => {}
+        }
+        if moment.world.settle_at.is_none() {
+            return;
+        }
+        let ended = matches!(event.kind, EventKind::NodeStopped { reason: StopReason::Exit });
+        let is_broker = || moment.world.node(event.node).is_some_and(|node| node.broker.is_some());
+        let healed = || moment.context.core.as_ref().is_none_or(|core| core.contains(&event.node));
+        if ended && is_broker() && healed() && !self.asked.contains(&event.cause) && !self.finds_no_controller(moment) {
+            let summary = format!("{} ended by itself, although everything is healed", event.node);
+            findings.raise(Charge::at(event, None, "halted", summary));
+        }
+        if !self.deadline_passed {
+            // A state lasts until the event that changes it, so looking right before each change sees them all.
+            if let (Some(place), true) = (moment.place, changes_health(&event.kind)) {
+                let fold = &moment.world.partitions[place];
+                if unhealthy(moment.world, moment.context, fold).is_none() {
+                    self.recovered.insert(fold.partition);
+                }
+            }
+            if is_due {
+                self.pass_deadline(moment.world, moment.context, event, findings);
+            }
+        }
+        if matches!(event.kind, EventKind::PhaseBegan { phase: Phase::Verify }) {
+            self.conclude(moment.world, moment.records, moment.context, event, findings);
+        }
+    }
+
     /// Whether a broker may give up because a fault that stays keeps the active controller from it, or acts on that one: no one registers it.
     fn finds_no_controller(&self, moment: &Moment) -> bool {
         let (world, node) = (moment.world, moment.event.node);
@@ -263,7 +276,7 @@ impl Liveness {
         event: &Event,
         findings: &mut Findings,
     ) {
-        for (name, sender) in &records.senders {
+        for (name, sender) in records.senders.iter() {
             let mut held_up: Map<Partition, bool> = Map::new();
             let mut left: Vec<(u64, &Record)> = Vec::new();
             for (sequence, record) in sender.records.iter().filter(|(_, record)| record.outcome != Outcome::Unsent) {

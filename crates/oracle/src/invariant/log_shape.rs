@@ -122,7 +122,7 @@ fn unlike_disk(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> Opt
         return Some(("disk/unreadable", problem.clone()));
     }
     let mut end = 0;
-    for batch in &scanned.batches {
+    for (place, batch) in scanned.batches.iter().enumerate() {
         let base = batch.base_offset;
         if !batch.crc_ok {
             return Some(("disk/corrupt", format!("the batch at offset {base} has not the CRC its header tells")));
@@ -134,7 +134,7 @@ fn unlike_disk(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> Opt
         if base < replica.log.start {
             continue;
         }
-        let told = match replica.log.at(base) {
+        let told = match replica.log.at_or_near(base, place) {
             Held::Unknown => continue,
             Held::Batch(told) => told,
             Held::Nothing => {

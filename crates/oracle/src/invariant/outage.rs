@@ -13,7 +13,7 @@ use crate::Context;
 use crate::finding::{Charge, Findings};
 use crate::fold::{PartitionFold, World};
 use crate::records::Records;
-use crate::sparse::Table;
+use crate::sparse::Busy;
 
 /// How long an election, or a producer's next attempt, may take once nothing is in its way, ns. Connections that a fault cut
 /// off are given up within this time, and a controller has worked off what it had to do.
@@ -54,7 +54,7 @@ pub(super) struct Outages {
     controller: Option<Name>,
     /// Partitions without a leader that could have one, by their place.
     leaderless: Map<usize, Since>,
-    waiting: Table<(Name, Partition), Waiting>,
+    waiting: Busy<(Name, Partition), Waiting>,
     /// Brokers that are fenced although nothing keeps them from taking part.
     shut_out: Map<Name, Since>,
     /// When a broker last refused a write to a partition, and by which event.
@@ -142,8 +142,7 @@ impl Outages {
             EventKind::RecordSent { partition, .. } => {
                 let progress = Since { at: event.at, event: event.id, reported: false };
                 let known = self.waiting.len();
-                let waiting = self.waiting.entry((client, *partition));
-                let waiting = waiting.or_insert(Waiting { pending: 0, progress, free: None });
+                let waiting = self.waiting.slot((client, *partition), || Waiting { pending: 0, progress, free: None });
                 if waiting.pending == 0 {
                     waiting.progress = progress;
                 }
@@ -174,6 +173,7 @@ impl Outages {
     }
 
     /// Finds out who lacks what, and since when.
+    #[inline(never)]
     fn look(&mut self, Change { at, event, only }: Change, world: &World, context: &Context) {
         let site = Site { world, members: &self.members, controller: self.controller };
         self.some_only = only.is_some();
@@ -206,6 +206,7 @@ impl Outages {
         }
     }
 
+    #[inline(never)]
     fn report(
         &mut self,
         event: &Event,

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use broker::Flaw;
-use client::{Consumer, ConsumerConfig, ConsumerFlaws, Polled, PolledRecord};
+use client::{Consumer, ConsumerConfig, ConsumerFlaws, Polled, PolledRecord, Receipt};
 use host::Host;
 use scenario::{Commit, Plan};
 use trace::{EventId, Name, Partition};
@@ -89,9 +89,7 @@ impl Service<'_> {
         let topics: Vec<Name> = self.plan.topics.iter().map(|topic| Name::new(topic)).collect();
         self.kafka.assign(&topics);
         loop {
-            for record in self.kafka.poll(POLL).await {
-                self.work_for(&record).await;
-            }
+            self.work_for(self.kafka.poll_receipts(POLL).await).await;
         }
     }
 
@@ -120,18 +118,21 @@ impl Service<'_> {
                 go_back(&self.kafka, &records);
                 continue;
             }
-            for record in &records {
-                self.work_for(record).await;
-            }
+            self.work_for(records.iter().map(PolledRecord::receipt)).await;
             if self.plan.commit == Commit::AfterProcessing {
                 self.commit().await;
             }
         }
     }
 
-    async fn work_for(&self, record: &PolledRecord) {
-        self.ledger.work(&self.host, Duration::from_nanos(self.plan.process.nanos())).await;
-        self.kafka.processed(record);
+    async fn work_for(&self, records: impl IntoIterator<Item = Receipt>) {
+        let own = Duration::from_nanos(self.plan.process.nanos());
+        for record in records {
+            if !self.ledger.time_per_record(&self.host, own).is_zero() {
+                self.ledger.work(&self.host, own).await;
+            }
+            self.kafka.processed_by_receipt(&record);
+        }
     }
 
     /// Commits all that polls have returned so far; whether that is certain. If not, it may be delivered again, here or to another.

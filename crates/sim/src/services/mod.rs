@@ -106,10 +106,15 @@ impl Ledger {
 
     /// Works on one record: as long as the service needs, or as a fault makes it need.
     pub async fn work(&self, host: &Host, own: Duration) {
-        let time = self.pace.borrow().get(&host.name()).copied().unwrap_or(own);
+        let time = self.time_per_record(host, own);
         if !time.is_zero() {
             host.sleep(time).await;
         }
+    }
+
+    /// How long [`Ledger::work`] takes now.
+    pub fn time_per_record(&self, host: &Host, own: Duration) -> Duration {
+        self.pace.borrow().get(&host.name()).copied().unwrap_or(own)
     }
 }
 

@@ -37,17 +37,18 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, place: usize, index: u32, ledg
     };
     let interval = Duration::from_nanos(producer.rate.interval().nanos());
     let mut source = Source { topic: Name::new(&producer.topic), renderer: producer.renderer(plan.seed, index) };
-    let began = host.now();
+    let mut due = host.now();
     let next = ledger.next_number(&host);
-    let first = next.get();
-    for n in first.. {
-        let due = interval * u32::try_from(n - first).expect("a run sends fewer than 2^32 records");
-        host.sleep_until(began + due).await;
+    for n in next.get().. {
+        host.sleep_until(due).await;
+        due += interval;
         if ledger.stop_producing.get() {
             break;
         }
         next.set(n + 1);
         match &publish {
+            // Most records need nothing else, and no future is made for them.
+            Publish::ToKafka(kafka) if outcomes.is_none() && transacting.is_none() && source.try_send(kafka, n) => {}
             Publish::ToKafka(kafka) => {
                 send_again(kafka, outcomes.as_mut(), &mut source).await;
                 if publish_one(kafka, &mut source, n, transacting.as_mut()).await.is_err() {
@@ -145,10 +146,16 @@ struct Source {
 }
 
 impl Source {
-    /// Hands record `n` over. The client adds its identity, as a header.
-    async fn send(&mut self, kafka: &Producer, n: u64) {
+    /// Hands record `n` over, if that needs no waiting. The client adds its identity, as a header.
+    fn try_send(&mut self, kafka: &Producer, n: u64) -> bool {
         let (key, value) = self.renderer.render(n);
-        if !kafka.try_send(self.topic, n, key, value) {
+        kafka.try_send(self.topic, n, key, value)
+    }
+
+    /// Hands record `n` over.
+    async fn send(&mut self, kafka: &Producer, n: u64) {
+        if !self.try_send(kafka, n) {
+            let (key, value) = self.renderer.render(n);
             // An event records a refusal, and the service goes on with the next record.
             let _ = Box::pin(kafka.send(Record::new(self.topic, n).key(key.to_vec()).value(value.to_vec()))).await;
         }

@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use super::BatchHeader;
 use super::header::{HEADER_LENGTH, LOG_OVERHEAD, NO_SEQUENCE, flag, store_crc};
+use crate::buffer;
 use crate::codec::{Writer, varlong_length};
 
 /// An uncompressed batch under construction. Producer id, epoch and sequence may be set at any time before the end,
@@ -23,7 +24,7 @@ impl Default for BatchBuilder {
 impl BatchBuilder {
     /// An empty batch with room for `capacity` bytes.
     pub fn with_capacity(capacity: usize) -> Self {
-        let mut writer = Writer::with_capacity(capacity.max(HEADER_LENGTH));
+        let mut writer = Writer { bytes: buffer::take(capacity.max(HEADER_LENGTH)) };
         writer.bytes.resize(HEADER_LENGTH, 0);
         let header = BatchHeader {
             base_offset: 0,
@@ -85,12 +86,13 @@ impl BatchBuilder {
     }
 
     /// Size in bytes of the batch as it stands, header included.
+    #[inline]
     pub fn size(&self) -> usize {
         self.writer.bytes.len()
     }
 
     /// Appends a record right after the last one; returns its offset relative to the batch. `timestamp` is in ms.
-    #[inline]
+    #[inline(always)]
     pub fn append(
         &mut self,
         timestamp: i64,
@@ -107,6 +109,7 @@ impl BatchBuilder {
     ///
     /// # Panics
     /// If `offset_delta` is not above the last record's.
+    #[inline(always)]
     pub fn append_at(
         &mut self,
         offset_delta: i32,
@@ -171,10 +174,11 @@ impl BatchBuilder {
         let batch = &mut self.writer.bytes;
         batch[..HEADER_LENGTH].copy_from_slice(&self.header.to_bytes());
         store_crc(batch);
-        self.writer.bytes.into()
+        buffer::freeze(self.writer.bytes)
     }
 }
 
+#[inline]
 fn bytes_length(bytes: Option<&[u8]>) -> usize {
     bytes.map_or(1, |bytes| varlong_length(bytes.len() as i64) + bytes.len())
 }

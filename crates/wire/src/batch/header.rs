@@ -185,12 +185,14 @@ pub fn verify_crc(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
 }
 
 /// The bytes of the batch itself, without what follows.
+#[inline]
 pub(super) fn whole<'a>(header: &BatchHeader, bytes: &'a [u8]) -> Result<&'a [u8], BatchError> {
     let needed = header.total_length();
     bytes.get(..needed).ok_or(BatchError::Truncated { needed, available: bytes.len() })
 }
 
 /// CRC-32C of a whole batch.
+#[inline]
 pub(super) fn crc(batch: &[u8]) -> u32 {
     crc_fast::crc32_iscsi(&batch[ATTRIBUTES..])
 }

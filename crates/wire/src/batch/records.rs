@@ -101,6 +101,7 @@ pub struct RecordView<'a> {
     key: Option<&'a [u8]>,
     value: Option<&'a [u8]>,
     headers: Cursor<'a>,
+    last: Option<BorrowedHeader<'a>>,
     body: &'a Bytes,
 }
 
@@ -112,7 +113,7 @@ impl<'a> RecordView<'a> {
         let _attributes = rest.take(1)?;
         let (timestamp_delta, offset_delta) = (rest.varlong()?, rest.varint()?);
         let (key, value) = (rest.varint_bytes()?, rest.varint_bytes()?);
-        let headers = headers(rest)?;
+        let (headers, last) = headers(rest)?;
         if rest.0.len() != end {
             return Err(BatchError::Records("record of another length than declared"));
         }
@@ -122,13 +123,19 @@ impl<'a> RecordView<'a> {
             batch.base_timestamp.saturating_add(timestamp_delta)
         };
         let offset = batch.base_offset.saturating_add(i64::from(offset_delta));
-        Ok(RecordView { offset, timestamp, key, value, headers, body })
+        Ok(RecordView { offset, timestamp, key, value, headers, last, body })
     }
 
     /// Its key, sharing the batch's memory.
     #[inline]
     pub fn key(&self) -> Option<Bytes> {
         self.key.map(|key| self.body.slice_ref(key))
+    }
+
+    /// Its key, borrowed.
+    #[inline]
+    pub fn borrowed_key(&self) -> Option<&'a [u8]> {
+        self.key
     }
 
     /// Its value, sharing the batch's memory.
@@ -143,9 +150,13 @@ impl<'a> RecordView<'a> {
     }
 
     /// The value of its last header with this key.
-    #[inline]
+    #[inline(always)]
     pub fn last_header(&self, wanted: &str) -> Option<&'a [u8]> {
-        self.borrowed_headers().filter(|(key, _)| *key == wanted.as_bytes()).last()?.1
+        let is_wanted = |(key, _): &BorrowedHeader| *key == wanted.as_bytes();
+        match self.last? {
+            last if is_wanted(&last) => last.1,
+            _ => self.borrowed_headers().filter(is_wanted).last()?.1,
+        }
     }
 
     /// All of it, sharing the batch's memory.
@@ -168,19 +179,20 @@ impl<'a> RecordView<'a> {
 
 type BorrowedHeader<'a> = (&'a [u8], Option<&'a [u8]>);
 
-/// Checks a record's headers; returns their bytes.
+/// Checks a record's headers; returns their bytes, and the last of them.
 #[inline(always)]
-fn headers<'a>(rest: &mut Cursor<'a>) -> Result<Cursor<'a>, BatchError> {
+fn headers<'a>(rest: &mut Cursor<'a>) -> Result<(Cursor<'a>, Option<BorrowedHeader<'a>>), BatchError> {
     let count = usize::try_from(rest.varint()?).map_err(|_| BatchError::Records("negative header count"))?;
     let all = rest.0;
     // A header takes at least two bytes.
     if count > all.len() / 2 {
         return Err(BatchError::Records("more headers than bytes"));
     }
+    let mut last = None;
     for _ in 0..count {
-        header(rest)?;
+        last = Some(header(rest)?);
     }
-    Ok(Cursor(&all[..all.len() - rest.0.len()]))
+    Ok((Cursor(&all[..all.len() - rest.0.len()]), last))
 }
 
 #[inline(always)]

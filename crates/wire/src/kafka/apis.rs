@@ -28,6 +28,7 @@ macro_rules! apis {
             }
 
             /// Versions advertised and served.
+            #[inline]
             pub const fn range(self) -> Range {
                 match self { $(Self::$name => Range {
                     api: self,

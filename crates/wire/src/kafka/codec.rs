@@ -1,6 +1,6 @@
 //! Whole frames to requests and responses, and back.
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use kafka_protocol::messages::ApiVersionsResponse;
 use kafka_protocol::protocol::StrBytes;
 use thiserror::Error;
@@ -8,6 +8,7 @@ use thiserror::Error;
 use super::apis::{Api, Request, Response};
 use super::error::ErrorCode;
 use super::versions;
+use crate::buffer;
 use crate::codec::{Malformed, Reader, Writer};
 use crate::frame::{PREFIX, read_i16, read_i32};
 
@@ -113,7 +114,7 @@ pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes
     check(api, header.api_key, version)?;
     let client_id = header.client_id.as_deref();
     let mut writer =
-        Writer::with_capacity(PREFIX + 11 + client_id.map_or(0, str::len) + USUAL + request_records(request));
+        Writer { bytes: buffer::take(PREFIX + 11 + client_id.map_or(0, str::len) + USUAL + request_records(request)) };
     writer.i32(0);
     writer.i16(header.api_key);
     writer.i16(version);
@@ -138,7 +139,7 @@ pub fn encode_response(
 ) -> Result<Bytes, EncodeError> {
     let api = response.api();
     check(api, api_key, api_version)?;
-    let mut writer = Writer::with_capacity(PREFIX + 5 + USUAL + response_records(response));
+    let mut writer = Writer { bytes: buffer::take(PREFIX + 5 + USUAL + response_records(response)) };
     writer.i32(0);
     writer.i32(correlation_id);
     if api.response_has_tags(api_version) {
@@ -177,8 +178,8 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestE
     if api.request_is_flexible(header.api_version) {
         reader.tagged_fields().map_err(unparseable("header"))?;
     }
-    let request =
-        Request::read(api, reader.rest(), header.api_version).map_err(unparseable(super::api_name(header.api_key)))?;
+    let request = Request::read(api, reader.into_rest(), header.api_version)
+        .map_err(unparseable(super::api_name(header.api_key)))?;
     Ok((header, request))
 }
 
@@ -196,7 +197,7 @@ pub fn decode_response(api_key: i16, api_version: i16, frame: Bytes) -> Result<(
     if api.response_has_tags(api_version) {
         reader.tagged_fields().map_err(unparseable)?;
     }
-    let body = reader.rest();
+    let body = reader.into_rest();
     let version = body_version(api, api_version, &body);
     Ok((correlation_id, Response::read(api, body, version).map_err(unparseable)?))
 }
@@ -218,13 +219,15 @@ fn fixed_header(reader: &mut Reader) -> Result<RequestHeader, Malformed> {
 }
 
 /// Takes the prefix off, and what follows the declared length.
-fn strip(frame: Bytes) -> Result<Bytes, Malformed> {
+fn strip(mut frame: Bytes) -> Result<Bytes, Malformed> {
     let length = read_i32(&frame, 0).ok_or(Malformed("no length prefix"))?;
     let length = usize::try_from(length).map_err(|_| Malformed("negative frame length"))?;
     if length > frame.len() - PREFIX {
         return Err(Malformed("frame shorter than its prefix says"));
     }
-    Ok(frame.slice(PREFIX..PREFIX + length))
+    frame.truncate(PREFIX + length);
+    frame.advance(PREFIX);
+    Ok(frame)
 }
 
 fn check(api: Api, asked: i16, version: i16) -> Result<(), EncodeError> {
@@ -241,5 +244,5 @@ fn check(api: Api, asked: i16, version: i16) -> Result<(), EncodeError> {
 fn finish(mut writer: Writer) -> Bytes {
     let length = i32::try_from(writer.bytes.len() - PREFIX).expect("a message is under 2 GiB");
     writer.bytes[..PREFIX].copy_from_slice(&length.to_be_bytes());
-    writer.bytes.into()
+    buffer::freeze(writer.bytes)
 }

@@ -9,16 +9,19 @@ pub const MAXIMUM_FRAME: usize = 100 * 1024 * 1024;
 ///
 /// # Errors
 /// If the declared length is negative or over [`MAXIMUM_FRAME`].
+#[inline]
 pub fn frame_length(buffered: &[u8]) -> Result<Option<usize>, FrameError> {
     total_length(buffered, MAXIMUM_FRAME)
 }
 
 /// API key and correlation id of a request frame (prefix included); what is missing is none or 0.
+#[inline]
 pub fn describe_request(frame: &[u8]) -> Label {
     Label { api: read_i16(frame, PREFIX), correlation: read_i32(frame, PREFIX + 4).unwrap_or(0) }
 }
 
 /// Correlation id of a response frame (prefix included); a response does not name its API.
+#[inline]
 pub fn describe_response(frame: &[u8]) -> Label {
     Label { api: None, correlation: read_i32(frame, PREFIX).unwrap_or(0) }
 }

@@ -51,14 +51,17 @@ impl Guarded<'_> {
 }
 
 impl Buf for Guarded<'_> {
+    #[inline]
     fn remaining(&self) -> usize {
         self.bytes.len()
     }
 
+    #[inline]
     fn chunk(&self) -> &[u8] {
         self.bytes
     }
 
+    #[inline]
     fn advance(&mut self, count: usize) {
         self.bytes.advance(count);
     }
@@ -94,10 +97,12 @@ impl Buf for Guarded<'_> {
 }
 
 impl ByteBuf for Guarded<'_> {
+    #[inline]
     fn peek_bytes(&mut self, range: std::ops::Range<usize>) -> Bytes {
         self.whole.slice_ref(&self.bytes[range])
     }
 
+    #[inline]
     fn get_bytes(&mut self, size: usize) -> Bytes {
         let taken = self.peek_bytes(0..size);
         self.advance(size);

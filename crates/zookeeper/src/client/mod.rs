@@ -8,9 +8,9 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use host::{Address, Host};
+use host::{Address, Host, Notify};
 use thiserror::Error;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::oneshot;
 use trace::EventId;
 use wire::jute::{self, Operation, OperationResult, Request, Response};
 

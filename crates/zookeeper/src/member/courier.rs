@@ -4,8 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Address, Connection, Host};
-use tokio::sync::Notify;
+use host::{Address, Connection, Host, Notify};
 use trace::EventId;
 
 use crate::election::Notification;

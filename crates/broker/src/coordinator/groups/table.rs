@@ -3,9 +3,9 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use host::Time;
+use host::{Notify, Time};
 use sorted::Map;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::oneshot;
 use trace::{EventId, Partition};
 use wire::kafka::ErrorCode;
 

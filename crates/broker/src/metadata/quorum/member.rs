@@ -5,9 +5,8 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::Later;
+use host::{Later, Notify};
 use sorted::Map;
-use tokio::sync::Notify;
 use trace::{EventId, Name, Partition};
 use uuid::Uuid;
 use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};

@@ -6,7 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::sync::{Notify, mpsc};
+use host::Notify;
+use tokio::sync::mpsc;
 use trace::EventId;
 use zookeeper::{Client, CreateMode, Reply, ZkError};
 

@@ -1,7 +1,6 @@
 //! What a poll does for the group, on the application's side: join, give up, take over. As in Kafka's client a rebalance goes on only while
 //! the application polls.
 
-use std::pin::pin;
 use std::time::Duration;
 
 use host::Time;
@@ -119,13 +118,12 @@ impl Shared {
         });
         self.commit_automatically(group);
         loop {
-            let mut arrival = pin!(self.arrival.notified());
-            arrival.as_mut().enable();
+            let arrival = self.arrival.notified();
             let wake_at = match self.advance(group)? {
                 Advance::Tell(polled) => return Ok(polled),
                 Advance::Wait(at) => at,
             };
-            let records = self.take_records(std::convert::identity);
+            let records = self.take_records(|it| it.to_record());
             if !records.is_empty() || self.host.now() >= deadline {
                 return Ok(Polled::Records(records));
             }

@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Address, Time};
+use host::{Address, Notify, Time};
 use sorted::Set;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::oneshot;
 use trace::{EventId, EventKind, Name, Partition};
 use wire::kafka::messages::FindCoordinatorRequest;
 use wire::kafka::{ErrorCode, Request, Response};

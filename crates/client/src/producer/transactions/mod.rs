@@ -6,7 +6,6 @@ mod stage;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -268,8 +267,7 @@ impl Shared {
     async fn quiesce(&self, transactions: &Transactions) {
         self.flush().await;
         loop {
-            let mut progress = pin!(self.progress.notified());
-            progress.as_mut().enable();
+            let progress = self.progress.notified();
             if !transactions.enlisting.get() {
                 return;
             }

@@ -6,6 +6,8 @@ use std::cell::{Ref, RefCell};
 use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
+use trace::Fingerprint;
+
 /// A buffer that outgrows this gets [`AMPLE`] room at least. Room that no one writes to costs no memory, and moving the bytes does.
 const LARGE: usize = 1 << 19;
 const AMPLE: usize = 1 << 24;
@@ -78,6 +80,20 @@ impl Data {
             let own = self.bytes().to_vec();
             *self = own.into();
         }
+    }
+}
+
+/// The hashes of files that no one changes any more. Files that share their bytes are read once.
+#[derive(Default)]
+pub(crate) struct Hashes(BTreeMap<(*const RefCell<Vec<u8>>, usize), u64>);
+
+impl Hashes {
+    pub(super) fn of(&mut self, data: &Data) -> u64 {
+        *self.0.entry((Rc::as_ptr(&data.buffer), data.length)).or_insert_with(|| {
+            let mut fingerprint = Fingerprint::default();
+            fingerprint.bytes(&data.bytes());
+            fingerprint.finish()
+        })
     }
 }
 

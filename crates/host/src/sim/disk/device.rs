@@ -202,7 +202,7 @@ pub(super) async fn admit(world: &Rc<Inner>, disk: &Rc<SimDisk>, bytes: usize) {
     })
     .await;
     let Some(until) = disk.takes_until(world.heap.now(), bytes) else { return };
-    let mut taken = pin!(Deadline::new(world.clone(), until));
+    let mut taken = pin!(Deadline::new(&world.heap, until));
     poll_fn(|cx| {
         // A device that is healed takes the rest at once.
         if !disk.is_limited() || taken.as_mut().poll(cx).is_ready() {

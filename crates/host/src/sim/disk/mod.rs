@@ -19,7 +19,7 @@ use super::latency::Table;
 use super::world::Inner;
 use super::{DiskFault, Keep};
 use crate::Entropy;
-pub(crate) use data::{Data, Namesakes};
+pub(crate) use data::{Data, Hashes, Namesakes};
 use device::Device;
 pub(super) use device::{Timer, fire};
 pub(crate) use handle::{DiskHandle, FileHandle};
@@ -194,11 +194,11 @@ impl SimDisk {
     }
 
     /// A hash of everything a process would find, faults aside.
-    pub fn hash(&self) -> u64 {
+    pub fn hash(&self, hashes: &mut Hashes) -> u64 {
         let mut fingerprint = Fingerprint::default();
         self.root.walk("", &mut |path, file| {
             fingerprint.bytes(path.as_bytes());
-            fingerprint.bytes(&file.content.borrow().pristine());
+            fingerprint.number(hashes.of(file.content.borrow().data()));
         });
         fingerprint.finish()
     }

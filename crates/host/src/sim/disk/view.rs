@@ -62,6 +62,6 @@ impl DiskView {
 
     /// A hash of all paths and contents, faults aside.
     pub fn hash(&self) -> u64 {
-        self.0.hash()
+        self.0.hash(&mut super::Hashes::default())
     }
 }

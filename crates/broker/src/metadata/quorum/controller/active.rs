@@ -4,9 +4,8 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::Time;
+use host::{Notify, Time};
 use quorum::Replica;
-use tokio::sync::Notify;
 use trace::{EventId, EventKind};
 use wire::kafka::ErrorCode;
 use wire::metadata::MetadataRecord;

@@ -10,10 +10,10 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{Address, Entropy, Host};
+use host::{Address, Entropy, Host, Notify};
 use log::{AppendedBatch, Log, LogConfig};
 use quorum::{End, Now, Replica, Role, Stored, Timing};
-use tokio::sync::{Mutex, Notify};
+use tokio::sync::Mutex;
 use trace::{EventId, EventKind, QuorumRole};
 
 use self::compaction::{Kept, begin_after};

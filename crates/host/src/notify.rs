@@ -1,0 +1,161 @@
+//! Wakes tasks of the same thread. It behaves as tokio's `Notify`, which takes a lock for nearly every call.
+
+use std::cell::{Cell, RefCell};
+use std::future::Future;
+use std::pin::Pin;
+use std::task::{Context, Poll, Waker};
+
+/// See the module.
+#[derive(Default)]
+pub struct Notify {
+    /// A [`Notify::notify_one`] that found no waiter.
+    permit: Cell<bool>,
+    /// How often [`Notify::notify_waiters`] was called.
+    round: Cell<u64>,
+    tickets: Cell<u64>,
+    /// In the order in which they came.
+    waiters: RefCell<Vec<Waiter>>,
+}
+
+struct Waiter {
+    ticket: u64,
+    /// None once [`Notify::notify_one`] has chosen it.
+    waker: Option<Waker>,
+}
+
+impl Notify {
+    /// One without a permit.
+    pub fn new() -> Notify {
+        Notify::default()
+    }
+
+    /// Waits for a permit, or for a [`Notify::notify_waiters`] after this call. Cancel-safe: a permit that it was given goes to the next.
+    #[inline]
+    pub fn notified(&self) -> Notified<'_> {
+        Notified { notify: self, round: self.round.get(), state: State::New }
+    }
+
+    /// Wakes the task that has waited longest. If none waits, the next one does not have to.
+    pub fn notify_one(&self) {
+        let first = self.waiters.borrow_mut().iter_mut().find_map(|waiter| waiter.waker.take());
+        match first {
+            Some(waker) => waker.wake(),
+            None => self.permit.set(true),
+        }
+    }
+
+    /// Wakes all tasks that wait now, and leaves no permit.
+    #[inline]
+    pub fn notify_waiters(&self) {
+        self.round.set(self.round.get() + 1);
+        self.waiters.borrow_mut().retain_mut(|waiter| waiter.waker.take().map(Waker::wake).is_none());
+    }
+
+    fn leave(&self, ticket: u64) {
+        let own = self.waiters.borrow_mut().extract_if(.., |waiter| waiter.ticket == ticket).next();
+        if own.is_some_and(|own| own.waker.is_none()) {
+            self.notify_one();
+        }
+    }
+}
+
+/// The future of [`Notify::notified`].
+pub struct Notified<'a> {
+    notify: &'a Notify,
+    round: u64,
+    state: State,
+}
+
+#[derive(Clone, Copy)]
+enum State {
+    New,
+    Waiting(u64),
+    Done,
+}
+
+impl Future for Notified<'_> {
+    type Output = ();
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
+        let notify = self.notify;
+        let mut waiters = notify.waiters.borrow_mut();
+        match self.state {
+            State::New if notify.round.get() == self.round && !notify.permit.take() => {
+                let ticket = notify.tickets.replace(notify.tickets.get() + 1);
+                waiters.push(Waiter { ticket, waker: Some(cx.waker().clone()) });
+                self.state = State::Waiting(ticket);
+                return Poll::Pending;
+            }
+            State::Waiting(ticket) => {
+                if let Some(place) = waiters.iter().position(|waiter| waiter.ticket == ticket) {
+                    if let Some(waker) = &mut waiters[place].waker {
+                        waker.clone_from(cx.waker());
+                        return Poll::Pending;
+                    }
+                    waiters.remove(place);
+                }
+            }
+            State::New | State::Done => {}
+        }
+        self.state = State::Done;
+        Poll::Ready(())
+    }
+}
+
+impl Drop for Notified<'_> {
+    #[inline]
+    fn drop(&mut self) {
+        if let State::Waiting(ticket) = self.state {
+            self.notify.leave(ticket);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicBool, Ordering};
+    use std::task::Wake;
+
+    use super::*;
+    use crate::Entropy;
+
+    #[derive(Default)]
+    struct Woken(AtomicBool);
+
+    impl Wake for Woken {
+        fn wake(self: Arc<Self>) {
+            self.0.store(true, Ordering::Relaxed);
+        }
+    }
+
+    #[test]
+    fn every_series_of_calls_wakes_and_completes_the_same_futures_as_with_tokios() {
+        let mut entropy = Entropy::new(1, &["notify"]);
+        for _ in 0..3000 {
+            let (ours, tokios) = (Notify::new(), tokio::sync::Notify::new());
+            let waiter = || {
+                let both: [crate::Later<'_, ()>; 2] = [Box::pin(ours.notified()), Box::pin(tokios.notified())];
+                both.map(|future| (future, Arc::new(Woken::default())))
+            };
+            let mut waiters = [waiter(), waiter(), waiter()];
+            for _ in 0..30 {
+                let chosen = &mut waiters[entropy.below(3) as usize];
+                match entropy.below(8) {
+                    0 | 1 => _ = (ours.notify_one(), tokios.notify_one()),
+                    2 => _ = (ours.notify_waiters(), tokios.notify_waiters()),
+                    3 | 4 => *chosen = waiter(),
+                    _ => {
+                        let [our, their] = chosen.each_mut().map(|(future, woken)| {
+                            future.as_mut().poll(&mut Context::from_waker(&woken.clone().into()))
+                        });
+                        assert_eq!(our, their);
+                    }
+                }
+                for [(_, our), (_, their)] in &waiters {
+                    assert_eq!(our.0.swap(false, Ordering::Relaxed), their.0.swap(false, Ordering::Relaxed));
+                }
+            }
+        }
+    }
+}

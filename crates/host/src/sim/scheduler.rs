@@ -1,0 +1,159 @@
+//! Runs tasks in the order and at the times at which madsim's executor would, without its locks: those take longer than most polls.
+//!
+//! It draws the same random numbers as madsim 0.2.34 (`Executor::run_all_ready`). tests/all/executors.rs compares the two.
+
+use std::cell::{Cell, RefCell};
+use std::future::Future;
+use std::mem::ManuallyDrop;
+use std::pin::Pin;
+use std::rc::{Rc, Weak};
+use std::task::{Context, Poll};
+
+use madsim::rand::{Rng, RngCore, SeedableRng};
+use rand_xoshiro::Xoshiro256PlusPlus;
+
+use super::heap::Heap;
+use super::node::Process;
+use super::task::Work;
+use super::wake::{self, TaskId, Tasks, with_tasks};
+
+/// How long a turn takes, ns.
+const TURN: std::ops::Range<u64> = 50..100;
+/// How long after its deadline a timer ends a time in which no task is ready, ns.
+const LATE: u64 = 50;
+
+/// See the module.
+pub(super) struct Scheduler {
+    /// By the places of their ids.
+    tasks: RefCell<Vec<Option<Rc<Task>>>>,
+    /// Tasks of paused nodes whose turn has come, in that order.
+    held: RefCell<Vec<Rc<Task>>>,
+    numbers: RefCell<Xoshiro256PlusPlus>,
+}
+
+pub(super) struct Task {
+    id: TaskId,
+    /// None for a task of the world itself.
+    process: Option<Rc<Process>>,
+    work: RefCell<Option<Work>>,
+    cancelled: Cell<bool>,
+}
+
+impl Task {
+    /// Its future is dropped at its next turn.
+    pub fn cancel(&self) {
+        self.cancelled.set(true);
+        wake::wake(self.id);
+    }
+
+    fn is_of(&self, process: &Rc<Process>) -> bool {
+        self.process.as_ref().is_some_and(|own| Rc::ptr_eq(own, process))
+    }
+}
+
+impl Scheduler {
+    /// Takes over in the first poll of a madsim runtime with this seed, at the random number that is next there.
+    pub fn new(seed: u64) -> Scheduler {
+        let (next, mut numbers) = (madsim::rand::random::<u64>(), Xoshiro256PlusPlus::seed_from_u64(seed));
+        let mut drawn = 0;
+        while numbers.clone().next_u64() != next {
+            numbers.next_u64();
+            drawn += 1;
+            assert!(drawn < 1000, "madsim draws from another generator");
+        }
+        Scheduler { tasks: RefCell::default(), held: RefCell::default(), numbers: RefCell::new(numbers) }
+    }
+
+    /// The next random number.
+    pub fn random(&self) -> u64 {
+        self.numbers.borrow_mut().next_u64()
+    }
+
+    /// Adds a task that is ready.
+    pub fn spawn(&self, work: Work) -> Weak<Task> {
+        let (id, mut tasks) = (with_tasks(Tasks::add), self.tasks.borrow_mut());
+        if tasks.len() == id.place() {
+            tasks.push(None);
+        }
+        let task = Task { id, process: work.process(), work: RefCell::new(Some(work)), cancelled: Cell::new(false) };
+        Rc::downgrade(tasks[id.place()].insert(Rc::new(task)))
+    }
+
+    /// The process is dead: its tasks that were held back are dropped now, the others at their turns.
+    pub fn kill(&self, process: &Rc<Process>) {
+        self.take_held(process).iter().for_each(|task| self.end(task));
+        let tasks = self.tasks.borrow();
+        let mut own: Vec<TaskId> = tasks.iter().flatten().filter(|task| task.is_of(process)).map(|it| it.id).collect();
+        own.sort_unstable();
+        own.into_iter().for_each(wake::wake);
+    }
+
+    /// The process is not paused any more.
+    pub fn resume(&self, process: &Rc<Process>) {
+        self.take_held(process).iter().for_each(|task| with_tasks(|tasks| tasks.release(task.id)));
+    }
+
+    fn take_held(&self, process: &Rc<Process>) -> Vec<Rc<Task>> {
+        self.held.borrow_mut().extract_if(.., |task| task.is_of(process)).collect()
+    }
+
+    /// Runs `main` and all that it starts, until `main` has ended. What is left then is dropped.
+    ///
+    /// # Panics
+    /// If nothing can ever happen any more.
+    pub fn run(&self, heap: &Heap, main: Work) {
+        let main = self.spawn(main);
+        // madsim has chosen this first task already.
+        let mut next = with_tasks(|tasks| tasks.take(|_| 0));
+        while main.strong_count() > 0 {
+            match next {
+                Some(id) => self.take_turn(id, heap),
+                None => {
+                    let alarm = heap.next_alarm().expect("no events, all tasks will block forever");
+                    heap.move_to(alarm.saturating_add(LATE));
+                }
+            }
+            next = with_tasks(|tasks| tasks.take(|count| self.numbers.borrow_mut().gen_range(0..count)));
+        }
+        self.clear();
+    }
+
+    #[inline]
+    fn take_turn(&self, id: TaskId, heap: &Heap) {
+        let task = self.tasks.borrow()[id.place()].clone().expect("a task that is ready has not ended");
+        let process = task.process.as_deref();
+        if task.cancelled.get() || process.is_some_and(Process::is_dead) {
+            self.end(&task);
+        } else if process.is_some_and(|process| process.node.paused.get()) {
+            with_tasks(|tasks| tasks.hold(id));
+            return self.held.borrow_mut().push(task);
+        } else if poll(&task).is_ready() {
+            self.end(&task);
+        } else {
+            with_tasks(|tasks| tasks.suspend(id));
+        }
+        let took = self.numbers.borrow_mut().gen_range(TURN);
+        heap.move_to(heap.now().saturating_add(took));
+    }
+
+    #[inline(never)]
+    fn end(&self, task: &Task) {
+        self.tasks.borrow_mut()[task.id.place()] = None;
+        with_tasks(|tasks| tasks.end(task.id));
+        drop(task.work.take());
+    }
+
+    /// Drops all tasks: they hold the world.
+    fn clear(&self) {
+        self.held.take();
+        let left: Vec<Rc<Task>> = self.tasks.borrow().iter().flatten().cloned().collect();
+        left.iter().for_each(|task| self.end(task));
+    }
+}
+
+#[inline]
+fn poll(task: &Task) -> Poll<()> {
+    let waker = ManuallyDrop::new(wake::waker(task.id));
+    let mut work = task.work.borrow_mut();
+    Pin::new(work.as_mut().expect("a task has its work until it ends")).poll(&mut Context::from_waker(&waker))
+}
