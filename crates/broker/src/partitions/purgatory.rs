@@ -117,9 +117,14 @@ impl<K> DelayedProduce<K> {
 
     /// Asks `fate` about each part still waiting, and returns those decided now with their error or `None` (no error).
     pub fn decide(&mut self, fate: impl Fn(&K) -> Option<ErrorCode>) -> Vec<(K, ErrorCode)> {
-        let fated = Cell::new(ErrorCode::None);
-        let decided = self.waiting.extract_if(.., |part| fate(part).map(|error| fated.set(error)).is_some());
-        decided.map(|part| (part, fated.get())).collect()
+        let mut decided = Vec::new();
+        for part in std::mem::take(&mut self.waiting) {
+            match fate(&part) {
+                Some(error) => decided.push((part, error)),
+                None => self.waiting.push(part),
+            }
+        }
+        decided
     }
 
     /// Whether every part is decided.
