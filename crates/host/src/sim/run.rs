@@ -28,7 +28,7 @@ pub fn run<T: Send + 'static>(
     options: WorldOptions,
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
-    run_with(Tasks::OfMadsim, options, main)
+    run_with(Choice::Madsim, options, main)
 }
 
 /// As [`run`], with the same result bit for bit and in less time, for a world whose nodes do everything through their [`crate::Host`].
@@ -40,25 +40,25 @@ pub fn run_without_guests<T: Send + 'static>(
     options: WorldOptions,
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
-    run_with(Tasks::OfScheduler, options, main)
+    run_with(Choice::Own, options, main)
 }
 
 /// Which [`Executor`] a run gets.
 #[derive(Clone, Copy)]
-enum Tasks {
-    OfMadsim,
-    OfScheduler,
+enum Choice {
+    Madsim,
+    Own,
 }
 
 fn run_with<T: Send + 'static>(
-    tasks: Tasks,
+    choice: Choice,
     options: WorldOptions,
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
     let output = Arc::new(Mutex::new(None));
     let slot = output.clone();
     run_boxed(
-        tasks,
+        choice,
         options,
         Box::new(move |world| {
             let main = main(world);
@@ -73,10 +73,10 @@ fn run_with<T: Send + 'static>(
 }
 
 /// Without a type parameter, so that the runtime is compiled once and not anew for each test.
-fn run_boxed(tasks: Tasks, options: WorldOptions, main: Main) -> Result<(), Panic> {
+fn run_boxed(choice: Choice, options: WorldOptions, main: Main) -> Result<(), Panic> {
     install_hook();
     // A fresh OS thread: std's RandomState is seeded once a thread, by madsim from the schedule seed.
-    let thread = std::thread::Builder::new().name("simulation".into()).spawn(move || in_thread(tasks, options, main));
+    let thread = std::thread::Builder::new().name("simulation".into()).spawn(move || in_thread(choice, options, main));
     let thread = thread.map_err(|error| Panic { message: format!("cannot start a thread: {error}") })?;
     match thread.join() {
         Ok(result) => result.map_err(|message| Panic { message }),
@@ -84,18 +84,18 @@ fn run_boxed(tasks: Tasks, options: WorldOptions, main: Main) -> Result<(), Pani
     }
 }
 
-fn in_thread(tasks: Tasks, options: WorldOptions, main: Main) -> Result<(), String> {
+fn in_thread(choice: Choice, options: WorldOptions, main: Main) -> Result<(), String> {
     let runtime = Runtime::with_seed_and_config(options.schedule_seed, madsim::Config::default());
-    let result = catch(|| runtime.block_on(in_runtime(tasks, options, main)));
+    let result = catch(|| runtime.block_on(in_runtime(choice, options, main)));
     world::leave();
     drop(runtime);
     result?
 }
 
-async fn in_runtime(tasks: Tasks, options: WorldOptions, main: Main) -> Result<(), String> {
-    let executor = match tasks {
-        Tasks::OfMadsim => Executor::Madsim(madsim::runtime::Handle::current()),
-        Tasks::OfScheduler => Executor::Own(Scheduler::new(options.schedule_seed)),
+async fn in_runtime(choice: Choice, options: WorldOptions, main: Main) -> Result<(), String> {
+    let executor = match choice {
+        Choice::Madsim => Executor::Madsim(madsim::runtime::Handle::current()),
+        Choice::Own => Executor::Own(Scheduler::new(options.schedule_seed)),
     };
     let inner = Rc::new(Inner::new(options, executor));
     world::enter(&inner);

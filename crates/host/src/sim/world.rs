@@ -326,7 +326,8 @@ impl World {
         poll_fn(|cx| self.0.poll_changed(cx)).await;
     }
 
-    /// Starts a task of the world that calls `follower` whenever [`World::changed`] would return.
+    /// Starts a task of the world that calls `follower` whenever [`World::changed`] would return. The two share what was seen, so a world has
+    /// one follower or one task that waits.
     pub fn follow(&self, follower: impl Fn() + 'static) {
         let world = self.0.clone();
         self.spawn(poll_fn(move |cx| {
