@@ -16,6 +16,10 @@ fn main() {
     let commit = commit.and_then(|answer| String::from_utf8(answer.stdout).ok()).unwrap_or_else(|| "unknown".into());
     println!("cargo::rustc-env=ODRADEK_COMMIT={}", commit.trim());
     scenarios();
+    // Full RELRO, which .cargo/config.toml does not ask of rustc: all symbols are bound at the start, and their table is read-only then.
+    if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux") {
+        println!("cargo::rustc-link-arg-bins=-Wl,-z,now");
+    }
 }
 
 /// Writes the table of `shipped.rs`: each scenario's name and text.

@@ -42,33 +42,60 @@ impl OriginWriter {
 /// Reads origins; remembers the last client, since interning takes longer and clients come in runs.
 #[derive(Default)]
 pub(crate) struct OriginReader {
-    last: Option<(&'static [u8], Name)>,
+    last: Option<Client>,
+    /// The first few clients of all.
+    known: Vec<Client>,
 }
+
+type Client = (&'static [u8], Name);
+
+/// Comparing so many names takes about as long as interning one.
+const KNOWN: usize = 16;
 
 impl OriginReader {
     /// Client and sequence; none if the value is not what an [`OriginWriter`] writes.
     #[inline]
     pub(crate) fn read(&mut self, value: &[u8]) -> Option<(Name, u64)> {
-        let of_last =
-            |(text, name): (&[u8], Name)| Some((name, number(value.strip_prefix(text)?.strip_prefix(b"/")?)?));
-        self.last.and_then(of_last).or_else(|| self.read_another(value))
+        self.last.and_then(|last| origin(value, last)).or_else(|| self.read_another(value))
     }
 
     #[inline(never)]
     fn read_another(&mut self, value: &[u8]) -> Option<(Name, u64)> {
-        let (client, sequence) = std::str::from_utf8(value).ok()?.rsplit_once('/')?;
-        let (sequence, name) = (sequence.parse().ok()?, Name::new(client));
+        let (name, sequence) = self.read_known(value).or_else(|| self.read_new(value))?;
         self.last = Some((name.as_str().as_bytes(), name));
         Some((name, sequence))
     }
+
+    fn read_known(&self, value: &[u8]) -> Option<(Name, u64)> {
+        // Clients of one service differ at the end of their names.
+        let ends_alike = |(text, _): &&Client| text.last() == value.get(text.len().wrapping_sub(1));
+        self.known.iter().filter(ends_alike).find_map(|client| origin(value, *client))
+    }
+
+    fn read_new(&mut self, value: &[u8]) -> Option<(Name, u64)> {
+        let (client, sequence) = std::str::from_utf8(value).ok()?.rsplit_once('/')?;
+        let (sequence, name) = (sequence.parse().ok()?, Name::new(client));
+        if self.known.len() < KNOWN {
+            self.known.push((name.as_str().as_bytes(), name));
+        }
+        Some((name, sequence))
+    }
+}
+
+/// The origin, if it is of this client.
+#[inline(always)]
+fn origin(value: &[u8], (text, name): Client) -> Option<(Name, u64)> {
+    Some((name, number(value.strip_prefix(text)?.strip_prefix(b"/")?)?))
 }
 
 /// A number of at most 19 digits, which cannot overflow.
 #[inline]
 fn number(digits: &[u8]) -> Option<u64> {
-    let append =
-        |sum: u64, digit: &u8| digit.is_ascii_digit().then(|| sum.wrapping_mul(10).wrapping_add(u64::from(digit & 15)));
-    digits.iter().try_fold(0, append).filter(|_| (1..20).contains(&digits.len()))
+    let (mut sum, mut highest) = (0_u64, 0);
+    for digit in digits.iter().map(|digit| digit.wrapping_sub(b'0')) {
+        (sum, highest) = (sum.wrapping_mul(10).wrapping_add(u64::from(digit)), highest.max(digit));
+    }
+    (highest <= 9 && (1..20).contains(&digits.len())).then_some(sum)
 }
 
 #[cfg(test)]
@@ -94,10 +121,13 @@ mod tests {
     }
 
     #[test]
-    fn the_client_before_has_no_influence() {
+    fn the_clients_before_have_no_influence() {
         for value in ["a/0", "a/", "a/1/2", "ab/3", "a/1x", "a/18446744073709551615", "a/18446744073709551616"] {
-            let mut reader = OriginReader { last: Some((b"a", Name::new("a"))) };
-            assert_eq!(reader.read(value.as_bytes()), OriginReader::default().read(value.as_bytes()), "{value}");
+            for before in [["a/1", "b/1"], ["b/1", "a/1"]] {
+                let mut reader = OriginReader::default();
+                before.iter().for_each(|value| _ = reader.read(value.as_bytes()));
+                assert_eq!(reader.read(value.as_bytes()), OriginReader::default().read(value.as_bytes()), "{value}");
+            }
         }
     }
 }

@@ -4,7 +4,7 @@ use std::cell::Ref;
 use std::future::Future;
 use std::io;
 
-use trace::{Event, EventId, EventKind, Name};
+use trace::{Event, EventId, EventKind, EventRanges, Name};
 
 use crate::sim::{ClockSetting, DiskFault, Finished, HoldRule, Keep, Latency};
 use crate::{Entropy, Entry, Host, LocalBoxFuture, real, sim};
@@ -163,6 +163,23 @@ impl World {
     /// As [`World::take_events`], and leaves what came after `last` for the next call.
     pub fn take_events_until(&self, last: EventId, into: &mut Vec<Event>) {
         self.simulated("give out a part of its events").take_events_until(last, into);
+    }
+
+    /// As [`World::take_events`]. A simulated world may keep the events of a batch together.
+    pub fn take_ranges(&self, into: &mut EventRanges) {
+        match &self.0 {
+            Kind::Simulated(world) => world.take_ranges(into),
+            Kind::Real(world) => {
+                let mut events = Vec::new();
+                world.take_events(&mut events);
+                *into = events.into();
+            }
+        }
+    }
+
+    /// As [`World::take_ranges`], and leaves the ranges that begin after `last` for the next call.
+    pub fn take_ranges_until(&self, last: EventId, into: &mut EventRanges) {
+        self.simulated("give out a part of its events").take_ranges_until(last, into);
     }
 
     /// From now on no buggify mark fires; a real world has none.

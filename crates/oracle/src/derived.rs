@@ -3,7 +3,7 @@
 //! What a processor writes is caused by the work that it did for a record: that event tells both.
 
 use sorted::Set;
-use trace::{Event, EventId, EventKind, Name};
+use trace::{Event, EventId, EventRange, Name};
 
 use crate::Context;
 use crate::sparse::Table;
@@ -26,21 +26,22 @@ impl Derived {
         Derived { processors: processors.collect(), ..Derived::default() }
     }
 
+    /// A service did its work for records of `producer`.
     #[inline]
-    pub fn observe(&mut self, event: &Event) {
-        if !self.processors.contains(&event.node) {
-            return;
+    pub fn processed(&mut self, range: EventRange<'_>, producer: Name) {
+        let service = range.first().node;
+        if self.processors.contains(&service)
+            && let Some((work, _, sequence)) = range.records().last()
+        {
+            self.last.insert(service, (work, (producer, sequence)));
         }
-        match &event.kind {
-            EventKind::RecordProcessed { producer, sequence, .. } => {
-                self.last.insert(event.node, (event.id, (*producer, *sequence)));
-            }
-            EventKind::RecordSent { sequence, .. } => {
-                if let Some((_, parent)) = self.last.get(&event.node).filter(|(work, _)| *work == event.cause) {
-                    self.parents.insert((event.node, *sequence), *parent);
-                }
-            }
-            _ => {}
+    }
+
+    /// A service sent its record `sequence`.
+    #[inline]
+    pub fn sent(&mut self, event: &Event, sequence: u64) {
+        if let Some((_, parent)) = self.last.get(&event.node).filter(|(work, _)| *work == event.cause) {
+            self.parents.insert((event.node, sequence), *parent);
         }
     }
 

@@ -150,6 +150,11 @@ impl Charge {
         Charge { kind: kind.into(), summary, event: event.id, at: event.at, evidence: Vec::new(), partition, count: 1 }
     }
 
+    /// Against another event of the same instant: one later in a range.
+    pub fn against(self, event: EventId) -> Charge {
+        Charge { event, ..self }
+    }
+
     /// A charge found only when the run was over.
     pub fn late(end: &EndOfRun, partition: Option<Partition>, kind: impl Into<String>, summary: String) -> Charge {
         Charge::at(&end.event(), partition, kind, summary)

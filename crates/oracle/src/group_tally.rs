@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use sorted::Map;
-use trace::{Event, EventKind, GroupState, Name, Partition, Phase, Series};
+use trace::{Event, EventKind, EventRange, GroupState, Name, Partition, Phase};
 
 use crate::Context;
 use crate::derived::Derived;
@@ -105,10 +105,10 @@ impl GroupTally {
     }
 
     /// A consumer did its work for records of `producer`.
-    pub fn processed(&mut self, series: Series<'_>, producer: Name, derived: &Derived) {
-        let Some(group) = self.members.get(&series.first().node).filter(|_| !self.stopped) else { return };
+    pub fn processed(&mut self, range: EventRange<'_>, producer: Name, derived: &Derived) {
+        let Some(group) = self.members.get(&range.first().node).filter(|_| !self.stopped) else { return };
         let sums = self.groups.entry(*group).or_default();
-        for (_, _, sequence) in series.records() {
+        for (_, _, sequence) in range.records() {
             // Two invoices for one order are the same work, whichever service wrote them.
             let (producer, sequence) = derived.root((producer, sequence));
             let processed = sums.processed.entry(producer).or_default().slot(sequence);

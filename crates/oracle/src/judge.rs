@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use sorted::Set;
-use trace::{Event, EventKind, Partition, Series};
+use trace::{Event, EventKind, EventRange, Partition, Series};
 
 use crate::fates::{self, FateRow};
 use crate::finding::{Findings, Ledger};
@@ -13,11 +13,11 @@ use crate::stored::Stored;
 use crate::traffic::Traffic;
 use crate::{Context, EndOfRun, Excuse, Finding, OracleReport, Tally, history, invariant};
 
-/// A series of events about to happen, and the world as it stood just before.
+/// A range of events about to happen, and the world as it stood just before.
 pub(crate) struct Moment<'a> {
     /// Its first event. Only acknowledged, polled and processed records come several at a time.
     pub event: &'a Event,
-    pub series: Series<'a>,
+    pub range: EventRange<'a>,
     pub world: &'a World,
     pub records: &'a Records,
     pub context: &'a Context,
@@ -47,7 +47,7 @@ pub(crate) trait Oracle {
         false
     }
 
-    /// Judges all events of a series against the world before it.
+    /// Judges all events of a range against the world before it.
     fn observe(&mut self, _moment: &Moment, _findings: &mut Findings) {}
 
     /// Judges what only shows when the run is over.
@@ -263,33 +263,38 @@ impl Judge {
 
     /// Judges the next event of the run; what it violates is pushed onto `findings`.
     pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
-        self.observe_series(Series::of(event), findings);
+        self.observe_range(EventRange::of(event), findings);
+    }
+
+    /// Judges the events of a series one by one.
+    pub fn observe_series(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
+        series.events().iter().for_each(|event| self.observe(event, findings));
     }
 
     /// Judges the next events together. It finds what [`Judge::observe`] would find one by one, in the order of the oracles.
     #[inline]
-    pub fn observe_series(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
-        let kind = &series.first().kind;
+    pub fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
+        let kind = &range.first().kind;
         if let EventKind::RecordSent { .. } = kind {
-            self.show_sent(series, findings);
+            self.show_sent(range, findings);
         } else if matters(kind) || (self.world.recreates && is_about_metadata(kind)) {
-            self.show_any(series, findings);
+            self.show_any(range, findings);
         }
     }
 
-    /// Records are sent one by one, so this is the most frequent series. It has its own copy of [`Judge::show`], without the other cases.
-    fn show_sent(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
-        let EventKind::RecordSent { .. } = series.first().kind else { unreachable!("the caller has checked") };
-        self.show(series, Some(Traffic::Sent), findings);
+    /// Records are sent one by one, so this is the most frequent range. It has its own copy of [`Judge::show`], without the other cases.
+    fn show_sent(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
+        let EventKind::RecordSent { .. } = range.first().kind else { unreachable!("the caller has checked") };
+        self.show(range, Some(Traffic::Sent), findings);
     }
 
-    fn show_any(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
-        self.show(series, Traffic::of(&series.first().kind), findings);
+    fn show_any(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
+        self.show(range, Traffic::of(&range.first().kind), findings);
     }
 
     #[inline(always)]
-    fn show(&mut self, series: Series<'_>, traffic: Option<Traffic>, findings: &mut Vec<Finding>) {
-        let event = series.first();
+    fn show(&mut self, range: EventRange<'_>, traffic: Option<Traffic>, findings: &mut Vec<Finding>) {
+        let event = range.first();
         let place = if traffic.is_some_and(Traffic::is_of_client) { None } else { self.world.locate(event) };
         let Judge { context, world, tally, seats, audience, .. } = self;
         let records = &tally.records;
@@ -297,7 +302,7 @@ impl Judge {
             EventKind::RecordPolled { partition, .. } => records.position(event.node, partition),
             _ => None,
         };
-        let moment = Moment { event, series, world, records, context, place, position };
+        let moment = Moment { event, range, world, records, context, place, position };
         let mut show = |seat: &mut Seat| {
             let Seat { slug, oracle, ledger } = seat;
             oracle.observe(&moment, &mut Findings { slug, ledger, allow: &context.allow, out: findings });
@@ -307,7 +312,7 @@ impl Judge {
             None => seats.iter_mut().for_each(show),
         }
         self.world.apply(event, place);
-        self.tally.observe_series(series);
+        self.tally.observe_range(range);
     }
 
     /// Judges what only shows when the run is over.

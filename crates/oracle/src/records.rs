@@ -1,6 +1,6 @@
 //! The clients' histories: what became of every record, and who read it.
 
-use trace::{Event, EventId, EventKind, Name, Partition, Phase, Series};
+use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase};
 
 use crate::derived::Derived;
 use crate::fold::{Fate, World};
@@ -70,6 +70,9 @@ pub(crate) struct Promises {
 #[derive(Default)]
 pub(crate) struct Sender {
     pub records: Sparse<Record>,
+    /// How many were sent, and how many of those have no outcome while the run goes on.
+    pub sent: usize,
+    pub pending: usize,
     /// When its processes ended: what was pending then never gets an outcome.
     deaths: Vec<EventId>,
 }
@@ -88,9 +91,10 @@ impl Sender {
 
     /// The first outcome counts: each send resolves once.
     #[inline]
-    fn resolve(&mut self, event: &Event, sequence: u64, outcome: Outcome) -> Option<&mut Record> {
+    fn resolve(&mut self, (event, at): (EventId, u64), sequence: u64, outcome: Outcome) -> Option<&mut Record> {
         let record = self.records.get_mut(sequence).filter(|record| record.outcome == Outcome::Pending)?;
-        (record.resolved, record.resolved_at, record.outcome) = (event.id, event.at, outcome);
+        (record.resolved, record.resolved_at, record.outcome) = (event, at, outcome);
+        self.pending -= 1;
         Some(record)
     }
 
@@ -332,38 +336,43 @@ impl Records {
     /// A service sent a record to the partition at `partition`.
     #[inline]
     pub fn sent(&mut self, event: &Event, partition: u32, sequence: u64, key: u32) {
-        self.derived.observe(event);
-        let record = self.senders.slot(event.node, Sender::default).records.slot(sequence);
+        self.derived.sent(event, sequence);
+        let sender = self.senders.slot(event.node, Sender::default);
+        let record = sender.records.slot(sequence);
         if record.outcome == Outcome::Unsent {
+            sender.sent += 1;
+            sender.pending += 1;
             (record.partition, record.key, record.offset) = (partition, key, -1);
             (record.sent, record.sent_at, record.outcome) = (event.id, event.at, Outcome::Pending);
         } else if matches!(record.outcome, Outcome::Failed | Outcome::Unknown) {
             // The service sends again what its producer gave up.
+            sender.pending += 1;
             (record.partition, record.sent, record.outcome) = (partition, event.id, Outcome::Pending);
         }
     }
 
     /// Records were acknowledged.
-    pub fn acked(&mut self, series: Series<'_>) {
+    pub fn acked(&mut self, range: EventRange<'_>) {
         let outcome = if self.verifying() { Outcome::AckedLate } else { Outcome::Acked };
-        let Some(sender) = self.senders.get_mut(&series.first().node) else { return };
-        for (event, offset, sequence) in series.records() {
-            if let Some(record) = sender.resolve(event, sequence, outcome) {
+        let Some(sender) = self.senders.get_mut(&range.first().node) else { return };
+        for (event, offset, sequence) in range.records() {
+            if let Some(record) = sender.resolve((event, range.first().at), sequence, outcome) {
                 record.offset = offset;
             }
         }
     }
 
     /// A consumer polled records of `producer`. `deliver` gets what each meant for its reader, unless only the end-of-run checks read.
-    pub fn polled(&mut self, series: Series<'_>, partition: u32, producer: Name, mut deliver: impl FnMut(Delivery)) {
-        let (last, offset, _) = series.records().next_back().expect("a series of polls");
-        let bit = bit(self.consumer(last.node).0);
-        let unmoved = Position { next: 0, event: last.id, moved: Move::default() };
-        let position = self.positions.slot((last.node, partition), || unmoved);
-        (position.next, position.event) = (offset.saturating_add(1), last.id);
+    pub fn polled(&mut self, range: EventRange<'_>, partition: u32, producer: Name, mut deliver: impl FnMut(Delivery)) {
+        let (_, offset, _) = range.records().next().expect("a range of polls");
+        let (consumer, last) = (range.first().node, range.last_id());
+        let bit = bit(self.consumer(consumer).0);
+        let unmoved = Position { next: 0, event: last, moved: Move::default() };
+        let position = self.positions.slot((consumer, partition), || unmoved);
+        (position.next, position.event) = (range.end(offset), last);
         // Once the end-of-run checks read, a poll says nothing of the services.
         let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
-        for (_, _, sequence) in series.records() {
+        for (_, _, sequence) in range.records() {
             let record = sender.records.slot(sequence);
             let again = record.seen & bit == bit;
             record.polled = true;
@@ -437,21 +446,22 @@ impl Records {
     }
 
     /// A service did its work for records of `producer`, perhaps not for the first time.
-    pub fn processed(&mut self, series: Series<'_>, partition: Partition, producer: Name) {
-        self.derived.observe(series.last());
-        let reader = self.consumer(series.first().node).0;
+    pub fn processed(&mut self, range: EventRange<'_>, partition: Partition, producer: Name) {
+        self.derived.processed(range, producer);
+        let Event { node, at, .. } = *range.first();
+        let reader = self.consumer(node).0;
         let bit = bit(reader);
         let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
-        for (event, offset, sequence) in series.records() {
+        for (event, offset, sequence) in range.records() {
             let record = sender.records.slot(sequence);
             if record.done & bit & !record.again != 0 {
                 record.again |= bit;
                 let place = self.partitions.get_index_of(&partition).unwrap_or(0) as u32;
-                let moved = self.positions.get(&(event.node, place)).map_or(Move::default(), |position| position.moved);
+                let moved = self.positions.get(&(node, place)).map_or(Move::default(), |position| position.moved);
                 // The copy that is acknowledged may be the second: then a reader that never went back had the first one before.
                 let is_second = moved == Move::First && record.early;
                 let stored_twice = is_second || (record.offset >= 0 && record.offset != offset);
-                let repeat = Repeat { why: (!stored_twice).then_some(moved), event: event.id, at: event.at };
+                let repeat = Repeat { why: (!stored_twice).then_some(moved), event, at };
                 self.repeats.insert((reader, producer, sequence), repeat);
             }
             record.early |= record.offset != offset;
@@ -470,7 +480,7 @@ impl Records {
 
     fn given_up(&mut self, event: &Event, sequence: u64, outcome: Outcome) {
         if let Some(sender) = self.senders.get_mut(&event.node) {
-            sender.resolve(event, sequence, outcome);
+            sender.resolve((event.id, event.at), sequence, outcome);
         }
     }
 

@@ -107,14 +107,30 @@ impl<T: Clone + Default> Sparse<T> {
     /// The slot at `place`.
     #[inline]
     pub fn slot(&mut self, place: u64) -> &mut T {
-        let (page, place) = (place / PAGE, (place % PAGE) as usize);
+        let slot = (place % PAGE) as usize;
+        &mut self.page(place / PAGE, slot + 1)[slot]
+    }
+
+    /// Passes `count` slots from `first` on to `visit`. It takes one lookup per page.
+    #[inline]
+    pub fn visit(&mut self, mut first: u64, mut count: u64, mut visit: impl FnMut(&mut T)) {
+        while count > 0 {
+            let (start, end) = (first % PAGE, PAGE.min(first % PAGE + count));
+            self.page(first / PAGE, end as usize)[start as usize..end as usize].iter_mut().for_each(&mut visit);
+            (first, count) = (first.wrapping_add(end - start), count - (end - start));
+        }
+    }
+
+    /// A page, with at least `length` slots.
+    #[inline(always)]
+    fn page(&mut self, page: u64, length: usize) -> &mut [T] {
         let is_there = page < NEAR && self.near.get(page as usize).is_some_and(|slots| !slots.is_empty());
         let slots = if is_there { &mut self.near[page as usize] } else { self.make(page) };
         // A page grows as it is used: filled at once, it would have left the processor's cache by then.
-        while slots.len() <= place {
+        while slots.len() < length {
             slots.push(T::default());
         }
-        &mut slots[place]
+        slots
     }
 
     /// The page, new if need be.
@@ -166,6 +182,14 @@ impl<T: Default> Slots<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_visit_goes_on_in_the_next_page() {
+        let (mut sparse, mut numbers) = (Sparse::<u64>::default(), 1..);
+        sparse.visit(PAGE - 2, PAGE + 4, |slot| *slot = numbers.next().unwrap());
+        let filled = sparse.iter().filter(|(_, value)| **value > 0).map(|(place, value)| (place, *value));
+        assert!(filled.eq((PAGE - 2..).zip(1..=PAGE + 4)));
+    }
 
     #[test]
     fn a_sparse_vector_holds_far_places_and_iterates_in_order() {

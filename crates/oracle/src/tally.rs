@@ -3,10 +3,11 @@
 use serde::Serialize;
 use sorted::{Map, Set};
 use state::Blocked;
-use trace::{Event, EventId, EventKind, Name, Partition, Series};
+use trace::{Event, EventId, EventKind, EventRange, Name, Partition};
 
 use crate::deletions::Deletions;
 use crate::group_tally::{GroupRow, GroupTally};
+use crate::latency::Latency;
 use crate::records::{Outcome, Record, Records};
 use crate::sparse::{Busy, Table, recent_entry};
 use crate::{Context, EndOfRun};
@@ -38,7 +39,7 @@ pub struct RecordCounts {
 }
 
 impl RecordCounts {
-    #[inline]
+    #[inline(always)]
     fn add(&mut self, other: &RecordCounts) {
         self.sent += other.sent;
         self.acked += other.acked;
@@ -50,35 +51,6 @@ impl RecordCounts {
         self.lost += other.lost;
         self.out_of_order += other.out_of_order;
         self.unreadable += other.unreadable;
-    }
-}
-
-/// How long something took, in nanoseconds of simulated time. Percentiles are exact (nearest rank).
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
-pub struct Latency {
-    /// How many were measured.
-    pub count: u64,
-    /// Half were at most this.
-    pub p50: u64,
-    /// 99 in 100 were at most this.
-    pub p99: u64,
-    /// The longest.
-    pub max: u64,
-}
-
-impl Latency {
-    fn of(mut samples: Vec<u64>) -> Latency {
-        let place = |percent: usize| (samples.len() * percent).div_ceil(100).saturating_sub(1);
-        let (half, nearly_all) = (place(50), place(99));
-        if samples.is_empty() {
-            return Latency::default();
-        }
-        // What is above the median is all that the others can be in.
-        let (_, p50, above) = samples.select_nth_unstable(half);
-        let p50 = *p50;
-        let p99 = if nearly_all > half { *above.select_nth_unstable(nearly_all - half - 1).1 } else { p50 };
-        let max = samples.iter().copied().max().unwrap_or(p99);
-        Latency { count: samples.len() as u64, p50, p99, max }
     }
 }
 
@@ -163,10 +135,19 @@ pub struct Summary {
 
 /// What a client's records in one topic add up to.
 #[derive(Default)]
-struct Sums {
+struct Sums<'a> {
     records: RecordCounts,
     ack: Vec<u64>,
-    end_to_end: Vec<u64>,
+    /// By consumer.
+    end_to_end: Vec<&'a [u64]>,
+}
+
+/// What all clients' records in one topic add up to.
+#[derive(Default)]
+struct TopicSums<'a> {
+    records: RecordCounts,
+    ack: Vec<&'a [u64]>,
+    end_to_end: Vec<&'a [u64]>,
 }
 
 /// What a consuming client did.
@@ -232,31 +213,31 @@ impl Tally {
 
     /// Counts the next event of the run.
     pub fn observe(&mut self, event: &Event) {
-        self.observe_series(Series::of(event));
+        self.observe_range(EventRange::of(event));
     }
 
     #[inline(always)]
-    pub(crate) fn observe_series(&mut self, series: Series<'_>) {
-        let event = series.first();
+    pub(crate) fn observe_range(&mut self, range: EventRange<'_>) {
+        let event = range.first();
         let EventKind::RecordSent { partition, sequence, key, .. } = event.kind else {
-            return self.observe_other(series);
+            return self.observe_other(range);
         };
         let place = self.records.place(partition);
         self.records.sent(event, place, sequence, key);
         self.blocked.slot((event.node, place), Blocked::default).sent(event.at);
     }
 
-    fn observe_other(&mut self, series: Series<'_>) {
-        let (event, count) = (series.first(), series.count() as u64);
+    fn observe_other(&mut self, range: EventRange<'_>) {
+        let (event, count) = (range.first(), range.count() as u64);
         match event.kind {
             EventKind::RecordAcked { partition, .. } => {
-                self.records.acked(series);
+                self.records.acked(range);
                 self.blocked(event.node, partition).acked_together(event.at, count);
             }
-            EventKind::RecordPolled { partition, producer, .. } => self.polled(series, partition, producer),
+            EventKind::RecordPolled { partition, producer, .. } => self.polled(range, partition, producer),
             EventKind::RecordProcessed { partition, producer, .. } => {
-                self.groups.processed(series, producer, &self.records.derived);
-                self.records.processed(series, partition, producer);
+                self.groups.processed(range, producer, &self.records.derived);
+                self.records.processed(range, partition, producer);
                 self.readings.slot(event.node, Reading::default).processed += count;
             }
             EventKind::Appended { .. }
@@ -310,11 +291,11 @@ impl Tally {
         self.blocked.iter_mut().filter(move |((producer, _), _)| *producer == client).map(|(_, blocked)| blocked)
     }
 
-    fn polled(&mut self, series: Series<'_>, partition: Partition, producer: Name) {
-        let (event, place) = (series.first(), self.records.place(partition));
+    fn polled(&mut self, range: EventRange<'_>, partition: Partition, producer: Name) {
+        let (event, place) = (range.first(), self.records.place(partition));
         let samples = self.end_to_end.slot((event.node, producer, partition.topic), Vec::new);
         let (mut polled, mut redelivered) = (0, 0);
-        self.records.polled(series, place, producer, |delivery| {
+        self.records.polled(range, place, producer, |delivery| {
             polled += 1;
             if delivery.again {
                 redelivered += 1;
@@ -394,14 +375,14 @@ impl Tally {
             }
         }
         for ((_, producer, topic), samples) in self.end_to_end.iter().filter(|(_, samples)| !samples.is_empty()) {
-            sums.entry((*producer, *topic)).or_default().end_to_end.extend(samples);
+            sums.entry((*producer, *topic)).or_default().end_to_end.push(samples);
         }
-        self.rows(sums.into_iter().collect())
+        self.rows(&sums.into_iter().collect())
     }
 
-    fn rows(&self, sums: Map<(Name, Name), Sums>) -> Summary {
+    fn rows(&self, sums: &Map<(Name, Name), Sums>) -> Summary {
         let mut summary = Summary { groups: self.groups.rows(), ..Summary::default() };
-        let mut topics: Map<Name, Sums> = Map::new();
+        let mut topics: Map<Name, TopicSums> = Map::new();
         let blank = |partition: &Partition| PartitionRow { partition: *partition, unavailable_ns: 0, longest_ns: 0 };
         summary.partitions = self.records.partitions.keys().map(blank).collect();
         for ((_, place), blocked) in self.blocked.iter() {
@@ -410,19 +391,19 @@ impl Tally {
             row.longest_ns = row.longest_ns.max(blocked.longest(self.now));
         }
         summary.partitions.sort_unstable_by_key(|row| row.partition);
-        for ((client, topic), sum) in sums {
+        for (&(client, topic), sum) in sums {
             summary.total.add(&sum.records);
             let of_topic = topics.entry(topic).or_default();
             of_topic.records.add(&sum.records);
-            of_topic.ack.extend(&sum.ack);
+            of_topic.ack.push(&sum.ack);
             of_topic.end_to_end.extend(&sum.end_to_end);
-            let (ack, end_to_end) = (Latency::of(sum.ack), Latency::of(sum.end_to_end));
+            let (ack, end_to_end) = (Latency::of(&[&sum.ack]), Latency::of(&sum.end_to_end));
             summary.clients.push(ClientRow { client, topic, records: sum.records, ack, end_to_end });
         }
         for (client, reading) in self.readings.iter() {
             let Reading { polled, redelivered, processed } = *reading;
             let own = self.end_to_end.iter().filter(|((reader, ..), _)| reader == client);
-            let end_to_end = Latency::of(own.flat_map(|(_, samples)| samples).copied().collect());
+            let end_to_end = Latency::of(&own.map(|(_, samples)| &samples[..]).collect::<Vec<_>>());
             summary.readers.push(ReaderRow { client: *client, polled, redelivered, processed, end_to_end });
         }
         summary.readers.sort_unstable_by_key(|row| row.client);
@@ -430,7 +411,7 @@ impl Tally {
             let own = || summary.partitions.iter().filter(|row| row.partition.topic == topic);
             let unavailable_ns = own().map(|row| row.unavailable_ns).max().unwrap_or(0);
             let longest_ns = own().map(|row| row.longest_ns).max().unwrap_or(0);
-            let (ack, end_to_end) = (Latency::of(sum.ack), Latency::of(sum.end_to_end));
+            let (ack, end_to_end) = (Latency::of(&sum.ack), Latency::of(&sum.end_to_end));
             let (failures, refusals) = (errors(&self.failures, topic), errors(&self.refusals, topic));
             let records = sum.records;
             let row = TopicRow { topic, records, unavailable_ns, longest_ns, failures, refusals, ack, end_to_end };
@@ -503,9 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn latencies_are_exact_percentiles() {
-        assert_eq!(Latency::of((1..=200).rev().collect()), Latency { count: 200, p50: 100, p99: 198, max: 200 });
-        assert_eq!(Latency::of(Vec::new()), Latency::default());
+    fn latencies_count_from_the_time_at_which_a_record_was_sent() {
         let mut story = Story::of("lost-write");
         story.sent(0).wait(2).acked(0, 0).wait(3).polled(0, 0);
         let summary = story.read(&[(0, 0)]).summary();

@@ -42,9 +42,10 @@ impl Producer {
         Renderer {
             stream: mix(seed ^ of_name(&client)),
             client,
-            keys: u64::from(self.keys.max(1)),
+            keys: Divisor::new(self.keys.max(1)),
             key_form: Template::new(&self.key, &["k"]),
             form,
+            known_keys: vec![String::new(); (self.keys as usize).clamp(1, KNOWN_KEYS)],
             key: String::new(),
             text: String::new(),
             value: Vec::new(),
@@ -52,13 +53,18 @@ impl Producer {
     }
 }
 
+/// So many keys are rendered once.
+const KNOWN_KEYS: usize = 256;
+
 /// Renders the records of one node, with templates that are parsed once and into memory that is reused.
 pub struct Renderer {
     client: String,
     stream: u64,
-    keys: u64,
+    keys: Divisor,
     key_form: Template,
     form: Form,
+    /// The first keys; empty until a record has had it.
+    known_keys: Vec<String>,
     key: String,
     text: String,
     value: Vec<u8>,
@@ -74,17 +80,22 @@ enum Form {
 impl Renderer {
     /// Key and value of record `n`.
     pub fn render(&mut self, n: u64) -> (&[u8], &[u8]) {
-        let Renderer { client, key, text, value, .. } = self;
+        let Renderer { client, known_keys, key, text, value, .. } = self;
         let draw = mix(self.stream ^ n);
         let (mut n_digits, mut k_digits) = (itoa::Buffer::new(), itoa::Buffer::new());
-        let (n, k) = (n_digits.format(n), k_digits.format(draw % self.keys));
-        let key = self.key_form.fill(&[k], key);
-        let places = [n, k, key, client];
+        let (n, k) = (n_digits.format(n), self.keys.remainder(draw));
+        let key = match known_keys.get_mut(k as usize) {
+            Some(known) if !known.is_empty() => known,
+            unknown => self.key_form.fill(&[k_digits.format(k)], unknown.unwrap_or(key)),
+        };
         value.clear();
         match &self.form {
             Form::Filler(size) => filler(value, (client, n), *size, draw),
-            Form::Text(template) => value.extend_from_slice(template.fill(&places, text).as_bytes()),
+            Form::Text(template) => {
+                value.extend_from_slice(template.fill(&[n, k_digits.format(k), key, client], text).as_bytes());
+            }
             Form::Fields(fields) => {
+                let places = [n, k_digits.format(k), key, client];
                 value.push(b'{');
                 for (place, (name, template)) in fields.iter().enumerate() {
                     value.extend((place > 0).then_some(b','));
@@ -96,6 +107,25 @@ impl Renderer {
             }
         }
         (key.as_bytes(), value)
+    }
+}
+
+/// Divides by multiplying (Barrett reduction): a division of 64 bits takes as long as half of a record's letters.
+struct Divisor {
+    divisor: u64,
+    reciprocal: u64,
+}
+
+impl Divisor {
+    fn new(divisor: u32) -> Divisor {
+        Divisor { divisor: divisor.into(), reciprocal: u64::MAX / u64::from(divisor) }
+    }
+
+    fn remainder(&self, of: u64) -> u64 {
+        // It is the quotient, or one less.
+        let quotient = ((u128::from(of) * u128::from(self.reciprocal)) >> 64) as u64;
+        let rest = of - quotient * self.divisor;
+        rest.min(rest.wrapping_sub(self.divisor))
     }
 }
 
@@ -138,21 +168,41 @@ fn filler(value: &mut Vec<u8>, (client, n): (&str, &str), size: usize, draw: u64
     value.push(b'/');
     value.extend_from_slice(n.as_bytes());
     value.push(b' ');
-    let start = value.len();
-    // Whole vectors of 16 bytes, which the processor turns into letters at once.
-    value.resize(start + size.saturating_sub(start).next_multiple_of(16), 0);
     let mut state = draw;
-    for word in value[start..].as_chunks_mut::<8>().0 {
+    value.extend((0..size.saturating_sub(value.len()).div_ceil(8)).flat_map(|_| {
         state = mix(state);
-        *word = state.to_le_bytes();
-    }
-    value[start..].iter_mut().for_each(|byte| *byte = b'a' + *byte % 26);
+        letters(state).to_le_bytes()
+    }));
     value.truncate(size);
+}
+
+/// Turns each byte into the letter `b'a' + byte % 26`, all at once. For a byte, `* 79 >> 11` divides by 26.
+fn letters(bytes: u64) -> u64 {
+    let quotients = |bytes: u64| ((bytes & 0x00ff_00ff_00ff_00ff).wrapping_mul(79) >> 11) & 0x000f_000f_000f_000f;
+    let multiples = (quotients(bytes) | quotients(bytes >> 8) << 8).wrapping_mul(26);
+    bytes.wrapping_sub(multiples).wrapping_add(u64::from_le_bytes([b'a'; 8]))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_remainder_is_that_of_a_division() {
+        for divisor in (1..100).chain([1 << 31, u32::MAX]) {
+            for of in (0..200).flat_map(|near| [near, u64::MAX - near, mix(near)]) {
+                assert_eq!(Divisor::new(divisor).remainder(of), of % u64::from(divisor));
+            }
+        }
+    }
+
+    #[test]
+    fn each_byte_becomes_its_own_letter() {
+        for first in 0..=u8::MAX {
+            let bytes = [0, 255, 1, 26, 100, 25, 77, 200].map(|step| first.wrapping_add(step));
+            assert_eq!(letters(u64::from_le_bytes(bytes)).to_le_bytes(), bytes.map(|byte| b'a' + byte % 26));
+        }
+    }
 
     #[test]
     fn a_filler_has_its_size_and_begins_like_every_longer_one() {

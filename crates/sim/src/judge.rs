@@ -11,7 +11,7 @@ use oracle::{EndOfRun, Finding, Tally};
 use scenario::{Condition, FaultKind, Plan, Trigger, Unit, Until};
 use state::{ClusterState, DigestBuilder};
 use tokio::sync::SetOnce;
-use trace::{Event, EventId, EventKind, Name, Series};
+use trace::{Event, EventId, EventKind, EventRanges, Name};
 
 use crate::expectation::{Expectations, forgives};
 use crate::guests::{Fact, Guests, fact};
@@ -36,7 +36,7 @@ pub enum Pace {
 }
 
 /// So many events are gathered.
-const GATHERED: u64 = 16_384;
+const GATHERED: u64 = 32_768;
 
 /// The judge of one run. Cloning shares it.
 #[derive(Clone)]
@@ -54,7 +54,7 @@ struct Inner {
     overtaken: SetOnce<()>,
     folds: RefCell<Folds>,
     /// Room for the events that are judged next, kept since it is needed all the time.
-    room: RefCell<Vec<Event>>,
+    room: RefCell<EventRanges>,
 }
 
 struct Folds {
@@ -130,7 +130,7 @@ impl Judge {
     pub fn view<T>(&self, ask: impl FnOnce(&View<'_>) -> T) -> T {
         if self.judged() < self.0.due.get() {
             let mut events = self.0.room.take();
-            self.0.world.take_events_until(self.0.due.get(), &mut events);
+            self.0.world.take_ranges_until(self.0.due.get(), &mut events);
             self.judge(&events);
             self.0.room.replace(events);
         }
@@ -200,7 +200,7 @@ impl Judge {
     pub fn catch_up(&self) {
         let mut events = self.0.room.take();
         loop {
-            self.0.world.take_events(&mut events);
+            self.0.world.take_ranges(&mut events);
             if events.is_empty() {
                 break;
             }
@@ -209,25 +209,27 @@ impl Judge {
         self.0.room.replace(events);
     }
 
-    fn judge(&self, events: &[Event]) {
-        let Some(last) = events.last() else { return };
-        self.0.progress.reach(last.at);
+    fn judge(&self, events: &EventRanges) {
+        let Some(at) = events.last_at() else { return };
+        self.0.progress.reach(at);
         if self.0.pace == Pace::AtOnce {
-            events.iter().for_each(|event| self.observe(&mut self.0.folds.borrow_mut(), event));
+            for range in events.iter() {
+                range.events().for_each(|event| self.observe(&mut self.0.folds.borrow_mut(), &event));
+            }
             return self.announce();
         }
         let folds = &mut *self.0.folds.borrow_mut();
         // A condition that is waited for must be looked at after each record.
         let waits = |folds: &Folds| !self.0.triggers.is_empty() || folds.expectations.follow_traffic();
         let mut is_waiting = waits(folds);
-        for series in Series::split(events) {
-            if is_routine(&series.first().kind) && !is_waiting {
-                folds.state.apply_series(series);
+        for range in events.iter() {
+            if is_routine(&range.first().kind) && !is_waiting {
+                folds.state.apply_range(range);
             } else {
-                series.events().iter().for_each(|event| self.observe(folds, event));
+                range.events().for_each(|event| self.observe(folds, &event));
                 is_waiting = waits(folds);
             }
-            folds.oracles.observe_series(series, &mut folds.findings);
+            folds.oracles.observe_range(range, &mut folds.findings);
         }
         if folds.findings.len() > folds.announced {
             // It may have been overtaken before.

@@ -2,8 +2,8 @@
 
 use sorted::Map;
 use trace::{
-    BrokerList, Event, EventId, EventKind, Name, Partition, Phase, QuorumRole, Series, StopReason, ZabRole, broker_id,
-    broker_name,
+    BrokerList, Event, EventId, EventKind, EventRange, Name, Partition, Phase, QuorumRole, Series, StopReason, ZabRole,
+    broker_id, broker_name,
 };
 
 use crate::Blocked;
@@ -237,15 +237,20 @@ impl ClusterState {
 
     /// Folds one event. Events must come in order.
     pub fn apply(&mut self, event: &Event) {
-        self.apply_series(Series::of(event));
+        self.apply_range(EventRange::of(event));
     }
 
-    /// Folds the events of a series, as [`ClusterState::apply`] would one by one.
-    #[inline]
+    /// Folds the events of a series one by one.
     pub fn apply_series(&mut self, series: Series<'_>) {
-        let event = series.last();
+        series.events().iter().for_each(|event| self.apply(event));
+    }
+
+    /// Folds the events of a range, as [`ClusterState::apply`] would one by one.
+    #[inline]
+    pub fn apply_range(&mut self, range: EventRange<'_>) {
+        let event = range.first();
         self.at = event.at;
-        self.last = event.id;
+        self.last = range.last_id();
         match &event.kind {
             EventKind::FrameSent(_)
             | EventKind::FrameDelivered(_)
@@ -254,9 +259,7 @@ impl ClusterState {
             EventKind::RecordSent { partition, .. }
             | EventKind::RecordAcked { partition, .. }
             | EventKind::RecordPolled { partition, .. }
-            | EventKind::RecordProcessed { partition, .. } => {
-                self.apply_client(event, *partition, series.count() as u64)
-            }
+            | EventKind::RecordProcessed { partition, .. } => self.apply_client(range, *partition),
             EventKind::Appended { .. } | EventKind::HighWatermarkMoved { .. } => self.apply_replica(event),
             _ => self.apply_rare(event),
         }
@@ -296,7 +299,7 @@ impl ClusterState {
                 self.apply_controller(event);
                 self.apply_replica(event);
                 if let Some(partition) = event.kind.partition().filter(|_| event.kind.of_client()) {
-                    self.apply_client(event, partition, 1);
+                    self.apply_client(EventRange::of(event), partition);
                 }
             }
         }
@@ -494,10 +497,11 @@ impl ClusterState {
         }
     }
 
-    /// `event` is the last of a series of `count`.
-    fn apply_client(&mut self, event: &Event, partition: Partition, count: u64) {
+    #[inline(always)]
+    fn apply_client(&mut self, range: EventRange<'_>, partition: Partition) {
+        let (event, count) = (range.first(), range.count() as u64);
         let client = self.hints.slot(&mut self.clients, event.node);
-        client.event = event.id;
+        client.event = range.last_id();
         let own = self.hints.slot(&mut client.partitions, partition);
         match &event.kind {
             EventKind::RecordSent { .. } => {
@@ -526,12 +530,12 @@ impl ClusterState {
             EventKind::RecordPolled { offset, .. } => {
                 client.polled += count;
                 own.polled += count;
-                own.position = Some(offset.saturating_add(1));
+                own.position = Some(range.end(*offset));
             }
             EventKind::PositionReset { to, .. } => own.position = Some(*to),
             EventKind::RecordProcessed { offset, .. } => {
                 client.processed += count;
-                own.processed_to = offset.saturating_add(1);
+                own.processed_to = range.end(*offset);
             }
             _ => {}
         }

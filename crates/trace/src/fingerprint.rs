@@ -2,7 +2,8 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::{Event, EventId, EventKind, Name, Partition};
+use crate::range::Member;
+use crate::{Event, EventId, EventKind, FrameInfo, Name, Partition};
 
 /// Folds events (never their ids, which are implied, nor record texts, which depend on the trace mode) into a hash.
 #[derive(Clone, Default)]
@@ -24,7 +25,7 @@ impl Default for Fold {
 }
 
 impl Fold {
-    /// Most events are a record's. They are folded without a call, and short fields two at a time.
+    /// Most events are a record's, a batch's or a frame's. They are folded without a call, and short fields two at a time.
     #[inline(always)]
     fn kind(self, kind: &EventKind) -> Fold {
         match *kind {
@@ -40,6 +41,30 @@ impl Fold {
             EventKind::RecordProcessed { partition, offset, sequence, producer, key } => {
                 self.record(4, partition, [sequence, offset as u64, producer.digest(), key.into()])
             }
+            EventKind::FrameSent(info) => self.frame(5, info),
+            EventKind::FrameDelivered(info) => self.frame(6, info),
+            EventKind::Appended {
+                partition,
+                base_offset,
+                producer_id,
+                records,
+                leader_epoch,
+                crc,
+                sequence,
+                producer_epoch,
+                leading,
+            } => {
+                let (size, producer) = (pair(leader_epoch, records), pair(producer_epoch.into(), leading.into()));
+                self.record(7, partition, [base_offset as u64, producer_id as u64, size, pair(sequence, crc), producer])
+            }
+            EventKind::Served { partition, base_offset, high_watermark, records, crc, leader_epoch, client } => {
+                let size = pair(leader_epoch, records);
+                self.record(
+                    8,
+                    partition,
+                    [base_offset as u64, high_watermark as u64, size, crc.into(), client.digest()],
+                )
+            }
             _ => self.any(kind),
         }
     }
@@ -49,6 +74,15 @@ impl Fold {
         // With the high bit no other kind begins alike.
         self.write_u64(pair(partition.index, step | 1 << 31));
         partition.topic.hash(&mut self);
+        fields.into_iter().for_each(|field| self.write_u64(field));
+        self
+    }
+
+    #[inline(always)]
+    fn frame(mut self, step: u32, info: FrameInfo) -> Fold {
+        let FrameInfo { connection, peer, api, correlation, bytes, protocol, response } = info;
+        let step = step | (protocol as u32) << 8 | u32::from(response) << 16;
+        let fields = [pair(correlation, step | 1 << 31), pair(connection as i32, bytes), peer.digest(), api.digest()];
         fields.into_iter().for_each(|field| self.write_u64(field));
         self
     }
@@ -120,7 +154,7 @@ impl Hasher for Fold {
 }
 
 impl Fingerprint {
-    /// Folds one event.
+    /// Folds one event in full. A [`crate::Recorder`] folds less of those that continue a range.
     pub fn event(&mut self, event: &Event) {
         self.parts(event.at, event.node, event.cause, &event.kind);
     }
@@ -134,6 +168,14 @@ impl Fingerprint {
         fold.write_u64(cause.0);
         node.hash(&mut fold);
         self.0 = fold.kind(kind);
+    }
+
+    /// Folds an event that continues a range. All else about it follows from the event before.
+    #[inline(always)]
+    pub(crate) fn member(&mut self, Member { sequence, key }: Member) {
+        // Every other event begins with its time, and no run reaches one with the highest bit.
+        self.0.write_u64(u64::from(key) | 1 << 63);
+        self.0.write_u64(sequence);
     }
 
     /// Folds bytes, such as a file's.
@@ -156,7 +198,7 @@ impl Fingerprint {
 mod tests {
     use super::*;
     use crate::kind::Text;
-    use crate::{EventId, EventKind, Name, Partition, RecordText};
+    use crate::{EventId, EventKind, Name, Partition, Protocol, RecordText};
 
     fn sent(text: Option<RecordText>) -> Event {
         let kind = EventKind::RecordSent {
@@ -200,15 +242,42 @@ mod tests {
     }
 
     #[test]
-    fn every_field_of_a_records_events_changes_the_fingerprint() {
+    fn every_field_of_the_events_of_records_batches_and_frames_changes_the_fingerprint() {
         let mut kinds = Vec::new();
-        for changed in 0..8 {
+        for changed in 0..12 {
             let field = |place| u8::from(changed == place);
             let name = |place| Name::new(["a", "b"][usize::from(field(place))]);
             let (partition, producer) = (Partition { topic: name(1), index: field(2).into() }, name(3));
             let (offset, sequence, key, leader_epoch) =
                 (field(4).into(), field(5).into(), field(6).into(), field(7).into());
+            let (base_offset, producer_id, records, crc) = (offset, field(5).into(), key, field(8).into());
+            let (number, leading) = (field(9).into(), field(10) == 1);
+            let protocol = [Protocol::Kafka, Protocol::ZooKeeper][usize::from(field(11))];
+            let (peer, api, response) = (producer, partition.topic, leading);
+            let frame = FrameInfo { connection: key, peer, api, correlation: number, bytes: crc, protocol, response };
             kinds.extend([
+                EventKind::FrameSent(frame),
+                EventKind::FrameDelivered(frame),
+                EventKind::Served {
+                    partition,
+                    base_offset,
+                    high_watermark: producer_id,
+                    records,
+                    crc,
+                    leader_epoch,
+                    client: peer,
+                },
+                EventKind::Appended {
+                    partition,
+                    base_offset,
+                    producer_id,
+                    records,
+                    leader_epoch,
+                    crc,
+                    sequence: number,
+                    producer_epoch: field(11).into(),
+                    leading,
+                },
                 EventKind::RecordSent { partition, sequence, key, text: Text(None) },
                 EventKind::RecordAcked { partition, offset, sequence },
                 EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key },

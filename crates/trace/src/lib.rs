@@ -10,6 +10,7 @@ mod fingerprint;
 mod kind;
 mod line;
 mod name;
+mod range;
 mod recorder;
 mod series;
 
@@ -21,5 +22,6 @@ pub use kind::{
     Text, TransactionState, ZabRole, ZnodeChange,
 };
 pub use name::Name;
+pub use range::{EventRange, EventRanges};
 pub use recorder::{Mode, Recorder};
 pub use series::Series;

@@ -5,7 +5,8 @@ use std::mem::ManuallyDrop;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Event, EventId, EventKind, Fingerprint, Name, Text};
+use crate::range::RangeFinder;
+use crate::{Event, EventId, EventKind, EventRanges, Fingerprint, Name};
 
 /// How much of a run is kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -22,7 +23,7 @@ pub enum Mode {
 
 /// Numbers and keeps the events of one run.
 ///
-/// Events are also queued for the run's judge ([`Recorder::take_fresh`]), who folds them into oracles and state outside of
+/// Events are also queued for the run's judge ([`Recorder::take_ranges`]), who folds them into oracles and state outside of
 /// the code that emitted them, so that judging can never change what it judges.
 #[derive(Default)]
 pub struct Recorder {
@@ -30,7 +31,8 @@ pub struct Recorder {
     last: u64,
     fingerprint: Fingerprint,
     kept: VecDeque<Event>,
-    fresh: Vec<Event>,
+    fresh: EventRanges,
+    finder: RangeFinder,
 }
 
 impl Recorder {
@@ -66,20 +68,28 @@ impl Recorder {
         let id = EventId(self.last);
         // What a panic would have to drop cannot stay in registers.
         let kind = ManuallyDrop::new(kind());
-        self.fingerprint.parts(at, node, cause, &kind);
-        self.fresh.extend(std::iter::once_with(|| Event { id, at, node, cause, kind: ManuallyDrop::into_inner(kind) }));
-        if self.mode != Mode::None {
-            self.keep_last();
+        let member = self.finder.take(id.0, at, node, cause, &kind);
+        match member {
+            Some(member) => self.fingerprint.member(member),
+            None => self.fingerprint.parts(at, node, cause, &kind),
+        }
+        let event = || Event { id, at, node, cause, kind: ManuallyDrop::into_inner(kind) };
+        match member {
+            _ if self.mode != Mode::None => self.keep(event()),
+            // The beginning of its range may have been given out.
+            Some(member) if !self.fresh.is_empty() => self.fresh.members.push(member),
+            _ => self.fresh.push(event),
         }
         id
     }
 
     #[inline(never)]
-    fn keep_last(&mut self) {
+    fn keep(&mut self, event: Event) {
         if self.mode == Mode::Ring && self.kept.len() == Self::RING {
             self.kept.pop_front();
         }
-        self.kept.extend(self.fresh.last().cloned());
+        self.kept.push_back(event.clone());
+        self.fresh.push(|| event);
     }
 
     /// How many events there were.
@@ -88,17 +98,31 @@ impl Recorder {
         self.last
     }
 
-    /// Moves the events recorded since the last call into `into`, which is cleared first.
-    pub fn take_fresh(&mut self, into: &mut Vec<Event>) {
-        clear(into);
+    /// Moves the events recorded since the last call into `into`, which is cleared first. Ranges are longer than one event in [`Mode::None`] only.
+    pub fn take_ranges(&mut self, into: &mut EventRanges) {
+        into.clear();
         std::mem::swap(&mut self.fresh, into);
+    }
+
+    /// As [`Recorder::take_ranges`], and leaves the ranges that begin after `last` for the next call.
+    pub fn take_ranges_until(&mut self, last: EventId, into: &mut EventRanges) {
+        into.clear();
+        self.fresh.move_until(last, into);
+    }
+
+    /// As [`Recorder::take_ranges`], event by event.
+    pub fn take_fresh(&mut self, into: &mut Vec<Event>) {
+        into.clear();
+        self.fresh.unpack();
+        std::mem::swap(&mut self.fresh.firsts, into);
     }
 
     /// As [`Recorder::take_fresh`], and leaves what came after `last` for the next call.
     pub fn take_fresh_until(&mut self, last: EventId, into: &mut Vec<Event>) {
-        clear(into);
-        let count = self.fresh.partition_point(|event| event.id <= last);
-        into.extend(self.fresh.drain(..count));
+        into.clear();
+        self.fresh.unpack();
+        let count = self.fresh.firsts.partition_point(|event| event.id <= last);
+        into.extend(self.fresh.firsts.drain(..count));
     }
 
     /// Whether somebody should call [`Recorder::take_fresh`].
@@ -117,20 +141,6 @@ impl Recorder {
     }
 }
 
-/// Drops all events. Most are a record's and own no memory, so they need no call.
-fn clear(events: &mut Vec<Event>) {
-    use EventKind as K;
-    while let Some(event) = events.last() {
-        match event.kind {
-            K::RecordSent { text: Text(None), .. }
-            | K::RecordAcked { .. }
-            | K::RecordPolled { .. }
-            | K::RecordProcessed { .. } => std::mem::forget(events.pop()),
-            _ => events.truncate(events.len() - 1),
-        }
-    }
-}
-
 #[cold]
 fn without_cause(cause: EventId, last: u64, kind: EventKind) -> ! {
     panic!("cause {cause} of {kind:?} has not happened yet (last event: {last})")
@@ -138,7 +148,12 @@ fn without_cause(cause: EventId, last: u64, kind: EventKind) -> ! {
 
 #[cfg(test)]
 mod tests {
+    use std::borrow::Cow;
+
+    use proptest::prelude::*;
+
     use super::*;
+    use crate::Partition;
 
     fn note(recorder: &mut Recorder, at: u64, cause: EventId) -> EventId {
         recorder.record(at, Name::new("world"), cause, EventKind::RunEnded)
@@ -181,6 +196,91 @@ mod tests {
         recorder.take_fresh(&mut taken);
         ids.push(taken.iter().map(|event| event.id.0).collect::<Vec<_>>());
         assert_eq!(ids, [vec![1, 2], vec![], vec![3], vec![4, 5]]);
+    }
+
+    /// Events of records, from a few values for each field, so that many continue a range and many nearly do.
+    fn events(steps: &[(u8, u8)]) -> Vec<Event> {
+        let (mut kind, mut fields) = (0, [0_u8; 9]);
+        let mut events = Vec::new();
+        for (id, (field, value)) in (1..).zip(steps) {
+            match fields.get_mut(usize::from(*field)) {
+                Some(field) => *field = *value,
+                None if *field == 9 => kind = *value,
+                None => {}
+            }
+            let [at, node, cause, index, offset, sequence, producer, epoch, key] = fields;
+            let name = |number| Name::new(&format!("client-{number}"));
+            let (partition, producer) = (Partition::new("mail", index.into()), name(producer));
+            let (offset, sequence) = (id as i64 + i64::from(offset), 2 * id + u64::from(sequence));
+            let (key, leader_epoch) = (key.into(), epoch.into());
+            let kind = match kind {
+                0 => EventKind::RecordAcked { partition, offset, sequence },
+                1 => EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key },
+                2 => EventKind::RecordProcessed { partition, offset, sequence, producer, key },
+                _ => EventKind::RunEnded,
+            };
+            let cause = EventId(if cause == 0 { 0 } else { id.saturating_sub(cause.into()) });
+            events.push(Event { id: EventId(id), at: at.into(), node: name(node), cause, kind });
+        }
+        events
+    }
+
+    fn record(recorder: &mut Recorder, event: &Event) {
+        recorder.record(event.at, event.node, event.cause, event.kind.clone());
+    }
+
+    fn fingerprint(mode: Mode, events: &[Event]) -> u64 {
+        let mut recorder = Recorder::new(mode);
+        events.iter().for_each(|event| record(&mut recorder, event));
+        recorder.fingerprint_mut().finish()
+    }
+
+    #[test]
+    fn the_events_of_a_batch_are_kept_as_one_range() {
+        let (mut recorder, mut ranges) = (Recorder::new(Mode::None), EventRanges::default());
+        let (next, polled, processed, each_own_cause) = ((10, 0), (9, 1), (9, 2), (2, 1));
+        let events = events(&[next, next, next, polled, next, processed, each_own_cause, next, next]);
+        events.iter().for_each(|event| record(&mut recorder, event));
+        recorder.take_ranges(&mut ranges);
+        assert_eq!(ranges.iter().map(|range| range.count()).collect::<Vec<_>>(), [3, 2, 1, 3]);
+    }
+
+    proptest! {
+        #[test]
+        fn ranges_give_back_what_was_recorded_and_its_fingerprint_whenever_they_are_taken(
+            steps in prop::collection::vec((0..25u8, 0..4u8), 1..60),
+            takes in prop::collection::vec(0..12u8, 60),
+        ) {
+            let (events, mut recorder) = (events(&steps), Recorder::new(Mode::None));
+            let (mut taken, mut ranges, mut single) = (Vec::new(), EventRanges::default(), Vec::new());
+            for (event, take) in events.iter().zip(takes) {
+                record(&mut recorder, event);
+                let earlier = EventId(event.id.0.saturating_sub(2));
+                match take {
+                    0 => recorder.take_ranges(&mut ranges),
+                    1 => recorder.take_ranges_until(earlier, &mut ranges),
+                    2 => recorder.take_fresh_until(earlier, &mut single),
+                    _ => continue,
+                }
+                taken.extend(std::mem::take(&mut ranges).iter().flat_map(|range| range.events()).map(Cow::into_owned));
+                taken.append(&mut single);
+            }
+            recorder.take_fresh(&mut single);
+            taken.append(&mut single);
+            prop_assert_eq!(&taken, &events);
+            prop_assert_eq!(recorder.fingerprint_mut().finish(), fingerprint(Mode::Full, &events));
+        }
+
+        #[test]
+        fn other_events_have_another_fingerprint(
+            steps in prop::collection::vec((0..25u8, 0..4u8), 1..20),
+            change in (any::<prop::sample::Index>(), (0..10u8, 0..4u8)),
+        ) {
+            let mut changed = steps.clone();
+            *change.0.get_mut(&mut changed) = change.1;
+            let (one, other) = (events(&steps), events(&changed));
+            prop_assert_eq!(one == other, fingerprint(Mode::None, &one) == fingerprint(Mode::None, &other));
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The events of one batch, taken together. A trace has an event per record; a fold looks client and partition up once per series.
+//! The events of one batch, found in a slice of events. A run's judge gets them from the recorder instead, as an [`crate::EventRange`].
 
 use crate::{Event, EventKind};
 

@@ -4,9 +4,9 @@ use std::cell::RefCell;
 
 use bytes::Bytes;
 
-/// Buffers of 2 KiB to 64 KiB are used again, in powers of two.
-const SMALLEST: usize = 2 << 10;
-const SIZES: usize = 6;
+/// Buffers of 512 bytes to 64 KiB are used again, in powers of two.
+const SMALLEST: usize = 512;
+const SIZES: usize = 8;
 /// How many a thread keeps of each size.
 const KEPT: usize = 16;
 
@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn a_buffer_has_the_room_asked_for_and_less_than_twice_as_much() {
-        for capacity in [1, 1024, 1025, 2048, 2049, 65_536, 65_537, 1 << 20] {
+        for capacity in [1, 256, 257, 1024, 1025, 2048, 2049, 65_536, 65_537, 1 << 20] {
             for _ in 0..2 {
                 let buffer = take(capacity);
                 assert!(buffer.is_empty() && (capacity..2 * capacity).contains(&buffer.capacity()), "{capacity}");

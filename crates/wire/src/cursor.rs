@@ -32,10 +32,27 @@ impl<'a> Cursor<'a> {
     /// Bytes after their length; -1 is null.
     #[inline(always)]
     pub fn varint_bytes(&mut self) -> Result<Option<&'a [u8]>, Malformed> {
+        if let Some(length) = self.short_length() {
+            return self.take(length).map(Some);
+        }
         match self.varint()? {
             -1 => Ok(None),
             length => self.take(usize::try_from(length).map_err(|_| Malformed("negative length"))?).map(Some),
         }
+    }
+
+    /// Reads a zigzag varint if it is from 0 to 8191, as nearly all lengths and counts are. Otherwise it reads nothing.
+    #[inline(always)]
+    pub fn short_length(&mut self) -> Option<usize> {
+        let (length, rest) = match self.0 {
+            [only, rest @ ..] if only & 0x81 == 0 => (usize::from(*only) >> 1, rest),
+            [low, high @ ..0x80, rest @ ..] if low & 1 == 0 => {
+                (usize::from(low & 0x7f) >> 1 | usize::from(*high) << 6, rest)
+            }
+            _ => return None,
+        };
+        self.0 = rest;
+        Some(length)
     }
 
     #[inline(always)]
@@ -56,4 +73,19 @@ fn long_base128(bytes: &[u8], maximum: usize) -> Option<(u64, &[u8])> {
     let last = bytes.iter().take(maximum).position(|byte| *byte < 0x80)?;
     let (own, rest) = bytes.split_at(last + 1);
     Some((own.iter().rfold(0, |value, byte| value << 7 | u64::from(byte & 0x7f)), rest))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_length_is_the_varint_or_nothing_is_read() {
+        for bytes in (0..=u16::MAX).map(u16::to_le_bytes) {
+            let (mut short, mut any) = (Cursor(&bytes), Cursor(&bytes));
+            let length = any.varint().ok().and_then(|value| usize::try_from(value).ok());
+            assert_eq!(short.short_length(), length);
+            assert_eq!(short.0, if length.is_some() { any.0 } else { &bytes });
+        }
+    }
 }

@@ -302,7 +302,7 @@ fn served(partitions: &Partitions, context: Context, reads: &Reads, cause: Event
     for (_, read) in reads {
         let (Some(replica), Some(offsets)) = (&read.replica, &read.offsets) else { continue };
         for batch in &read.batches {
-            let served = EventKind::Served {
+            let served = || EventKind::Served {
                 partition: replica.partition,
                 base_offset: batch.base_offset,
                 high_watermark: offsets.high_watermark,
@@ -311,7 +311,7 @@ fn served(partitions: &Partitions, context: Context, reads: &Reads, cause: Event
                 leader_epoch: batch.leader_epoch,
                 client: context.peer,
             };
-            last = partitions.local.host.emit(cause, served);
+            last = partitions.local.host.emit_with(cause, served);
         }
     }
     last

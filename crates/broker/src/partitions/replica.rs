@@ -467,7 +467,7 @@ impl Replica {
     }
 
     pub(crate) fn emit_appended(&self, host: &Host, batch: &AppendedBatch, leading: bool, cause: EventId) -> EventId {
-        let appended = EventKind::Appended {
+        let appended = || EventKind::Appended {
             partition: self.partition,
             base_offset: batch.base_offset,
             producer_id: batch.producer_id,
@@ -478,6 +478,6 @@ impl Replica {
             producer_epoch: batch.producer_epoch,
             leading,
         };
-        host.emit(cause, appended)
+        host.emit_with(cause, appended)
     }
 }

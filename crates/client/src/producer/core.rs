@@ -124,6 +124,11 @@ pub(super) struct Queue {
 }
 
 impl Queue {
+    /// Whether its first batch still takes records.
+    fn lingers_alone(&self) -> bool {
+        self.lingering.is_some() && self.waiting.len() == 1
+    }
+
     /// The batch takes no more records.
     fn close(&mut self, id: BatchId) {
         self.lingering.take_if(|(lingering, _)| *lingering == id);
@@ -143,7 +148,8 @@ pub(super) enum InDoubt {
 pub(crate) struct ProducerCore {
     pub(super) config: Rc<ProducerConfig>,
     pub(super) queues: Vec<Queue>,
-    places: Map<Partition, usize>,
+    /// Their places, by topic and index.
+    places: Map<Name, Vec<Option<usize>>>,
     /// Every batch without an outcome. Ids grow with time, so the first is the oldest.
     pub(super) batches: Unsettled<Batch>,
     next_batch: BatchId,
@@ -218,19 +224,22 @@ impl ProducerCore {
     ) -> Result<Taken, (NotTaken, Pending)> {
         let size = record_size(record, &self.origins);
         let place = self.queue(partition);
-        let last = self.queues[place].lingering.map(|(id, _)| id).filter(|id| self.batches[id].has_room(size));
-        let id = match last.map_or_else(|| self.begin_batch(place, size, now), Ok) {
-            Ok(id) => id,
-            Err(error) => return Err((error, pending)),
+        let last = self.queues[place].lingering.and_then(|(id, _)| Some((id, self.batches.get_mut(&id)?)));
+        let (id, batch) = match last.filter(|(_, batch)| batch.has_room(size)) {
+            Some(last) => last,
+            None => match self.begin_batch(place, size, now) {
+                Ok(id) => (id, self.batches.get_mut(&id).expect("it was begun")),
+                Err(error) => return Err((error, pending)),
+            },
         };
-        let batch = self.batches.get_mut(&id).expect("it is open");
+        let is_first = batch.records.is_empty();
         batch.append(record, pending, wall, &mut self.origins);
         self.records += 1;
         let is_full = batch.is_full();
         if is_full {
             self.queues[place].close(id);
         }
-        Ok(Taken { batch: id, wake_sender: is_full || last.is_none(), size })
+        Ok(Taken { batch: id, wake_sender: is_full || is_first, size })
     }
 
     /// The event of a record just appended: why its batch goes out.
@@ -241,11 +250,16 @@ impl ProducerCore {
     }
 
     fn queue(&mut self, partition: Partition) -> usize {
-        if let Some(place) = self.places.get(&partition) {
-            return *place;
-        }
-        let place = self.queues.len();
-        self.places.insert(partition, place);
+        let known = self.places.get(&partition.topic).and_then(|places| *places.get(partition.index as usize)?);
+        known.unwrap_or_else(|| self.add_queue(partition))
+    }
+
+    #[cold]
+    fn add_queue(&mut self, partition: Partition) -> usize {
+        let (place, index) = (self.queues.len(), usize::try_from(partition.index).expect("a partition was chosen"));
+        let places = self.places.entry(partition.topic).or_default();
+        places.resize(places.len().max(index + 1), None);
+        places[index] = Some(place);
         self.queues.push(Queue {
             partition,
             waiting: VecDeque::new(),
@@ -257,6 +271,7 @@ impl ProducerCore {
         place
     }
 
+    #[inline(never)]
     fn begin_batch(&mut self, queue: usize, size: usize, now: Time) -> Result<BatchId, NotTaken> {
         let reserved = self.config.batch_size.max(size + wire::batch::HEADER_LENGTH);
         if size > self.config.max_request_size || reserved > self.config.buffer_memory {
@@ -459,16 +474,16 @@ impl ProducerCore {
 
     fn first_unblocked(&self, place: usize) -> Option<(BatchId, &Batch)> {
         let id = *self.queues[place].waiting.front()?;
-        Some((id, &self.batches[&id])).filter(|(id, batch)| self.is_unblocked(place, *id, batch))
+        let batch = &self.batches[&id];
+        self.is_unblocked(place, batch.place.map(|_| id)).then_some((id, batch))
     }
 
-    /// Whether order and sequence numbers allow to send a partition's first batch.
-    fn is_unblocked(&self, place: usize, id: BatchId, batch: &Batch) -> bool {
+    /// Whether order and sequence numbers allow to send a partition's first batch. `numbered` is that batch, if it has sequence numbers.
+    fn is_unblocked(&self, place: usize, numbered: Option<BatchId>) -> bool {
         let queue = &self.queues[place];
         let is_muted = self.config.max_in_flight == 1 && queue.on_the_wire > 0;
         // Within a transaction nothing is numbered again. What has a number is sent, so that a broker decides it.
-        let awaits_numbers =
-            self.to_renumber.contains_key(&place) && (self.enlisted.is_none() || batch.place.is_none());
+        let awaits_numbers = self.to_renumber.contains_key(&place) && (self.enlisted.is_none() || numbered.is_none());
         if is_muted || self.needs_identity() || awaits_numbers {
             return false;
         }
@@ -476,7 +491,7 @@ impl ProducerCore {
             return false;
         }
         let Some(identity) = self.identity else { return true };
-        if batch.place.is_some() {
+        if let Some(id) = numbered {
             // A retry goes when everything before it in sequence is decided: one at a time.
             queue.undecided.first() == Some(&id)
         } else {
@@ -494,7 +509,7 @@ impl ProducerCore {
     #[inline(always)]
     fn due(&self, place: usize) -> Option<Time> {
         let queue = &self.queues[place];
-        if let Some((_, until)) = queue.lingering.filter(|_| queue.waiting.len() == 1) {
+        if let Some((_, until)) = queue.lingering.filter(|_| queue.lingers_alone()) {
             return Some(if self.in_a_hurry { Time::ZERO } else { until });
         }
         let first = &self.batches[queue.waiting.front()?];
@@ -508,6 +523,13 @@ impl ProducerCore {
         let mut outlook = Outlook { wanted: Map::new(), waits_for_leader: false, next_wakeup };
         for (place, queue) in self.queues.iter().enumerate() {
             let Some(due) = self.due(place).filter(|due| *due <= now || *due < outlook.next_wakeup) else { continue };
+            // Most batches linger, and there is no need to look at those.
+            if due > now && queue.lingers_alone() {
+                if self.is_unblocked(place, None) {
+                    outlook.next_wakeup = due;
+                }
+                continue;
+            }
             let Some((_, batch)) = self.first_unblocked(place) else { continue };
             if due > now {
                 outlook.next_wakeup = due;

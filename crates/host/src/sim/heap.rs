@@ -34,6 +34,8 @@ pub(super) struct Heap {
     instant: Cell<Option<u64>>,
     entries: RefCell<Timers<Action>>,
     alarm: RefCell<Alarm>,
+    /// The earliest deadline that is armed. Every turn and every new timer look at it.
+    next_alarm: Cell<Option<u64>>,
 }
 
 struct Alarm {
@@ -52,12 +54,13 @@ impl Heap {
             time,
             entries: RefCell::default(),
             alarm: RefCell::new(Alarm { sleep, armed: Vec::new(), driver: Waker::noop().clone() }),
+            next_alarm: Cell::new(None),
         }
     }
 
     /// The earliest deadline that is armed.
     pub fn next_alarm(&self) -> Option<u64> {
-        self.alarm.borrow().armed.last().copied()
+        self.next_alarm.get()
     }
 
     /// The scheduler lets time pass.
@@ -90,7 +93,7 @@ impl Heap {
     }
 
     /// Lets `action` happen at `deadline`; at once (but never before this returns) if that has passed.
-    #[inline]
+    #[inline(always)]
     pub fn insert(&self, deadline: u64, action: Action) -> Key {
         let key = self.entries.borrow_mut().insert(self.now(), deadline, action);
         self.arm(deadline);
@@ -98,19 +101,31 @@ impl Heap {
     }
 
     /// Takes an entry out; nothing happens if it is gone.
+    #[inline]
     pub fn cancel(&self, key: Key) {
+        if self.entries.borrow().get(key).is_some() {
+            self.remove(key);
+        }
+    }
+
+    #[inline(never)]
+    fn remove(&self, key: Key) {
         let removed = self.entries.borrow_mut().remove(key);
         drop(removed); // after the borrow: a waker's drop may run a task's destructors
     }
 
     #[inline]
     fn arm(&self, deadline: u64) {
+        if self.next_alarm().is_none_or(|earliest| deadline < earliest) {
+            self.arm_earliest(deadline);
+        }
+    }
+
+    fn arm_earliest(&self, deadline: u64) {
         let mut alarm = self.alarm.borrow_mut();
         let Alarm { sleep, armed, driver } = &mut *alarm;
-        if armed.last().is_some_and(|earliest| *earliest <= deadline) {
-            return;
-        }
         armed.push(deadline);
+        self.next_alarm.set(Some(deadline));
         let has_passed = match sleep {
             Some((sleep, zero)) => {
                 sleep.as_mut().reset(*zero + Duration::from_nanos(deadline));
@@ -154,6 +169,7 @@ impl Heap {
             while alarm.armed.last().is_some_and(|deadline| *deadline <= now) {
                 alarm.armed.pop();
             }
+            self.next_alarm.set(alarm.armed.last().copied());
         }
         while let Some(action) = self.pop_due(now) {
             match action {

@@ -15,7 +15,7 @@ use rand_xoshiro::Xoshiro256PlusPlus;
 use super::heap::Heap;
 use super::node::Process;
 use super::task::Work;
-use super::wake::{self, TaskId, Tasks, with_tasks};
+use super::wake::{self, TaskId, Tasks, holding_tasks, with_tasks};
 
 /// How long a turn takes, ns.
 const TURN: std::ops::Range<u64> = 50..100;
@@ -103,34 +103,44 @@ impl Scheduler {
     /// If nothing can ever happen any more.
     pub fn run(&self, heap: &Heap, main: Work) {
         let main = self.spawn(main);
-        // madsim has chosen this first task already.
-        let mut next = with_tasks(|tasks| tasks.take(|_| 0));
-        while main.strong_count() > 0 {
-            match next {
-                Some(id) => self.take_turn(id, heap),
-                None => {
-                    let alarm = heap.next_alarm().expect("no events, all tasks will block forever");
-                    heap.move_to(alarm.saturating_add(LATE));
+        holding_tasks(|tasks| {
+            // madsim has chosen this first task already.
+            let mut next = tasks.borrow_mut().take(|_| 0);
+            while main.strong_count() > 0 {
+                match next {
+                    Some(id) => self.take_turn(id, tasks, heap),
+                    None => {
+                        let alarm = heap.next_alarm().expect("no events, all tasks will block forever");
+                        heap.move_to(alarm.saturating_add(LATE));
+                    }
                 }
+                next = tasks.borrow_mut().take(|count| self.choose(count));
             }
-            next = with_tasks(|tasks| tasks.take(|count| self.numbers.borrow_mut().gen_range(0..count)));
-        }
+        });
         self.clear();
     }
 
+    /// One of so many tasks.
     #[inline]
-    fn take_turn(&self, id: TaskId, heap: &Heap) {
+    fn choose(&self, count: usize) -> usize {
+        let mut numbers = self.numbers.borrow_mut();
+        // Mostly there is one. Then the processor can begin its turn before the number is known.
+        if count == 1 { numbers.gen_range(0..1) } else { numbers.gen_range(0..count) }
+    }
+
+    #[inline]
+    fn take_turn(&self, id: TaskId, tasks: &RefCell<Tasks>, heap: &Heap) {
         let task = self.tasks.borrow()[id.place()].clone().expect("a task that is ready has not ended");
         let process = task.process.as_deref();
         if task.cancelled.get() || process.is_some_and(Process::is_dead) {
             self.end(&task);
         } else if process.is_some_and(|process| process.node.paused.get()) {
-            with_tasks(|tasks| tasks.hold(id));
+            tasks.borrow_mut().hold(id);
             return self.held.borrow_mut().push(task);
         } else if poll(&task).is_ready() {
             self.end(&task);
         } else {
-            with_tasks(|tasks| tasks.suspend(id));
+            tasks.borrow_mut().suspend(id);
         }
         let took = self.numbers.borrow_mut().gen_range(TURN);
         heap.move_to(heap.now().saturating_add(took));

@@ -1,11 +1,11 @@
-//! Values in the order of their deadlines. Cancelling one takes constant time: most timers are timeouts that never fire.
+//! Values in the order of their deadlines. Cancelling a late one takes constant time: most timers are timeouts that never fire.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// Deadlines within this time have a small heap of their own, ns: they would pass every timeout on their way to the top.
+/// Deadlines within this time are few and are kept sorted, ns. In the heap they would pass every timeout on their way to the top.
 const SOON: u64 = 20_000_000;
-/// Cancelled keys that may stay in the heaps, beyond two per slot.
+/// Cancelled keys that may stay in the heap, beyond two per slot.
 const SLACK: usize = 64;
 
 /// A timer's place: its deadline, then the order of insertion.
@@ -16,6 +16,9 @@ pub(super) struct Key(u128);
 const SLOT_BITS: u32 = 24;
 
 impl Key {
+    /// After all keys.
+    const NONE: Key = Key(u128::MAX);
+
     fn deadline(self) -> u64 {
         (self.0 >> 64) as u64
     }
@@ -35,8 +38,10 @@ type Slot<T> = Option<(u64, T)>;
 
 /// See the module.
 pub(super) struct Timers<T> {
-    /// What is due soon, and the rest. The top of each is never cancelled.
-    heaps: [BinaryHeap<Reverse<Key>>; 2],
+    /// What is due soon, latest first.
+    soon: Vec<Key>,
+    /// The rest. Its top is never cancelled.
+    later: BinaryHeap<Reverse<Key>>,
     slots: Vec<Slot<T>>,
     free: Vec<usize>,
     sequence: u64,
@@ -44,13 +49,22 @@ pub(super) struct Timers<T> {
 
 impl<T> Default for Timers<T> {
     fn default() -> Timers<T> {
-        Timers { heaps: Default::default(), slots: Vec::new(), free: Vec::new(), sequence: 0 }
+        Timers { soon: Vec::new(), later: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), sequence: 0 }
     }
 }
 
 impl<T> Timers<T> {
-    #[inline]
+    /// The value is written where the caller makes it: a copy would wait for the stores of its fields.
+    #[inline(always)]
     pub fn insert(&mut self, now: u64, deadline: u64, value: T) -> Key {
+        let key = self.schedule(now, deadline);
+        // The slot is free, so there is nothing to drop.
+        std::mem::forget(self.slots[key.slot()].replace((key.ticket(), value)));
+        key
+    }
+
+    #[inline(never)]
+    fn schedule(&mut self, now: u64, deadline: u64) -> Key {
         let slot = self.free.pop().unwrap_or_else(|| {
             assert!(self.slots.len() < 1 << SLOT_BITS, "over 16 million timers at once");
             self.slots.push(None);
@@ -58,8 +72,11 @@ impl<T> Timers<T> {
         });
         self.sequence += 1 << SLOT_BITS;
         let key = Key(u128::from(deadline) << 64 | u128::from(self.sequence | slot as u64));
-        self.slots[slot] = Some((key.ticket(), value));
-        self.heaps[usize::from(deadline.saturating_sub(now) > SOON)].push(Reverse(key));
+        if deadline.saturating_sub(now) > SOON {
+            self.later.push(Reverse(key));
+        } else {
+            self.soon.insert(self.soon.partition_point(|other| *other > key), key);
+        }
         key
     }
 
@@ -72,12 +89,14 @@ impl<T> Timers<T> {
     #[inline]
     pub fn remove(&mut self, key: Key) -> Option<T> {
         let removed = self.release(key)?;
-        for heap in 0..self.heaps.len() {
-            if self.heaps[heap].peek() == Some(&Reverse(key)) {
-                self.pop(heap);
-            } else if self.heaps[heap].len() > 2 * self.slots.len() + SLACK {
-                self.heaps[heap].retain(|key| value(&self.slots, key.0).is_some());
-            }
+        if self.later.peek() == Some(&Reverse(key)) {
+            self.pop_later();
+        } else if self.soon.first().is_some_and(|latest| key <= *latest)
+            && let Ok(place) = self.soon.binary_search_by(|other| key.cmp(other))
+        {
+            self.soon.remove(place);
+        } else if self.later.len() > 2 * self.slots.len() + SLACK {
+            self.later.retain(|key| value(&self.slots, key.0).is_some());
         }
         Some(removed)
     }
@@ -91,10 +110,10 @@ impl<T> Timers<T> {
     #[inline]
     pub fn pop_due(&mut self, now: u64) -> Option<T> {
         let key = self.first().filter(|key| key.deadline() <= now)?;
-        let heap = usize::from(self.heaps[0].peek() != Some(&Reverse(key)));
-        let value = self.release(key);
-        self.pop(heap);
-        value
+        if self.soon.pop_if(|first| *first == key).is_none() {
+            self.pop_later();
+        }
+        self.release(key)
     }
 
     /// Frees the slot of a timer that is still there.
@@ -105,17 +124,19 @@ impl<T> Timers<T> {
         Some(value)
     }
 
-    /// Takes the top off a heap, and the cancelled keys below it.
-    fn pop(&mut self, heap: usize) {
-        let heap = &mut self.heaps[heap];
-        heap.pop();
-        while heap.peek().is_some_and(|key| value(&self.slots, key.0).is_none()) {
-            heap.pop();
+    /// Takes the top off the heap, and the cancelled keys below it.
+    #[inline(never)]
+    fn pop_later(&mut self) {
+        self.later.pop();
+        while self.later.peek().is_some_and(|key| value(&self.slots, key.0).is_none()) {
+            self.later.pop();
         }
     }
 
+    #[inline]
     fn first(&self) -> Option<Key> {
-        self.heaps[0].peek().max(self.heaps[1].peek()).map(|key| key.0)
+        let later = self.later.peek().map_or(Key::NONE, |key| key.0);
+        Some(self.soon.last().map_or(later, |soon| later.min(*soon))).filter(|key| *key != Key::NONE)
     }
 }
 
@@ -159,7 +180,7 @@ mod tests {
             let key = timers.insert(0, 3 * SOON, "is cancelled");
             timers.remove(key);
         }
-        assert!(timers.heaps[1].len() <= 2 * timers.slots.len() + SLACK && timers.slots.len() == 2);
+        assert!(timers.later.len() <= 2 * timers.slots.len() + SLACK && timers.slots.len() == 2);
         assert_eq!(timers.pop_due(u64::MAX), Some("stays"));
     }
 }

@@ -46,6 +46,12 @@ pub(super) fn with_tasks<T>(change: impl FnOnce(&mut Tasks) -> T) -> T {
     TASKS.with_borrow_mut(change)
 }
 
+/// As [`with_tasks`], for a caller that looks at them again and again.
+#[inline]
+pub(super) fn holding_tasks(hold: impl FnOnce(&RefCell<Tasks>)) {
+    TASKS.with(hold);
+}
+
 impl Tasks {
     /// A new task, which is ready.
     pub fn add(&mut self) -> TaskId {
@@ -96,13 +102,11 @@ impl Tasks {
     #[inline]
     fn wake(&mut self, id: TaskId) {
         let Some((_, state)) = self.states.get_mut(id.place()).filter(|(known, _)| *known == id) else { return };
-        match state {
-            State::Waiting => {
-                *state = State::Ready;
-                self.queue.push(id);
-            }
-            State::Running => *state = State::Woken,
-            State::Ready | State::Woken | State::Ended => {}
+        if *state == State::Waiting {
+            *state = State::Ready;
+            self.queue.push(id);
+        } else if *state == State::Running {
+            *state = State::Woken;
         }
     }
 }

@@ -8,7 +8,7 @@ use std::task::{Context, Poll, Waker};
 
 use madsim::task::NodeId;
 use sorted::Map;
-use trace::{Event, EventId, EventKind, Name, Recorder, StopReason};
+use trace::{Event, EventId, EventKind, EventRanges, Name, Recorder, StopReason};
 
 use super::clock::NodeClock;
 use super::executor::{Executor, Handle};
@@ -128,7 +128,9 @@ impl Inner {
 
     fn wake_followers(&self) {
         self.is_followed.set(false);
-        self.followers.borrow_mut().drain(..).for_each(Waker::wake);
+        while let Some(follower) = self.followers.borrow_mut().pop() {
+            follower.wake();
+        }
     }
 
     /// Whether there are events that were not there at the last call. If not, the next one wakes the task.
@@ -352,6 +354,16 @@ impl World {
     /// As [`World::take_events`], and leaves what came after `last` for the next call.
     pub fn take_events_until(&self, last: EventId, into: &mut Vec<Event>) {
         self.0.recorder.borrow_mut().take_fresh_until(last, into);
+    }
+
+    /// As [`World::take_events`], with the events of a batch together.
+    pub fn take_ranges(&self, into: &mut EventRanges) {
+        self.0.recorder.borrow_mut().take_ranges(into);
+    }
+
+    /// As [`World::take_ranges`], and leaves the ranges that begin after `last` for the next call.
+    pub fn take_ranges_until(&self, last: EventId, into: &mut EventRanges) {
+        self.0.recorder.borrow_mut().take_ranges_until(last, into);
     }
 
     /// From now on no buggify mark fires: what must heal is left to heal.

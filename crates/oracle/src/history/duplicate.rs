@@ -69,16 +69,16 @@ impl Oracle for Duplicate {
             return;
         }
         let key = (*producer, *partition);
-        if !moment.world.has_formers() && self.seen.entry(key).or_default().take(moment.series) {
-            return findings.facts(moment.series.count());
+        if !moment.world.has_formers() && self.seen.entry(key).or_default().take(moment.range) {
+            return findings.facts(moment.range.count());
         }
         let is_former = |record: &Record| moment.world.is_former(*partition, record.sent);
-        for (event, offset, sequence) in moment.series.records() {
+        for (event, offset, sequence) in moment.range.records() {
             if moment.records.record(*producer, sequence).is_some_and(is_former) {
                 continue;
             }
             findings.fact();
-            let (before, first) = self.seen.entry(key).or_default().first(sequence, (offset, event.id));
+            let (before, first) = self.seen.entry(key).or_default().first(sequence, (offset, event));
             if before == offset {
                 continue;
             }
@@ -86,7 +86,7 @@ impl Oracle for Duplicate {
             let summary = format!(
                 "{partition}: {producer}'s record {sequence} was polled at offset {offset}, and before at offset {before}{why}"
             );
-            findings.raise(Charge::at(event, Some(*partition), kind, summary).proven_by([first]));
+            findings.raise(Charge::at(moment.event, Some(*partition), kind, summary).against(event).proven_by([first]));
         }
     }
 

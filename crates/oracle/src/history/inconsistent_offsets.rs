@@ -28,8 +28,7 @@ pub(crate) struct InconsistentOffsets {
 
 /// Remembers a read; returns an earlier one of another record.
 #[inline]
-fn read(values: &mut Sparse<Value>, offset: i64, value: Value) -> Option<Value> {
-    let known = values.slot(offset as u64);
+fn read(known: &mut Value, value: Value) -> Option<Value> {
     if known.producer.is_none() {
         *known = value;
     }
@@ -53,19 +52,22 @@ impl Oracle for InconsistentOffsets {
     }
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let EventKind::RecordPolled { partition, producer, .. } = &moment.event.kind else { return };
+        let EventKind::RecordPolled { partition, producer, offset, .. } = &moment.event.kind else { return };
         if moment.world.was_deleted(partition.topic) {
             return;
         }
-        findings.facts(moment.series.count());
+        findings.facts(moment.range.count());
         let values = self.values.entry(*partition).or_default();
-        for (event, offset, sequence) in moment.series.records() {
-            let value = Value { producer: Some(*producer), sequence, event: event.id };
-            if let Some(known) = read(values, offset, value) {
+        let mut records = moment.range.records();
+        values.visit(*offset as u64, moment.range.count() as u64, |slot| {
+            let (event, offset, sequence) = records.next().expect("as many as the range has");
+            let value = Value { producer: Some(*producer), sequence, event };
+            if let Some(known) = read(slot, value) {
                 let summary = describe(*partition, offset, &known, &value);
-                findings.raise(Charge::at(event, Some(*partition), "polled", summary).proven_by([known.event]));
+                let charge = Charge::at(moment.event, Some(*partition), "polled", summary);
+                findings.raise(charge.against(event).proven_by([known.event]));
             }
-        }
+        });
     }
 
     fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
@@ -74,7 +76,7 @@ impl Oracle for InconsistentOffsets {
             findings.facts(read.records.len());
             for (offset, producer, sequence) in &read.records {
                 let value = Value { producer: Some(*producer), sequence: *sequence, event: ending.end.last_event };
-                if let Some(known) = self::read(values, *offset, value) {
+                if let Some(known) = self::read(values.slot(*offset as u64), value) {
                     let summary = describe(read.partition, *offset, &known, &value);
                     let charge = Charge::late(ending.end, Some(read.partition), "read-at-end", summary);
                     findings.raise(charge.proven_by([known.event]));

@@ -23,8 +23,8 @@ impl Oracle for PollSkip {
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let EventKind::RecordPolled { partition, offset, .. } = &moment.event.kind else { return };
         let name = moment.event.node;
-        // Within a series each offset follows the one before.
-        findings.facts(moment.series.count() - 1);
+        // Within a range each offset follows the one before.
+        findings.facts(moment.range.count() - 1);
         let Some(position) = moment.position else { return };
         findings.fact();
         if *offset <= position.next {

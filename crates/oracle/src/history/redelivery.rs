@@ -31,15 +31,15 @@ impl Oracle for Redelivery {
             _ if moment.context.wants("redelivery") => "processed-again",
             _ => return,
         };
-        findings.facts(moment.series.count());
+        findings.facts(moment.range.count());
         let bit = moment.records.bit_of(client);
         let is_done =
             |sequence| moment.records.record(*producer, sequence).is_some_and(|record| record.done & bit != 0);
-        for (event, offset, sequence) in moment.series.records().filter(|(_, _, sequence)| is_done(*sequence)) {
+        for (event, offset, sequence) in moment.range.records().filter(|(_, _, sequence)| is_done(*sequence)) {
             let summary = format!(
                 "{partition}: {client} does its work for {producer}'s record {sequence} at offset {offset}, which its group had done before"
             );
-            findings.raise(Charge::at(event, Some(*partition), kind, summary));
+            findings.raise(Charge::at(moment.event, Some(*partition), kind, summary).against(event));
         }
     }
 }

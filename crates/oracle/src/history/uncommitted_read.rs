@@ -34,7 +34,7 @@ impl Oracle for AbortedRead {
         let facts = |name: &Name| moment.context.clients.get(name);
         if facts(producer).is_some_and(|it| it.transactional) && facts(&event.node).is_some_and(|it| !it.read_committed)
         {
-            let done = moment.series.records().map(|(event, offset, _)| (offset, event.id, event.at));
+            let done = moment.range.records().map(|(id, offset, _)| (offset, id, event.at));
             self.done.entry((event.node, *partition)).or_default().extend(done);
         }
     }
@@ -75,13 +75,13 @@ fn check(moment: &Moment, wrong: Fate, (kind, words): (&str, &str), findings: &m
     if !moment.context.clients.get(&reader).is_some_and(|facts| facts.read_committed) {
         return;
     }
-    for (event, offset, sequence) in moment.series.records() {
+    for (event, offset, sequence) in moment.range.records() {
         let Some(fate) = moment.world.fate(*partition, offset) else { continue };
         findings.fact();
         if fate == wrong {
             let summary =
                 format!("{partition}: {reader} polled {producer}'s record {sequence} at offset {offset}, {words}");
-            findings.raise(Charge::at(event, Some(*partition), kind, summary));
+            findings.raise(Charge::at(moment.event, Some(*partition), kind, summary).against(event));
         }
     }
 }

@@ -39,13 +39,14 @@ impl Oracle for ClientContract {
             EventKind::RecordPolled { partition, offset, .. } => check_declared(moment, *partition, *offset, findings),
             EventKind::RecordAcked { partition, .. } => {
                 let Some(sender) = moment.records.senders.get(&event.node) else { return };
-                for (event, _, sequence) in moment.series.records() {
-                    check_outcome(event, *partition, sequence, sender.record(sequence), findings);
+                for (id, _, sequence) in moment.range.records() {
+                    check_outcome((event, id), *partition, sequence, sender.record(sequence), findings);
                 }
             }
             EventKind::RecordFailed { partition, sequence, .. }
             | EventKind::RecordUnknown { partition, sequence, .. } => {
-                check_outcome(event, *partition, *sequence, moment.records.record(event.node, *sequence), findings);
+                let record = moment.records.record(event.node, *sequence);
+                check_outcome((event, event.id), *partition, *sequence, record, findings);
             }
             EventKind::OffsetServed { partition, offset, client, .. } => {
                 let told = self.told.entry((*client, *partition)).or_default();
@@ -74,21 +75,28 @@ fn check_declared(moment: &Moment, partition: Partition, offset: i64, findings: 
     if !moment.records.knows(client) || moment.world.partition(partition).is_none() {
         return;
     }
-    findings.facts(moment.series.count());
+    findings.facts(moment.range.count());
     if moment.position.is_none() {
         let summary = format!("{partition}: {client} polled offset {offset} and never said where it begins");
         findings.raise(Charge::at(moment.event, Some(partition), "undeclared-position", summary));
     }
 }
 
+/// `id` is an event of the range that begins with `event`.
 #[inline]
-fn check_outcome(event: &Event, partition: Partition, sequence: u64, record: Option<&Record>, findings: &mut Findings) {
+fn check_outcome(
+    (event, id): (&Event, EventId),
+    partition: Partition,
+    sequence: u64,
+    record: Option<&Record>,
+    findings: &mut Findings,
+) {
     let producer = event.node;
     let Some(record) = record else { return };
     findings.fact();
     if record.outcome != Outcome::Pending {
         let summary = format!("{partition}: {producer} was told a second time what became of its record {sequence}");
-        let charge = Charge::at(event, Some(partition), "resolved-twice", summary);
+        let charge = Charge::at(event, Some(partition), "resolved-twice", summary).against(id);
         findings.raise(charge.proven_by([record.sent, record.resolved]));
     }
 }

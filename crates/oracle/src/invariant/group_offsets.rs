@@ -325,11 +325,11 @@ impl GroupOffsets {
 
     /// Follows what a member of a group is given.
     fn follow(&mut self, moment: &Moment) {
-        let event = moment.series.last();
+        let event = moment.event;
         match &event.kind {
             EventKind::RecordPolled { partition, offset, .. } => {
                 let Some(reach) = self.reaches.get_mut(&(event.node, *partition)) else { return };
-                reach.next = offset.saturating_add(1);
+                reach.next = moment.range.end(*offset);
                 reach.furthest = reach.furthest.max(reach.next);
                 (reach.polled_at, reach.acked, reach.failed) = (event.at, None, false);
             }

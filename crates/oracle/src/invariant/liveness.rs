@@ -58,8 +58,8 @@ impl Oracle for Liveness {
 
     fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
         let event = moment.event;
-        self.outages.observe(moment.series, (moment.world, moment.records), moment.context, findings);
-        self.progress.observe(moment.series.last());
+        self.outages.observe(moment.range, (moment.world, moment.records), moment.context, findings);
+        self.progress.observe(moment.range);
         let deadline = |settle: u64| settle.saturating_add(moment.context.bounds.liveness());
         let is_due = !self.deadline_passed && moment.world.settle_at.is_some_and(|settle| event.at >= deadline(settle));
         if is_due || Traffic::of(&event.kind).is_none() {
@@ -276,11 +276,11 @@ impl Liveness {
         event: &Event,
         findings: &mut Findings,
     ) {
-        for (name, sender) in records.senders.iter() {
+        records.senders.values().for_each(|sender| findings.facts(sender.sent));
+        for (name, sender) in records.senders.iter().filter(|(_, sender)| sender.pending > 0) {
             let mut held_up: Map<Partition, bool> = Map::new();
             let mut left: Vec<(u64, &Record)> = Vec::new();
-            for (sequence, record) in sender.records.iter().filter(|(_, record)| record.outcome != Outcome::Unsent) {
-                findings.fact();
+            for (sequence, record) in sender.records.iter() {
                 let pending = record.outcome == Outcome::Pending && record.sent > sender.died();
                 let partition = records.partition(record.partition);
                 let is_late =

@@ -6,7 +6,7 @@
 //! How long it may take after that is bounded here: requests that were lost before must time out first.
 
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, Name, Partition, Phase, QuorumRole, Series, ZabRole, broker_id};
+use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, QuorumRole, ZabRole, broker_id};
 
 use super::former::holds_up;
 use crate::Context;
@@ -78,12 +78,12 @@ struct Change {
 impl Outages {
     pub fn observe(
         &mut self,
-        series: Series<'_>,
+        range: EventRange<'_>,
         (world, records): (&World, &Records),
         context: &Context,
         findings: &mut Findings,
     ) {
-        let event = series.first();
+        let event = range.first();
         // Oracles see the world as it was before an event. What one instant changed, such as a thousand new partitions, is looked at once.
         if let Some(change) = self.changed.take_if(|change| change.at < event.at) {
             self.look(change, world, context);
@@ -98,7 +98,37 @@ impl Outages {
             }
             self.report(event, (world, records), context, findings);
         }
-        self.follow(series, context);
+        let client = event.node;
+        match &event.kind {
+            EventKind::RecordSent { partition, .. } => {
+                let progress = Since { at: event.at, event: event.id, reported: false };
+                let known = self.waiting.len();
+                let waiting = self.waiting.slot((client, *partition), || Waiting { pending: 0, progress, free: None });
+                if waiting.pending == 0 {
+                    waiting.progress = progress;
+                }
+                waiting.pending += 1;
+                if self.waiting.len() > known {
+                    self.change(event, Some(*partition));
+                }
+            }
+            EventKind::RecordAcked { partition, .. } => {
+                let progress = Since { at: event.at, event: range.last_id(), reported: false };
+                self.resolve(client, *partition, range.count(), Some(progress));
+            }
+            EventKind::RecordPolled { .. }
+            | EventKind::RecordProcessed { .. }
+            | EventKind::Appended { .. }
+            | EventKind::HighWatermarkMoved { .. }
+            | EventKind::ProduceAcked { .. }
+            | EventKind::Served { .. } => {}
+            _ => self.observe_rare(event, context),
+        }
+    }
+
+    #[inline(never)]
+    fn observe_rare(&mut self, event: &Event, context: &Context) {
+        self.follow(event, context);
         match effect(&event.kind) {
             Effect::None => {}
             Effect::On(partition) => self.change(event, Some(partition)),
@@ -106,6 +136,7 @@ impl Outages {
         }
     }
 
+    #[inline(never)]
     fn change(&mut self, event: &Event, partition: Option<Partition>) {
         let before = self.changed.take().map_or(Some(Set::new()), |change| change.only);
         let only = before.zip(partition).map(|(mut only, partition)| {
@@ -115,8 +146,7 @@ impl Outages {
         self.changed = Some(Change { at: event.at, event: event.id, only });
     }
 
-    fn follow(&mut self, series: Series<'_>, context: &Context) {
-        let event = series.last();
+    fn follow(&mut self, event: &Event, context: &Context) {
         let client = event.node;
         match &event.kind {
             EventKind::ZabRoleChanged { role, .. } => drop(self.members.insert(client, *role)),
@@ -138,22 +168,6 @@ impl Outages {
                     *role = ZabRole::Looking;
                 }
                 self.waiting.retain(|(name, _), _| *name != client);
-            }
-            EventKind::RecordSent { partition, .. } => {
-                let progress = Since { at: event.at, event: event.id, reported: false };
-                let known = self.waiting.len();
-                let waiting = self.waiting.slot((client, *partition), || Waiting { pending: 0, progress, free: None });
-                if waiting.pending == 0 {
-                    waiting.progress = progress;
-                }
-                waiting.pending += 1;
-                if self.waiting.len() > known {
-                    self.change(event, Some(*partition));
-                }
-            }
-            EventKind::RecordAcked { partition, .. } => {
-                let progress = Since { at: event.at, event: event.id, reported: false };
-                self.resolve(client, *partition, series.count(), Some(progress));
             }
             EventKind::ProduceRefused { partition, .. } => {
                 self.refused.insert(*partition, (event.at, event.id));

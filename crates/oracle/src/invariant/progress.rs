@@ -3,7 +3,7 @@
 //! One that stands still sends nothing, so no record of its is missing: only its silence shows that its buffer leaked, or that it waits
 //! for what never comes. (A consumer that stands still lags, which liveness sees by itself.)
 
-use trace::{Event, EventId, EventKind, Name};
+use trace::{Event, EventId, EventKind, EventRange, Name};
 
 use crate::Context;
 use crate::finding::{Charge, Findings};
@@ -18,9 +18,10 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    pub fn observe(&mut self, event: &Event) {
+    pub fn observe(&mut self, range: EventRange<'_>) {
+        let event = range.first();
         if let EventKind::RecordAcked { .. } = event.kind {
-            self.acked.insert(event.node, (event.at, event.id));
+            self.acked.insert(event.node, (event.at, range.last_id()));
         }
     }
 

@@ -6,7 +6,7 @@
 mod events;
 mod groups;
 mod quorum;
-mod series;
+mod ranges;
 mod transactions;
 
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition};

@@ -108,7 +108,7 @@ pub struct RecordView<'a> {
 impl<'a> RecordView<'a> {
     #[inline(always)]
     fn read(batch: &BatchHeader, body: &'a Bytes, rest: &mut Cursor<'a>) -> Result<RecordView<'a>, BatchError> {
-        let length = usize::try_from(rest.varint()?).map_err(|_| BatchError::Records("negative length"))?;
+        let length = natural(rest, "negative length")?;
         let end = rest.0.len().checked_sub(length).ok_or(BatchError::Records("record beyond its batch"))?;
         let _attributes = rest.take(1)?;
         let (timestamp_delta, offset_delta) = (rest.varlong()?, rest.varint()?);
@@ -179,10 +179,19 @@ impl<'a> RecordView<'a> {
 
 type BorrowedHeader<'a> = (&'a [u8], Option<&'a [u8]>);
 
+/// Reads a length or a count.
+#[inline(always)]
+fn natural(rest: &mut Cursor<'_>, if_negative: &'static str) -> Result<usize, BatchError> {
+    match rest.short_length() {
+        Some(length) => Ok(length),
+        None => usize::try_from(rest.varint()?).map_err(|_| BatchError::Records(if_negative)),
+    }
+}
+
 /// Checks a record's headers; returns their bytes, and the last of them.
 #[inline(always)]
 fn headers<'a>(rest: &mut Cursor<'a>) -> Result<(Cursor<'a>, Option<BorrowedHeader<'a>>), BatchError> {
-    let count = usize::try_from(rest.varint()?).map_err(|_| BatchError::Records("negative header count"))?;
+    let count = natural(rest, "negative header count")?;
     let all = rest.0;
     // A header takes at least two bytes.
     if count > all.len() / 2 {

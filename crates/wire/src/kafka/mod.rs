@@ -11,6 +11,7 @@ mod error;
 mod frame;
 mod guard;
 mod names;
+mod plain;
 pub mod versions;
 
 pub use apis::{Api, Request, Response};

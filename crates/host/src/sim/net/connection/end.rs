@@ -116,7 +116,7 @@ impl End {
         if let Some(Arrived { bytes, info, sent }) = end.queue.pop_front() {
             end.queued_bytes -= bytes.len();
             let info = FrameInfo { peer: connection.name(1 - side), ..info };
-            let cause = world.record(process.node.name, sent, EventKind::FrameDelivered(info));
+            let cause = world.record_with(process.node.name, sent, || EventKind::FrameDelivered(info));
             end.last = cause;
             connection.taken(world, state, 1 - side);
             return Poll::Ready(Ok(Frame { bytes, cause }));

@@ -24,7 +24,7 @@ impl Connection {
     ) -> EventId {
         let name = self.name(side);
         let info = self.info(world, state, side, &frame);
-        let sent = world.record(name, cause, EventKind::FrameSent(info));
+        let sent = world.record_with(name, cause, || EventKind::FrameSent(info));
         state.ends[side].last = sent;
         let caught = world.net.caught(name, &info);
         let pipe = &mut state.pipes[side];
