@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::{Event, EventId, EventKind, Name, Partition, Text};
+use crate::{Event, EventId, EventKind, Name, Partition};
 
 /// One event of any kind, or several that say the same of neighbouring records: that they were acknowledged, polled or processed.
 ///
@@ -103,14 +103,12 @@ pub struct EventRanges {
     /// The first event of each. The ids that are left out between two are the members of the former.
     pub(crate) firsts: Vec<Event>,
     pub(crate) members: Vec<Member>,
-    /// Whether any event may own memory. Most do not, and then none has to be read again to drop it.
-    own_memory: bool,
 }
 
 /// Each event is a range of its own.
 impl From<Vec<Event>> for EventRanges {
     fn from(events: Vec<Event>) -> EventRanges {
-        EventRanges { firsts: events, members: Vec::new(), own_memory: true }
+        EventRanges { firsts: events, members: Vec::new() }
     }
 }
 
@@ -145,7 +143,6 @@ impl EventRanges {
         let (firsts, members) = taken.fold((0, 0), |(firsts, members), it| (firsts + 1, members + it.rest.len()));
         into.firsts.extend(self.firsts.drain(..firsts));
         into.members.extend(self.members.drain(..members));
-        into.own_memory = self.own_memory;
     }
 
     /// Makes each event a range of its own.
@@ -159,40 +156,14 @@ impl EventRanges {
     #[inline(always)]
     pub(crate) fn push(&mut self, event: impl FnOnce() -> Event) {
         // This way it is made in its place.
-        self.firsts.extend(std::iter::once_with(|| {
-            let event = event();
-            self.own_memory |= may_own_memory(&event.kind);
-            event
-        }));
+        self.firsts.extend(std::iter::once_with(event));
     }
 
     /// Drops all events.
     pub(crate) fn clear(&mut self) {
+        self.firsts.clear();
         self.members.clear();
-        if std::mem::take(&mut self.own_memory) {
-            self.firsts.clear();
-        } else {
-            std::mem::forget(self.firsts.drain(..));
-        }
     }
-}
-
-#[inline(always)]
-fn may_own_memory(kind: &EventKind) -> bool {
-    use EventKind as K;
-    !matches!(
-        kind,
-        K::RecordSent { text: Text(None), .. }
-            | K::RecordAcked { .. }
-            | K::RecordPolled { .. }
-            | K::RecordProcessed { .. }
-            | K::FrameSent(_)
-            | K::FrameDelivered(_)
-            | K::Appended { .. }
-            | K::HighWatermarkMoved { .. }
-            | K::ProduceAcked { .. }
-            | K::Served { .. }
-    )
 }
 
 /// Finds the events that continue a range.

@@ -118,10 +118,6 @@ impl<K> DelayedProduce<K> {
     /// Asks `fate` about each part still waiting, and returns those decided now with their error or `None` (no error).
     pub fn decide(&mut self, fate: impl Fn(&K) -> Option<ErrorCode>) -> Vec<(K, ErrorCode)> {
         let mut decided = Vec::new();
-        // Most changes decide nothing.
-        if self.waiting.iter().all(|part| fate(part).is_none()) {
-            return decided;
-        }
         for part in std::mem::take(&mut self.waiting) {
             match fate(&part) {
                 Some(error) => decided.push((part, error)),

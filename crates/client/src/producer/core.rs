@@ -224,7 +224,7 @@ impl ProducerCore {
     ) -> Result<Taken, (NotTaken, Pending)> {
         let size = record_size(record, &self.origins);
         let place = self.queue(partition);
-        let last = self.queues[place].lingering.and_then(|(id, _)| Some((id, self.batches.get_mut(&id)?)));
+        let last = self.queues[place].lingering.map(|(id, _)| (id, self.batches.get_mut(&id).expect("it is open")));
         let (id, batch) = match last.filter(|(_, batch)| batch.has_room(size)) {
             Some(last) => last,
             None => match self.begin_batch(place, size, now) {

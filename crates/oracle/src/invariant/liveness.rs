@@ -280,12 +280,11 @@ impl Liveness {
         for (name, sender) in records.senders.iter().filter(|(_, sender)| sender.pending > 0) {
             let mut held_up: Map<Partition, bool> = Map::new();
             let mut left: Vec<(u64, &Record)> = Vec::new();
-            for (sequence, record) in sender.records.iter() {
-                let pending = record.outcome == Outcome::Pending && record.sent > sender.died();
+            let is_pending = |record: &Record| record.outcome == Outcome::Pending && record.sent > sender.died();
+            for (sequence, record) in sender.records.iter().filter(|(_, record)| is_pending(record)) {
                 let partition = records.partition(record.partition);
-                let is_late =
-                    pending && *held_up.entry(partition).or_insert_with(|| holds_up(world, records, *name, partition));
-                if pending && !is_late && !self.excuses(world, context, partition, findings) {
+                let is_late = *held_up.entry(partition).or_insert_with(|| holds_up(world, records, *name, partition));
+                if !is_late && !self.excuses(world, context, partition, findings) {
                     left.push((sequence, record));
                 }
             }
