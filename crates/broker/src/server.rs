@@ -30,8 +30,8 @@ impl Service for Services {
         &self.partitions.local.host
     }
 
-    async fn handle(&self, context: Context, client_id: &str, request: Request) -> Handled {
-        apis::handle(self, context, client_id, request).await
+    fn handle(&self, context: Context, client_id: &str, request: Request) -> impl Future<Output = Handled> {
+        apis::handle(self, context, client_id, request)
     }
 
     fn answered(&self, follower: i32, sent: EventId) {

@@ -116,16 +116,16 @@ pub enum Handled {
 /// Handles a request of the client that calls itself `client_id`, which is perhaps empty. (It is not interned: a client may
 /// choose another one each time.)
 pub async fn handle(services: &Services, context: Context, client_id: &str, request: Request) -> Handled {
-    let local = &services.partitions.local;
-    local.threads.turn().await;
-    if let Request::Produce(request) = request {
-        let view = &services.partitions.view;
-        let allowance = services.usage.allowance(view, Flow::Produced, client_id, local.host.now());
-        return produce::handle(&services.transactions, allowance, context, request).await;
-    }
-    match answer(services, context, client_id, request).await {
-        Some(reply) => Handled::Answer(reply),
-        None => Handled::Close,
+    let Services { partitions, transactions, usage, fetch_sessions, .. } = services;
+    partitions.local.threads.turn().await;
+    let allowance = |flow| usage.allowance(&partitions.view, flow, client_id, partitions.local.host.now());
+    match request {
+        Request::Produce(request) => produce::handle(transactions, allowance(Flow::Produced), context, request).await,
+        Request::Fetch(request) => {
+            Handled::Answer(fetch::handle(partitions, fetch_sessions, allowance(Flow::Fetched), context, request).await)
+        }
+        // Boxed, so that each connection holds a small future.
+        other => Box::pin(answer(services, context, client_id, other)).await.map_or(Handled::Close, Handled::Answer),
     }
 }
 
@@ -154,15 +154,9 @@ pub async fn administer(topics: &Topics, context: Context, request: Request) -> 
 }
 
 async fn answer(services: &Services, context: Context, client_id: &str, request: Request) -> Option<Reply> {
-    let Services { partitions, groups, transactions, topics, producer_ids, loggers, usage, store, fetch_sessions } =
-        services;
+    let Services { partitions, groups, transactions, topics, producer_ids, loggers, store, .. } = services;
     let now = |response: Response| Some((response, context.cause));
     match request {
-        Request::Fetch(request) => {
-            let now = partitions.local.host.now();
-            let allowance = usage.allowance(&partitions.view, Flow::Fetched, client_id, now);
-            Some(fetch::handle(partitions, fetch_sessions, allowance, context, request).await)
-        }
         Request::ListOffsets(request) => Some(list_offsets::handle(partitions, context, &request)),
         Request::OffsetForLeaderEpoch(request) => now(offset_for_leader_epoch::handle(partitions, &request).into()),
         Request::DescribeLogDirs(request) => now(describe_log_dirs::handle(partitions, &request).into()),
@@ -233,7 +227,7 @@ async fn answer(services: &Services, context: Context, client_id: &str, request:
             let has_transactions_v2 = store.has_quorum() && partitions.local.settings.has_transactions_v2();
             now(api_versions::handle(context, store.has_quorum(), has_transactions_v2).into())
         }
-        Request::Produce(_) => unreachable!("handled where it may stay unanswered"),
+        Request::Produce(_) | Request::Fetch(_) => unreachable!("the caller handles these"),
         control => store.handle_control(context, control).await,
     }
 }
