@@ -1,7 +1,7 @@
 //! Loading, seeking, every layout and whole frames over a large synthetic trace.
 //!
 //! The number of events comes from `ODRADEK_BENCH_EVENTS` (default one million): `ODRADEK_BENCH_EVENTS=10000000 cargo bench
-//! -p odradek-visualizer-ui` shows the aims for large traces. `ODRADEK_BENCH_FRAMES=1` measures
+//! -p odradek-benches --bench visualizer` measures a large trace. `ODRADEK_BENCH_FRAMES=1` measures
 //! frames only, and `ODRADEK_BENCH_TRACE=FILE` those of a trace. What loading and frames cost is also printed in CPU time, which other
 //! programs on the machine do not change.
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::hint::black_box;
 
+use client::assignor::{Member, Strategy, assign};
 use criterion::{Criterion, criterion_group, criterion_main};
-use odradek_client::assignor::{Member, Strategy, assign};
 use trace::Name;
 
 const MEMBERS: usize = 100;

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 use host::Disk;
 use host::sim::{World, WorldOptions};
-use odradek_log::{Log, LogConfig};
+use log::{Log, LogConfig};
 use trace::EventId;
 use wire::batch::BatchBuilder;
 

@@ -10,8 +10,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use odradek_sim::{RunOptions, Verdict, run_plan};
 use scenario::{Plan, Scenario};
+use sim::{RunOptions, Verdict, run_plan};
 use trace::{Event, EventKind, GroupState, Mode, Name, Partition};
 
 const PARTITIONS: usize = 1_000;
