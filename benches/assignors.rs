@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::hint::black_box;
 
-use client::assignor::{Member, Strategy, assign};
+use assignor::{Member, Strategy, assign};
 use criterion::{Criterion, criterion_group, criterion_main};
 use trace::Name;
 

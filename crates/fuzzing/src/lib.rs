@@ -8,26 +8,26 @@
 
 extern crate wire as odradek_wire;
 
-#[path = "../../wire/tests/wire/admin_samples.rs"]
+#[path = "../../kafka/wire/tests/wire/admin_samples.rs"]
 mod admin_samples;
 mod batches;
 mod broker_core;
 pub mod change;
 mod frames;
-#[path = "../../wire/tests/wire/group_samples.rs"]
+#[path = "../../kafka/wire/tests/wire/group_samples.rs"]
 mod group_samples;
 mod jute;
-#[path = "../../wire/tests/wire/jute_samples.rs"]
+#[path = "../../kafka/wire/tests/wire/jute_samples.rs"]
 #[allow(dead_code, reason = "shared with the tests of wire")]
 mod jute_samples;
-#[path = "../../wire/tests/wire/quorum_samples.rs"]
+#[path = "../../kafka/wire/tests/wire/quorum_samples.rs"]
 mod quorum_samples;
-#[path = "../../wire/tests/wire/samples.rs"]
+#[path = "../../kafka/wire/tests/wire/samples.rs"]
 #[allow(dead_code, reason = "shared with the tests of wire")]
 mod samples;
 pub mod seeds;
 mod segment;
-#[path = "../../wire/tests/wire/transaction_samples.rs"]
+#[path = "../../kafka/wire/tests/wire/transaction_samples.rs"]
 mod transaction_samples;
 
 pub use batches::record_batches;

@@ -375,7 +375,7 @@ mod tests {
     #[test]
     fn a_panic_is_known_by_its_file_on_every_machine_and_after_every_edit() {
         for (message, file) in [
-            ("index out of range at crates/broker/src/fetcher.rs:381", "broker/src/fetcher.rs"),
+            ("index out of range at crates/kafka/broker/src/fetcher.rs:381", "broker/src/fetcher.rs"),
             ("stuck at 7 at /registry/src/index-1/tokio-1.4/src/task/mod.rs:9", "tokio-1.4/src/task/mod.rs"),
             ("no reason at an unknown place", "an unknown place"),
         ] {

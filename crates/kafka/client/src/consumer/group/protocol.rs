@@ -19,10 +19,10 @@ use wire::kafka::messages::{
 };
 use wire::kafka::{ErrorCode, GroupId, Request, StrBytes};
 
-use super::assignor::{Assignment, Member, Strategy};
 use super::membership::{Joined, Membership, Refusal};
 use crate::config::GroupConfig;
 use crate::network::topic_name;
+use assignor::{Assignment, Member, Strategy};
 
 const PROTOCOL_TYPE: &str = "consumer";
 

@@ -3,7 +3,6 @@
 //! [`assignor`] and [`membership`] decide; [`protocol`] and [`offsets`] translate to and from Kafka's messages; [`shell`] is the member's own
 //! task; [`handover`] and [`commits`] are what the application does inside its calls.
 
-pub mod assignor;
 mod commits;
 mod handover;
 mod membership;

@@ -8,9 +8,9 @@ use trace::Name;
 use wire::batch::Compression;
 
 use crate::backoff::Backoff;
-use crate::consumer::assignor::Strategy;
 use crate::error::ConfigError;
 use crate::hash::Partitioner;
+use assignor::Strategy;
 
 /// What every client has.
 #[derive(Clone, PartialEq, Eq, Debug)]

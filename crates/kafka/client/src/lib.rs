@@ -20,11 +20,12 @@ mod race;
 mod reader;
 
 pub use admin::{Admin, Description, NewTopic, PartitionDescription};
+pub use assignor;
 pub use config::{
     Acks, ClientConfig, ConsumerConfig, ConsumerFlaws, GroupConfig, Isolation, OffsetReset, ProducerConfig,
     ProducerFlaws,
 };
-pub use consumer::{CommitOffset, Consumer, GroupMetadata, Polled, PolledRecord, Receipt, assignor};
+pub use consumer::{CommitOffset, Consumer, GroupMetadata, Polled, PolledRecord, Receipt};
 pub use error::{ClientError, CommitError, ConfigError, ConsumerError, GroupError, SendError, TransactionError};
 pub use hash::{Partitioner, key_hash, partition_for_key};
 pub use offsets::OffsetSpec;

@@ -20,7 +20,7 @@ use wire::batch::RecordView;
 
 use self::completed::Step;
 use self::fetcher::Notice;
-pub use self::group::{CommitOffset, Polled, assignor};
+pub use self::group::{CommitOffset, Polled};
 use self::group::{Group, Pattern};
 use self::position::{Moved, PartitionState};
 pub(crate) use self::position::{Remedy, remedy};

@@ -11,13 +11,13 @@ use trace::{EventKind, Name, Partition};
 use wire::kafka::{ErrorCode, Response};
 
 use super::super::{PolledRecord, Shared};
-use super::assignor::{Assignment, assign};
 use super::membership::{Refusal, Step};
 use super::protocol::{assigned, join_request, joined, sync_request};
 use super::shell::{About, Group, Refused};
 use crate::error::GroupError;
 use crate::network::Reply;
 use crate::race::race;
+use assignor::{Assignment, assign};
 
 /// What a poll of a group's member came to.
 #[derive(Clone, PartialEq, Eq, Debug)]

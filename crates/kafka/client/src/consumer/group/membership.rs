@@ -6,10 +6,10 @@ use sorted::{Map, Set};
 use trace::{EventId, Name, Partition};
 use wire::kafka::ErrorCode;
 
-use super::assignor::{Member, Strategy};
 use crate::backoff::Backoff;
 use crate::config::GroupConfig;
 use crate::error::{CommitError, GroupError};
+use assignor::{Member, Strategy};
 
 /// What the application's thread must do, inside a poll.
 #[derive(Clone, PartialEq, Eq, Debug)]
