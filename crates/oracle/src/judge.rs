@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use sorted::Set;
-use trace::{Event, EventKind, EventRange, Partition, Series};
+use trace::{Event, EventKind, EventRange, Partition};
 
 use crate::fates::{self, FateRow};
 use crate::finding::{Findings, Ledger};
@@ -268,11 +268,6 @@ impl Judge {
     /// Judges the next event of the run; what it violates is pushed onto `findings`.
     pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
         self.observe_range(EventRange::of(event), findings);
-    }
-
-    /// Judges the events of a series one by one.
-    pub fn observe_series(&mut self, series: Series<'_>, findings: &mut Vec<Finding>) {
-        series.events().iter().for_each(|event| self.observe(event, findings));
     }
 
     /// Judges the next events together. It finds what [`Judge::observe`] would find one by one, in the order of the oracles.

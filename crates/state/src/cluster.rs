@@ -2,7 +2,7 @@
 
 use sorted::Map;
 use trace::{
-    BrokerList, Event, EventId, EventKind, EventRange, Name, Partition, Phase, QuorumRole, Series, StopReason, ZabRole,
+    BrokerList, Event, EventId, EventKind, EventRange, Name, Partition, Phase, QuorumRole, StopReason, ZabRole,
     broker_id, broker_name,
 };
 
@@ -238,11 +238,6 @@ impl ClusterState {
     /// Folds one event. Events must come in order.
     pub fn apply(&mut self, event: &Event) {
         self.apply_range(EventRange::of(event));
-    }
-
-    /// Folds the events of a series one by one.
-    pub fn apply_series(&mut self, series: Series<'_>) {
-        series.events().iter().for_each(|event| self.apply(event));
     }
 
     /// Folds the events of a range, as [`ClusterState::apply`] would one by one.

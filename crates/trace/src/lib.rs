@@ -12,7 +12,6 @@ mod line;
 mod name;
 mod range;
 mod recorder;
-mod series;
 
 pub use event::{BrokerList, Event, EventId, Partition, broker_id, broker_name};
 pub use file::{Header, LINE_LIMIT, SCHEMA_VERSION, TraceError, TraceReader, TraceWriter, lines_of};
@@ -24,4 +23,3 @@ pub use kind::{
 pub use name::Name;
 pub use range::{EventRange, EventRanges};
 pub use recorder::{Mode, Recorder};
-pub use series::Series;

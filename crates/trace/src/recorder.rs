@@ -125,11 +125,6 @@ impl Recorder {
         into.extend(self.fresh.firsts.drain(..count));
     }
 
-    /// Whether somebody should call [`Recorder::take_fresh`].
-    pub fn has_fresh(&self) -> bool {
-        !self.fresh.is_empty()
-    }
-
     /// The fingerprint so far; the run's end folds in disks and the last random number.
     pub fn fingerprint_mut(&mut self) -> &mut Fingerprint {
         &mut self.fingerprint

@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use state::ClusterState;
-use trace::{EventId, EventKind, EventRanges, Mode, Name, Recorder, Series};
+use trace::{EventId, EventKind, EventRanges, Mode, Name, Recorder};
 
 use super::{PRODUCER, Story, email};
 use crate::{ClientKind, Finding, Judge, SLUGS};
@@ -54,12 +54,11 @@ fn judged_by_range(story: &Story) -> String {
     })
 }
 
-/// A series is judged event by event.
 fn judged_one_by_one(story: &Story) -> String {
     judged(story, |judge, state, findings| {
-        for series in Series::split(&story.events) {
-            judge.observe_series(series, findings);
-            state.apply_series(series);
+        for event in &story.events {
+            judge.observe(event, findings);
+            state.apply(event);
         }
     })
 }

@@ -171,10 +171,6 @@ macro_rules! settings {
                 match name { $($name => <$type as Value>::text(&self.$field),)* _ => None }
             }
 
-            /// What a setting's value is; none if there is no such setting.
-            pub fn value_type(name: &str) -> Option<ValueType> {
-                match name { $($name => Some(<$type as Value>::TYPE),)* _ => None }
-            }
 
             fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
                 match name {

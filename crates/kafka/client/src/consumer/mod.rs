@@ -387,18 +387,6 @@ impl Consumer {
         partitions.iter().filter_map(|(partition, state)| Some((*partition, state.error()?))).collect()
     }
 
-    /// The log start of these partitions.
-    ///
-    /// # Errors
-    /// If it is not known after `timeout`, or a broker refuses.
-    pub async fn beginning_offsets(
-        &self,
-        partitions: &[Partition],
-        timeout: Duration,
-    ) -> Result<BTreeMap<Partition, i64>, ClientError> {
-        self.offsets(partitions, OffsetSpec::Earliest, timeout).await
-    }
-
     /// The end of what may be read of these partitions.
     ///
     /// # Errors
