@@ -7,13 +7,6 @@ use scenario::{Scenario, Scope};
 use crate::support::file;
 
 #[test]
-fn the_flaws_that_scenarios_may_switch_on_are_those_of_the_broker() {
-    let offered: BTreeSet<&str> = scenario::FLAWS.iter().filter(|it| it.implemented).map(|it| it.name).collect();
-    let built: BTreeSet<&str> = broker::Flaw::ALL.iter().map(|flaw| flaw.name()).collect();
-    assert_eq!(offered, built);
-}
-
-#[test]
 fn the_oracles_that_scenarios_may_name_are_those_that_judge() {
     let offered: BTreeSet<&str> = scenario::ORACLES.iter().filter(|it| it.implemented).map(|it| it.slug).collect();
     let built: BTreeSet<&str> = oracle::SLUGS.into_iter().collect();

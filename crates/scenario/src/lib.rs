@@ -53,6 +53,7 @@ mod warnings;
 mod write;
 mod write_errors;
 
+pub use self::flaws::{FLAWS, Flaw, flaw};
 pub use bounds::{Bound, Bounds};
 pub use buggify::{BUGGIFY, Buggify};
 pub use comparison::{Comparison, Metrics, Operator, Target};
@@ -62,7 +63,6 @@ pub use described::{DescribedCluster, scenario_of};
 pub use diagnostic::{Diagnostic, ScenarioError};
 pub use explain::{explain, explain_index, explain_nearest};
 pub use fault::{Direction, Fault, FaultKind, Keep, Trigger, Until};
-pub use flaws::{FLAWS, Flaw, flaw};
 pub use functions::{Argument, FUNCTIONS, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};

@@ -10,9 +10,9 @@ use sorted::Map;
 use trace::EventId;
 use uuid::Uuid;
 
+use crate::Flaws;
 use crate::config::own::configured;
 use crate::config::{BrokerConfig, Settings};
-use crate::flaws::Flaws;
 use crate::threads::Threads;
 
 /// The broker: its host, its name, its settings.

@@ -8,10 +8,10 @@ use wire::kafka::{Api, ErrorCode, ProducerId};
 
 use super::init_producer_id::{ProducerIds, next_id};
 use super::transactional::{as_understood, is_of_v2};
+use crate::Flaw;
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::ending::step;
 use crate::coordinator::transactions::table::Step;
-use crate::flaws::Flaw;
 use crate::metadata::store::Store;
 use crate::request::{Context, Reply};
 

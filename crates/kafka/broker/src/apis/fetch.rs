@@ -17,7 +17,7 @@ use wire::kafka::{BrokerId, ErrorCode, ProducerId};
 
 use super::allowance::Allowance;
 use super::fetch_sessions::{Place, Sessions, Told, Turn};
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::partitions::nearest::preferred_read_replica;
 use crate::partitions::purgatory::Found;
 use crate::partitions::replica::{Offsets, Replica};

@@ -7,7 +7,7 @@ use wire::kafka::messages::list_offsets_response::{ListOffsetsPartitionResponse,
 use wire::kafka::messages::{ListOffsetsRequest, ListOffsetsResponse};
 
 use super::fetch::READ_COMMITTED;
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::partitions::table::Partitions;
 use crate::request::{Context, Reply};
 use crate::util::{EARLIEST, LATEST, repeated};

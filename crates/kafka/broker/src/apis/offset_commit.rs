@@ -8,12 +8,12 @@ use wire::kafka::messages::offset_commit_request::OffsetCommitRequestPartition;
 use wire::kafka::messages::offset_commit_response::{OffsetCommitResponsePartition, OffsetCommitResponseTopic};
 use wire::kafka::messages::{OffsetCommitRequest, OffsetCommitResponse};
 
+use crate::Flaw;
 use crate::coordinator::groups::Groups;
 use crate::coordinator::groups::deciding::decide;
 use crate::coordinator::groups::offsets::{Committed, Staged};
 use crate::coordinator::groups::records::{LONGEST_TEXT, OffsetValue};
 use crate::coordinator::groups::write_offsets;
-use crate::flaws::Flaw;
 use crate::request::{Context, Reply};
 use crate::util::is_legal_topic;
 

@@ -11,9 +11,9 @@ use wire::kafka::messages::offset_fetch_response::{
 use wire::kafka::messages::{OffsetFetchRequest, OffsetFetchResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
+use crate::Flaw;
 use crate::coordinator::groups::Groups;
 use crate::coordinator::groups::records::OffsetValue;
-use crate::flaws::Flaw;
 use crate::request::{Context, Reply};
 use crate::util::{code, is_legal_topic, topic_name};
 

@@ -5,7 +5,7 @@ use wire::kafka::messages::offset_for_leader_epoch_request::OffsetForLeaderParti
 use wire::kafka::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use wire::kafka::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::partitions::table::Partitions;
 
 /// Answers for each partition asked: the largest epoch up to the one asked for, and its end.

@@ -10,7 +10,7 @@ use host::Address;
 use thiserror::Error;
 use wire::batch::Compression;
 
-use crate::flaws::Flaws;
+use crate::Flaws;
 
 /// KRaft's controllers are numbered from the next id on, so that none has the id of a broker.
 pub const BEFORE_CONTROLLERS: i32 = 3_000;

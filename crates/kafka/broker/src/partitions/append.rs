@@ -11,7 +11,7 @@ use wire::kafka::ErrorCode;
 
 use super::replica::{Replica, Role};
 use super::table::Partitions;
-use crate::flaws::Flaw;
+use crate::Flaw;
 
 /// What a produce request's batch became on the leader.
 #[derive(Clone, Copy, Debug)]

@@ -6,7 +6,7 @@ use std::cell::Cell;
 
 use host::Host;
 
-use crate::flaws::{Flaw, Flaws};
+use crate::{Flaw, Flaws};
 
 /// How many of a million starts draw it. A seed of the chaos set starts about five brokers, so one in a hundred fails.
 const PPM: u32 = 2_000;

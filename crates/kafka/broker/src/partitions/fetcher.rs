@@ -30,9 +30,9 @@ use super::replica_state;
 use super::retention;
 use super::table::Partitions;
 use super::throttle::Side;
+use crate::Flaw;
 use crate::config::milliseconds;
 use crate::fatal::FatalError;
-use crate::flaws::Flaw;
 use crate::rpc::Rpc;
 use crate::util::{EARLIEST, LATEST, topic_name};
 

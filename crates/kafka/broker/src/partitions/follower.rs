@@ -1,6 +1,6 @@
 //! A following replica: where to cut its log so that it is a prefix of its leader's.
 
-use crate::flaws::{Flaw, Flaws};
+use crate::{Flaw, Flaws};
 
 /// How a new follower begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -8,7 +8,7 @@ use trace::{EventId, Partition};
 
 use super::calm::Calm;
 use super::replica::Replica;
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::local::Local;
 
 /// How far a followed partition is with its leader.

@@ -8,7 +8,7 @@ use sorted::Map;
 
 use super::assignment::Assignment;
 use super::calm::Calm;
-use crate::flaws::{Flaw, Flaws};
+use crate::{Flaw, Flaws};
 
 /// How far one follower is, as its leader sees it.
 #[derive(Clone, Debug)]

@@ -11,9 +11,9 @@ use uuid::Uuid;
 
 use super::replica::Replica;
 use super::table::{DELETED, Partitions};
+use crate::Flaw;
 use crate::config::TopicSettings;
 use crate::fatal::FatalError;
-use crate::flaws::Flaw;
 
 /// What checkpoints said of the logs in all log directories.
 #[derive(Default)]

@@ -16,8 +16,8 @@ use super::assignment::{Assignment, check_leader_epoch};
 use super::calm::Calm;
 use super::leader::{Acknowledgement, IsrChange, Leader};
 use crate::config::TopicSettings;
-use crate::flaws::{Flaw, Flaws};
 use crate::util::broker_list;
+use crate::{Flaw, Flaws};
 
 /// What a replica does.
 pub(crate) enum Role {

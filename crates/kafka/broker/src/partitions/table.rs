@@ -19,9 +19,9 @@ use super::proposal::Proposal;
 use super::purgatory::Purgatory;
 use super::replica::{Replica, Role};
 use super::throttle::Throttles;
+use crate::Flaw;
 use crate::config::TopicSettings;
 use crate::fatal::FatalError;
-use crate::flaws::Flaw;
 use crate::local::Local;
 use crate::metadata::view::View;
 

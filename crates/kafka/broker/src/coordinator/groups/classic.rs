@@ -14,7 +14,7 @@ use super::offsets::Offsets;
 use super::protocol::{self, CONSUMER};
 use super::records::{GroupValue, OffsetValue};
 use super::turn::{Effect, JoinAnswer, JoinedMember, Replacement, SyncAnswer, Then, Turn};
-use crate::flaws::Flaw;
+use crate::Flaw;
 
 /// A group.
 #[derive(Clone, PartialEq, Debug)]

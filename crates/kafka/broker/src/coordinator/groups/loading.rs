@@ -17,8 +17,8 @@ use super::records::{GroupValue, Key, OffsetValue};
 use super::table::{Groups, Shard};
 use super::timers::{run_group_timers, run_offset_expiration};
 use super::turn::Turn;
+use crate::Flaw;
 use crate::coordinator::internal_topic;
-use crate::flaws::Flaw;
 use crate::partitions::replica::Replica;
 use crate::util::{OFFSETS_TOPIC, is_legal_topic};
 

@@ -11,7 +11,7 @@ use super::classic::Group;
 use super::member::Member;
 use super::protocol::CONSUMER;
 use super::turn::{Effect, JoinAnswer, Replacement, SyncAnswer, Then, Ticket, Turn};
-use crate::flaws::{Flaw, Flaws};
+use crate::{Flaw, Flaws};
 
 /// How long a new member may wait for its first generation: it cannot send heartbeats yet.
 const NEW_MEMBER_TIMEOUT: Duration = Duration::from_secs(5 * 60);

@@ -7,9 +7,9 @@ use wire::kafka::ErrorCode;
 
 use super::records::{GroupValue, Key, OffsetValue};
 use super::table::Groups;
+use crate::Flaw;
 use crate::config::milliseconds;
 use crate::coordinator::internal_topic::{self, Target};
-use crate::flaws::Flaw;
 use crate::partitions::append::Written;
 use crate::util::OFFSETS_TOPIC;
 

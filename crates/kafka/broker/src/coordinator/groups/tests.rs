@@ -14,7 +14,7 @@ use super::offsets::Committed;
 use super::records::OffsetValue;
 use super::requests::{Join, Leave, Sync};
 use super::turn::{Effect, JoinAnswer, Rules, SyncAnswer, Then, Ticket, Turn};
-use crate::flaws::{Flaw, Flaws};
+use crate::{Flaw, Flaws};
 
 struct Script {
     group: Group,

@@ -9,8 +9,8 @@ use trace::EventKind;
 use wire::kafka::ErrorCode;
 
 use super::records::GroupValue;
+use crate::Flaws;
 use crate::config::{Settings, milliseconds};
-use crate::flaws::Flaws;
 
 /// A request that waits for its group; the shell knows whose it is.
 pub type Ticket = u64;

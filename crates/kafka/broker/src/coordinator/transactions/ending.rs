@@ -13,10 +13,10 @@ use wire::kafka::{ErrorCode, ProducerId, Response};
 
 use super::table::{Step, Transactions};
 use super::transaction::{Phase, Producer, Transaction};
+use crate::Flaw;
 use crate::config::milliseconds;
 use crate::coordinator::groups::transactional;
 use crate::coordinator::internal_topic::await_replicas;
-use crate::flaws::Flaw;
 use crate::partitions::append::Entry;
 use crate::partitions::table::Partitions;
 use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC, by_topic, join_all, next_finished, topic_name};

@@ -14,7 +14,7 @@ use zookeeper::{CreateMode, ZkError};
 use super::alter_partition;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content};
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::partitions::proposal::Proposal;
 
 /// Before a write whose outcome is unknown is tried again.

@@ -10,8 +10,8 @@ use zookeeper::{ClientEvent, CreateMode, ZkError};
 use super::controller::event::Event;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, Registration};
+use crate::Flaw;
 use crate::fatal::FatalError;
-use crate::flaws::Flaw;
 
 /// Creates the registration in the current session. While the node of an earlier incarnation lives that fails: that session will
 /// expire, and no one else may delete its node (KAFKA-1387). Kafka's process ends then; with a supervisor it is back after a pause. The creating transaction's id becomes the

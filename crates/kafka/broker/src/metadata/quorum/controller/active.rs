@@ -12,8 +12,8 @@ use wire::metadata::MetadataRecord;
 
 use super::decisions::Decisions;
 use super::narration::narrate;
+use crate::Flaws;
 use crate::config::{Settings, milliseconds};
-use crate::flaws::Flaws;
 use crate::metadata::quorum::image::Image;
 use crate::metadata::quorum::journal::Journal;
 use crate::metadata::quorum::publish::show;

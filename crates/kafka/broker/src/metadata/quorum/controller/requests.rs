@@ -13,7 +13,7 @@ use wire::kafka::{BrokerId, ErrorCode, ProducerId, Request};
 use super::active::Controller;
 use super::decisions::Decisions;
 use super::decisions::brokers::{Applicant, Heartbeat};
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::metadata::election::WantedIsr;
 use crate::metadata::quorum::image::Stored;
 use crate::metadata::quorum::whereabouts;

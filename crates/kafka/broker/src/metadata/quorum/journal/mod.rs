@@ -21,7 +21,7 @@ use super::snapshot::{self, Snapshot};
 use super::stored;
 use crate::config::{Settings, milliseconds};
 use crate::fatal::FatalError;
-use crate::flaws::{Flaw, Flaws};
+use crate::{Flaw, Flaws};
 
 /// The log's topic.
 pub const TOPIC: &str = "__cluster_metadata";

@@ -2,7 +2,7 @@
 
 use wire::kafka::ErrorCode;
 
-use crate::flaws::{Flaw, Flaws};
+use crate::{Flaw, Flaws};
 
 /// Lets control requests pass, except those of an older controller than one that passed before.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

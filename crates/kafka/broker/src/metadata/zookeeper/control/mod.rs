@@ -11,7 +11,7 @@ use trace::{EventId, EventKind, Name};
 use wire::kafka::{ErrorCode, Request};
 
 use super::shared::ZooKeeper;
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::framing::api_name;
 use crate::request::{Context, Reply};
 

@@ -11,7 +11,7 @@ use super::channels::Channels;
 use super::event::AlteredIsr;
 use super::requests::Batch;
 use super::store::{Lost, Store, Write};
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::metadata::election::{self, LeaderAndIsr, WantedIsr};
 use crate::metadata::image::{Image, Occasion, Topic};
 use crate::metadata::reassignment::Placement;

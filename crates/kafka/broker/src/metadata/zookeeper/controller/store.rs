@@ -10,7 +10,7 @@ use sorted::Map;
 use trace::{EventId, Partition};
 use zookeeper::{CreateMode, Op, OpResult, Reply, ZkError};
 
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::metadata::election::LeaderAndIsr;
 use crate::metadata::image::LiveBroker;
 use crate::metadata::reassignment::Placement;

@@ -10,8 +10,8 @@ use wire::metadata::{MetadataRecord, RegisterBroker};
 
 use super::partitions::Occasion;
 use super::{Decisions, Records};
+use crate::Flaw;
 use crate::config::milliseconds;
-use crate::flaws::Flaw;
 use crate::metadata::quorum::image::{NO_LEADER, Stored};
 
 /// A broker's process wants to take part.

@@ -17,8 +17,8 @@ use wire::metadata::MetadataRecord;
 
 use self::brokers::Session;
 pub use self::topics::keeps_min_isr;
+use crate::Flaws;
 use crate::config::Settings;
-use crate::flaws::Flaws;
 use crate::metadata::quorum::image::Image;
 
 type Records = Vec<MetadataRecord>;

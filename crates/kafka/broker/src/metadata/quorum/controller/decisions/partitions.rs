@@ -5,8 +5,8 @@ use wire::kafka::ErrorCode;
 use wire::metadata::{MetadataRecord, PartitionChange};
 
 use super::{Decisions, Records};
+use crate::Flaw;
 use crate::config::{Settings, TopicSettings};
-use crate::flaws::Flaw;
 use crate::metadata::election::WantedIsr;
 use crate::metadata::quorum::election::{self, Circumstances, Election};
 use crate::metadata::quorum::image::{NO_LEADER, Stored};

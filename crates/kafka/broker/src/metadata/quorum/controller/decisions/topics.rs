@@ -5,7 +5,7 @@ use wire::kafka::ErrorCode;
 use wire::metadata::{MetadataRecord, Partition, PartitionChange};
 
 use super::{Decisions, Records};
-use crate::flaws::Flaw;
+use crate::Flaw;
 use crate::metadata::quorum::image::{quota, setting};
 use crate::metadata::quotas::{Changes, Entity};
 use crate::metadata::store::{Assigned, NewTopic, Own, Owner};
