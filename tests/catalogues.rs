@@ -7,10 +7,11 @@ use scenario::{Scenario, Scope};
 use crate::support::file;
 
 #[test]
-fn the_oracles_that_scenarios_may_name_are_those_that_judge() {
-    let offered: BTreeSet<&str> = scenario::ORACLES.iter().filter(|it| it.implemented).map(|it| it.slug).collect();
-    let built: BTreeSet<&str> = oracle::SLUGS.into_iter().collect();
-    assert_eq!(offered, built);
+fn a_hold_can_name_exactly_the_kafka_apis_that_the_broker_serves() {
+    let is_kafka = |name: &&str| name.starts_with(char::is_uppercase);
+    let offered: BTreeSet<&str> = scenario::APIS.iter().copied().filter(is_kafka).collect();
+    let served: BTreeSet<&str> = wire::kafka::Api::ALL.iter().map(|api| api.name()).collect();
+    assert_eq!(offered, served);
 }
 
 #[test]

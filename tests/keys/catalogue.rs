@@ -58,11 +58,11 @@ impl Key {
 
 /// Every key that the reader accepts.
 pub fn keys() -> Vec<Key> {
-    let of_tables = scenario::keys().filter(|key| key.implemented()).map(|key| {
+    let of_tables = scenario::keys().map(|key| {
         let section = if key.table.is_empty() { "scenario" } else { key.table };
         Key { group: Group::Table, section, table: key.table, name: key.name }
     });
-    let of_faults = scenario::FAULTS.iter().filter(|form| form.implemented()).flat_map(|form| {
+    let of_faults = scenario::FAULTS.iter().flat_map(|form| {
         form.parameters.iter().map(|it| Key { group: Group::Fault, section: form.name, table: "fault", name: it.name })
     });
     let settings = scenario::settings().filter(|setting| setting.implemented()).map(Key::of_setting);

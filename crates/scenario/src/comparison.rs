@@ -3,9 +3,10 @@
 use std::fmt;
 
 use crate::diagnostic::unknown;
-use crate::functions::{Argument, FUNCTIONS, Function, Unit};
+use crate::functions::{Argument, Function, Unit};
 use crate::syntax::Call;
-use crate::{BUGGIFY, Duration, MARKS, Problem};
+use crate::system::of_every_system;
+use crate::{Duration, Problem};
 
 /// `FUNCTION(ARGUMENT) OPERATOR VALUE`, evaluated by [`Comparison::holds`].
 #[derive(Clone, Debug, PartialEq)]
@@ -177,8 +178,8 @@ impl Comparison {
 
 /// The function, and what it is applied to. A mark alone stands for `reached(MARK)`.
 fn measured(call: &Call) -> Result<(&'static Function, Target), Problem> {
-    let functions = || FUNCTIONS.iter().map(|function| function.name);
-    if let Some(function) = FUNCTIONS.iter().find(|function| function.name == call.name) {
+    let functions = || of_every_system(|it| it.functions).map(|function| function.name);
+    if let Some(function) = of_every_system(|it| it.functions).find(|function| function.name == call.name) {
         return Ok((function, target(function, call)?));
     }
     if call.called {
@@ -186,17 +187,22 @@ fn measured(call: &Call) -> Result<(&'static Function, Target), Problem> {
     }
     match is_mark(&call.name) {
         true => Ok((reached(), Target::Name(call.name.clone()))),
-        false => Err(unknown("function or mark", &call.name, functions().chain(MARKS.iter().map(|mark| mark.slug)))),
+        false => Err(unknown(
+            "function or mark",
+            &call.name,
+            functions().chain(of_every_system(|it| it.marks).map(|mark| mark.slug)),
+        )),
     }
 }
 
 fn reached() -> &'static Function {
-    FUNCTIONS.iter().find(|function| function.argument == Argument::Mark).expect("the table has it")
+    of_every_system(|it| it.functions).find(|function| function.argument == Argument::Mark).expect("the table has it")
 }
 
 /// Whether a run can reach a mark of this name.
 pub(crate) fn is_mark(name: &str) -> bool {
-    MARKS.iter().any(|mark| mark.slug == name) || BUGGIFY.iter().any(|mark| mark.name == name)
+    of_every_system(|it| it.marks).any(|mark| mark.slug == name)
+        || of_every_system(|it| it.buggify).any(|mark| mark.name == name)
 }
 
 fn target(function: &'static Function, call: &Call) -> Result<Target, Problem> {

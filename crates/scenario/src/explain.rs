@@ -4,9 +4,10 @@ use std::fmt::Write;
 
 use crate::exits::EXITS;
 use crate::glossary::terms;
+use crate::system::of_every_system;
 use crate::{
-    ALLOWANCES, BUGGIFY, FAULTS, FLAWS, FUNCTIONS, Key, MARKS, ORACLES, SELECTORS, SERVICE_KEYS, Setting, TABLES,
-    TableForm, Unit, WRITE_ERRORS, fault_form, keys, keys_of, oracle, settings,
+    ALLOWANCES, FAULTS, Key, ORACLES, SERVICE_KEYS, Setting, TABLES, TableForm, Unit, WRITE_ERRORS, fault_form, keys,
+    keys_of, oracle, settings,
 };
 
 /// Every meaning of `word`: a term of the glossary, a table or key of a scenario, a fault kind or its parameter, a selector,
@@ -25,12 +26,11 @@ pub fn explain(word: &str) -> Option<String> {
     parts.extend(fault_form(word).map(|_| fault(word)));
     let stem = word.split('(').next().unwrap_or(word);
     parts.extend(
-        SELECTORS
-            .iter()
+        of_every_system(|it| it.selectors)
             .filter(|selector| selector.name == stem)
             .map(|selector| format!("{}: a selector\n  {}\n", selector.form, selector.meaning)),
     );
-    parts.extend(FUNCTIONS.iter().filter(|function| function.name == stem).map(|function| {
+    parts.extend(of_every_system(|it| it.functions).filter(|function| function.name == stem).map(|function| {
         let unit = unit(function.unit);
         format!(
             "{}: a function in conditions ({unit})\n  {}\n  Example: {}\n",
@@ -40,7 +40,7 @@ pub fn explain(word: &str) -> Option<String> {
     parts.extend(keys().filter(|key| key.name == word).map(key));
     parts.extend(parameter(word));
     parts.extend(settings().filter(|setting| setting.name == word).map(setting));
-    parts.extend(FLAWS.iter().filter(|flaw| flaw.name == word).map(|flaw| {
+    parts.extend(of_every_system(|it| it.flaws).filter(|flaw| flaw.name == word).map(|flaw| {
         let state = built(flaw.implemented);
         let reference = if flaw.reference.is_empty() { "from memory" } else { flaw.reference };
         format!(
@@ -59,10 +59,10 @@ pub fn explain(word: &str) -> Option<String> {
             .filter(|entry| entry.slug == word)
             .map(|entry| format!("{}: an anomaly that `expect.allow` may permit\n  {}\n", entry.slug, entry.meaning)),
     );
-    parts.extend(MARKS.iter().filter(|mark| mark.slug == word).map(|mark| {
+    parts.extend(of_every_system(|it| it.marks).filter(|mark| mark.slug == word).map(|mark| {
         format!("{}: a mark that `expect.sometimes` and conditions may name\n  {}\n", mark.slug, mark.meaning)
     }));
-    parts.extend(BUGGIFY.iter().filter(|mark| mark.name == word).map(|mark| {
+    parts.extend(of_every_system(|it| it.buggify).filter(|mark| mark.name == word).map(|mark| {
         format!("{}: a buggify mark, a rare path that a run may take often\n  {}\n", mark.name, mark.meaning)
     }));
     parts.extend(WRITE_ERRORS.iter().filter(|error| error.name == word).map(|error| {
@@ -96,13 +96,13 @@ pub fn explain_index() -> String {
     line("faults", FAULTS.iter().map(|form| form.name).collect());
     let parameters = FAULTS.iter().flat_map(|form| form.parameters).map(|parameter| parameter.name);
     line("parameters of faults", unique(parameters.collect()));
-    line("selectors", SELECTORS.iter().map(|selector| selector.name).collect());
-    line("conditions", FUNCTIONS.iter().map(|function| function.name).collect());
+    line("selectors", of_every_system(|it| it.selectors).map(|selector| selector.name).collect());
+    line("conditions", of_every_system(|it| it.functions).map(|function| function.name).collect());
     line("oracles", ORACLES.iter().map(|oracle| oracle.slug).collect());
     line("allowances", ALLOWANCES.iter().map(|entry| entry.slug).collect());
-    line("marks", MARKS.iter().map(|mark| mark.slug).collect());
-    line("buggify", BUGGIFY.iter().map(|mark| mark.name).collect());
-    line("flaws", FLAWS.iter().map(|flaw| flaw.name).collect());
+    line("marks", of_every_system(|it| it.marks).map(|mark| mark.slug).collect());
+    line("buggify", of_every_system(|it| it.buggify).map(|mark| mark.name).collect());
+    line("flaws", of_every_system(|it| it.flaws).map(|flaw| flaw.name).collect());
     line("errors", WRITE_ERRORS.iter().map(|error| error.name).collect());
     line("exits", EXITS.iter().map(|(name, _)| *name).collect());
     line("settings", unique(settings().map(|setting| setting.name).collect()));
@@ -136,17 +136,16 @@ const CATALOGUES: &[&str] = &[
 fn catalogue(name: &str) -> Option<String> {
     let rows: Vec<(String, String)> = match name {
         "glossary" => terms().map(|term| (term.names[0].into(), term.meaning.into())).collect(),
-        "scenario" => {
-            TABLES.iter().map(|table| (table.header.into(), about(table.implemented(), table.meaning))).collect()
-        }
+        "scenario" => TABLES.iter().map(|table| (table.header.into(), table.meaning.to_owned())).collect(),
         "services" => SERVICE_KEYS
             .iter()
             .map(|key| (format!("[[{}]] {} = {}", key.table, key.name, key.example), key.meaning.into()))
             .collect(),
-        "faults" => FAULTS.iter().map(|form| (form.name.into(), about(form.implemented(), form.meaning))).collect(),
-        "selectors" => SELECTORS.iter().map(|selector| (selector.form.into(), selector.meaning.into())).collect(),
-        "conditions" => FUNCTIONS
-            .iter()
+        "faults" => FAULTS.iter().map(|form| (form.name.into(), form.meaning.to_owned())).collect(),
+        "selectors" => {
+            of_every_system(|it| it.selectors).map(|selector| (selector.form.into(), selector.meaning.into())).collect()
+        }
+        "conditions" => of_every_system(|it| it.functions)
             .map(|function| (function.example.into(), format!("{} ({})", function.meaning, unit(function.unit))))
             .chain([("send-failed".into(), "Any mark: true once the run has reached it.".into()), joined()])
             .collect(),
@@ -160,10 +159,9 @@ fn catalogue(name: &str) -> Option<String> {
             })
             .collect(),
         "allowances" => ALLOWANCES.iter().map(|entry| (entry.slug.into(), entry.meaning.into())).collect(),
-        "marks" => MARKS.iter().map(|mark| (mark.slug.into(), mark.meaning.into())).collect(),
-        "buggify" => BUGGIFY.iter().map(|mark| (mark.name.into(), mark.meaning.into())).collect(),
-        "flaws" => FLAWS
-            .iter()
+        "marks" => of_every_system(|it| it.marks).map(|mark| (mark.slug.into(), mark.meaning.into())).collect(),
+        "buggify" => of_every_system(|it| it.buggify).map(|mark| (mark.name.into(), mark.meaning.into())).collect(),
+        "flaws" => of_every_system(|it| it.flaws)
             .map(|flaw| {
                 (format!("{} {}", flaw.number, flaw.name), format!("{}{}", flaw.meaning, dot(flaw.implemented)))
             })
@@ -196,14 +194,14 @@ fn aligned(rows: &[(String, String)]) -> String {
 
 /// A table of a scenario with all its keys.
 fn table(form: &TableForm) -> String {
-    let row = |key: &Key| (format!("  {} = {}", key.name, key.example), about(key.implemented(), key.meaning));
+    let row = |key: &Key| (format!("  {} = {}", key.name, key.example), key.meaning.to_owned());
     let rows: Vec<(String, String)> = keys_of(form.name).map(row).collect();
-    format!("{}: a table of a scenario\n  {}\n{}", form.header, about(form.implemented(), form.meaning), aligned(&rows))
+    format!("{}: a table of a scenario\n  {}\n{}", form.header, form.meaning, aligned(&rows))
 }
 
 fn key(key: &Key) -> String {
     let header = TABLES.iter().find(|table| table.name == key.table).map_or("", |table| table.header);
-    let (name, meaning) = (key.name, about(key.implemented(), key.meaning));
+    let (name, meaning) = (key.name, key.meaning);
     format!("{name}: a key of {header}\n  {meaning}\n  Example: {name} = {}\n", key.example)
 }
 
@@ -217,13 +215,9 @@ fn parameter(name: &str) -> Option<String> {
     (!rows.is_empty()).then(|| format!("{name}: a parameter of these faults\n{}", aligned(&rows)))
 }
 
-fn about(implemented: bool, meaning: &str) -> String {
-    format!("{meaning}{}", dot(implemented))
-}
-
 fn fault(name: &str) -> String {
     let form = fault_form(name).expect("the caller found it");
-    let mut out = format!("{}: a fault{}\n  {}\n", form.name, aside(form.implemented()), form.meaning);
+    let mut out = format!("{}: a fault\n  {}\n", form.name, form.meaning);
     for parameter in form.parameters {
         let needed = if parameter.required { "" } else { ", optional" };
         writeln!(out, "  {}: {}{needed}. {}", parameter.name, parameter.takes.words(), parameter.meaning)

@@ -26,20 +26,6 @@ pub struct Key {
     pub example: &'static str,
 }
 
-impl TableForm {
-    /// Whether it is built; one that is not is refused.
-    pub fn implemented(&self) -> bool {
-        crate::support::feature(self.name).is_none()
-    }
-}
-
-impl Key {
-    /// Whether it is built, with its table; one that is not is refused.
-    pub fn implemented(&self) -> bool {
-        [self.table, self.name].iter().all(|part| crate::support::feature(part).is_none())
-    }
-}
-
 const fn table(name: &'static str, header: &'static str, meaning: &'static str) -> TableForm {
     TableForm { name, header, meaning }
 }
@@ -81,6 +67,7 @@ static KEYS: &[Key] = &[
     key("", "buggify", "[\"client/fetches-little\"]", "Rare but legal paths that this run takes often."),
     key("", "seed", "1", "In a plan: decides everything random. A file with a seed is a plan, in which nothing is left to draw."),
     key("", "schedule_seed", "1", "In a plan: decides the order in which ready tasks run."),
+    key("cluster", "system", "\"kafka\"", "The kind of broker; default: \"kafka\", which is the only one."),
     key("cluster", "brokers", "3", "How many brokers: broker-1, broker-2 and so on."),
     key("cluster", "zookeepers", "3", "How many members the ZooKeeper ensemble has: zk-1, zk-2 and so on."),
     key("cluster", "controllers", "3", "How many KRaft controllers there are, instead of a ZooKeeper ensemble: controller-1 and so on. With \"combined\" the first three brokers are the controllers, or all if there are fewer."),

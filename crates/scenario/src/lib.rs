@@ -4,11 +4,10 @@
 //! reports every error with its place; `Scenario::resolve` turns a scenario and a seed into a plan.
 
 mod bounds;
-mod broker_settings;
 mod buggify;
 mod chaos;
-mod client_settings;
 mod comparison;
+mod compat;
 mod condition;
 mod config;
 mod described;
@@ -21,13 +20,12 @@ mod flaws;
 mod functions;
 mod glossary;
 mod grammar;
-mod kinds;
+mod kafka;
 pub mod limits;
 mod misplaced;
 mod model;
 mod names;
 mod oracles;
-mod order;
 mod overrides;
 mod pattern;
 mod place;
@@ -44,8 +42,8 @@ mod selector;
 mod selectors;
 mod services;
 mod settings;
-mod support;
 mod syntax;
+mod system;
 mod table;
 mod template;
 mod volume;
@@ -62,17 +60,20 @@ pub use config::{Config, Value};
 pub use described::{DescribedCluster, scenario_of};
 pub use diagnostic::{Diagnostic, ScenarioError};
 pub use explain::{explain, explain_index, explain_nearest};
-pub use fault::{Direction, Fault, FaultKind, Keep, Trigger, Until};
+pub use fault::{
+    Direction, FAULTS, Fault, FaultForm, FaultGroup, FaultKind, FaultType, Keep, Parameter, Takes, Trigger, Until,
+    fault_form,
+};
 pub use functions::{Argument, FUNCTIONS, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};
-pub use kinds::{APIS, FAULTS, FaultForm, Parameter, Takes, fault_form};
+pub use kafka::APIS;
 pub use model::{
     BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, Keepers, Network, Note,
     OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, TRANSACTIONS_TOPIC, Topic, Transactions, Variant,
     is_idempotent,
 };
-pub use oracles::{ALLOWANCES, Allowance, MARKS, Mark, ORACLES, Oracle, oracle};
+pub use oracles::{ALLOWANCES, Allowance, MARKS, Mark, ORACLES, Oracle, OracleId, oracle};
 pub use plan::{Plan, SEED_LIMIT};
 pub use properties::{Destination, Properties, Topology};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
@@ -83,5 +84,6 @@ pub use selector::{ClusterView, Draw, Selector};
 pub use selectors::{SELECTORS, SelectorForm};
 pub use services::{SERVICE_KEYS, ServiceKey};
 pub use settings::{Fallback, Kind, Scope, Setting, all as settings, find as setting};
+pub use system::{Catalogue, System};
 pub use template::template;
 pub use write_errors::{WRITE_ERRORS, WriteError};

@@ -346,6 +346,11 @@ pub struct Eventually {
 }
 
 impl Expect {
+    /// The oracles that `always` names one by one.
+    pub fn named_oracles(&self) -> impl Iterator<Item = &str> {
+        self.always.iter().map(String::as_str).filter(|entry| *entry != "default" && !entry.starts_with('-'))
+    }
+
     /// The slugs of the oracles that judge the run, in catalogue order: `default` is every implemented one.
     pub fn oracles(&self) -> Vec<&'static str> {
         let mut chosen = Vec::new();

@@ -6,11 +6,12 @@ use sorted::{Map, Set};
 
 use crate::diagnostic::unknown;
 use crate::report::{Report, Span};
-use crate::{Argument, Condition, Function, MARKS, Problem, Selector, Target, WRITE_ERRORS};
+use crate::{Argument, Condition, Function, Problem, Selector, System, Target, WRITE_ERRORS};
 
 /// All names that selectors and conditions may use.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
+    pub(crate) system: System,
     pub(crate) brokers: u32,
     pub(crate) zookeepers: u32,
     pub(crate) controllers: u32,
@@ -66,7 +67,7 @@ impl Names {
             (Argument::Reader, Target::Name(name)) => self.reader(name),
             (Argument::Fault, Target::Name(name)) => self.fault(name),
             (Argument::Records, Target::Name(name)) => self.topic_or_client(name),
-            (Argument::Mark, Target::Name(name)) => mark(name),
+            (Argument::Mark, Target::Name(name)) => mark(self.system, name),
             (_, Target::Name(name)) => self.topic(name),
         }
     }
@@ -126,7 +127,7 @@ impl Names {
         if known.contains(&name) {
             return Ok(());
         }
-        known.extend(crate::SELECTORS.iter().map(|selector| selector.name));
+        known.extend(self.system.catalogue().selectors.iter().map(|selector| selector.name));
         Err(self.unknown_node("node or selector", name, known))
     }
 
@@ -189,10 +190,10 @@ impl Names {
 }
 
 /// Whether a run can reach such a mark.
-pub(crate) fn mark(name: &str) -> Result<(), Problem> {
+pub(crate) fn mark(system: System, name: &str) -> Result<(), Problem> {
     match crate::comparison::is_mark(name) {
         true => Ok(()),
-        false => Err(unknown("mark", name, MARKS.iter().map(|mark| mark.slug))),
+        false => Err(unknown("mark", name, system.catalogue().marks.iter().map(|mark| mark.slug))),
     }
 }
 

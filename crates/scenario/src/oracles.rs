@@ -13,56 +13,80 @@ pub struct Oracle {
     pub implemented: bool,
 }
 
-const fn built(number: &'static str, slug: &'static str, meaning: &'static str) -> Oracle {
-    Oracle { number, slug, meaning, implemented: true }
+/// Takes rows of `(number, slug, meaning)`. An implemented oracle's row ends with `=> Variant`.
+macro_rules! declare_oracles {
+    ($(($number:literal, $slug:literal, $meaning:literal) $(=> $variant:ident)?,)*) => {
+        /// Every oracle in the order of reports: the invariants of the cluster, then the checks of the client history.
+        pub static ORACLES: &[Oracle] = &[$(Oracle {
+            number: $number,
+            slug: $slug,
+            meaning: $meaning,
+            implemented: !concat!($(stringify!($variant))?).is_empty(),
+        }),*];
+
+        /// An implemented oracle. Crate `oracle` matches on it exhaustively.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub enum OracleId {
+            $($(#[doc = $meaning] $variant,)?)*
+        }
+
+        impl OracleId {
+            /// Every implemented oracle, in the order of reports.
+            pub const ALL: &[OracleId] = &[$($(OracleId::$variant,)?)*];
+
+            /// The oracle's name in scenarios and reports.
+            pub const fn slug(self) -> &'static str {
+                match self { $($(OracleId::$variant => $slug,)?)* }
+            }
+
+            /// Looks up an implemented oracle by its slug.
+            pub fn parse(slug: &str) -> Option<OracleId> {
+                OracleId::ALL.iter().copied().find(|id| id.slug() == slug)
+            }
+        }
+    };
 }
 
-const fn later(number: &'static str, slug: &'static str, meaning: &'static str) -> Oracle {
-    Oracle { number, slug, meaning, implemented: false }
+declare_oracles! {
+    ("O1", "committed-durability", "Every leader of a higher epoch holds each committed record at the same offset.") => CommittedDurability,
+    ("O2", "log-matching", "The same offset and epoch on two replicas mean the same batch and the same prefix.") => LogMatching,
+    ("O3", "log-shape", "Offsets strictly increase, epochs never decrease, and the epoch cache matches the log.") => LogShape,
+    ("O4", "one-leader-per-epoch", "At most one broker appends in a partition's leader epoch.") => OneLeaderPerEpoch,
+    ("O5", "high-watermark", "A high watermark never falls but by truncation, and never covers what an in-sync replica lacks.") => HighWatermark,
+    ("O6", "isr-safety", "Every running ISR member holds all data below any presumed leader's high watermark.") => IsrSafety,
+    ("O7", "visibility", "Only offsets below the high watermark are served, and always with the same bytes.") => Visibility,
+    ("O8", "control-fencing", "A broker applies only the highest controller epoch seen, for its own broker epoch.") => ControlFencing,
+    ("O9", "ensemble", "ZooKeeper keeps one total order, and ephemerals live exactly as long as their sessions.") => Ensemble,
+    ("O10", "idempotence", "At most one record for a producer's epoch and sequence; an acked offset is where the record is.") => Idempotence,
+    ("O11", "transaction-atomicity", "A transaction ends in the same way in every partition, as its producer was told.") => TransactionAtomicity,
+    ("O12", "last-stable-offset", "A read_committed consumer gets nothing from the first open transaction on, and every transaction ends.") => LastStableOffset,
+    ("O13", "producer-fencing", "Nothing of an old producer epoch is appended after a newer one arrived.") => ProducerFencing,
+    ("O14", "assignment", "A partition has at most one owner in a generation.") => Assignment,
+    ("O15", "group-offsets", "A committed offset changes only by an accepted commit, a deletion or legal expiry.") => GroupOffsets,
+    ("O16", "exactly-once", "Each input record that a processor has committed has exactly one committed output record.") => ExactlyOnce,
+    ("O17", "retention", "Nothing above the high watermark is deleted, and the latest value of a key survives.") => Retention,
+    ("O18", "recovery", "After a crash, a log is a prefix of what it was and includes all that was synced.") => Recovery,
+    ("O19", "list-offsets", "The end offset that ListOffsets returns never decreases under clean elections.") => ListOffsets,
+    ("O20", "liveness", "After healing, within a bound: leaders exist, the ISR is all live replicas, every request is answered.") => Liveness,
+    ("O21", "client-contract", "A consumer's position moves only by delivery, seek or a declared reset.") => ClientContract,
+    ("O22", "quorum", "KRaft's metadata log has one leader per epoch, which has all committed records and elects no fenced broker; every replica commits the same.") => Quorum,
+    ("", "lost-write", "A record that was acked, or read by someone, is never missing from later reads.") => LostWrite,
+    ("", "duplicate", "A record is at one offset only.") => Duplicate,
+    ("", "inconsistent-offsets", "One offset holds one record, for all readers.") => InconsistentOffsets,
+    ("", "aborted-read", "No record of an aborted transaction is read (G1a).") => AbortedRead,
+    ("", "precommitted-read", "A read_committed consumer gets no record of an open transaction, so committed transactions never read from each other in a cycle.") => PrecommittedRead,
+    ("", "int-poll-skip", "One poll skips no record."),
+    ("", "int-nonmonotonic-poll", "One poll returns records in order."),
+    ("", "int-nonmonotonic-send", "One producer's transaction writes records in order."),
+    ("", "nonmonotonic-poll", "A reader's next poll does not go back.") => NonmonotonicPoll,
+    ("", "poll-skip", "A reader's next poll skips no record.") => PollSkip,
+    ("", "nonmonotonic-send", "A producer's next record is after its last."),
+    ("", "unseen", "Every acked record is read in the end.") => Unseen,
+    ("", "redelivery", "A group that commits before it processes handles no record twice.") => Redelivery,
+    ("", "unprocessed", "A group has processed every record below its committed offset.") => Unprocessed,
+    ("", "never-read", "A group misses no acked record through retention or an offset reset.") => NeverRead,
+    ("", "out-of-order", "Records of one key are stored in the order sent, where the producer promises it.") => OutOfOrder,
 }
-
-/// Every oracle: the internal ones, then the checks of the client history.
-#[rustfmt::skip] // a table reads best by the line
-pub static ORACLES: &[Oracle] = &[
-    built("O1", "committed-durability", "Every leader of a higher epoch holds each committed record at the same offset."),
-    built("O2", "log-matching", "The same offset and epoch on two replicas mean the same batch and the same prefix."),
-    built("O3", "log-shape", "Offsets strictly increase, epochs never decrease, and the epoch cache matches the log."),
-    built("O4", "one-leader-per-epoch", "At most one broker appends in a partition's leader epoch."),
-    built("O5", "high-watermark", "A high watermark never falls but by truncation, and never covers what an in-sync replica lacks."),
-    built("O6", "isr-safety", "Every running ISR member holds all data below any presumed leader's high watermark."),
-    built("O7", "visibility", "Only offsets below the high watermark are served, and always with the same bytes."),
-    built("O8", "control-fencing", "A broker applies only the highest controller epoch seen, for its own broker epoch."),
-    built("O9", "ensemble", "ZooKeeper keeps one total order, and ephemerals live exactly as long as their sessions."),
-    built("O10", "idempotence", "At most one record for a producer's epoch and sequence; an acked offset is where the record is."),
-    built("O11", "transaction-atomicity", "A transaction ends in the same way in every partition, as its producer was told."),
-    built("O12", "last-stable-offset", "A read_committed consumer gets nothing from the first open transaction on, and every transaction ends."),
-    built("O13", "producer-fencing", "Nothing of an old producer epoch is appended after a newer one arrived."),
-    built("O14", "assignment", "A partition has at most one owner in a generation."),
-    built("O15", "group-offsets", "A committed offset changes only by an accepted commit, a deletion or legal expiry."),
-    built("O16", "exactly-once", "Each input record that a processor has committed has exactly one committed output record."),
-    built("O17", "retention", "Nothing above the high watermark is deleted, and the latest value of a key survives."),
-    built("O18", "recovery", "After a crash, a log is a prefix of what it was and includes all that was synced."),
-    built("O19", "list-offsets", "The end offset that ListOffsets returns never decreases under clean elections."),
-    built("O20", "liveness", "After healing, within a bound: leaders exist, the ISR is all live replicas, every request is answered."),
-    built("O21", "client-contract", "A consumer's position moves only by delivery, seek or a declared reset."),
-    built("O22", "quorum", "KRaft's metadata log has one leader per epoch, which has all committed records and elects no fenced broker; every replica commits the same."),
-    built("", "lost-write", "A record that was acked, or read by someone, is never missing from later reads."),
-    built("", "duplicate", "A record is at one offset only."),
-    built("", "inconsistent-offsets", "One offset holds one record, for all readers."),
-    built("", "aborted-read", "No record of an aborted transaction is read (G1a)."),
-    built("", "precommitted-read", "A read_committed consumer gets no record of an open transaction, so committed transactions never read from each other in a cycle."),
-    later("", "int-poll-skip", "One poll skips no record."),
-    later("", "int-nonmonotonic-poll", "One poll returns records in order."),
-    later("", "int-nonmonotonic-send", "One producer's transaction writes records in order."),
-    built("", "nonmonotonic-poll", "A reader's next poll does not go back."),
-    built("", "poll-skip", "A reader's next poll skips no record."),
-    later("", "nonmonotonic-send", "A producer's next record is after its last."),
-    built("", "unseen", "Every acked record is read in the end."),
-    built("", "redelivery", "A group that commits before it processes handles no record twice."),
-    built("", "unprocessed", "A group has processed every record below its committed offset."),
-    built("", "never-read", "A group misses no acked record through retention or an offset reset."),
-    built("", "out-of-order", "Records of one key are stored in the order sent, where the producer promises it."),
-];
 
 /// An anomaly that `expect.allow` may permit. Besides these, `allow` takes the slug of any oracle, and the beginning of a
 /// violation's signature such as `lost-write/acked-one`.

@@ -6,7 +6,7 @@ use crate::diagnostic::{Diagnostic, ScenarioError};
 use crate::place::Place;
 use crate::{
     Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Options, Phases, Producer, Reseed,
-    Scenario, Topic,
+    Scenario, System, Topic,
 };
 
 /// Seeds are below 2^53, so that every JSON reader keeps them whole.
@@ -25,6 +25,8 @@ pub struct Plan {
     pub schedule_seed: u64,
     /// The buggify marks that are switched on; see [`crate::BUGGIFY`].
     pub buggify: Vec<String>,
+    /// The kind of broker.
+    pub system: System,
     /// The machines and their settings.
     pub cluster: Cluster,
     /// The topics.

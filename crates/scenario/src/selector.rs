@@ -190,7 +190,7 @@ fn is_node_name(name: &str) -> bool {
 }
 
 fn unknown(name: &str) -> Problem {
-    let names = crate::selectors::SELECTORS.iter().map(|selector| selector.name);
+    let names = crate::system::of_every_system(|catalogue| catalogue.selectors).map(|selector| selector.name);
     crate::diagnostic::unknown("selector", name, names)
 }
 

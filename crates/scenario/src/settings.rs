@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::Value;
+use crate::system::of_every_system;
 
 /// Whose settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -93,7 +94,7 @@ impl Setting {
 
     /// Whether it is in effect; one that is not is refused.
     pub fn implemented(&self) -> bool {
-        crate::support::setting(self).is_none()
+        crate::kafka::unsupported::is_supported(self)
     }
 }
 
@@ -137,12 +138,7 @@ pub fn find(scope: Scope, name: &str) -> Option<&'static Setting> {
 
 /// Every setting: of brokers, ZooKeeper, topics, producers, consumers.
 pub fn all() -> impl Iterator<Item = &'static Setting> {
-    crate::broker_settings::BROKER
-        .iter()
-        .chain(crate::broker_settings::ZOOKEEPER)
-        .chain(crate::client_settings::TOPIC)
-        .chain(crate::client_settings::PRODUCER)
-        .chain(crate::client_settings::CONSUMER)
+    of_every_system(|catalogue| catalogue.settings).copied().flatten()
 }
 
 /// Which broker setting a topic's setting falls back to.

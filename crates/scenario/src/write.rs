@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
 
 use crate::document::{Item, Node};
+use crate::fault::ParameterValue;
 use crate::{
-    Cluster, Commit, Config, Consumer, Core, Fault, FaultKind, Latency, Output, Payload, Plan, SCHEMA, Selector,
-    Trigger, Value,
+    Cluster, Commit, Config, Consumer, Core, Fault, Latency, Output, Payload, Plan, SCHEMA, Selector, System, Trigger,
+    Value,
 };
 
 /// The whole plan.
@@ -112,6 +113,10 @@ impl Writer {
     fn cluster(&mut self, plan: &Plan) {
         let cluster = &plan.cluster;
         self.header("[cluster]");
+        // Left out for the default, so that builds without the key can read the plan.
+        if plan.system != System::default() {
+            self.key("system", quoted(plan.system));
+        }
         self.key("brokers", cluster.brokers);
         let keepers = cluster.keepers();
         match cluster.combined {
@@ -239,138 +244,8 @@ impl Writer {
         self.key("id", text(&fault.id));
         self.trigger(&fault.trigger);
         self.key("kind", quoted(fault.kind.name()));
-        match &fault.kind {
-            FaultKind::Crash { node, .. } | FaultKind::Shutdown { node, .. } | FaultKind::KillClient { node, .. } => {
-                self.key("node", selector(node));
-            }
-            FaultKind::RollingRestart { nodes, down, gap, wait_for } => {
-                self.key("nodes", selector(nodes));
-                self.key("down", quoted(down));
-                self.key("gap", quoted(gap));
-                if let Some(condition) = wait_for {
-                    self.key("wait_for", quoted(condition));
-                }
-            }
-            FaultKind::AddMember { consumer } | FaultKind::RemoveMember { consumer } => {
-                self.key("consumer", selector(consumer));
-            }
-            FaultKind::SlowConsumer { consumer, process, .. } => {
-                self.key("consumer", selector(consumer));
-                self.key("process", quoted(process));
-            }
-            FaultKind::PowerLoss { node, keep, .. } => {
-                self.key("node", selector(node));
-                self.key("keep", quoted(keep));
-            }
-            FaultKind::Pause { node, .. }
-            | FaultKind::ReplaceDisk { node, .. }
-            | FaultKind::NewAddress { node, .. }
-            | FaultKind::StallDisk { node, .. }
-            | FaultKind::FullDisk { node, .. }
-            | FaultKind::DiskError { node, .. } => self.key("node", selector(node)),
-            FaultKind::LogDirError { node, log_dir, .. } => {
-                self.key("node", selector(node));
-                self.key("log_dir", log_dir);
-            }
-            FaultKind::SlowDisk { node, sync, bandwidth, .. } => {
-                self.key("node", selector(node));
-                self.key("sync", latency(sync));
-                if let Some(bandwidth) = bandwidth {
-                    self.key("bandwidth", quoted(bandwidth));
-                }
-            }
-            FaultKind::BitRot { node, topic, partition, count, .. } => {
-                self.key("node", selector(node));
-                self.key("partition", quoted(format_args!("{topic}/{partition}")));
-                self.key("count", count);
-            }
-            FaultKind::Clock { node, jump, drift, back, .. } => {
-                self.key("node", selector(node));
-                self.key("jump", quoted(jump));
-                self.key("drift", quoted(drift));
-                self.key("back", back);
-            }
-            FaultKind::Flap { from, to, direction, down, up, .. } => {
-                self.link(from, to);
-                self.key("direction", quoted(direction));
-                self.key("down", quoted(down));
-                self.key("up", quoted(up));
-            }
-            FaultKind::Swizzle { nodes, gap, .. } => {
-                self.key("nodes", selector(nodes));
-                self.key("gap", quoted(gap));
-            }
-            FaultKind::LossyLink { from, to, loss, direction, .. } => {
-                self.link(from, to);
-                self.key("loss", quoted(loss));
-                self.key("direction", quoted(direction));
-            }
-            FaultKind::Partition { from, to, direction, .. } => {
-                self.link(from, to);
-                self.key("direction", quoted(direction));
-            }
-            FaultKind::Isolate { node, except, .. } => {
-                self.key("node", selector(node));
-                if let Some(except) = except {
-                    self.key("except", selector(except));
-                }
-            }
-            FaultKind::SlowLink { from, to, latency, direction, .. } => {
-                self.link(from, to);
-                self.key("latency", self::latency(latency));
-                self.key("direction", quoted(direction));
-            }
-            FaultKind::ResetConnections { from, to } => self.link(from, to),
-            FaultKind::Hold { api, from, to, nth, until, response } => {
-                self.key("api", text(api));
-                self.link(from, to);
-                self.key("nth", nth);
-                self.key("until", quoted(until));
-                self.key("response", response);
-            }
-            FaultKind::DeleteTopic { topic, recreate } => {
-                self.key("topic", text(topic));
-                if let Some(recreate) = recreate {
-                    self.key("recreate", quoted(recreate));
-                }
-            }
-            FaultKind::CreateTopic { topic } => self.key("topic", text(topic)),
-            FaultKind::AddPartitions { topic, partitions } => {
-                self.key("topic", text(topic));
-                self.key("partitions", partitions);
-            }
-            FaultKind::SetConfig { topic, config } => {
-                self.key("topic", text(topic));
-                self.key("config", settings(config));
-            }
-            FaultKind::ElectPreferred { topic } => self.key("topic", text(topic)),
-            FaultKind::Reassign { topic, partition, replicas, throttle } => {
-                self.key("partition", text(&format!("{topic}/{partition}")));
-                self.key("replicas", format!("{replicas:?}"));
-                if let Some(throttle) = throttle {
-                    self.key("throttle", quoted(throttle));
-                }
-            }
-        }
-        match (&fault.kind, fault.kind.lasts()) {
-            (
-                FaultKind::Crash { .. }
-                | FaultKind::KillClient { .. }
-                | FaultKind::Shutdown { .. }
-                | FaultKind::PowerLoss { .. }
-                | FaultKind::ReplaceDisk { .. }
-                | FaultKind::NewAddress { .. },
-                Some(down),
-            ) => self.key("down", quoted(down)),
-            (
-                FaultKind::ResetConnections { .. }
-                | FaultKind::Hold { .. }
-                | FaultKind::AddMember { .. }
-                | FaultKind::RemoveMember { .. },
-                _,
-            )
-            | (_, None) => {}
-            (_, Some(lasts)) => self.key("for", quoted(lasts)),
+        for (key, value) in fault.kind.values() {
+            self.key(key, parameter(&value));
         }
         if fault.optional {
             self.key("optional", true);
@@ -378,11 +253,6 @@ impl Writer {
         if let Some(limit) = fault.max_down {
             self.key("max_down", limit);
         }
-    }
-
-    fn link(&mut self, from: &Selector, to: &Selector) {
-        self.key("from", selector(from));
-        self.key("to", selector(to));
     }
 
     fn expect(&mut self, plan: &Plan) {
@@ -453,6 +323,26 @@ pub(crate) fn settings(config: &Config) -> String {
         })
         .collect();
     inline(&parts)
+}
+
+fn parameter(value: &ParameterValue) -> String {
+    match value {
+        ParameterValue::Selector(value) => selector(value),
+        ParameterValue::Duration(value) => quoted(value),
+        ParameterValue::Latency(value) => latency(value),
+        ParameterValue::Direction(value) => quoted(value),
+        ParameterValue::Keep(value) => quoted(value),
+        ParameterValue::Until(value) => quoted(value),
+        ParameterValue::Condition(value) => quoted(value),
+        ParameterValue::Count(value) => value.to_string(),
+        ParameterValue::Counts(values) => format!("{values:?}"),
+        ParameterValue::Boolean(value) => value.to_string(),
+        ParameterValue::Ratio(value) => quoted(value),
+        ParameterValue::Bandwidth(value) => quoted(value),
+        ParameterValue::Text(value) => text(value),
+        ParameterValue::Partition((topic, index)) => text(&format!("{topic}/{index}")),
+        ParameterValue::Settings(config) => settings(config),
+    }
 }
 
 fn selector(selector: &Selector) -> String {

@@ -10,54 +10,15 @@ mod settings;
 use std::collections::BTreeMap;
 
 use crate::random::Stream;
-use crate::{BUGGIFY, Chaos, Core, Distribution, Duration, Plan, Trigger};
+use crate::{Catalogue, Chaos, Core, Distribution, Duration, Plan, Trigger};
 use faults::Drawing;
 
 pub(crate) use settings::{check_range, draw_settings, extremes};
 
-/// The kinds that can be drawn, and how often if `weights` says nothing.
-const KINDS: &[(&str, u32)] = &[
-    ("crash", 4),
-    ("shutdown", 1),
-    ("power-loss", 2),
-    ("pause", 3),
-    ("replace-disk", 0),
-    ("partition", 4),
-    ("isolate", 2),
-    ("flap", 1),
-    ("swizzle", 1),
-    ("slow-link", 2),
-    ("lossy-link", 2),
-    ("reset-connections", 1),
-    ("hold", 2),
-    ("bit-rot", 0),
-    ("slow-disk", 1),
-    ("stall-disk", 1),
-    ("full-disk", 1),
-    ("disk-error", 1),
-    ("clock", 1),
-    ("rebalance", 0),
-    ("kill-client", 0),
-    ("add-member", 0),
-    ("remove-member", 0),
-    ("slow-consumer", 0),
-    ("delete-topic", 0),
-    ("new-address", 0),
-    ("log-dir-error", 0),
-    ("reassign", 0),
-    ("elect-preferred", 0),
-    ("add-partitions", 0),
-    ("set-config", 0),
-];
-
-/// Whether this kind can be drawn.
-pub(crate) fn drawn(kind: &str) -> bool {
-    KINDS.iter().any(|(name, _)| *name == kind) && crate::support::fault(kind).is_none()
-}
-
 /// Adds the faults that the plan's seed draws, and what they need of the cluster.
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
-    let weights = swarm(chaos, plan.seed);
+    let catalogue = plan.system.catalogue();
+    let weights = swarm(chaos, catalogue, plan.seed);
     if weights.contains_key("power-loss") && !chaos.unrestricted {
         // With Kafka's default of never flushing, losing acknowledged data to power losses is real behaviour, not a bug.
         if !plan.cluster.config.gives("log.flush.interval.messages") {
@@ -69,7 +30,7 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
         plan.expect.eventually.clear();
     }
     if chaos.buggify {
-        plan.buggify = draw_marks(plan.seed, &plan.name);
+        plan.buggify = draw_marks(catalogue, plan.seed, &plan.name);
     }
     let mut times = Stream::new(plan.seed, "chaos/times");
     let mut drawing = Drawing::new(chaos, plan, &weights);
@@ -115,23 +76,27 @@ pub(crate) fn draw_core(plan: &mut Plan) {
 
 /// The buggify marks of this seed: half of all seeds have none, the others each with a probability of a quarter. One seed draws
 /// other marks in another scenario, so that a sweep over several sees more of their combinations.
-fn draw_marks(seed: u64, scenario: &str) -> Vec<String> {
+fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
     let mut stream = Stream::new(seed, &format!("chaos/buggify/{scenario}"));
     if stream.one_in(2) {
         return Vec::new();
     }
-    BUGGIFY.iter().filter(|_| stream.one_in(4)).map(|mark| mark.name.to_owned()).collect()
+    catalogue.buggify.iter().filter(|_| stream.one_in(4)).map(|mark| mark.name.to_owned()).collect()
 }
 
 /// The kinds of this seed with their weights.
-fn swarm(chaos: &Chaos, seed: u64) -> BTreeMap<&'static str, u32> {
+fn swarm(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'static str, u32> {
     let mut stream = Stream::new(seed, "chaos/kinds");
     let weight = |kind: &str, default: u32| match chaos.weights.is_empty() {
         true => default,
         false => chaos.weights.get(kind).copied().unwrap_or(0),
     };
-    let mut all: BTreeMap<&'static str, u32> =
-        KINDS.iter().map(|(kind, default)| (*kind, weight(kind, *default))).filter(|(_, weight)| *weight > 0).collect();
+    let mut all: BTreeMap<&'static str, u32> = catalogue
+        .chaos_weights
+        .iter()
+        .map(|(kind, default)| (*kind, weight(kind, *default)))
+        .filter(|(_, weight)| *weight > 0)
+        .collect();
     let wanted = stream.between(chaos.kinds.low, chaos.kinds.high) as usize;
     let mut chosen = BTreeMap::new();
     while chosen.len() < wanted && !all.is_empty() {

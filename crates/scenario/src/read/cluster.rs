@@ -7,13 +7,24 @@ use super::clients::is_word;
 use super::config::config;
 use super::version::{self, ELR};
 use crate::diagnostic::unknown;
-use crate::report::Span;
+use crate::document::Item;
+use crate::report::{Report, Span};
 use crate::settings::Scope;
-use crate::table::{Placed, Table};
+use crate::table::{Placed, Read, Table};
 use crate::{
-    BrokerOverride, Cluster, Config, Core, Disk, Duration, FLAWS, Latency, Network, Phases, Problem, Ratio,
-    TRANSACTIONS_TOPIC, Topic, flaw, limits,
+    BrokerOverride, Cluster, Config, Core, Disk, Duration, Latency, Network, Phases, Problem, Ratio, System,
+    TRANSACTIONS_TOPIC, Topic, limits,
 };
+
+/// Reads `[cluster] system` ahead of the rest, whose names depend on it. Returns `None` if the value is invalid.
+pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {
+    let Some(item) = document.get("cluster").and_then(|cluster| cluster.get("system")) else {
+        return Some(System::default());
+    };
+    let name = String::read(item, report)?;
+    let found = System::ALL.iter().copied().find(|system| system.name() == name);
+    report.check(item.span, found.ok_or_else(|| unknown("system", &name, System::ALL.iter().map(|it| it.name()))))
+}
 
 pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Cluster {
     let mut cluster = Cluster {
@@ -34,6 +45,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
         }
         return cluster;
     };
+    table.entry("system"); // `system` has read it
     cluster.brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(cluster.brokers);
     if table.entry("controllers").is_some() {
         if table.entry("zookeepers").is_some() {
@@ -87,12 +99,13 @@ fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, required
 }
 
 fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers: bool) -> Vec<String> {
+    let known = reader.names.system.catalogue().flaws;
     let mut names: Vec<String> = Vec::new();
     for Placed { value: name, span } in
         table.optional::<Vec<Placed<String>>>("flaws", &mut reader.report).unwrap_or_default()
     {
-        let problem = match flaw(&name) {
-            None => unknown("flaw", &name, FLAWS.iter().map(|flaw| flaw.name)),
+        let problem = match known.iter().find(|flaw| flaw.name == name) {
+            None => unknown("flaw", &name, known.iter().map(|flaw| flaw.name)),
             Some(flaw) if !flaw.implemented => Problem::with_help(
                 format!("flaw `{name}` is in the catalogue but not supported yet"),
                 "`odradek flaws` lists those that are",

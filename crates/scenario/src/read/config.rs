@@ -6,7 +6,7 @@ use crate::overrides::flatten;
 use crate::report::{Report, Span};
 use crate::settings::{self, Scope, Setting};
 use crate::table::{Table, wrong_type};
-use crate::{Config, Duration, Kind, Problem, Size, Value, misplaced, support};
+use crate::{Config, Duration, Kind, Problem, Size, Value, misplaced};
 
 /// The settings under `key`; those of `scope` without any if there is no such key.
 pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, report: &mut Report) -> Config {
@@ -29,7 +29,8 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
             report.error(span, unknown_setting(scope, &name));
             continue;
         };
-        if let Some(message) = support::setting(setting) {
+        if !setting.implemented() {
+            let message = format!("{} setting `{name}` is not supported yet", setting.scope.name());
             report.error(span, Problem::new(message));
             continue;
         }

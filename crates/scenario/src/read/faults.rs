@@ -7,14 +7,14 @@ use super::clients::name;
 use super::config;
 use crate::diagnostic::{suggest, unknown};
 use crate::document::{Entry, Item, Node};
-use crate::kinds::{APIS, FAULTS, Takes, fault_form};
+use crate::fault::ParameterValue;
 use crate::overrides::default_ids;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
 use crate::table::{Placed, Read, Table, wrong_type};
 use crate::{
-    BUGGIFY, Bandwidth, Chaos, Condition, Config, Direction, Distribution, Duration, Fault, FaultKind, Keep, Latency,
-    Note, Phases, Problem, Range, Ratio, Reseed, SEED_LIMIT, Selector, Trigger, Until, limits, support,
+    Bandwidth, Catalogue, Chaos, Condition, Direction, Distribution, Duration, Fault, FaultKind, Keep, Latency, Note,
+    Phases, Problem, Range, Ratio, Reseed, SEED_LIMIT, Selector, Takes, Trigger, Until, limits,
 };
 
 /// Learns the ids of all faults, so that conditions may name one that comes later, and which consumers they add nodes to.
@@ -58,10 +58,12 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     }
     let max_down = max_down.map(|limit| limit.value);
     let kind = table.required::<Placed<String>>("kind", &mut reader.report)?;
-    let Some(form) = fault_form(&kind.value) else {
-        reader.report.error(kind.span, unknown_kind(&kind.value));
+    let catalogue = reader.names.system.catalogue();
+    let Some(fault_type) = catalogue.faults().find(|fault_type| fault_type.name() == kind.value) else {
+        reader.report.error(kind.span, unknown_kind(&kind.value, catalogue));
         return None; // without its kind, no other key has a meaning
     };
+    let form = fault_type.form();
     let mut given = BTreeMap::new();
     for parameter in form.parameters {
         match table.entry(parameter.name) {
@@ -78,13 +80,10 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
             None => {}
         }
     }
-    if let Some(message) = support::fault(form.name) {
-        reader.report.error(kind.span, Problem::new(message));
-    }
     let id = id?;
     reader.remember(format!("fault.{id}"), kind.span);
     table.finish(&mut reader.report);
-    let kind = build(form.name, given)?;
+    let kind = FaultKind::from_values(fault_type, given)?;
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
 }
 
@@ -103,52 +102,33 @@ const SYNONYMS: [(&[&str], &str); 8] = [
     (&["wipe", "wipe-disk", "disk-loss"], "did you mean `replace-disk`?"),
 ];
 
-fn unknown_kind(kind: &str) -> Problem {
+fn unknown_kind(kind: &str, catalogue: &Catalogue) -> Problem {
     let word = kind.to_ascii_lowercase().replace(['_', ' '], "-");
     let synonym = SYNONYMS.iter().find(|(words, _)| words.contains(&word.as_str()));
-    let kinds: Vec<&str> = FAULTS.iter().map(|form| form.name).collect();
+    let kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
     let help = synonym.map(|(_, help)| (*help).to_owned()).or_else(|| suggest(&word, &kinds));
     let help = help.unwrap_or_else(|| "`odradek explain faults` lists the kinds".to_owned());
     Problem::with_help(format!("unknown fault kind `{kind}`"), help)
 }
 
-/// A parameter's value.
-enum Given {
-    Selector(Selector),
-    Duration(Duration),
-    Latency(Latency),
-    Direction(Direction),
-    Keep(Keep),
-    Api(String),
-    Until(Until),
-    Condition(Condition),
-    Count(u32),
-    Boolean(bool),
-    Ratio(Ratio),
-    Bandwidth(Bandwidth),
-    Partition(String, u32),
-    Topic(String),
-    Counts(Vec<u32>),
-    Settings(Config),
-}
-
-fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> Option<Given> {
+fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> Option<ParameterValue> {
     let report = &mut reader.report;
     Some(match takes {
-        Takes::Selector => Given::Selector(selector(reader, item, key)?),
-        Takes::Duration => Given::Duration(Duration::read(item, report)?),
-        Takes::Latency => Given::Latency(Latency::read(item, report)?),
-        Takes::Direction => Given::Direction(one_of(item, "direction", &Direction::NAMES, report)?),
-        Takes::Keep => Given::Keep(one_of(item, "choice of pages", &Keep::NAMES, report)?),
+        Takes::Selector => ParameterValue::Selector(selector(reader, item, key)?),
+        Takes::Duration => ParameterValue::Duration(Duration::read(item, report)?),
+        Takes::Latency => ParameterValue::Latency(Latency::read(item, report)?),
+        Takes::Direction => ParameterValue::Direction(one_of(item, "direction", &Direction::NAMES, report)?),
+        Takes::Keep => ParameterValue::Keep(one_of(item, "choice of pages", &Keep::NAMES, report)?),
         Takes::Api => {
             let api = String::read(item, report)?;
-            if !APIS.contains(&api.as_str()) {
-                report.error(item.span, unknown("API", &api, APIS.iter().copied()));
+            let apis = reader.names.system.catalogue().apis;
+            if !apis.contains(&api.as_str()) {
+                report.error(item.span, unknown("API", &api, apis.iter().copied()));
             }
-            Given::Api(api)
+            ParameterValue::Text(api)
         }
-        Takes::Until => Given::Until(until(reader, item)?),
-        Takes::Condition => Given::Condition(condition(reader, item)?),
+        Takes::Until => ParameterValue::Until(until(reader, item)?),
+        Takes::Condition => ParameterValue::Condition(condition(reader, item)?),
         Takes::Count => {
             let count = u32::read(item, report)?;
             if count == 0 {
@@ -157,17 +137,17 @@ fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> 
             if key == "partitions" && count > limits::PARTITIONS {
                 report.error(item.span, Problem::new(format!("`{key}` is at most {}", limits::PARTITIONS)));
             }
-            Given::Count(count)
+            ParameterValue::Count(count)
         }
-        Takes::Boolean => Given::Boolean(bool::read(item, report)?),
-        Takes::Ratio => Given::Ratio(Ratio::read(item, report)?),
-        Takes::Bandwidth => Given::Bandwidth(Bandwidth::read(item, report)?),
-        Takes::Consumer => Given::Selector(consumer(reader, item)?),
-        Takes::Topic => Given::Topic(topic(reader, item)?),
+        Takes::Boolean => ParameterValue::Boolean(bool::read(item, report)?),
+        Takes::Ratio => ParameterValue::Ratio(Ratio::read(item, report)?),
+        Takes::Bandwidth => ParameterValue::Bandwidth(Bandwidth::read(item, report)?),
+        Takes::Consumer => ParameterValue::Selector(consumer(reader, item)?),
+        Takes::Topic => ParameterValue::Text(topic(reader, item)?),
         // The only texts that a kind takes.
         Takes::Text => partition(reader, item)?,
-        Takes::Counts => Given::Counts(brokers(reader, item)?),
-        Takes::Settings => Given::Settings(config::settings(item, Scope::Topic, report)),
+        Takes::Counts => ParameterValue::Counts(brokers(reader, item)?),
+        Takes::Settings => ParameterValue::Settings(config::settings(item, Scope::Topic, report)),
     })
 }
 
@@ -189,7 +169,7 @@ fn brokers(reader: &mut Reader, item: &Item) -> Option<Vec<u32>> {
 }
 
 /// `TOPIC/PARTITION`, of a topic of the scenario.
-fn partition(reader: &mut Reader, item: &Item) -> Option<Given> {
+fn partition(reader: &mut Reader, item: &Item) -> Option<ParameterValue> {
     let text = String::read(item, &mut reader.report)?;
     let parts = text.rsplit_once('/').and_then(|(topic, index)| Some((topic.to_string(), index.parse().ok()?)));
     let Some((topic, index)) = parts else {
@@ -199,7 +179,7 @@ fn partition(reader: &mut Reader, item: &Item) -> Option<Given> {
     };
     let selector = Selector::Leader(topic.clone(), index);
     reader.names.check_selector(&selector, item.span, &mut reader.report);
-    Some(Given::Partition(topic, index))
+    Some(ParameterValue::Partition((topic, index)))
 }
 
 /// A topic that an operator may delete: not the brokers' own.
@@ -253,118 +233,6 @@ fn condition(reader: &mut Reader, item: &Item) -> Option<Condition> {
     let condition = Condition::read(item, &mut reader.report)?;
     reader.names.check_condition(&condition, item.span, &mut reader.report);
     Some(condition)
-}
-
-/// Takes a parameter of the right type out of those given.
-macro_rules! take {
-    ($given:ident, $key:literal, $kind:ident) => {
-        match $given.remove($key) {
-            Some(Given::$kind(value)) => Some(value),
-            _ => None,
-        }
-    };
-}
-
-/// The fault, from parameters that were checked against its kind's table; `None` if one that it needs is missing.
-fn build(kind: &str, mut given: BTreeMap<&str, Given>) -> Option<FaultKind> {
-    let node = take!(given, "node", Selector);
-    let from = take!(given, "from", Selector);
-    let to = take!(given, "to", Selector);
-    let down = take!(given, "down", Duration);
-    let lasts = take!(given, "for", Duration);
-    let direction = take!(given, "direction", Direction).unwrap_or_default();
-    let consumer = take!(given, "consumer", Selector);
-    let second = Duration::from_secs(1);
-    Some(match kind {
-        "crash" => FaultKind::Crash { node: node?, down },
-        "shutdown" => FaultKind::Shutdown { node: node?, down },
-        "rolling-restart" => {
-            let gap = take!(given, "gap", Duration).unwrap_or(Duration::from_secs(5));
-            let down = down.unwrap_or(Duration::from_secs(5));
-            let wait_for = take!(given, "wait_for", Condition);
-            FaultKind::RollingRestart { nodes: take!(given, "nodes", Selector)?, down, gap, wait_for }
-        }
-        "kill-client" => FaultKind::KillClient { node: node?, down },
-        "add-member" => FaultKind::AddMember { consumer: consumer? },
-        "remove-member" => FaultKind::RemoveMember { consumer: consumer? },
-        "slow-consumer" => {
-            FaultKind::SlowConsumer { consumer: consumer?, process: take!(given, "process", Duration)?, lasts }
-        }
-        "power-loss" => {
-            FaultKind::PowerLoss { node: node?, down, keep: take!(given, "keep", Keep).unwrap_or_default() }
-        }
-        "pause" => FaultKind::Pause { node: node?, lasts },
-        "partition" => FaultKind::Partition { from: from?, to: to?, direction, lasts },
-        "isolate" => FaultKind::Isolate { node: node?, except: take!(given, "except", Selector), lasts },
-        "slow-link" => {
-            let latency = take!(given, "latency", Latency)?;
-            FaultKind::SlowLink { from: from?, to: to?, latency, direction, lasts }
-        }
-        "replace-disk" => FaultKind::ReplaceDisk { node: node?, down },
-        "new-address" => FaultKind::NewAddress { node: node?, down },
-        "flap" => {
-            let up = take!(given, "up", Duration).unwrap_or(second);
-            FaultKind::Flap { from: from?, to: to?, direction, down: down.unwrap_or(second), up, lasts }
-        }
-        "swizzle" => {
-            let gap = take!(given, "gap", Duration).unwrap_or(second);
-            FaultKind::Swizzle { nodes: take!(given, "nodes", Selector)?, gap, lasts }
-        }
-        "lossy-link" => {
-            let loss = take!(given, "loss", Ratio)?;
-            FaultKind::LossyLink { from: from?, to: to?, loss, direction, lasts }
-        }
-        "bit-rot" => {
-            let Some(Given::Partition(topic, partition)) = given.remove("partition") else { return None };
-            let count = take!(given, "count", Count).unwrap_or(1);
-            FaultKind::BitRot { node: node?, topic, partition, count, lasts }
-        }
-        "slow-disk" => {
-            let (sync, bandwidth) = (take!(given, "sync", Latency)?, take!(given, "bandwidth", Bandwidth));
-            FaultKind::SlowDisk { node: node?, sync, bandwidth, lasts }
-        }
-        "stall-disk" => FaultKind::StallDisk { node: node?, lasts },
-        "full-disk" => FaultKind::FullDisk { node: node?, lasts },
-        "disk-error" => FaultKind::DiskError { node: node?, lasts },
-        "log-dir-error" => {
-            FaultKind::LogDirError { node: node?, log_dir: take!(given, "log_dir", Count).unwrap_or(2), lasts }
-        }
-        "clock" => FaultKind::Clock {
-            node: node?,
-            jump: take!(given, "jump", Duration).unwrap_or(Duration::ZERO),
-            drift: take!(given, "drift", Ratio).unwrap_or_default(),
-            back: take!(given, "back", Boolean).unwrap_or(false),
-            lasts,
-        },
-        "delete-topic" => FaultKind::DeleteTopic {
-            topic: take!(given, "topic", Topic)?,
-            recreate: take!(given, "recreate", Duration),
-        },
-        "create-topic" => FaultKind::CreateTopic { topic: take!(given, "topic", Topic)? },
-        "add-partitions" => FaultKind::AddPartitions {
-            topic: take!(given, "topic", Topic)?,
-            partitions: take!(given, "partitions", Count)?,
-        },
-        "set-config" => {
-            FaultKind::SetConfig { topic: take!(given, "topic", Topic)?, config: take!(given, "config", Settings)? }
-        }
-        "elect-preferred" => FaultKind::ElectPreferred { topic: take!(given, "topic", Topic)? },
-        "reassign" => {
-            let Some(Given::Partition(topic, partition)) = given.remove("partition") else { return None };
-            let throttle = take!(given, "throttle", Bandwidth);
-            FaultKind::Reassign { topic, partition, replicas: take!(given, "replicas", Counts)?, throttle }
-        }
-        "reset-connections" => FaultKind::ResetConnections { from: from?, to: to? },
-        "hold" => FaultKind::Hold {
-            api: take!(given, "api", Api)?,
-            from: from?,
-            to: to?,
-            nth: take!(given, "nth", Count).unwrap_or(1),
-            until: take!(given, "until", Until)?,
-            response: take!(given, "response", Boolean).unwrap_or(false),
-        },
-        _ => return None,
-    })
 }
 
 /// `at`, or `when` and perhaps `after`.
@@ -441,7 +309,8 @@ pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases
 /// The buggify marks that are on from the start.
 pub(crate) fn buggify(reader: &mut Reader, root: &mut Table<'_>) -> Vec<String> {
     let marks = root.optional::<Vec<Placed<String>>>("buggify", &mut reader.report).unwrap_or_default();
-    let known = || BUGGIFY.iter().map(|mark| mark.name);
+    let catalogue = reader.names.system.catalogue();
+    let known = || catalogue.buggify.iter().map(|mark| mark.name);
     for mark in marks.iter().filter(|mark| !known().any(|name| name == mark.value)) {
         reader.report.error(mark.span, unknown("buggify mark", &mark.value, known()));
     }
@@ -458,11 +327,15 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Op
     let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
     let max_down =
         counts(&mut table, "max_down", &["brokers", "zookeepers", "controllers", "clients"], &mut reader.report);
-    // Besides fault kinds, `rebalance` draws members that join and leave.
-    let kinds_known: Vec<&str> = FAULTS.iter().map(|form| form.name).chain(["rebalance"]).collect();
+    let catalogue = reader.names.system.catalogue();
+    let drawable: Vec<&str> = catalogue.chaos_weights.iter().map(|(name, _)| *name).collect();
+    // A weight can also name a mix of kinds, such as `rebalance`.
+    let mut kinds_known: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
+    kinds_known.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));
     let weights = counts(&mut table, "weights", &kinds_known, &mut reader.report);
     if let Some(Entry { item: Item { node: Node::Table(entries), .. }, .. }) = table.entry("weights") {
-        let undrawn = |entry: &&Entry| kinds_known.contains(&entry.key.as_str()) && !crate::chaos::drawn(&entry.key);
+        let undrawn =
+            |entry: &&Entry| kinds_known.contains(&entry.key.as_str()) && !drawable.contains(&entry.key.as_str());
         for entry in entries.iter().filter(undrawn) {
             let message = format!("drawing `{}` is not supported yet", entry.key);
             reader.report.error(entry.span, Problem::new(message));

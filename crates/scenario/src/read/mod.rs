@@ -210,6 +210,8 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
             .error(intent.span, Problem::new("the intent is empty: say in a sentence what the scenario shows"));
     }
     let (seed, schedule_seed) = seeds(reader, &mut table);
+    let system = cluster::system(document, &mut reader.report)?;
+    reader.names.system = system;
     let buggify = faults::buggify(reader, &mut table);
 
     size::check_faults(document, &mut reader.report)?;
@@ -239,6 +241,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
         seed: 0,
         schedule_seed: 0,
         buggify,
+        system,
         cluster,
         topics,
         producers,

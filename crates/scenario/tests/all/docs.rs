@@ -34,7 +34,7 @@ fn listed(name: &str) -> String {
     };
     match name {
         "faults" => {
-            let built = scenario::FAULTS.iter().filter(|form| form.implemented());
+            let built = scenario::FAULTS.iter();
             let row =
                 |form: &scenario::FaultForm| format!("{} | {} | {}", code(form.name), parameters(form), form.meaning);
             table("kind | parameters | what happens", built.map(row))
@@ -79,7 +79,7 @@ fn listed(name: &str) -> String {
             let path = if path == "scenario" { "" } else { path };
             let row =
                 |key: &scenario::Key| format!("{} | {}", code(&format!("{} = {}", key.name, key.example)), key.meaning);
-            let keys: Vec<String> = scenario::keys_of(path).filter(|key| key.implemented()).map(row).collect();
+            let keys: Vec<String> = scenario::keys_of(path).map(row).collect();
             assert!(!keys.is_empty(), "docs/scenario.md lists `{name}`, which the grammar does not have");
             table("key | meaning", keys.into_iter())
         }
@@ -121,7 +121,7 @@ fn the_glossary_and_the_page_of_oracles_match_the_catalogues() {
 fn the_page_lists_every_table_and_key_of_the_grammar_and_nothing_else() {
     let text = assert_current("scenario.md");
     let names: Vec<&str> = blocks(&text).into_iter().map(|(name, _)| name).collect();
-    for table in scenario::TABLES.iter().filter(|table| table.implemented()) {
+    for table in scenario::TABLES.iter() {
         let name = if table.name.is_empty() { "scenario" } else { table.name };
         assert!(names.contains(&name), "docs/scenario.md has no `<!-- {name} -->`");
     }

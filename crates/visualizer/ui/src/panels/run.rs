@@ -133,7 +133,7 @@ pub fn another_fault(
             let at = format_time(scene.model.at(now));
             ui.label(RichText::new(format!("The same run, with another fault at {at}")).strong());
             ui.label("It is written as in a scenario. The new run opens beside this one.");
-            let kinds = FAULTS.iter().filter(|form| form.implemented());
+            let kinds = FAULTS.iter();
             let chosen = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
                 for form in kinds {
                     if ui.selectable_label(form.name == fault.kind, form.name).on_hover_text(form.meaning).clicked() {

@@ -3,6 +3,19 @@
 use crate::FaultKind;
 
 impl FaultKind {
+    /// The topic that an operator's action applies to; `None` for other faults.
+    pub fn operated_topic(&self) -> Option<&str> {
+        match self {
+            FaultKind::DeleteTopic { topic, .. }
+            | FaultKind::CreateTopic { topic }
+            | FaultKind::AddPartitions { topic, .. }
+            | FaultKind::SetConfig { topic, .. }
+            | FaultKind::ElectPreferred { topic }
+            | FaultKind::Reassign { topic, .. } => Some(topic),
+            _ => None,
+        }
+    }
+
     /// The order, such as `orders/0 to broker-4, broker-3`; `None` for a fault that needs no operator.
     pub fn order(&self) -> Option<String> {
         Some(match self {

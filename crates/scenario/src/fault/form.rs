@@ -1,0 +1,98 @@
+//! Describes a kind of fault and its parameters, for the reader, `odradek explain` and the desktop app.
+
+use super::FaultType;
+
+/// A kind of fault.
+#[derive(Debug)]
+pub struct FaultForm {
+    /// Its name in `kind = "..."`.
+    pub name: &'static str,
+    /// What it does, and how it heals.
+    pub meaning: &'static str,
+    /// The colour by which people recognise it, by name.
+    pub colour: &'static str,
+    /// Its parameters.
+    pub parameters: &'static [Parameter],
+}
+
+/// A parameter of a fault.
+#[derive(Debug)]
+pub struct Parameter {
+    /// Its name.
+    pub name: &'static str,
+    /// What it takes.
+    pub takes: Takes,
+    /// Whether it must be given.
+    pub required: bool,
+    /// What it means, and its default.
+    pub meaning: &'static str,
+}
+
+/// What a parameter takes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Takes {
+    /// A selector, or a list of them.
+    Selector,
+    /// A duration.
+    Duration,
+    /// `{ p50, p99 }`.
+    Latency,
+    /// `outbound`, `inbound` or `both`.
+    Direction,
+    /// `random`, `none` or `all`.
+    Keep,
+    /// The name of a request: one of [`crate::APIS`].
+    Api,
+    /// A duration or a condition.
+    Until,
+    /// A condition.
+    Condition,
+    /// A whole number from 1.
+    Count,
+    /// `true` or `false`.
+    Boolean,
+    /// A share such as `200ppm`.
+    Ratio,
+    /// A bandwidth such as `1Mbit/s`.
+    Bandwidth,
+    /// A text.
+    Text,
+    /// A consumer that has a group.
+    Consumer,
+    /// A topic of the scenario.
+    Topic,
+    /// A list of whole numbers.
+    Counts,
+    /// A table of settings.
+    Settings,
+}
+
+impl Takes {
+    /// What it takes, in words.
+    pub fn words(self) -> &'static str {
+        match self {
+            Takes::Selector => "a selector, or a list of them",
+            Takes::Duration => "a duration such as \"10s\"",
+            Takes::Latency => "{ p50 = \"1ms\", p99 = \"10ms\" }",
+            Takes::Direction => "\"outbound\", \"inbound\" or \"both\"",
+            Takes::Keep => "\"random\", \"none\" or \"all\"",
+            Takes::Api => "the name of a request such as \"Fetch\"",
+            Takes::Until => "a duration or a condition",
+            Takes::Condition => "a condition such as \"in-sync()\"",
+            Takes::Count => "a whole number from 1",
+            Takes::Boolean => "true or false",
+            Takes::Ratio => "a share such as \"200ppm\" or \"1%\"",
+            Takes::Bandwidth => "a bandwidth such as \"1Mbit/s\"",
+            Takes::Text => "a text",
+            Takes::Consumer => "the name of a consumer with a group",
+            Takes::Topic => "the name of a topic",
+            Takes::Counts => "a list of whole numbers",
+            Takes::Settings => "a table of settings",
+        }
+    }
+}
+
+/// Looks up a kind of fault by name.
+pub fn fault_form(name: &str) -> Option<&'static FaultForm> {
+    FaultType::parse(name).map(FaultType::form)
+}
