@@ -9,11 +9,13 @@ use state::LISTED;
 use trace::Partition;
 
 use crate::faults::Effect;
+use crate::options::RunOptions;
 use crate::outcome::{
     ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
-use crate::run::{Raw, RunOptions};
-use crate::{fates, service_rows, tables, vacuity, verdict};
+use crate::phases::Raw;
+use crate::tables::tables;
+use crate::{fates, service_rows, vacuity, verdict};
 
 /// Version of the record.
 const RECORD_SCHEMA: u32 = 1;

@@ -7,19 +7,20 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use host::World;
-use oracle::{EndOfRun, Finding, Tally};
+use oracle::{Context, EndOfRun, Finding, Tally};
 use scenario::{Condition, FaultKind, Plan, Trigger, Unit, Until};
 use state::{ClusterState, DigestBuilder};
 use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRanges, Name};
 
-use crate::cause::ClientError;
 use crate::expectation::{Expectations, forgives};
 use crate::guests::{Fact, Guests, fact};
+use crate::kafka::cause::ClientError;
 use crate::past::Past;
 use crate::progress::Progress;
 use crate::reason;
 use crate::relevance::{Change, is_routine};
+use crate::run_state::Run;
 use crate::triggers::Triggers;
 use crate::view::View;
 
@@ -97,15 +98,15 @@ pub struct Judged {
 
 impl Judge {
     /// The judge of a run of `plan` in `world`, which tells how far it has come.
-    pub fn new(world: World, plan: Rc<Plan>, progress: Progress, guests: Rc<Guests>, pace: Pace) -> Judge {
+    pub fn new(run: &Run, mut context: Context, title: String, progress: Progress, pace: Pace) -> Judge {
+        let Run { world, plan, guests, .. } = run.clone();
         let slugs = plan.expect.oracles();
-        let mut context = crate::run::context(&plan);
         guests.adapt(&mut context, &plan);
         let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
         let folds = Folds {
             state: ClusterState::default(),
             oracles: oracle::Judge::new(context, &slugs),
-            digest: DigestBuilder::new(crate::run::title(&plan), notes),
+            digest: DigestBuilder::new(title, notes),
             expectations: Expectations::new(&plan),
             past: Past::default(),
             findings: Vec::new(),

@@ -125,6 +125,13 @@ pub struct ViolationRecord {
     pub summary: String,
 }
 
+impl ViolationRecord {
+    /// Whether the violation concerns one of the brokers' internal topics.
+    pub(crate) fn is_internal(&self) -> bool {
+        self.summary.starts_with("__")
+    }
+}
+
 /// What an oracle saw.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OracleRecord {

@@ -4,9 +4,9 @@ use sorted::Map;
 use state::ClusterState;
 use trace::{Event, EventKind, Name, Partition};
 
-use crate::cause::ClientErrors;
-use crate::hidden::Hidden;
-use crate::marks::Marks;
+use crate::kafka::cause::ClientErrors;
+use crate::kafka::hidden::Hidden;
+use crate::kafka::marks::Marks;
 
 /// The past of a run.
 #[derive(Default)]

@@ -6,7 +6,7 @@ use host::World;
 use scenario::Plan;
 use trace::{EventId, Name};
 
-use crate::services::SharedLedger;
+use crate::run_state::SharedLedger;
 
 /// Never before its process has ended, ns.
 const SOON: u64 = 1_000_000;

@@ -93,27 +93,22 @@ fn percentiles(latency: &Latency) -> String {
     }
 }
 
-/// Whether a violation is about the brokers' own topics.
-pub(crate) fn is_internal(violation: &ViolationRecord) -> bool {
-    violation.summary.starts_with("__")
-}
-
 /// The user's own topics first. Of those with one signature a few are told, of the brokers' own topics one.
 fn violation_lines(violations: &[ViolationRecord]) -> String {
     let mut kinds: Vec<Vec<&ViolationRecord>> = Vec::new();
     for violation in violations {
         let is_same = |kind: &&mut Vec<&ViolationRecord>| {
-            kind[0].signature == violation.signature && is_internal(kind[0]) == is_internal(violation)
+            kind[0].signature == violation.signature && kind[0].is_internal() == violation.is_internal()
         };
         match kinds.iter_mut().find(is_same) {
             Some(kind) => kind.push(violation),
             None => kinds.push(vec![violation]),
         }
     }
-    kinds.sort_by_key(|kind| is_internal(kind[0]));
+    kinds.sort_by_key(|kind| kind[0].is_internal());
     let mut text = String::new();
     for kind in kinds {
-        let told = if is_internal(kind[0]) { 1 } else { 3 };
+        let told = if kind[0].is_internal() { 1 } else { 3 };
         for violation in kind.iter().take(told) {
             let expected = if violation.expected { "expected" } else { "UNEXPECTED" };
             writeln!(text, "\n{expected} violation of {} at {}: {}", violation.oracle, violation.at, violation.summary)

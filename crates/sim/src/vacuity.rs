@@ -5,7 +5,7 @@ use scenario::{Bound, Bounds, Condition, Fault, FaultKind, Plan};
 use trace::Name;
 
 use crate::faults::Effect;
-use crate::run::Raw;
+use crate::phases::Raw;
 
 /// One reason why a run proved nothing.
 pub(crate) struct Vacuity {
@@ -101,7 +101,7 @@ fn services(raw: &Raw) -> Vec<Vacuity> {
 /// An oracle that the scenario asks for by name and that judged nothing; or that none judged anything.
 fn oracles(plan: &Plan, raw: &Raw) -> Option<Vacuity> {
     let mut judged = raw.judged.reports.iter().filter(|report| !report.vacuous);
-    if let Some(slug) = crate::run::named(plan).find(|slug| !judged.clone().any(|report| report.slug == *slug)) {
+    if let Some(slug) = plan.expect.named_oracles().find(|slug| !judged.clone().any(|report| report.slug == *slug)) {
         return Some(Vacuity { entry: None, reason: format!("`always` asks for {slug}, which had nothing to judge") });
     }
     judged.next().is_none().then(|| Vacuity::of("oracles", "none of those in `always` had anything to judge"))

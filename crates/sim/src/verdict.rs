@@ -3,11 +3,11 @@
 use oracle::{AbortReason, RecordCounts, Summary};
 use scenario::Plan;
 
+use crate::fates;
+use crate::kafka::cause;
 use crate::outcome::{Verdict, ViolationRecord};
-use crate::run::Raw;
-use crate::table::is_internal;
+use crate::phases::Raw;
 use crate::vacuity::Vacuity;
-use crate::{cause, fates};
 
 /// The verdict and its reason.
 pub(crate) fn decide(
@@ -40,7 +40,7 @@ fn failure(plan: &Plan, violations: &[ViolationRecord], vacuities: &[Vacuity]) -
     let unexpected = violations.iter().filter(|violation| !violation.expected);
     let count = unexpected.clone().count();
     // The user's own topics come first.
-    if let Some(unexpected) = unexpected.min_by_key(|violation| is_internal(violation)) {
+    if let Some(unexpected) = unexpected.min_by_key(|violation| violation.is_internal()) {
         let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
         return Some(format!("{}: {}{more}", unexpected.oracle, unexpected.summary));
     }

@@ -6,13 +6,12 @@ use host::sim::{ClockSetting, DiskFault, HoldRule};
 use scenario::{Direction, Fault, FaultKind};
 use trace::{EventId, Name};
 
-use super::target::links;
-use super::{Active, Effect, Healing, Injector};
-use crate::services::Errand;
+use super::{Active, Effect, Healing, Injector, latency};
+use crate::run_state::Errand;
 
 impl Injector {
     pub(super) fn apply(&self, place: usize, fault: &Fault, begun: EventId, first: &[Name], second: &[Name]) {
-        let world = &self.0.world;
+        let world = &self.0.run.world;
         let healing = match &fault.kind {
             FaultKind::Crash { .. }
             | FaultKind::KillClient { .. }
@@ -24,11 +23,11 @@ impl Injector {
             FaultKind::Partition { direction, .. }
             | FaultKind::SlowLink { direction, .. }
             | FaultKind::LossyLink { direction, .. } => {
-                self.harm_links(&fault.kind, begun, links(first, second, *direction))
+                self.harm_links(&fault.kind, begun, direction.links(first, second))
             }
-            FaultKind::Isolate { .. } => self.harm_links(&fault.kind, begun, links(first, second, Direction::Both)),
+            FaultKind::Isolate { .. } => self.harm_links(&fault.kind, begun, Direction::Both.links(first, second)),
             FaultKind::Flap { direction, down, up, .. } => {
-                self.flap(place, begun, links(first, second, *direction), (*down, *up))
+                self.flap(place, begun, direction.links(first, second), (*down, *up))
             }
             FaultKind::Swizzle { gap, .. } => self.swizzle(place, begun, first, *gap),
             FaultKind::RollingRestart { .. } => self.roll(place, begun, first),
@@ -77,7 +76,7 @@ impl Injector {
             | FaultKind::AddPartitions { .. }
             | FaultKind::SetConfig { .. }
             | FaultKind::ElectPreferred { .. }
-            | FaultKind::Reassign { .. } => self.ask_operator(place, fault, begun),
+            | FaultKind::Reassign { .. } => self.ask_operator(place, begun),
         };
         self.0.active.borrow_mut().insert(place, Active { begun, healing });
         match &fault.kind {
@@ -89,7 +88,7 @@ impl Injector {
 
     /// Faults that stop a process. Only nodes that run are stopped: who is down already is another fault's.
     fn stop(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> Healing {
-        let world = &self.0.world;
+        let world = &self.0.run.world;
         let hit: Vec<Name> = match kind {
             // A machine that is down can get another disk as well.
             FaultKind::ReplaceDisk { .. } => nodes.to_vec(),
@@ -116,9 +115,9 @@ impl Injector {
                     world.power_loss(*node, begun, host::sim::Keep::None);
                     world.replace_disk(*node);
                 }
-                FaultKind::Shutdown { .. } if self.0.stops.ask(*node, begun) => {}
+                FaultKind::Shutdown { .. } if self.0.run.stops.ask(*node, begun) => {}
                 FaultKind::NewAddress { .. } => {
-                    *self.0.ledger.moves.borrow_mut().entry(*node).or_default() += 1;
+                    *self.0.run.ledger.moves.borrow_mut().entry(*node).or_default() += 1;
                     world.kill(*node, begun);
                 }
                 _ => {
@@ -130,18 +129,18 @@ impl Injector {
     }
 
     /// Sends an operator off.
-    fn ask_operator(&self, place: usize, fault: &Fault, begun: EventId) -> Healing {
+    fn ask_operator(&self, place: usize, begun: EventId) -> Healing {
         let errand = Rc::new(Errand::default());
         errand.asked.set(begun);
-        self.0.ledger.errands.borrow_mut().insert(place, errand.clone());
-        self.0.world.start(crate::services::operator(fault), begun);
+        self.0.run.ledger.errands.borrow_mut().insert(place, errand.clone());
+        self.0.system.start_operator(&self.0.run, place, begun);
         Healing::Operator(errand)
     }
 
     pub(super) fn harm_links(&self, kind: &FaultKind, begun: EventId, links: Vec<(Name, Name)>) -> Healing {
-        let world = &self.0.world;
+        let world = &self.0.run.world;
         match kind {
-            FaultKind::SlowLink { latency, .. } => world.slow(begun, &links, crate::nodes::latency(latency)),
+            FaultKind::SlowLink { latency, .. } => world.slow(begun, &links, super::latency(latency)),
             FaultKind::LossyLink { loss, .. } => world.lossy(begun, &links, loss.0),
             _ => world.cut(begun, &links),
         }
@@ -151,67 +150,48 @@ impl Injector {
     fn harm_disks(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> Healing {
         for node in nodes {
             let what = match kind {
-                FaultKind::SlowDisk { sync, bandwidth, .. } => DiskFault::Slow {
-                    sync: crate::nodes::latency(sync),
-                    bandwidth: bandwidth.map(|bandwidth| bandwidth.0 / 8),
-                },
+                FaultKind::SlowDisk { sync, bandwidth, .. } => {
+                    DiskFault::Slow { sync: latency(sync), bandwidth: bandwidth.map(|bandwidth| bandwidth.0 / 8) }
+                }
                 FaultKind::StallDisk { .. } => DiskFault::Stalled,
                 FaultKind::FullDisk { .. } => DiskFault::Full,
                 FaultKind::DiskError { .. } => DiskFault::Error { prefix: String::new() },
                 FaultKind::BitRot { topic, partition, count, .. } => {
-                    let Some(path) = self.log_file(*node, topic, *partition) else { continue };
+                    let Some(path) = self.0.system.data_file(&self.0.run, *node, topic, *partition) else { continue };
                     DiskFault::BitRot { path: path.0, position: 0, length: path.1, flips: *count }
                 }
                 _ => unreachable!("{} is no disk fault", kind.name()),
             };
-            self.0.world.disk_fault(begun, *node, what);
+            self.0.run.world.disk_fault(begun, *node, what);
         }
         Healing::Disks(nodes.to_vec())
     }
 
     /// The disk under one log directory of these brokers fails.
     fn harm_directories(&self, log_dir: u32, begun: EventId, nodes: &[Name]) -> Healing {
-        let cluster = &self.0.plan.cluster;
-        let failing = crate::nodes::log_dirs(cluster).into_iter().nth(log_dir.saturating_sub(1) as usize);
-        // `metadata.log.dir` is the first of `log.dirs`.
-        let metadata = (log_dir == 1 && cluster.controllers > 0).then(|| "metadata".to_owned());
-        for failing in failing.into_iter().chain(metadata) {
+        for prefix in self.0.system.log_dir_prefixes(&self.0.run.plan, log_dir) {
             for node in nodes {
-                self.0.world.disk_fault(begun, *node, DiskFault::Error { prefix: format!("{failing}/") });
+                self.0.run.world.disk_fault(begun, *node, DiskFault::Error { prefix: prefix.clone() });
             }
         }
         Healing::Directories(nodes.to_vec())
-    }
-
-    /// The longest log file of a replica, and its length.
-    fn log_file(&self, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
-        let disk = self.0.world.disk(node);
-        let directories = crate::nodes::log_dirs(&self.0.plan.cluster).into_iter();
-        let mut in_each = directories.map(|directory| format!("{directory}/{topic}-{partition}"));
-        let (directory, entries) = in_each.find_map(|path| disk.list(&path).ok().map(|entries| (path, entries)))?;
-        let files = entries.into_iter().filter(|entry| entry.name.ends_with(".log"));
-        let measured = files.filter_map(|entry| {
-            let path = format!("{directory}/{}", entry.name);
-            let length = disk.read(&path).ok()?.len() as u64;
-            Some((path, length))
-        });
-        measured.filter(|(_, length)| *length > 0).max_by_key(|(_, length)| *length)
     }
 
     /// Sets the nodes' drift: the sum of those that act on them now.
     fn set_drift(&self, nodes: &[Name]) {
         let active = self.0.active.borrow();
         for node in nodes {
-            let drifts =
-                active.iter().filter_map(|(place, active)| match (&active.healing, &self.0.plan.faults[*place].kind) {
+            let drifts = active.iter().filter_map(|(place, active)| {
+                match (&active.healing, &self.0.run.plan.faults[*place].kind) {
                     (Healing::Clocks(hit), FaultKind::Clock { drift, back, .. }) if hit.contains(node) => {
                         let ppm = drift.0.min(500_000) as i32;
                         Some(if *back { -ppm } else { ppm })
                     }
                     _ => None,
-                });
+                }
+            });
             let drift_ppm = drifts.sum::<i32>().clamp(-900_000, 900_000);
-            self.0.world.set_clock(*node, ClockSetting { offset_ns: 0, drift_ppm });
+            self.0.run.world.set_clock(*node, ClockSetting { offset_ns: 0, drift_ppm });
         }
     }
 
@@ -220,7 +200,7 @@ impl Injector {
         let FaultKind::Clock { jump, back, .. } = &fault.kind else { return };
         let by = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
         for node in nodes {
-            self.0.world.jump_clock(*node, if *back { by } else { -by });
+            self.0.run.world.jump_clock(*node, if *back { by } else { -by });
         }
         self.set_drift(nodes);
     }

@@ -6,24 +6,25 @@ use trace::{EventId, Name};
 
 use super::{Active, Healing, Injector};
 
-/// Whom settle heals.
-struct Healed(Option<Set<Name>>);
+/// The cluster's nodes outside the live core. Settle heals all other nodes, clients included.
+struct Healed {
+    excluded: Set<Name>,
+}
 
 impl Healed {
-    /// Whether a node is healed: clients always are.
     fn has(&self, node: &Name) -> bool {
-        let machine = ["broker-", "zk-", "controller-"].iter().any(|stem| node.as_str().starts_with(stem));
-        !machine || self.0.as_ref().is_none_or(|core| core.contains(node))
+        !self.excluded.contains(node)
     }
 }
 
 impl Injector {
     /// Settle begins: whatever is still broken in the core is healed, and its machines run.
     pub fn settle(&self) {
-        let healed = Healed(match &self.0.plan.core {
-            Core::Nodes(names) => Some(names.iter().map(|name| Name::new(name)).collect()),
-            Core::All | Core::Random => None,
-        });
+        let plan = &self.0.run.plan;
+        let groups = self.0.system.node_groups(plan).into_iter();
+        let nodes: Vec<String> = groups.flat_map(|group| plan.group(group).unwrap_or_default()).collect();
+        let is_excluded = |node: &&String| matches!(&plan.core, Core::Nodes(core) if !core.contains(node));
+        let healed = Healed { excluded: nodes.iter().filter(is_excluded).map(|node| Name::new(node)).collect() };
         let active: Vec<usize> = self.0.active.borrow().keys().copied().collect();
         for place in active {
             match self.outside(place, &healed) {
@@ -32,13 +33,8 @@ impl Injector {
             }
         }
         // A process may have ended by itself after its fault was healed; a machine's init system would start it again.
-        for group in [self.0.plan.cluster.keepers().group, "brokers"] {
-            for node in self.0.plan.group(group).unwrap_or_default() {
-                let node = Name::new(&node);
-                if healed.has(&node) {
-                    self.start_node(node, EventId::ROOT);
-                }
-            }
+        for node in nodes.iter().map(|node| Name::new(node)).filter(|node| healed.has(node)) {
+            self.start_node(node, EventId::ROOT);
         }
     }
 
@@ -60,9 +56,9 @@ impl Injector {
     fn leave(&self, place: usize, healed: &Healed) {
         self.0.permanent.borrow_mut().insert(place);
         let Some(Active { begun, healing }) = self.0.active.borrow_mut().remove(&place) else { return };
-        let world = &self.0.world;
+        let world = &self.0.run.world;
         self.0.effects.borrow_mut()[place] =
-            self.effect(&self.0.plan.faults[place].kind, &Active { begun, healing: healing.clone() });
+            self.effect(&self.0.run.plan.faults[place].kind, &Active { begun, healing: healing.clone() });
         let left = match healing {
             Healing::Resume(nodes) => {
                 let (inside, outside) = split(nodes, healed);
@@ -80,7 +76,7 @@ impl Injector {
             Healing::Links(links) => {
                 let stay = links.into_iter().filter(|(a, b)| !(healed.has(a) && healed.has(b))).collect();
                 world.heal(begun);
-                self.harm_links(&self.0.plan.faults[place].kind, begun, stay)
+                self.harm_links(&self.0.run.plan.faults[place].kind, begun, stay)
             }
             whole => whole,
         };

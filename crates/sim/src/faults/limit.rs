@@ -2,10 +2,9 @@
 
 use scenario::{Fault, FaultKind};
 use sorted::Set;
-use trace::{EventId, QuorumRole, ZabRole, broker_id};
+use trace::{EventId, Name};
 
 use super::{Healing, Injector};
-use crate::view::is_missed;
 
 /// How often a postponed fault looks again, ns.
 const LOOK: u64 = 250_000_000;
@@ -18,8 +17,8 @@ impl Injector {
         let limit = fault.max_down?;
         let (targets, _) = self.targets(fault);
         let clients = matches!(fault.kind, FaultKind::KillClient { .. }).then_some("clients");
-        for group in ["brokers", self.0.plan.cluster.keepers().group].into_iter().chain(clients) {
-            let members = self.0.plan.group(group).unwrap_or_default();
+        for group in self.0.system.node_groups(&self.0.run.plan).into_iter().rev().chain(clients) {
+            let members = self.0.run.plan.group(group).unwrap_or_default();
             let hit: Set<&String> = targets.iter().filter(|node| members.contains(node)).collect();
             if hit.is_empty() {
                 continue;
@@ -44,7 +43,7 @@ impl Injector {
 
     /// A broker is down until no partition misses it; a member of the ensemble until it leads or follows.
     fn is_down(&self, node: &str) -> bool {
-        let world = &self.0.world;
+        let world = &self.0.run.world;
         let disk = self.0.active.borrow().values().any(|active| match &active.healing {
             Healing::Disks(nodes) => nodes.iter().any(|it| it.as_str() == node),
             _ => false,
@@ -52,27 +51,15 @@ impl Injector {
         if disk || !world.is_up(node) || world.is_paused(node) {
             return true;
         }
-        self.0.judge.view(|view| match broker_id(trace::Name::new(node)) {
-            Some(id) => view.state.partitions.values().any(|partition| is_missed(partition, id)),
-            None => {
-                let name = trace::Name::new(node);
-                let looks = view.state.ensemble.get(&name).is_some_and(|member| member.role == ZabRole::Looking);
-                let stands = view
-                    .state
-                    .quorum
-                    .get(&name)
-                    .is_some_and(|member| !matches!(member.role, QuorumRole::Follower | QuorumRole::Leader));
-                looks || stands
-            }
-        })
+        self.0.judge.view(|view| self.0.system.is_recovering(view.state, Name::new(node)))
     }
 
     /// Waits until the fault may begin; after a while, or at the end of chaos, it is left out.
     pub(super) async fn postpone(&self, place: usize, cause: EventId) {
-        let deadline = self.0.world.now_ns() + PATIENCE;
-        let fault = &self.0.plan.faults[place];
+        let deadline = self.0.run.world.now_ns() + PATIENCE;
+        let fault = &self.0.run.plan.faults[place];
         loop {
-            self.0.world.sleep(LOOK).await;
+            self.0.run.world.sleep(LOOK).await;
             if self.chaos_is_over() {
                 return;
             }
@@ -81,7 +68,7 @@ impl Injector {
                 self.live(place, cause);
                 return;
             };
-            if self.0.world.now_ns() >= deadline {
+            if self.0.run.world.now_ns() >= deadline {
                 self.without_effect(place, fault, cause, reason);
                 return;
             }

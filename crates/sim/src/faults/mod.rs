@@ -11,14 +11,18 @@ mod target;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use host::World;
-use scenario::{Condition, Fault, FaultKind, Plan, Selector, Trigger, Until};
+use scenario::{Condition, Fault, FaultKind, Selector, Trigger, Until};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name};
 
 use crate::judge::Judge;
-use crate::nodes::Stops;
-use crate::services::{Errand, SharedLedger};
+use crate::run_state::{Errand, Run};
+use crate::system::System;
+
+/// A scenario's latency as the host wants it.
+pub fn latency(latency: &scenario::Latency) -> host::sim::Latency {
+    host::sim::Latency { p50_ns: latency.p50.nanos(), p99_ns: latency.p99.nanos() }
+}
 
 /// What must be done to heal a fault.
 #[derive(Clone)]
@@ -68,11 +72,9 @@ pub enum Effect {
 pub struct Injector(Rc<Inner>);
 
 struct Inner {
-    world: World,
-    plan: Rc<Plan>,
+    run: Run,
+    system: Rc<dyn System>,
     judge: Judge,
-    stops: Rc<Stops>,
-    ledger: SharedLedger,
     active: RefCell<Map<usize, Active>>,
     effects: RefCell<Vec<Effect>>,
     /// Faults that settle made permanent.
@@ -82,11 +84,11 @@ struct Inner {
 
 impl Injector {
     /// An injector of the plan's faults; nothing happens before [`Injector::start`].
-    pub fn new(world: World, plan: Rc<Plan>, judge: Judge, stops: Rc<Stops>, ledger: SharedLedger) -> Injector {
-        let effects = RefCell::new(vec![Effect::NeverFired; plan.faults.len()]);
+    pub fn new(run: &Run, system: Rc<dyn System>, judge: Judge) -> Injector {
+        let effects = RefCell::new(vec![Effect::NeverFired; run.plan.faults.len()]);
         let (active, permanent) = (RefCell::default(), RefCell::default());
         let resting = Cell::new(false);
-        Injector(Rc::new(Inner { world, plan, judge, active, effects, stops, ledger, permanent, resting }))
+        Injector(Rc::new(Inner { run: run.clone(), system, judge, active, effects, permanent, resting }))
     }
 
     /// No fault begins any more; those that have are healed in their time.
@@ -96,23 +98,23 @@ impl Injector {
 
     /// Chaos begins now, at the event `chaos`: faults wait for their time or their condition.
     pub fn start(&self, chaos: EventId) {
-        let began = self.0.world.now_ns();
+        let began = self.0.run.world.now_ns();
         let mut timed = Vec::new();
-        for (place, fault) in self.0.plan.faults.iter().enumerate() {
+        for (place, fault) in self.0.run.plan.faults.iter().enumerate() {
             match &fault.trigger {
                 Trigger::At(after) => timed.push((began + after.nanos(), place)),
                 Trigger::When { .. } => {
                     let injector = self.clone();
-                    self.0.world.spawn(async move { injector.wait(place).await });
+                    self.0.run.world.spawn(async move { injector.wait(place).await });
                 }
             }
         }
         // One task for all of them: faults of one instant come in the plan's order under every schedule.
         timed.sort_unstable();
         let injector = self.clone();
-        self.0.world.spawn(async move {
+        self.0.run.world.spawn(async move {
             for (at, place) in timed {
-                injector.0.world.sleep_until(at).await;
+                injector.0.run.world.sleep_until(at).await;
                 injector.live(place, chaos);
             }
         });
@@ -120,19 +122,19 @@ impl Injector {
 
     /// Waits for a fault's condition to turn true.
     async fn wait(&self, place: usize) {
-        let Trigger::When { condition, after } = &self.0.plan.faults[place].trigger else {
+        let Trigger::When { condition, after } = &self.0.run.plan.faults[place].trigger else {
             unreachable!("only conditions are waited for");
         };
         let holds = self.0.judge.view(|view| condition.holds(view)) == Some(true);
         let Ok(cause) = self.0.judge.triggers().arm(condition.clone(), holds).await else { return };
-        self.0.world.sleep(after.nanos()).await;
+        self.0.run.world.sleep(after.nanos()).await;
         if !self.chaos_is_over() {
             self.live(place, cause);
         }
     }
 
     fn chaos_is_over(&self) -> bool {
-        self.0.world.now_ns() >= self.0.plan.phases.settle_starts().nanos()
+        self.0.run.world.now_ns() >= self.0.run.plan.phases.settle_starts().nanos()
     }
 
     /// One fault, from now to its healing.
@@ -141,10 +143,10 @@ impl Injector {
             return;
         }
         self.0.judge.catch_up();
-        let fault = &self.0.plan.faults[place];
+        let fault = &self.0.run.plan.faults[place];
         if self.exceeds_limit(fault).is_some() {
             let injector = self.clone();
-            self.0.world.spawn(async move { injector.postpone(place, cause).await });
+            self.0.run.world.spawn(async move { injector.postpone(place, cause).await });
             return;
         }
         self.begin(place, fault, cause);
@@ -152,7 +154,7 @@ impl Injector {
             return;
         }
         let injector = self.clone();
-        self.0.world.spawn(async move {
+        self.0.run.world.spawn(async move {
             injector.outlast(place).await;
             if injector.0.permanent.borrow().contains(&place) {
                 return;
@@ -164,16 +166,16 @@ impl Injector {
 
     /// Waits until a fault that heals by itself is over; the others wait for settle.
     async fn outlast(&self, place: usize) {
-        let fault = &self.0.plan.faults[place];
+        let fault = &self.0.run.plan.faults[place];
         if let FaultKind::Hold { until: Until::Condition(condition), .. } = &fault.kind {
             return self.until(condition).await;
         }
-        let errand = self.0.ledger.errands.borrow().get(&place).cloned();
+        let errand = self.0.run.ledger.errands.borrow().get(&place).cloned();
         if let Some(errand) = errand {
             return errand.finished().await;
         }
         match fault.kind.lasts() {
-            Some(lasts) => self.0.world.sleep(lasts.nanos()).await,
+            Some(lasts) => self.0.run.world.sleep(lasts.nanos()).await,
             None => std::future::pending().await,
         }
     }
@@ -193,7 +195,7 @@ impl Injector {
     }
 
     fn resolve(&self, fault: &Fault, selector: &Selector, from: &[String]) -> Vec<String> {
-        let mut entropy = self.0.world.entropy(&format!("fault/{}", fault.id));
+        let mut entropy = self.0.run.world.entropy(&format!("fault/{}", fault.id));
         let mut draw = |bound: usize| entropy.below(bound as u64) as usize;
         self.0.judge.view(|view| selector.resolve(view, &mut draw, from))
     }
@@ -211,15 +213,15 @@ impl Injector {
             kind: Name::new(fault.kind.name()),
             target: Name::new(&target),
         };
-        let begun = self.0.world.emit(cause, kind);
+        let begun = self.0.run.world.emit(cause, kind);
         self.apply(place, fault, begun, &names(&first), &names(&second.unwrap_or_default()));
     }
 
     /// Heals a fault, unless that was done before.
     fn heal(&self, place: usize) {
         let Some(active) = self.0.active.borrow_mut().remove(&place) else { return };
-        let fault = &self.0.plan.faults[place];
-        let world = &self.0.world;
+        let fault = &self.0.run.plan.faults[place];
+        let world = &self.0.run.world;
         let effect = self.effect(&fault.kind, &active);
         let ended = self.over(place, fault, active.begun, effect);
         match active.healing {
@@ -266,7 +268,7 @@ impl Injector {
     }
 
     fn effect(&self, kind: &FaultKind, active: &Active) -> Effect {
-        let world = &self.0.world;
+        let world = &self.0.run.world;
         let hit = |events: &[EventId]| events.iter().any(|event| world.links_hit(*event) > 0);
         let links = |hit: bool| match hit {
             true => Effect::Hit,
@@ -308,8 +310,8 @@ impl Injector {
     async fn restart(&self, node: Name, cause: EventId) {
         const PATIENCE_MS: u64 = 10_000;
         const STEP_MS: u64 = 100;
-        let world = &self.0.world;
-        if world.is_up(node) && self.0.stops.ask(node, cause) {
+        let world = &self.0.run.world;
+        if world.is_up(node) && self.0.run.stops.ask(node, cause) {
             for _ in 0..PATIENCE_MS / STEP_MS {
                 if !world.is_up(node) {
                     break;
@@ -323,8 +325,8 @@ impl Injector {
 
     /// Starts a node that is down, unless a fault that goes on holds it down.
     fn start_node(&self, node: Name, cause: EventId) {
-        if !self.held_down(node) && !self.0.world.is_up(node) {
-            self.0.world.start(node, cause);
+        if !self.held_down(node) && !self.0.run.world.is_up(node) {
+            self.0.run.world.start(node, cause);
         }
     }
 
@@ -338,7 +340,7 @@ impl Injector {
     }
 
     fn over(&self, place: usize, fault: &Fault, begun: EventId, effect: Effect) -> EventId {
-        let ended = self.0.world.emit(begun, EventKind::FaultEnded { fault: Name::new(&fault.id) });
+        let ended = self.0.run.world.emit(begun, EventKind::FaultEnded { fault: Name::new(&fault.id) });
         if let Effect::Nothing(reason) = &effect {
             self.without_effect(place, fault, begun, reason.clone());
         }
@@ -348,7 +350,7 @@ impl Injector {
 
     fn without_effect(&self, place: usize, fault: &Fault, cause: EventId, reason: String) {
         let kind = EventKind::FaultWithoutEffect { fault: Name::new(&fault.id), reason: Name::new(&reason) };
-        self.0.world.emit(cause, kind);
+        self.0.run.world.emit(cause, kind);
         self.0.effects.borrow_mut()[place] = Effect::Nothing(reason);
     }
 }

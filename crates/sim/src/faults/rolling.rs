@@ -22,13 +22,13 @@ impl Injector {
     pub(super) fn roll(&self, place: usize, begun: EventId, nodes: &[Name]) -> Healing {
         let roll = Rc::new(Roll::default());
         let (injector, mine, nodes) = (self.clone(), roll.clone(), nodes.to_vec());
-        self.0.world.spawn(async move { injector.restart_each(place, begun, &mine, nodes).await });
+        self.0.run.world.spawn(async move { injector.restart_each(place, begun, &mine, nodes).await });
         Healing::Rolling(roll)
     }
 
     async fn restart_each(&self, place: usize, begun: EventId, roll: &Rc<Roll>, nodes: Vec<Name>) {
-        let FaultKind::RollingRestart { down, gap, wait_for, .. } = &self.0.plan.faults[place].kind else { return };
-        let world = &self.0.world;
+        let FaultKind::RollingRestart { down, gap, wait_for, .. } = &self.0.run.plan.faults[place].kind else { return };
+        let world = &self.0.run.world;
         for node in nodes {
             if let Some(condition) = wait_for {
                 let reason = format!("{node} was not restarted, because `{condition}` did not become true");
@@ -43,7 +43,7 @@ impl Injector {
             if !world.is_up(node) {
                 continue;
             }
-            if !self.0.stops.ask(node, begun) {
+            if !self.0.run.stops.ask(node, begun) {
                 world.kill(node, begun);
             }
             roll.down.borrow_mut().push(node);

@@ -4,10 +4,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use host::World;
-use scenario::{Direction, Duration, FaultKind};
+use scenario::{Direction, Duration, FaultKind, FaultType};
 use trace::{EventId, EventKind, Name};
 
-use super::target::links;
 use super::{Healing, Injector};
 
 /// The shortest step: without it a flap could take no time and never end.
@@ -69,10 +68,10 @@ impl Injector {
         (down, up): (Duration, Duration),
     ) -> Healing {
         let cuts = Rc::new(Cuts { steps: RefCell::new(vec![(begun, None, true)]) });
-        self.0.world.cut(begun, &links);
+        self.0.run.world.cut(begun, &links);
         let (injector, mine) = (self.clone(), cuts.clone());
-        self.0.world.spawn(async move {
-            let world = &injector.0.world;
+        self.0.run.world.spawn(async move {
+            let world = &injector.0.run.world;
             loop {
                 world.sleep(down.nanos().max(SHORTEST)).await;
                 mine.heal(world, 0);
@@ -92,8 +91,8 @@ impl Injector {
         let cuts = Rc::new(Cuts::default());
         let order = self.shuffled(place, "stop", nodes.to_vec());
         let (injector, mine) = (self.clone(), cuts.clone());
-        self.0.world.spawn(async move {
-            let world = &injector.0.world;
+        self.0.run.world.spawn(async move {
+            let world = &injector.0.run.world;
             for node in order {
                 // The fault may be over before the last node's turn.
                 if !injector.goes_on(place, &mine) {
@@ -101,10 +100,11 @@ impl Injector {
                 }
                 let others = injector.all_but(|name| name == node.as_str());
                 let others: Vec<Name> = others.iter().map(|name| Name::new(name)).collect();
-                let step = Name::new(&format!("{}.{node}", injector.0.plan.faults[place].id));
-                let kind = EventKind::FaultBegan { fault: step, kind: Name::new("isolate"), target: node };
+                let step = Name::new(&format!("{}.{node}", injector.0.run.plan.faults[place].id));
+                let kind =
+                    EventKind::FaultBegan { fault: step, kind: Name::new(FaultType::Isolate.name()), target: node };
                 let event = world.emit(begun, kind);
-                world.cut(event, &links(&[node], &others, Direction::Both));
+                world.cut(event, &Direction::Both.links(&[node], &others));
                 mine.steps.borrow_mut().push((event, Some(step), true));
                 world.sleep(gap.nanos().max(SHORTEST)).await;
             }
@@ -114,20 +114,20 @@ impl Injector {
 
     /// A swizzle's time is over: its nodes come back one after another, in another order.
     pub(super) async fn unswizzle(&self, place: usize) {
-        let FaultKind::Swizzle { gap, .. } = &self.0.plan.faults[place].kind else { return };
+        let FaultKind::Swizzle { gap, .. } = &self.0.run.plan.faults[place].kind else { return };
         let cuts = match self.0.active.borrow().get(&place) {
             Some(super::Active { healing: Healing::Steps(cuts), .. }) => cuts.clone(),
             _ => return,
         };
         let count = cuts.all().len();
         for step in self.shuffled(place, "release", (0..count).collect()) {
-            cuts.heal(&self.0.world, step);
-            self.0.world.sleep(gap.nanos().max(SHORTEST)).await;
+            cuts.heal(&self.0.run.world, step);
+            self.0.run.world.sleep(gap.nanos().max(SHORTEST)).await;
         }
     }
 
     fn shuffled<T>(&self, place: usize, purpose: &str, mut items: Vec<T>) -> Vec<T> {
-        let mut entropy = self.0.world.entropy(&format!("fault/{}/{purpose}", self.0.plan.faults[place].id));
+        let mut entropy = self.0.run.world.entropy(&format!("fault/{}/{purpose}", self.0.run.plan.faults[place].id));
         let mut shuffled = Vec::new();
         while !items.is_empty() {
             shuffled.push(items.remove(entropy.below(items.len() as u64) as usize));

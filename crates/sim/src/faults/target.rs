@@ -1,7 +1,6 @@
 //! Whom a fault hits, now and in words.
 
 use scenario::{Direction, Fault, FaultKind};
-use trace::Name;
 
 use super::Injector;
 
@@ -37,20 +36,9 @@ impl Injector {
 
     /// All nodes of the world but those.
     pub(super) fn all_but(&self, without: impl Fn(&String) -> bool) -> Vec<String> {
-        let all = self.0.world.nodes().into_iter().map(|name| name.to_string());
+        let all = self.0.run.world.nodes().into_iter().map(|name| name.to_string());
         all.filter(|name| !without(name)).collect()
     }
-}
-
-/// The directed links between two sets of nodes.
-pub(super) fn links(from: &[Name], to: &[Name], direction: Direction) -> Vec<(Name, Name)> {
-    let pairs = from.iter().flat_map(|a| to.iter().map(move |b| (*a, *b))).filter(|(a, b)| a != b);
-    let directed = |(a, b): (Name, Name)| match direction {
-        Direction::Outbound => vec![(a, b)],
-        Direction::Inbound => vec![(b, a)],
-        Direction::Both => vec![(a, b), (b, a)],
-    };
-    pairs.flat_map(directed).collect()
 }
 
 /// `broker-1`, or `broker-1 -> broker-2, broker-3`.
@@ -75,23 +63,5 @@ pub(super) fn describe(kind: &FaultKind, first: &[String], second: Option<&[Stri
             format!("{first} -> {}", second.join(", "))
         }
         _ => first,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn names(nodes: &[&str]) -> Vec<Name> {
-        nodes.iter().map(|name| Name::new(name)).collect()
-    }
-
-    #[test]
-    fn directions_say_which_frames_vanish() {
-        let (a, b) = (names(&["a"]), names(&["a", "b"]));
-        let pair = |from: &str, to: &str| (Name::new(from), Name::new(to));
-        assert_eq!(links(&a, &b, Direction::Outbound), [pair("a", "b")]);
-        assert_eq!(links(&a, &b, Direction::Inbound), [pair("b", "a")]);
-        assert_eq!(links(&a, &b, Direction::Both), [pair("a", "b"), pair("b", "a")]);
     }
 }

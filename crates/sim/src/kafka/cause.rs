@@ -39,7 +39,7 @@ impl ClientErrors {
             _ => return,
         };
         let (node, partition) = (event.node, position.map(|(partition, _)| partition));
-        if node.as_str() != crate::nodes::AUDITOR {
+        if node.as_str() != super::services::AUDITOR {
             let progress = progress(before, node, partition);
             self.0.insert((node, partition), ClientError { node, position, error, progress });
         }

@@ -1,25 +1,13 @@
-//! The true state of the cluster, as selectors and conditions ask for it.
+//! Evaluates Kafka's selectors and condition functions on the folded state.
 
 use std::cell::LazyCell;
 
-use scenario::{ClusterView, Consumer, Function, Metrics, Plan, Target};
+use scenario::{ClusterView, Consumer, Function, Metrics, Target};
 use sorted::Set;
-use state::{ClientState, ClusterState, ConsumerGroup, PartitionState, ReplicaRole};
+use state::{ClientState, ConsumerGroup, PartitionState, ReplicaRole};
 use trace::{Name, Partition, broker_name};
 
-use crate::past::Past;
-
-/// Answers selectors and conditions from the folded state.
-pub struct View<'a> {
-    /// The plan.
-    pub plan: &'a Plan,
-    /// The state now.
-    pub state: &'a ClusterState,
-    /// What happened so far.
-    pub past: &'a Past,
-    /// The time now, ns: the last event may be older.
-    pub now: u64,
-}
+use crate::view::View;
 
 impl View<'_> {
     fn partition(&self, topic: &str, index: u32) -> Option<&PartitionState> {

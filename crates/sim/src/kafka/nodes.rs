@@ -1,77 +1,22 @@
-//! Puts the plan's nodes into the world: the ensemble, the brokers, the services.
+//! Registers and starts the nodes of a Kafka cluster, with the configuration that the plan gives them.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::future::pending;
-use std::rc::Rc;
 
-use broker::{BEFORE_CONTROLLERS, BrokerConfig, Flaw, Flaws};
-use host::sim::Latency;
-use host::{Address, Host, LocalBoxFuture, World};
+use broker::{BEFORE_CONTROLLERS, BrokerConfig, Flaw};
+use host::Address;
 use scenario::{Plan, Scope};
-use tokio::sync::oneshot;
 use trace::{EventId, Name};
 use zookeeper::MemberConfig;
 
-use crate::guests::{Body, Guests};
-use crate::services::{self, KAFKA_PORT, SharedLedger};
+use super::services::{self, KAFKA_PORT, SETUP, flaws};
+use crate::judge::Judge;
+use crate::run_state::Run;
 
-/// The node that creates the topics.
-pub const SETUP: &str = "setup";
-/// The node that reads everything at the end.
-pub const AUDITOR: &str = "auditor";
+/// The time that a broker has to register before the next one starts anyway, in nanoseconds.
+const REGISTRATION_TIMEOUT: u64 = 5_000_000_000;
 
-/// A scenario's latency as the host wants it.
-pub fn latency(latency: &scenario::Latency) -> Latency {
-    Latency { p50_ns: latency.p50.nanos(), p99_ns: latency.p99.nanos() }
-}
-
-/// How to ask running processes to end. One that was asked is still known, without its sender.
-#[derive(Default)]
-pub struct Stops(RefCell<BTreeMap<Name, Option<oneshot::Sender<EventId>>>>);
-
-impl Stops {
-    /// Asks a node to end, because of `cause`; one that is about to end goes on with that. False if it cannot be asked.
-    pub fn ask(&self, node: Name, cause: EventId) -> bool {
-        let mut all = self.0.borrow_mut();
-        let Some(running) = all.get_mut(&node) else { return false };
-        if let Some(sender) = running.take() {
-            // Its process may have ended just now.
-            let _ = sender.send(cause);
-        }
-        true
-    }
-
-    /// What a process that has just started waits for.
-    async fn asked(self: Rc<Self>, node: Name) -> EventId {
-        let (sender, receiver) = oneshot::channel();
-        self.0.borrow_mut().insert(node, Some(sender));
-        match receiver.await {
-            Ok(cause) => cause,
-            // The next incarnation has taken its place.
-            Err(_) => pending().await,
-        }
-    }
-}
-
-/// Runs the machine that its host is named after, such as `broker-1`, in place of the plan's node, until it is asked to end.
-pub type Machine = Rc<dyn Fn(Host, LocalBoxFuture<EventId>) -> LocalBoxFuture<()>>;
-
-/// Registers the brokers and those who keep their metadata, as machines that are not ours. None is started.
-pub fn add_machines(world: &World, plan: &Plan, stops: &Rc<Stops>, machine: &Machine) {
-    for group in [plan.cluster.keepers().group, "brokers"] {
-        for name in plan.group(group).unwrap_or_default().iter().map(|name| Name::new(name)) {
-            // Brokers that are controllers as well are in both groups.
-            if !world.nodes().contains(&name) {
-                let (machine, stops) = (machine.clone(), stops.clone());
-                world.add_node(name, move |host| machine(host, Box::pin(stops.clone().asked(name))));
-            }
-        }
-    }
-}
-
-/// Registers the brokers and those who keep their metadata. None is started.
-pub fn add_cluster(world: &World, plan: &Rc<Plan>, ledger: &SharedLedger, stops: &Rc<Stops>) {
+/// Registers the brokers and the metadata nodes without starting them.
+pub fn add_cluster(Run { world, plan, ledger, stops, .. }: &Run) {
     let members: BTreeMap<u32, Name> =
         (1..=plan.cluster.zookeepers).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
     for id in members.keys().copied() {
@@ -93,80 +38,29 @@ pub fn add_cluster(world: &World, plan: &Rc<Plan>, ledger: &SharedLedger, stops:
     }
 }
 
-/// Registers the services, the operators, and those who set up and read at the end. None is started.
-pub fn add_services(world: &World, plan: &Rc<Plan>, ledger: &SharedLedger, stops: &Rc<Stops>, guests: &Guests) {
-    for place in 0..plan.producers.len() {
-        for index in 0..plan.producers[place].count {
-            let name = format!("{}-{index}", plan.producers[place].name);
-            if let Some(body) = guests.body(&plan.producers[place].name) {
-                add_guest(world, &name, ledger, body);
-                continue;
-            }
-            add_service(world, &name, plan, ledger, move |host, plan, ledger| {
-                Box::pin(async move { services::produce(host, &plan, place, index, ledger).await })
-            });
+/// Starts the metadata nodes, then the brokers one after another, then the services.
+///
+/// A broker starts when the previous one has registered, so that the first broker is the first controller under every schedule.
+pub async fn boot(Run { world, plan, .. }: &Run, judge: &Judge, cause: EventId) {
+    for node in plan.group(plan.cluster.keepers().group).unwrap_or_default() {
+        world.start(&node, cause);
+    }
+    for id in 1..=plan.cluster.brokers as i32 {
+        // A broker that is also a controller is running already.
+        if !world.is_up(trace::broker_name(id)) {
+            world.start(trace::broker_name(id), cause);
+        }
+        let deadline = world.now_ns() + REGISTRATION_TIMEOUT;
+        while world.now_ns() < deadline && !judge.view(|view| view.state.registered.contains_key(&id)) {
+            world.sleep(10_000_000).await;
         }
     }
-    for place in 0..plan.consumers.len() {
-        for name in plan.group(&plan.consumers[place].name).unwrap_or_default() {
-            if let Some(body) = guests.body(&plan.consumers[place].name) {
-                add_guest(world, &name, ledger, body);
-                continue;
-            }
-            let (node, stops) = (Name::new(&name), stops.clone());
-            add_service(world, &name, plan, ledger, move |host, plan, ledger| {
-                // Asked only while it is a member of a group: another has nobody to say goodbye to, and is killed.
-                let stop = stops.clone().asked(node);
-                Box::pin(async move {
-                    let consumer = &plan.consumers[place];
-                    match &consumer.output {
-                        Some(output) => services::process(host, &plan, (consumer, output), ledger, stop).await,
-                        None => services::consume(host, &plan, consumer, ledger, stop).await,
-                    }
-                })
-            });
+    for (client, _) in plan.clients() {
+        for node in plan.first_nodes(client) {
+            world.start(&node, cause);
         }
     }
-    for (place, fault) in plan.faults.iter().enumerate() {
-        if fault.kind.operated_topic().is_some() {
-            add_service(world, services::operator(fault).as_str(), plan, ledger, move |host, plan, ledger| {
-                Box::pin(async move { services::operate(host, &plan, place, ledger).await })
-            });
-        }
-    }
-    add_service(world, SETUP, plan, ledger, |host, plan, ledger| {
-        Box::pin(async move { services::create_topics(host, &plan, ledger).await })
-    });
-    add_service(world, AUDITOR, plan, ledger, |host, plan, ledger| {
-        Box::pin(async move { services::audit(host, &plan, ledger).await })
-    });
-}
-
-type Service = std::pin::Pin<Box<dyn Future<Output = ()>>>;
-
-fn add_service(
-    world: &World,
-    name: &str,
-    plan: &Rc<Plan>,
-    ledger: &SharedLedger,
-    boot: impl Fn(Host, Rc<Plan>, SharedLedger) -> Service + 'static,
-) {
-    let (plan, ledger) = (plan.clone(), ledger.clone());
-    world.add_node(name, move |host| boot(host, plan.clone(), ledger.clone()));
-}
-
-/// A guest begins when the topics are there, as the plan's own services do.
-fn add_guest(world: &World, name: &str, ledger: &SharedLedger, body: Body) {
-    let ledger = ledger.clone();
-    world.add_node(name, move |host| {
-        let (ledger, body) = (ledger.clone(), body.clone());
-        Box::pin(async move {
-            while ledger.topics_ready.get().is_none() {
-                host.sleep(std::time::Duration::from_millis(50)).await;
-            }
-            body(host).await;
-        })
-    });
+    world.start(SETUP, cause);
 }
 
 fn member_config(plan: &Plan, id: u32, members: BTreeMap<u32, Name>) -> MemberConfig {
@@ -180,12 +74,6 @@ fn member_config(plan: &Plan, id: u32, members: BTreeMap<u32, Name>) -> MemberCo
     member.max_session_timeout_ms = u32::try_from(config.integer("maxSessionTimeout")).ok();
     member.flaws.snapshot_ahead_of_its_tree = flaws(plan).has(Flaw::SnapshotAheadOfItsTree);
     member
-}
-
-/// The flaws that the plan switches on: brokers' and clients'.
-pub fn flaws(plan: &Plan) -> Flaws {
-    Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
-        .unwrap_or_else(|error| panic!("the scenario says that this flaw is built: {error}"))
 }
 
 /// The port that controllers listen on.

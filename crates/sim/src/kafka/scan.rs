@@ -13,7 +13,7 @@ type Files = Vec<(String, FileContent)>;
 
 /// Scans every replica on every broker's disk. Replicas whose files are equal byte for byte are parsed once.
 pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
-    let directories = crate::nodes::log_dirs(&plan.cluster);
+    let directories = super::nodes::log_dirs(&plan.cluster);
     let mut replicas: Vec<ScannedReplica> = Vec::new();
     // The files of each partition that were parsed last, and their place in `replicas`.
     let mut parsed: BTreeMap<Partition, (Files, usize)> = BTreeMap::new();

@@ -1,32 +1,63 @@
 //! The fresh reader: at the end of the run it reads every partition from start to end, as a new consumer would.
 
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::PolledRecord;
 use host::{Address, Host};
 use oracle::FreshRead;
-use scenario::{Core, Plan, Topic};
+use scenario::{Core, Metrics, Plan, Topic};
 use sorted::Set;
 use state::ClusterState;
-use trace::Partition;
+use trace::{EventId, Partition};
 
 use super::{SharedLedger, bootstrap};
+use crate::judge::Judge;
+use crate::run_state::Run;
 
+/// The node that reads everything at the end.
+pub const AUDITOR: &str = "auditor";
 /// How long reading one partition may take.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// How long nothing may come while all are read at once.
 const SILENCE: Duration = Duration::from_secs(5);
 
+/// The auditor's input and progress.
+#[derive(Default)]
+pub struct Audit {
+    to_read: RefCell<Vec<Partition>>,
+    reads: RefCell<Vec<FreshRead>>,
+    is_done: Cell<bool>,
+}
+
+/// Starts the auditor, and waits until it has read every partition or has timed out.
+pub async fn final_read(run: &Run, judge: &Judge, audit: &Audit, cause: EventId) -> Vec<FreshRead> {
+    let Run { world, plan, .. } = run;
+    let count = |topic: &Topic| judge.view(|view| view.partitions(&topic.name)).unwrap_or(topic.partitions);
+    let mut to_read = audited(plan, count);
+    judge.view(|view| add_written(&mut to_read, view.state));
+    audit.to_read.replace(to_read);
+    if run.ledger.topics_ready.get().is_none() {
+        return Vec::new();
+    }
+    world.start(AUDITOR, cause);
+    let deadline = world.now_ns() + audit_limit(plan).as_nanos() as u64;
+    while !audit.is_done.get() && world.now_ns() < deadline {
+        world.sleep(10_000_000).await;
+    }
+    audit_report(audit.reads.take(), &audit.to_read.borrow())
+}
+
 /// All that is read, in this order; `count` says how many partitions a topic has now.
-pub fn audited(plan: &Plan, count: impl Fn(&Topic) -> u32) -> Vec<Partition> {
+fn audited(plan: &Plan, count: impl Fn(&Topic) -> u32) -> Vec<Partition> {
     let topics = plan.topics.iter().filter(|topic| !topic.is_internal());
     let partitions = |topic| (0..count(topic) as i32).map(move |index| Partition::new(&topic.name, index));
     topics.flat_map(partitions).collect()
 }
 
 /// Adds the existing partitions with acknowledged records that the plan does not name: user services may write to any topic.
-pub fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
+fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
     let known: Set<Partition> = partitions.iter().copied().collect();
     let written = state.clients.values().flat_map(|client| client.partitions.iter()).filter(|(_, own)| own.acked > 0);
     let exists = |partition: &Partition| state.partitions.get(partition).is_some_and(|it| !it.deleted);
@@ -35,7 +66,7 @@ pub fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
 }
 
 /// More than the audit takes, even if nothing can be read.
-pub fn audit_limit(plan: &Plan) -> Duration {
+fn audit_limit(plan: &Plan) -> Duration {
     let partitions: u32 = plan.topics.iter().map(|topic| plan.most_partitions(topic)).sum();
     PATIENCE * ((partitions + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
 }
@@ -51,8 +82,8 @@ fn sources(plan: &Plan, all: Vec<Address>) -> Vec<Vec<Address>> {
 }
 
 /// Reads every partition: all at once, and those alone that do not come to their end so.
-pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger) {
-    let partitions = ledger.to_read.borrow().clone();
+pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger, audit: &Audit) {
+    let partitions = audit.to_read.borrow().clone();
     let mut sources: Vec<_> =
         sources(plan, ledger.addresses(plan)).into_iter().map(|it| (it, BTreeMap::new())).collect();
     for (source, read) in &mut sources {
@@ -73,13 +104,13 @@ pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger) {
         // What a deposed leader still shows ends earlier.
         let furthest =
             reads.into_iter().max_by_key(|read| (read.error.is_none(), read.records.last().map(|last| last.0)));
-        ledger.reads.borrow_mut().extend(furthest);
+        audit.reads.borrow_mut().extend(furthest);
     }
-    ledger.audited.set(true);
+    audit.is_done.set(true);
 }
 
 /// What was read, and that the rest was not: silence would pass for a proof.
-pub fn audit_report(mut reads: Vec<FreshRead>, to_read: &[Partition]) -> Vec<FreshRead> {
+fn audit_report(mut reads: Vec<FreshRead>, to_read: &[Partition]) -> Vec<FreshRead> {
     let missed = to_read.iter().copied().skip(reads.len());
     reads.extend(missed.map(|partition| unread(partition, "the auditor ran out of time".to_owned())));
     reads

@@ -58,7 +58,7 @@ pub(super) fn config(host: &Host, plan: &Plan, consumer: &scenario::Consumer) ->
     }
     let mut config = ConsumerConfig::from_settings(&settings)
         .unwrap_or_else(|error| panic!("the scenario checked the settings of {}: {error}", consumer.name));
-    let flaws = crate::nodes::flaws(plan);
+    let flaws = super::flaws(plan);
     config.flaws = ConsumerFlaws {
         sticky_double_ownership: flaws.has(Flaw::StickyDoubleOwnership),
         fetch_during_revocation_commit: flaws.has(Flaw::FetchDuringRevocationCommit),

@@ -1,38 +1,16 @@
 //! An operator: creates and deletes topics, and changes those that there are, as a fault asks.
 
-use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
 use client::{Admin, ClientConfig, ClientError};
 use host::{Host, Later};
 use scenario::{Fault, FaultKind, Plan};
-use tokio::sync::Notify;
 use trace::{EventId, Name, Partition};
 use wire::kafka::ErrorCode;
 
 use super::setup::{ATTEMPT, PAUSE, create, new_topic};
 use super::{SharedLedger, settings};
-
-/// What an operator is asked to do, and how far it has come.
-#[derive(Default)]
-pub struct Errand {
-    /// The fault that asks.
-    pub asked: Cell<EventId>,
-    /// Whether the cluster has done it: deleted the topic, or created it.
-    pub answered: Cell<bool>,
-    /// Whether it is too late to begin with it.
-    pub too_late: Cell<bool>,
-    /// Why the last attempt failed.
-    pub failure: RefCell<Option<String>>,
-    done: Notify,
-}
-
-impl Errand {
-    /// Waits until there is nothing left to do.
-    pub async fn finished(&self) {
-        self.done.notified().await;
-    }
-}
+use crate::run_state::Errand;
 
 /// The node that does what the fault asks.
 pub fn operator(fault: &Fault) -> Name {

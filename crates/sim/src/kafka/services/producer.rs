@@ -127,7 +127,7 @@ pub(super) fn kafka(host: &Host, plan: &Plan, name: &str, config: &Config, id: O
     }
     let mut config = ProducerConfig::from_settings(&settings)
         .unwrap_or_else(|error| panic!("the scenario checked the settings of {name}: {error}"));
-    let flaws = crate::nodes::flaws(plan);
+    let flaws = super::flaws(plan);
     config.flaws = ProducerFlaws {
         resends_in_doubt: true,
         metadata_blip_resets_sequences: flaws.has(Flaw::MetadataBlipResetsSeq),

@@ -9,6 +9,8 @@ use trace::{EventId, Name, Partition};
 
 use super::{SharedLedger, bootstrap, settings};
 
+/// The node that creates the topics.
+pub const SETUP: &str = "setup";
 /// How long one attempt may take.
 pub(super) const ATTEMPT: Duration = Duration::from_secs(5);
 /// How long an operator waits before it tries again.

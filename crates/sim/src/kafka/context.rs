@@ -1,0 +1,209 @@
+//! Derives the oracles' context from a plan: the guarantees that its topics and clients are configured for.
+
+use oracle::{ClientFacts, ClientKind, Commits, Context, TopicFacts};
+use scenario::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, TRANSACTIONS_TOPIC, Topic};
+use sorted::{Map, Set};
+use trace::Name;
+
+use super::{retention, services};
+
+/// What the oracles must know of the plan.
+pub(super) fn context(plan: &Plan) -> Context {
+    let facts = |topic: &Topic| {
+        // An operator may change the topic while it runs: the least that is promised at any time counts.
+        let versions: Vec<Topic> = plan.versions(topic).collect();
+        let configs: Vec<Config> = versions.iter().map(|it| it.effective_config(&plan.cluster)).collect();
+        let compacts = |config: &Config| config.text("cleanup.policy").unwrap_or_default().contains("compact");
+        let min_insync = configs.iter().map(|config| config.integer("min.insync.replicas")).min();
+        let facts = TopicFacts {
+            partitions: topic.partitions as i32,
+            replication: versions.iter().map(|it| it.replication).min().unwrap_or(1) as i32,
+            min_insync: min_insync.unwrap_or(1) as i32,
+            compacted: topic.is_internal() || configs.iter().any(compacts),
+            expires: versions.iter().any(|it| retention::expires(plan, it)),
+            retention: versions.iter().rev().find_map(|it| retention::setting(plan, it)),
+            retention_ns: versions.iter().map(|it| retention::min_age(plan, it)).min().unwrap_or(0),
+        };
+        (Name::new(&topic.name), facts)
+    };
+    let mut clients = Map::new();
+    for producer in &plan.producers {
+        let facts = ClientFacts {
+            interval_ns: if producer.direct.is_none() { producer.rate.interval().nanos() } else { 0 },
+            transactional: producer.transactions.is_some(),
+            ..producer_facts(&producer.config)
+        };
+        for node in plan.group(&producer.name).unwrap_or_default() {
+            clients.insert(Name::new(&node), facts.clone());
+        }
+    }
+    for consumer in &plan.consumers {
+        for node in plan.group(&consumer.name).unwrap_or_default() {
+            let topics = consumer.topics.iter().map(|topic| Name::new(topic)).collect();
+            let group = consumer.group.as_deref().map(Name::new);
+            let commits = match consumer.commit {
+                Commit::None => Commits::Never,
+                Commit::AfterProcessing => Commits::AfterProcessing,
+                Commit::BeforeProcessing => Commits::BeforeProcessing,
+                Commit::Auto => Commits::Automatically,
+            };
+            let output = consumer.output.as_ref();
+            let facts = ClientFacts {
+                kind: ClientKind::Consumer,
+                read_committed: consumer.config.text("isolation.level").as_deref() == Some("read_committed"),
+                transactional: output.is_some_and(|output| output.exactly_once),
+                output: output.map(|output| Name::new(&output.to)),
+                group,
+                topics,
+                offset_reset: consumer.config.text("auto.offset.reset").map(|reset| Name::new(&reset)),
+                commits,
+                revocation_commit_ns: revocation_commit(consumer),
+                max_poll_interval_ns: consumer.config.duration("max.poll.interval.ms").nanos(),
+                ..output.map_or_else(ClientFacts::default, |output| producer_facts(&output.config))
+            };
+            clients.insert(Name::new(&node), facts);
+        }
+    }
+    let brokers = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id));
+    let mut context = Context {
+        topics: plan.topics.iter().map(facts).collect(),
+        clients,
+        unclean: brokers.clone().any(|config| config.boolean("unclean.leader.election.enable"))
+            || plan
+                .topics
+                .iter()
+                .flat_map(|topic| plan.versions(topic))
+                .any(|topic| topic.effective_config(&plan.cluster).boolean("unclean.leader.election.enable")),
+        flush_every_message: brokers.into_iter().all(|config| config.integer("log.flush.interval.messages") == 1),
+        kraft: plan.cluster.controllers > 0,
+        combined: (1..=plan.cluster.controllers)
+            .filter(|_| plan.cluster.combined)
+            .map(|id| trace::broker_name(id as i32))
+            .collect(),
+        lone_commits: (1..=plan.cluster.brokers)
+            .any(|id| plan.cluster.broker_config(id).integer("offsets.commit.required.acks") != -1),
+        allow: plan.expect.allow.iter().cloned().collect::<Set<_>>(),
+        expected: plan.expect.violation.iter().cloned().collect::<Set<_>>(),
+        named: plan.expect.named_oracles().map(str::to_owned).collect(),
+        ..Context::default()
+    };
+    if plan.consumers.iter().any(|consumer| consumer.group.is_some()) {
+        context.topics.entry(Name::new(OFFSETS_TOPIC)).or_insert_with(|| offsets_topic(plan));
+    }
+    if context.clients.values().any(|facts| facts.transactional) {
+        context.topics.entry(Name::new(TRANSACTIONS_TOPIC)).or_insert_with(|| transactions_topic(plan));
+    }
+    context.bounds.settle_ns = plan.phases.settle.nanos();
+    if let Core::Nodes(names) = &plan.core {
+        context.core = Some(names.iter().map(|name| Name::new(name)).collect());
+    }
+    context
+}
+
+/// What is promised to a producer with these settings.
+fn producer_facts(config: &Config) -> ClientFacts {
+    let acks = match config.text("acks").as_deref() {
+        Some("0") => 0,
+        Some("1") => 1,
+        _ => -1,
+    };
+    ClientFacts {
+        kind: ClientKind::Producer,
+        acks,
+        idempotent: scenario::is_idempotent(config),
+        max_in_flight: config.integer("max.in.flight.requests.per.connection") as u32,
+        ordered_keys: true,
+        request_timeout_ns: config.duration("request.timeout.ms").nanos(),
+        ..ClientFacts::default()
+    }
+}
+
+/// How long a member that commits automatically tries to, before it gives a partition up all the same. A cooperative one commits before it
+/// joins, and not when it gives up.
+fn revocation_commit(consumer: &Consumer) -> u64 {
+    let leaving = services::GOODBYE.as_nanos() as u64;
+    let strategies = consumer.config.text("partition.assignment.strategy").unwrap_or_default();
+    if consumer.commit == Commit::Auto && strategies != "cooperative-sticky" {
+        leaving.min(consumer.config.duration("max.poll.interval.ms").nanos())
+    } else {
+        0
+    }
+}
+
+/// What brokers create for transactions.
+fn transactions_topic(plan: &Plan) -> TopicFacts {
+    let config = plan.cluster.broker_config(1);
+    TopicFacts {
+        partitions: config.integer("transaction.state.log.num.partitions") as i32,
+        replication: config.integer("transaction.state.log.replication.factor") as i32,
+        min_insync: config.integer("transaction.state.log.min.isr") as i32,
+        compacted: true,
+        expires: false,
+        ..TopicFacts::default()
+    }
+}
+
+/// What brokers create for groups.
+fn offsets_topic(plan: &Plan) -> TopicFacts {
+    let config = plan.cluster.broker_config(1);
+    TopicFacts {
+        partitions: config.integer("offsets.topic.num.partitions") as i32,
+        replication: config.integer("offsets.topic.replication.factor") as i32,
+        min_insync: config.integer("min.insync.replicas") as i32,
+        compacted: true,
+        expires: false,
+        ..TopicFacts::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use scenario::Scenario;
+
+    use super::*;
+
+    /// The facts of a topic with these settings, on two brokers of which the second has settings of its own.
+    fn facts(topic: &str, second: &str) -> TopicFacts {
+        let text = format!(
+            r#"
+            schema = 1
+            name = "expiring"
+            intent = "Retention."
+            [cluster]
+            brokers = 2
+            zookeepers = 1
+            broker = [{{ id = 2, config = {{ {second} }} }}]
+            [[topic]]
+            name = "email"
+            config = {{ {topic} }}
+            [[producer]]
+            name = "order-service"
+            topic = "email"
+            rate = "1/s"
+            value = "10B"
+        "#
+        );
+        let plan = Scenario::parse("expiring.toml", &text).expect("a scenario").resolve(1, None).expect("a plan");
+        context(&plan).topics[&Name::new("email")]
+    }
+
+    #[test]
+    fn no_record_is_due_before_retention_ms_unless_the_run_can_reach_retention_bytes() {
+        let seconds = |topic, second| facts(topic, second).retention_ns / 1_000_000_000;
+        assert_eq!(seconds(r#"retention.ms = "10s""#, ""), 10);
+        assert_eq!(seconds("", r#"log.retention.ms = "20s""#), 20);
+        assert_eq!(seconds("", "log.retention.minutes = 1"), 60);
+        assert_eq!(seconds(r#"retention.bytes = "1kB""#, ""), 0);
+        assert_eq!(seconds(r#"retention.bytes = "1GB""#, ""), 7 * 24 * 3600);
+    }
+
+    #[test]
+    fn records_expire_by_age_within_the_run_or_by_size_on_any_broker_and_else_never() {
+        assert!(!facts("", "").expires);
+        assert!(!facts(r#"retention.ms = "1d""#, "").expires);
+        assert!(facts(r#"retention.ms = "10s""#, "").expires);
+        assert!(facts(r#"retention.bytes = "1MiB""#, "").expires);
+        assert!(facts("", r#"log.retention.ms = "10s""#).expires);
+        assert!(!facts(r#"retention.bytes = "1MiB", cleanup.policy = "compact""#, "").expires);
+    }
+}

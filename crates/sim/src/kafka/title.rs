@@ -1,0 +1,32 @@
+//! Describes a Kafka cluster in one line.
+
+use scenario::Plan;
+use state::{LISTED, NAMED};
+
+/// The first line of the digest.
+pub(super) fn title(plan: &Plan) -> String {
+    let plural = |count: u32, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
+    let topics = plan.topics.iter().filter(|topic| !topic.is_internal()).map(|topic| {
+        let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
+        let (partitions, replicas) = (plural(topic.partitions, "partition"), plural(topic.replication, "replica"));
+        format!("{}: {partitions}, {replicas}, min ISR {min}", topic.name)
+    });
+    let mut topics: Vec<String> = topics.collect();
+    if topics.len() > LISTED {
+        let rest = topics.split_off(NAMED).len();
+        topics.push(format!("{rest} more topics"));
+    }
+    let topics = topics.join("; ");
+    let (brokers, keepers) = (plan.cluster.brokers, plan.cluster.keepers());
+    let flaws = match plan.cluster.flaws.as_slice() {
+        [] => String::new(),
+        flaws => format!("; with flaw {}", flaws.join(", ")),
+    };
+    let kept = match plan.cluster.combined {
+        true => format!("{} of them controllers", keepers.count),
+        false if plan.cluster.zookeepers > 0 => plural(keepers.count, "ZooKeeper node"),
+        false => plural(keepers.count, "controller"),
+    };
+    let nodes = format!("{}, {kept}", plural(brokers, "broker"));
+    format!("{}, seed {}: {nodes}; {topics}{flaws}", plan.name, plan.seed)
+}
