@@ -39,7 +39,8 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         reader.remember(format!("expect.never.{}", expect.never.len()), never.span);
         expect.never.push(never.value);
     }
-    expect.sometimes = slugs(reader, &mut table, "sometimes", "mark", &mark);
+    let system = reader.names.system;
+    expect.sometimes = slugs(reader, &mut table, "sometimes", "mark", &|slug| mark(system, slug));
     expect.allow = slugs(reader, &mut table, "allow", "anomaly", &|slug| {
         // A signature such as `lost-write/acked-one` begins with the oracle that raises it.
         let stem = slug.split('/').next().unwrap_or(slug);
