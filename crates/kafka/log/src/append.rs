@@ -3,8 +3,8 @@
 use bytes::{Buf, Bytes};
 use wire::batch::{self, BatchHeader};
 
+use crate::batch_reader::check_continues;
 use crate::producers::Verdict;
-use crate::walk::check_continues;
 use crate::{AppendError, AppendedBatch, Discontinuity, Log, ProducerError, TimestampType};
 
 /// What became of a produced batch.

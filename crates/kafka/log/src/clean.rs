@@ -11,9 +11,9 @@ use host::{Disk, File, Open};
 use thiserror::Error;
 use wire::batch::BatchError;
 
+use crate::batch_reader::{Replay, Walk};
 use crate::cleaner::{self, Rules};
 use crate::segment::{self, Segment, path};
-use crate::walk::{Replay, Walk};
 use crate::{Cleanable, Log, LogConfig, LogError, OffsetMap};
 
 const CLEANED: &str = "log.cleaned";

@@ -6,6 +6,7 @@
 
 mod append;
 mod batch;
+mod batch_reader;
 pub mod checkpoint;
 mod clean;
 mod cleaner;
@@ -16,17 +17,16 @@ mod error;
 mod flush;
 mod index;
 mod log;
+mod log_start;
 mod producers;
 mod read;
 mod recovery;
 pub mod scan;
 mod segment;
 mod snapshot;
-mod start;
 mod time_index;
 mod transactions;
 mod truncate;
-mod walk;
 
 pub use append::Appended;
 pub use batch::AppendedBatch;

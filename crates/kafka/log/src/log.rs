@@ -2,8 +2,8 @@
 
 use host::Disk;
 
+use crate::log_start::LogStart;
 use crate::segment::{self, Segment};
-use crate::start::LogStart;
 use crate::{
     EpochCache, EpochEnd, LogConfig, LogError, ProducerStates, Recovery,
     checkpoint::{self, LEADER_EPOCH_CHECKPOINT},

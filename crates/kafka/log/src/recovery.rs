@@ -9,11 +9,11 @@ use std::io;
 
 use host::{Disk, Open};
 
+use crate::batch_reader::Replay;
 use crate::clean;
 use crate::index;
+use crate::log_start::Listing;
 use crate::segment::{self, Segment};
-use crate::start::Listing;
-use crate::walk::Replay;
 use crate::{EpochCache, EpochStart, Log, LogConfig, LogError, ProducerStates, checkpoint, snapshot};
 
 /// What opening a log found and did.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use host::{Disk, File, Open};
 use wire::batch::{BatchError, BatchHeader};
 
-use crate::walk::{Replay, WINDOW, Walk};
+use crate::batch_reader::{Replay, WINDOW, Walk};
 use crate::{AppendedBatch, LogConfig, LogError, OffsetIndex, ProducerStates, ReadError, TimeIndex, snapshot};
 
 /// The path of a segment's file: its base offset in twenty digits, then what the file holds.

@@ -2,8 +2,8 @@
 
 use std::io;
 
+use crate::batch_reader::Replay;
 use crate::segment::{self, Segment};
-use crate::walk::Replay;
 use crate::{Log, LogError, ProducerStates, ReadError};
 
 impl Log {

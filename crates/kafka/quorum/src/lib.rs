@@ -3,9 +3,9 @@
 //! [`Replica`] is a plain struct without I/O. Followers fetch from the leader, as in the rest of Kafka, and a leader that a majority does
 //! not fetch from resigns (KIP-595). A replica asks whether it would be elected before it disturbs a working leader (KIP-996).
 
-mod leadership;
+mod epoch_election;
+mod leader_state;
 mod replica;
-mod tally;
 
 use std::time::Duration;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::leadership::Leadership;
-use crate::tally::Tally;
+use crate::epoch_election::Tally;
+use crate::leader_state::Leadership;
 use crate::{End, Flaws, Timing};
 
 /// The circumstances in which something reaches a replica.

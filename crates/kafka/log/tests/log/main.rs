@@ -6,7 +6,7 @@ extern crate odradek_log as log;
 mod appending;
 mod checkpoints;
 mod cleaning;
-mod failing;
+mod disk_failures;
 mod flushing;
 mod malformed;
 mod model;

@@ -8,10 +8,10 @@ mod body;
 mod codec;
 pub mod consumer_protocol;
 mod error;
+mod fast_path;
 mod frame;
 mod guard;
 mod names;
-mod plain;
 pub mod versions;
 
 pub use apis::{Api, Request, Response};

@@ -3,6 +3,7 @@
 mod admin_samples;
 mod allocation;
 mod batches;
+mod client_quirks;
 mod group_samples;
 mod hostile_batches;
 mod hostile_frames;
@@ -12,7 +13,6 @@ mod quorum_samples;
 mod round_trip;
 mod samples;
 mod transaction_samples;
-mod traps;
 
 use proptest::prelude::ProptestConfig;
 use proptest::test_runner::RngSeed;
