@@ -1,4 +1,4 @@
-//! Kafka's primitive types, read and written by hand: for record batches and for messages kafka-protocol lacks.
+//! Reads and writes Kafka's primitive types, for record batches and for the messages that kafka-protocol lacks.
 
 use bytes::Bytes;
 use kafka_protocol::protocol::StrBytes;
@@ -7,14 +7,14 @@ use uuid::Uuid;
 
 use crate::cursor::Cursor;
 
-/// Bytes that do not hold what their format promises.
+/// A decoding error, with a description of the malformed input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error("malformed bytes: {0}")]
 pub struct Malformed(pub &'static str);
 
-pub(crate) const SHORT: Malformed = Malformed("fewer bytes than declared");
+pub(crate) const TRUNCATED: Malformed = Malformed("fewer bytes than declared");
 
-/// A cursor over received bytes; slices it hands out share their memory.
+/// A cursor over received bytes. Returned slices share their memory.
 #[derive(Debug, Clone)]
 pub struct Reader {
     bytes: Bytes,
@@ -27,17 +27,17 @@ impl Reader {
         Self { bytes, position: 0 }
     }
 
-    /// Bytes not read yet.
+    /// Number of unread bytes.
     pub fn remaining(&self) -> usize {
         self.bytes.len() - self.position
     }
 
-    /// The unread rest, shared.
+    /// The unread bytes, without copying.
     pub fn rest(&self) -> Bytes {
         self.bytes.slice(self.position..)
     }
 
-    /// As [`Reader::rest`], and takes no other share of the memory.
+    /// Like [`Reader::rest`], but avoids a reference count increment.
     pub fn into_rest(mut self) -> Bytes {
         bytes::Buf::advance(&mut self.bytes, self.position);
         self.bytes
@@ -45,14 +45,14 @@ impl Reader {
 
     fn array<const N: usize>(&mut self) -> Result<[u8; N], Malformed> {
         let end = self.position + N;
-        let bytes = self.bytes.get(self.position..end).ok_or(SHORT)?;
+        let bytes = self.bytes.get(self.position..end).ok_or(TRUNCATED)?;
         self.position = end;
         Ok(bytes.try_into().expect("the slice has length N"))
     }
 
     /// Reads one byte.
     pub fn u8(&mut self) -> Result<u8, Malformed> {
-        let byte = *self.bytes.get(self.position).ok_or(SHORT)?;
+        let byte = *self.bytes.get(self.position).ok_or(TRUNCATED)?;
         self.position += 1;
         Ok(byte)
     }
@@ -90,23 +90,23 @@ impl Reader {
 
     /// Reads an unsigned 32-bit varint (at most five bytes).
     pub fn unsigned_varint(&mut self) -> Result<u32, Malformed> {
-        self.step(|cursor| cursor.unsigned_varint())
+        self.read_with(|cursor| cursor.unsigned_varint())
     }
 
     /// Reads a zigzag 32-bit varint, as records use for lengths and offsets.
     #[inline]
     pub fn varint(&mut self) -> Result<i32, Malformed> {
-        self.step(|cursor| cursor.varint())
+        self.read_with(|cursor| cursor.varint())
     }
 
     /// Reads a zigzag 64-bit varint, as records use for timestamps.
     #[inline]
     pub fn varlong(&mut self) -> Result<i64, Malformed> {
-        self.step(|cursor| cursor.varlong())
+        self.read_with(|cursor| cursor.varlong())
     }
 
     #[inline]
-    fn step<T>(&mut self, read: impl FnOnce(&mut Cursor<'_>) -> T) -> T {
+    fn read_with<T>(&mut self, read: impl FnOnce(&mut Cursor<'_>) -> T) -> T {
         let mut cursor = Cursor(&self.bytes[self.position..]);
         let value = read(&mut cursor);
         self.position = self.bytes.len() - cursor.0.len();
@@ -116,7 +116,7 @@ impl Reader {
     /// Takes `length` bytes, sharing their memory.
     pub fn take(&mut self, length: usize) -> Result<Bytes, Malformed> {
         if length > self.remaining() {
-            return Err(SHORT);
+            return Err(TRUNCATED);
         }
         let start = self.position;
         self.position += length;
@@ -141,7 +141,7 @@ impl Reader {
             -1 => Ok(None),
             length => {
                 let length = usize::try_from(length).map_err(|_| Malformed("negative string length"))?;
-                text(self.take(length)?).map(Some)
+                to_str_bytes(self.take(length)?).map(Some)
             }
         }
     }
@@ -150,7 +150,7 @@ impl Reader {
     pub fn compact_nullable_string(&mut self) -> Result<Option<StrBytes>, Malformed> {
         match self.unsigned_varint()? {
             0 => Ok(None),
-            length => text(self.take(length as usize - 1)?).map(Some),
+            length => to_str_bytes(self.take(length as usize - 1)?).map(Some),
         }
     }
 
@@ -159,7 +159,7 @@ impl Reader {
         self.compact_nullable_string()?.ok_or(Malformed("null where a string is required"))
     }
 
-    /// Reads a compact array that must not be null. Kafka's own rule bounds it: no more elements than bytes left.
+    /// Reads a compact array that must not be null. As in Kafka, the element count may not exceed the remaining bytes.
     pub fn compact_array<T>(
         &mut self,
         mut element: impl FnMut(&mut Self) -> Result<T, Malformed>,
@@ -187,14 +187,14 @@ impl Reader {
     }
 }
 
-fn text(bytes: Bytes) -> Result<StrBytes, Malformed> {
+fn to_str_bytes(bytes: Bytes) -> Result<StrBytes, Malformed> {
     StrBytes::from_utf8(bytes).map_err(|_| Malformed("string is not UTF-8"))
 }
 
-/// The mirror image of [`Reader`].
+/// Writes the types that [`Reader`] reads.
 #[derive(Debug, Default)]
 pub struct Writer {
-    /// What has been written so far.
+    /// The bytes written so far.
     pub bytes: Vec<u8>,
 }
 

@@ -1,15 +1,15 @@
-//! Varints and what they measure, read from borrowed bytes: all that a record consists of.
+//! Reads varints and varint-prefixed bytes from a borrowed slice. Records consist of these types.
 
-use crate::codec::{Malformed, SHORT};
+use crate::codec::{Malformed, TRUNCATED};
 
-/// The bytes that are not read yet.
+/// The unread bytes.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Cursor<'a>(pub &'a [u8]);
 
 impl<'a> Cursor<'a> {
     #[inline]
     pub fn take(&mut self, length: usize) -> Result<&'a [u8], Malformed> {
-        let (taken, rest) = self.0.split_at_checked(length).ok_or(SHORT)?;
+        let (taken, rest) = self.0.split_at_checked(length).ok_or(TRUNCATED)?;
         self.0 = rest;
         Ok(taken)
     }
@@ -29,7 +29,7 @@ impl<'a> Cursor<'a> {
         self.base128(10).map(|value| (value >> 1) as i64 ^ -((value & 1) as i64))
     }
 
-    /// Bytes after their length; -1 is null.
+    /// Reads bytes prefixed by a varint length; -1 is null.
     #[inline(always)]
     pub fn varint_bytes(&mut self) -> Result<Option<&'a [u8]>, Malformed> {
         if let Some(length) = self.short_length() {
@@ -60,19 +60,19 @@ impl<'a> Cursor<'a> {
         let (value, rest) = match self.0 {
             [only @ ..0x80, rest @ ..] => (u64::from(*only), rest),
             [low, high @ ..0x80, rest @ ..] => (u64::from(low & 0x7f) | u64::from(*high) << 7, rest),
-            longer => long_base128(longer, maximum).ok_or(Malformed("varint without an end"))?,
+            longer => long_base128(longer, maximum).ok_or(Malformed("unterminated varint"))?,
         };
         self.0 = rest;
         Ok(value)
     }
 }
 
-/// A varint of at most `maximum` bytes, and what follows it.
+/// Decodes a varint of at most `maximum` bytes, and returns it with the remaining bytes.
 #[cold]
 fn long_base128(bytes: &[u8], maximum: usize) -> Option<(u64, &[u8])> {
     let last = bytes.iter().take(maximum).position(|byte| *byte < 0x80)?;
-    let (own, rest) = bytes.split_at(last + 1);
-    Some((own.iter().rfold(0, |value, byte| value << 7 | u64::from(byte & 0x7f)), rest))
+    let (varint, rest) = bytes.split_at(last + 1);
+    Some((varint.iter().rfold(0, |value, byte| value << 7 | u64::from(byte & 0x7f)), rest))
 }
 
 #[cfg(test)]
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_short_length_is_the_varint_or_nothing_is_read() {
+    fn short_length_matches_varint_or_consumes_nothing() {
         for bytes in (0..=u16::MAX).map(u16::to_le_bytes) {
             let (mut short, mut any) = (Cursor(&bytes), Cursor(&bytes));
             let length = any.varint().ok().and_then(|value| usize::try_from(value).ok());

@@ -1,11 +1,11 @@
-//! What Kafka's and ZooKeeper's framings share: a big-endian 32-bit length before each message.
+//! Parses the framing that Kafka and ZooKeeper share: a big-endian 32-bit length before each message.
 
 use thiserror::Error;
 
 /// Length of the prefix that both protocols put before each message, in bytes.
 pub const PREFIX: usize = 4;
 
-/// A length prefix that no honest peer sends; the connection must be closed.
+/// An invalid length prefix. The connection must be closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 pub enum FrameError {
     /// The declared length is negative.
@@ -21,16 +21,16 @@ pub enum FrameError {
     },
 }
 
-/// What a frame is about, as far as a trace or the network needs to know.
+/// The API and correlation id of a frame, for traces and the simulated network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Hash, PartialOrd, Ord)]
 pub struct Label {
-    /// API key (Kafka) or operation code (ZooKeeper); none if the frame does not say.
+    /// API key (Kafka) or operation code (ZooKeeper), if the frame contains one.
     pub api: Option<i16>,
-    /// Correlation id (Kafka) or xid (ZooKeeper); 0 if the frame does not say.
+    /// Correlation id (Kafka) or xid (ZooKeeper); 0 if the frame contains none.
     pub correlation: i32,
 }
 
-/// Total length (prefix included) of the frame that `buffered` begins with, or none if the prefix is incomplete.
+/// Total length (prefix included) of the first frame in `buffered`, or `None` if the prefix is incomplete.
 #[inline]
 pub(crate) fn total_length(buffered: &[u8], maximum: usize) -> Result<Option<usize>, FrameError> {
     let Some(length) = read_i32(buffered, 0) else { return Ok(None) };

@@ -1,11 +1,13 @@
-//! Frames and messages: Kafka's protocol, record batches, the ZooKeeper-era control requests and ZooKeeper's jute.
+//! Encodes and decodes Kafka's protocol, record batches, KRaft's metadata records, the ZooKeeper-era control requests
+//! and ZooKeeper's jute.
 //!
-//! No I/O, no clock, no simulator: bytes in, values out, and back. Every decoder accepts any bytes: what it cannot
-//! read is an error, never a panic, and what it allocates is bounded by the bytes it was given.
+//! The crate has no I/O, clock or simulator. Every decoder accepts arbitrary bytes: malformed input is an error, never
+//! a panic, and allocations are bounded by the input's size.
 
 pub mod batch;
 pub mod buffer;
 pub mod codec;
+mod compat;
 pub mod control;
 mod cursor;
 mod frame;

@@ -1,4 +1,4 @@
-//! Building a batch, record by record, into one buffer.
+//! Builds a batch record by record in a single buffer.
 
 use bytes::Bytes;
 
@@ -7,8 +7,8 @@ use super::header::{HEADER_LENGTH, LOG_OVERHEAD, NO_SEQUENCE, flag, store_crc};
 use crate::buffer;
 use crate::codec::{Writer, varlong_length};
 
-/// An uncompressed batch under construction. Producer id, epoch and sequence may be set at any time before the end,
-/// since a producer learns them when it sends, not when it batches.
+/// An uncompressed batch under construction. The producer id, epoch and sequence may be set at any time before
+/// [`BatchBuilder::build`], because a producer assigns them only when it sends the batch.
 #[derive(Debug)]
 pub struct BatchBuilder {
     writer: Writer,
@@ -57,25 +57,25 @@ impl BatchBuilder {
         self
     }
 
-    /// Marks the batch as one of control records.
+    /// Marks the batch as a control batch.
     pub const fn control(&mut self) -> &mut Self {
         self.header.attributes |= flag::CONTROL;
         self
     }
 
-    /// Says from when on (wall-clock ms) the cleaner may drop the batch's tombstones (KIP-534). Before the first record: their
-    /// timestamps are told relative to it.
+    /// Sets the wall-clock time (ms) from which the cleaner may remove the batch's tombstones (KIP-534). Call it before
+    /// the first append, because record timestamps are stored relative to it.
     ///
     /// # Panics
     /// If there are records already.
     pub fn delete_horizon(&mut self, milliseconds: i64) -> &mut Self {
-        assert!(self.is_empty(), "the horizon takes the place of the first timestamp");
+        assert!(self.is_empty(), "the delete horizon must be set before the first record");
         self.header.attributes |= flag::DELETE_HORIZON;
         self.header.base_timestamp = milliseconds;
         self
     }
 
-    /// Records so far.
+    /// Number of records appended so far.
     pub const fn record_count(&self) -> usize {
         self.header.record_count as usize
     }
@@ -85,7 +85,7 @@ impl BatchBuilder {
         self.header.record_count == 0
     }
 
-    /// Size in bytes of the batch as it stands, header included.
+    /// The current size in bytes, header included.
     #[inline]
     pub fn size(&self) -> usize {
         self.writer.bytes.len()
@@ -118,7 +118,7 @@ impl BatchBuilder {
         value: Option<&[u8]>,
         headers: &[(&str, Option<&[u8]>)],
     ) {
-        assert!(offset_delta > self.header.last_offset_delta, "offsets in a batch must rise");
+        assert!(offset_delta > self.header.last_offset_delta, "offsets in a batch must increase");
         if self.is_empty() {
             self.header.max_timestamp = timestamp;
             if !self.header.has_delete_horizon() {
@@ -154,18 +154,18 @@ impl BatchBuilder {
         }
     }
 
-    /// Ends the batch past its last record, at an offset relative to the batch: the cleaner may drop the last records,
-    /// but not what their offsets and sequence numbers prove.
+    /// Sets the last offset delta, which may be beyond the last record. The cleaner uses this to preserve a batch's
+    /// last offset and sequence number when it removes the last records.
     ///
     /// # Panics
     /// If `offset_delta` is below the last record's.
     pub fn end_at(&mut self, offset_delta: i32) -> &mut Self {
-        assert!(offset_delta >= self.header.last_offset_delta, "the batch ends at or after its last record");
+        assert!(offset_delta >= self.header.last_offset_delta, "the last offset must not be below the last record's");
         self.header.last_offset_delta = offset_delta;
         self
     }
 
-    /// The finished batch. A producer gives base offset 0 and leader epoch -1; the leader sets both.
+    /// Finishes the batch. A producer passes base offset 0 and leader epoch -1; the leader sets both.
     pub fn build(mut self, base_offset: i64, partition_leader_epoch: i32) -> Bytes {
         self.header.base_offset = base_offset;
         self.header.partition_leader_epoch = partition_leader_epoch;

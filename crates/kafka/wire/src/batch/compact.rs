@@ -1,16 +1,16 @@
-//! Rewriting a batch with fewer records, as log compaction does.
+//! Rewrites a batch with a subset of its records, for log compaction.
 
 use bytes::Bytes;
 
 use super::header::{HEADER_LENGTH, flag, store_crc};
 use super::{BatchBuilder, BatchError, BatchHeader, Record, recompressed, records};
 
-/// The batch that `batch` begins with, with only those records that `keep` names, at their offsets. It keeps its base and last
-/// offset and its producer's sequence, so that gaps are legal and no record left at all is legal too. With `delete_horizon`
-/// (wall-clock ms) it says from when on its tombstones may go (KIP-534). What was compressed is compressed again.
+/// Rewrites the first batch in `batch` with only the records for which `keep` is true. Preserves record offsets, the
+/// batch's offset range, its sequence numbers and its compression, so the result may have gaps or be empty.
+/// `delete_horizon` is the wall-clock time (ms) from which its tombstones may be removed (KIP-534).
 ///
 /// # Errors
-/// If it is no whole batch, or its records are malformed.
+/// If the batch is incomplete or its records are malformed.
 pub fn compacted(
     batch: &Bytes,
     delete_horizon: Option<i64>,
@@ -27,7 +27,7 @@ pub fn compacted(
     for record in records(batch)?.iter().filter(|record| keep(record)) {
         let delta = i32::try_from(record.offset - header.base_offset).unwrap_or(-1);
         if delta <= last || delta > header.last_offset_delta {
-            return Err(BatchError::Records("offsets that do not rise within their batch"));
+            return Err(BatchError::Records("record offsets are not increasing or exceed the batch"));
         }
         last = delta;
         let headers: Vec<(&str, Option<&[u8]>)> =
@@ -39,7 +39,7 @@ pub fn compacted(
     let mut bytes = builder.build(header.base_offset, header.partition_leader_epoch).to_vec();
     let mut rewritten = BatchHeader::parse(&bytes)?;
     rewritten.attributes |= header.attributes & (flag::LOG_APPEND_TIME | flag::TRANSACTIONAL | flag::CONTROL);
-    // An append time is the whole batch's, and a batch without records has no other timestamp than it had.
+    // A log append time applies to the whole batch, and an empty batch keeps its original timestamps.
     if empty || header.is_log_append_time() {
         rewritten.max_timestamp = header.max_timestamp;
     }
@@ -48,7 +48,7 @@ pub fn compacted(
     }
     bytes[..HEADER_LENGTH].copy_from_slice(&rewritten.to_bytes());
     store_crc(&mut bytes);
-    // Segments are cleaned in groups of a known size: uncompressed they might outgrow it.
+    // The cleaner groups segments by size, and uncompressed batches could exceed the group's limit.
     recompressed(&bytes.into(), header.compression()?)
 }
 
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
     use crate::batch::{Compression, verify_crc};
 
-    fn three() -> Bytes {
+    fn three_records() -> Bytes {
         let mut builder = BatchBuilder::default();
         builder.producer(7, 2, 40);
         builder.append(100, Some(b"a"), Some(b"1"), &[("h", Some(b"x"))]);
@@ -67,16 +67,16 @@ mod tests {
     }
 
     fn kept(delete_horizon: Option<i64>, offsets: &[i64]) -> Bytes {
-        compacted(&three(), delete_horizon, |record| offsets.contains(&record.offset)).expect("a sound batch")
+        compacted(&three_records(), delete_horizon, |record| offsets.contains(&record.offset)).expect("a valid batch")
     }
 
     #[test]
-    fn what_is_kept_is_as_it_was_and_so_are_the_batchs_bounds() {
+    fn retained_records_and_the_offset_range_are_unchanged() {
         for horizon in [None, Some(9_000)] {
-            let before = records(&three()).expect("sound");
+            let before = records(&three_records()).expect("a valid batch");
             let bytes = kept(horizon, &[50, 51]);
-            assert_eq!(records(&bytes).expect("sound"), before[..2]);
-            let header = verify_crc(&bytes).expect("its own CRC");
+            assert_eq!(records(&bytes).expect("a valid batch"), before[..2]);
+            let header = verify_crc(&bytes).expect("a valid CRC");
             assert_eq!((header.base_offset, header.last_offset(), header.partition_leader_epoch), (50, 52, 4));
             assert_eq!((header.producer_id, header.producer_epoch, header.base_sequence), (7, 2, 40));
             assert_eq!((header.last_sequence(), header.max_timestamp), (42, 130));
@@ -85,52 +85,52 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_without_records_still_tells_where_its_producer_was() {
+    fn an_emptied_batch_keeps_its_last_offset_and_sequence() {
         let bytes = kept(None, &[]);
-        let header = verify_crc(&bytes).expect("its own CRC");
+        let header = verify_crc(&bytes).expect("a valid CRC");
         assert_eq!((header.record_count, header.last_offset(), header.last_sequence()), (0, 52, 42));
         assert_eq!((header.max_timestamp, bytes.len()), (130, HEADER_LENGTH));
         assert_eq!(records(&bytes), Ok(Vec::new()));
     }
 
     #[test]
-    fn what_was_compressed_is_compressed_again() {
+    fn compaction_preserves_the_compression() {
         for compression in [Compression::Gzip, Compression::Snappy, Compression::Lz4, Compression::Zstd] {
             let mut builder = BatchBuilder::default();
             for n in 0..100 {
                 builder.append(n, Some(&[n as u8]), Some(&[0; 200]), &[]);
             }
             let plain = builder.build(0, 0);
-            let compressed = recompressed(&plain, compression).expect("sound");
-            let bytes = compacted(&compressed, None, |record| record.offset != 7).expect("sound");
-            let header = verify_crc(&bytes).expect("its own CRC");
+            let compressed = recompressed(&plain, compression).expect("a valid batch");
+            let bytes = compacted(&compressed, None, |record| record.offset != 7).expect("a valid batch");
+            let header = verify_crc(&bytes).expect("a valid CRC");
             assert_eq!((header.compression(), header.total_length()), (Ok(compression), bytes.len()));
             assert!(bytes.len() < 3000, "{compression:?}: {} bytes of 20,000", bytes.len());
             let expected: Vec<Record> =
-                records(&plain).expect("sound").into_iter().filter(|record| record.offset != 7).collect();
+                records(&plain).expect("a valid batch").into_iter().filter(|record| record.offset != 7).collect();
             assert_eq!(records(&bytes), Ok(expected), "{compression:?}");
         }
     }
 
     #[test]
-    fn offsets_that_do_not_rise_are_refused() {
+    fn non_increasing_offsets_are_rejected() {
         let mut builder = BatchBuilder::default();
         builder.append(0, Some(b"k"), None, &[]);
         let mut bytes = builder.build(0, 0).to_vec();
-        // The record's length, attributes and timestamp take a byte each; then comes its offset: -1.
+        // The record's length, attributes and timestamp take one byte each. Set the offset delta after them to -1.
         bytes[HEADER_LENGTH + 3] = 1;
         store_crc(&mut bytes);
-        let refused = compacted(&bytes.into(), Some(9), |_| true);
-        assert_eq!(refused, Err(BatchError::Records("offsets that do not rise within their batch")));
+        let rejected = compacted(&bytes.into(), Some(9), |_| true);
+        assert_eq!(rejected, Err(BatchError::Records("record offsets are not increasing or exceed the batch")));
     }
 
     #[test]
-    fn a_delete_horizon_survives_the_next_rewriting() {
+    fn a_delete_horizon_survives_the_next_compaction() {
         let first = kept(Some(9_000), &[50, 51]);
-        let second = compacted(&first, None, |record| record.offset == 51).expect("sound");
-        let header = verify_crc(&second).expect("its own CRC");
+        let second = compacted(&first, None, |record| record.offset == 51).expect("a valid batch");
+        let header = verify_crc(&second).expect("a valid CRC");
         assert!(header.has_delete_horizon());
         assert_eq!(header.base_timestamp, 9_000);
-        assert_eq!(records(&second).expect("sound")[0].timestamp, 130);
+        assert_eq!(records(&second).expect("a valid batch")[0].timestamp, 130);
     }
 }

@@ -1,4 +1,4 @@
-//! Compressing records, and inflating them, never beyond a limit.
+//! Compresses records, and decompresses them up to a size limit.
 
 use std::io::{Read, Write};
 
@@ -6,19 +6,19 @@ use bytes::{Buf, Bytes};
 
 use super::BatchError;
 
-/// The largest size that the records of one batch may inflate to, in bytes: a batch could not have been sent
-/// uncompressed either, had it been larger than a frame.
+/// The maximum decompressed size of one batch's records, in bytes. Equal to the frame limit, because a larger batch
+/// could not be sent uncompressed either.
 pub const MAXIMUM_INFLATED: usize = crate::kafka::MAXIMUM_FRAME;
 
-/// How the records of a batch are compressed.
+/// The compression codec of a batch's records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Compression {
-    /// Not at all.
+    /// Uncompressed.
     None = 0,
     /// gzip.
     Gzip = 1,
-    /// Snappy, in the framing of snappy-java or raw.
+    /// Snappy, raw or in snappy-java's framing.
     Snappy = 2,
     /// LZ4 frames.
     Lz4 = 3,
@@ -27,11 +27,11 @@ pub enum Compression {
 }
 
 impl Compression {
-    /// The bits of a batch's attributes that name it.
+    /// The mask of the compression type in a batch's attributes.
     pub(super) const ATTRIBUTES: i16 = 7;
 
-    /// What `compression.type` calls so.
-    pub fn named(name: &str) -> Option<Self> {
+    /// Parses a value of `compression.type`.
+    pub fn from_name(name: &str) -> Option<Self> {
         [Self::None, Self::Gzip, Self::Snappy, Self::Lz4, Self::Zstd].into_iter().find(|it| it.name() == name)
     }
 
@@ -57,10 +57,10 @@ impl Compression {
         }
     }
 
-    /// Compresses records as Kafka's clients can read them: LZ4 in blocks that do not depend on one another.
-    pub(super) fn deflate(self, records: &[u8]) -> Vec<u8> {
+    /// Compresses records. LZ4 uses independent blocks, which Kafka's clients require.
+    pub(super) fn compress(self, records: &[u8]) -> Vec<u8> {
         let level = flate2::Compression::default();
-        let deflated = match self {
+        let compressed = match self {
             Self::None => Ok(records.to_vec()),
             Self::Gzip => {
                 write_all(flate2::write::GzEncoder::new(Vec::new(), level), records).and_then(|it| it.finish())
@@ -71,16 +71,16 @@ impl Compression {
                 .build(Vec::new())
                 .and_then(|encoder| write_all(encoder, records))
                 .and_then(|encoder| {
-                    let (deflated, result) = encoder.finish();
-                    result.map(|()| deflated)
+                    let (compressed, result) = encoder.finish();
+                    result.map(|()| compressed)
                 }),
             Self::Zstd => zstd::stream::encode_all(records, zstd::DEFAULT_COMPRESSION_LEVEL),
         };
-        deflated.expect("memory takes what is written")
+        compressed.expect("compressing into a Vec cannot fail")
     }
 
-    /// Inflates records to at most [`MAXIMUM_INFLATED`] bytes.
-    pub(super) fn inflate(self, records: Bytes) -> Result<Bytes, BatchError> {
+    /// Decompresses records to at most [`MAXIMUM_INFLATED`] bytes.
+    pub(super) fn decompress(self, records: Bytes) -> Result<Bytes, BatchError> {
         match self {
             Self::None => Ok(records),
             Self::Gzip => read_all(flate2::read::MultiGzDecoder::new(records.reader())),
@@ -92,50 +92,50 @@ impl Compression {
 }
 
 const CORRUPT: BatchError = BatchError::Compression("corrupt");
-const TOO_LARGE: BatchError = BatchError::Compression("inflates to more than a frame");
+const TOO_LARGE: BatchError = BatchError::Compression("decompressed size exceeds the maximum frame size");
 
 fn write_all<W: Write>(mut encoder: W, records: &[u8]) -> std::io::Result<W> {
     encoder.write_all(records).map(|()| encoder)
 }
 
-/// Grows only with what has really been inflated.
+/// Reads a decoder to its end. The buffer grows with the actual output, not with a declared size.
 fn read_all(decoder: impl Read) -> Result<Bytes, BatchError> {
-    let mut inflated = Vec::new();
-    decoder.take(MAXIMUM_INFLATED as u64 + 1).read_to_end(&mut inflated).map_err(|_| CORRUPT)?;
-    if inflated.len() > MAXIMUM_INFLATED { Err(TOO_LARGE) } else { Ok(inflated.into()) }
+    let mut decompressed = Vec::new();
+    decoder.take(MAXIMUM_INFLATED as u64 + 1).read_to_end(&mut decompressed).map_err(|_| CORRUPT)?;
+    if decompressed.len() > MAXIMUM_INFLATED { Err(TOO_LARGE) } else { Ok(decompressed.into()) }
 }
 
-/// Java clients wrap blocks in snappy-java's framing: 8 bytes of magic, two versions, then blocks, each after its length.
+/// Java clients use snappy-java's framing: 8 magic bytes, two versions, then length-prefixed blocks.
 const SNAPPY_JAVA: &[u8] = b"\x82SNAPPY\0";
 const SNAPPY_JAVA_HEADER: usize = 16;
 
 fn snappy(records: &[u8]) -> Result<Bytes, BatchError> {
-    let mut inflated = Vec::new();
+    let mut decompressed = Vec::new();
     if !records.starts_with(SNAPPY_JAVA) {
-        snappy_block(records, &mut inflated)?;
-        return Ok(inflated.into());
+        snappy_block(records, &mut decompressed)?;
+        return Ok(decompressed.into());
     }
     let mut rest = records.get(SNAPPY_JAVA_HEADER..).ok_or(CORRUPT)?;
     while let Some((length, after)) = rest.split_first_chunk::<4>() {
         let length = usize::try_from(i32::from_be_bytes(*length)).map_err(|_| CORRUPT)?;
         let (block, after) = after.split_at_checked(length).ok_or(CORRUPT)?;
-        snappy_block(block, &mut inflated)?;
+        snappy_block(block, &mut decompressed)?;
         rest = after;
     }
-    if rest.is_empty() { Ok(inflated.into()) } else { Err(CORRUPT) }
+    if rest.is_empty() { Ok(decompressed.into()) } else { Err(CORRUPT) }
 }
 
-fn snappy_block(block: &[u8], inflated: &mut Vec<u8>) -> Result<(), BatchError> {
+fn snappy_block(block: &[u8], decompressed: &mut Vec<u8>) -> Result<(), BatchError> {
     let length = snap::raw::decompress_len(block).map_err(|_| CORRUPT)?;
-    // A block declares its size. No element of Snappy's format yields more than 64 bytes from 2.
+    // Reject an impossible declared size: no Snappy element expands by more than 64 bytes from 2.
     if length > block.len().saturating_mul(32) {
         return Err(CORRUPT);
     }
-    let start = inflated.len();
+    let start = decompressed.len();
     if start + length > MAXIMUM_INFLATED {
         return Err(TOO_LARGE);
     }
-    inflated.resize(start + length, 0);
-    snap::raw::Decoder::new().decompress(block, &mut inflated[start..]).map_err(|_| CORRUPT)?;
+    decompressed.resize(start + length, 0);
+    snap::raw::Decoder::new().decompress(block, &mut decompressed[start..]).map_err(|_| CORRUPT)?;
     Ok(())
 }

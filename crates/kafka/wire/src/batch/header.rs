@@ -1,8 +1,8 @@
-//! The fixed 61 bytes before a batch's records.
+//! Parses and writes the 61-byte header of a record batch, and checks its CRC.
 
 use super::{BatchError, Compression};
 
-/// Bytes of a batch before its first record.
+/// Length of the batch header, in bytes.
 pub const HEADER_LENGTH: usize = 61;
 /// Bytes that `batch_length` does not count: the base offset and the length itself.
 pub const LOG_OVERHEAD: usize = 12;
@@ -11,17 +11,17 @@ pub const NO_SEQUENCE: i32 = -1;
 
 const MAGIC: usize = 16;
 const CRC: usize = 17;
-/// Where the bytes covered by the CRC begin.
+/// Position of the attributes, the first field that the CRC covers.
 const ATTRIBUTES: usize = 21;
 
-/// A batch's header, field by field. Layout: KIP-98.
+/// A record batch header, in the layout of KIP-98.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BatchHeader {
-    /// Offset of the first record (of the first that ever was, once the batch has been compacted).
+    /// Offset of the first record. Compaction does not change it, even if it removes that record.
     pub base_offset: i64,
     /// Bytes that follow this field.
     pub batch_length: i32,
-    /// Epoch of the leader that appended it; -1 from a producer.
+    /// Epoch of the leader that appended the batch; -1 from a producer.
     pub partition_leader_epoch: i32,
     /// Message format; always 2 here.
     pub magic: i8,
@@ -29,7 +29,7 @@ pub struct BatchHeader {
     pub crc: u32,
     /// Bits 0-2 compression, 3 timestamp type, 4 transactional, 5 control, 6 delete horizon.
     pub attributes: i16,
-    /// Offset of the last record, less the base offset.
+    /// Offset of the last record, relative to the base offset.
     pub last_offset_delta: i32,
     /// Timestamp of the first record in ms, or the delete horizon (bit 6).
     pub base_timestamp: i64,
@@ -37,23 +37,24 @@ pub struct BatchHeader {
     pub max_timestamp: i64,
     /// Id of an idempotent producer, or -1.
     pub producer_id: i64,
-    /// Its epoch, or -1.
+    /// The producer's epoch, or -1.
     pub producer_epoch: i16,
     /// Sequence number of the first record, or -1.
     pub base_sequence: i32,
-    /// How many records follow.
+    /// Number of records in the batch.
     pub record_count: i32,
 }
 
 impl BatchHeader {
-    /// Reads the header that `bytes` begin with; the records need not be there.
+    /// Parses the header at the start of `bytes`. The records may be missing.
     ///
     /// # Errors
-    /// If there are fewer than 61 bytes, the magic is not 2 or the length cannot hold a header. The CRC is not checked.
+    /// If there are fewer than 61 bytes, the magic is not 2, or the declared length is too small. The CRC is not
+    /// checked.
     #[inline]
     pub fn parse(bytes: &[u8]) -> Result<Self, BatchError> {
-        // The magic comes before the length check: an old message set may be shorter than a header, and should be
-        // named for what it is.
+        // Check the magic first: an old message set may be shorter than a header, and should be reported as an
+        // unsupported format rather than as truncated.
         if let Some(&magic) = bytes.get(MAGIC)
             && magic != 2
         {
@@ -83,7 +84,7 @@ impl BatchHeader {
         Ok(header)
     }
 
-    /// The header as bytes.
+    /// Encodes the header.
     pub fn to_bytes(&self) -> [u8; HEADER_LENGTH] {
         let mut bytes = [0; HEADER_LENGTH];
         let mut put = |position: usize, value: &[u8]| bytes[position..position + value.len()].copy_from_slice(value);
@@ -108,12 +109,12 @@ impl BatchHeader {
         LOG_OVERHEAD + self.batch_length as usize
     }
 
-    /// Offset of the last record (that ever was), saturating.
+    /// Offset of the last record, even if compaction removed it. Saturates on overflow.
     pub const fn last_offset(&self) -> i64 {
         self.base_offset.saturating_add(self.last_offset_delta as i64)
     }
 
-    /// The offset that the next batch would get, saturating.
+    /// The offset after the last record. Saturates on overflow.
     pub const fn next_offset(&self) -> i64 {
         self.last_offset().saturating_add(1)
     }
@@ -126,35 +127,35 @@ impl BatchHeader {
         increment_sequence(self.base_sequence, self.last_offset_delta)
     }
 
-    /// Whether an idempotent producer sent it.
+    /// Whether the batch is from an idempotent producer.
     pub const fn has_producer_id(&self) -> bool {
         self.producer_id >= 0
     }
 
-    /// How the records are compressed.
+    /// The compression codec of the records.
     ///
     /// # Errors
-    /// If the attributes name a type that does not exist.
+    /// If the attributes contain an unknown compression type.
     pub const fn compression(&self) -> Result<Compression, BatchError> {
         Compression::from_attributes(self.attributes)
     }
 
-    /// Whether the timestamp is the time of the append, not of creation.
+    /// Whether the timestamp type is `LogAppendTime` rather than `CreateTime`.
     pub const fn is_log_append_time(&self) -> bool {
         self.attributes & flag::LOG_APPEND_TIME != 0
     }
 
-    /// Whether it is part of a transaction.
+    /// Whether the batch is part of a transaction.
     pub const fn is_transactional(&self) -> bool {
         self.attributes & flag::TRANSACTIONAL != 0
     }
 
-    /// Whether it holds control records (transaction markers), which consumers do not see.
+    /// Whether the batch holds control records (transaction markers), which consumers do not see.
     pub const fn is_control(&self) -> bool {
         self.attributes & flag::CONTROL != 0
     }
 
-    /// Whether `base_timestamp` is the time from which the cleaner may drop its tombstones (KIP-534).
+    /// Whether `base_timestamp` is the time from which the cleaner may remove tombstones (KIP-534).
     pub const fn has_delete_horizon(&self) -> bool {
         self.attributes & flag::DELETE_HORIZON != 0
     }
@@ -168,25 +169,25 @@ pub(super) mod flag {
     pub const DELETE_HORIZON: i16 = 1 << 6;
 }
 
-/// The sequence number `increment` after `sequence`; wraps from 2^31 - 1 to 0, as in Kafka. For negative arguments,
-/// which no producer sends, the result means nothing, but there is one.
+/// Adds `increment` to a sequence number, wrapping from 2^31 - 1 to 0 as in Kafka. Negative arguments give a
+/// meaningless result but do not panic.
 pub const fn increment_sequence(sequence: i32, increment: i32) -> i32 {
     sequence.wrapping_add(increment) & i32::MAX
 }
 
-/// Checks the CRC of the batch that `bytes` begin with, and returns its header.
+/// Checks the CRC of the first batch in `bytes`, and returns its header.
 ///
 /// # Errors
 /// If the header does not parse, the batch is incomplete, or the CRC differs.
 pub fn verify_crc(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     let header = BatchHeader::parse(bytes)?;
-    let computed = crc(whole(&header, bytes)?);
+    let computed = crc(batch_bytes(&header, bytes)?);
     if computed == header.crc { Ok(header) } else { Err(BatchError::Crc { stored: header.crc, computed }) }
 }
 
-/// The bytes of the batch itself, without what follows.
+/// Slices the batch out of `bytes`, dropping anything after it.
 #[inline]
-pub(super) fn whole<'a>(header: &BatchHeader, bytes: &'a [u8]) -> Result<&'a [u8], BatchError> {
+pub(super) fn batch_bytes<'a>(header: &BatchHeader, bytes: &'a [u8]) -> Result<&'a [u8], BatchError> {
     let needed = header.total_length();
     bytes.get(..needed).ok_or(BatchError::Truncated { needed, available: bytes.len() })
 }
@@ -219,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_message_set_is_named_by_its_magic() {
+    fn a_short_legacy_message_set_is_reported_as_wrong_magic() {
         let mut bytes = [0; 30];
         bytes[16] = 1;
         assert_eq!(BatchHeader::parse(&bytes), Err(BatchError::Magic(1)));

@@ -1,30 +1,31 @@
-//! Transaction markers: control batches with one record, which end a producer's transaction in a partition (KIP-98).
+//! Encodes and decodes transaction markers: control batches of one record that end a transaction in a partition
+//! (KIP-98).
 
 use bytes::Bytes;
 
 use super::{BatchBuilder, BatchError, Record};
 use crate::codec::Reader;
 
-/// How the transaction ended.
+/// The outcome of a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum MarkerKind {
-    /// Its records must not be delivered to read_committed consumers.
+    /// The transaction's records must not be delivered to `read_committed` consumers.
     Abort,
-    /// Its records may be delivered.
+    /// The transaction's records may be delivered.
     Commit,
 }
 
 /// The content of a transaction marker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct EndTransactionMarker {
-    /// How the transaction ended.
+    /// Commit or abort.
     pub kind: MarkerKind,
-    /// Epoch of the transaction coordinator (its partition's leader epoch) that decided.
+    /// Epoch of the transaction coordinator that wrote the marker: the leader epoch of its partition.
     pub coordinator_epoch: i32,
 }
 
 impl EndTransactionMarker {
-    /// A control batch with this marker. `timestamp` is in ms.
+    /// Builds a control batch with this marker. `timestamp` is in ms.
     pub fn to_batch(
         self,
         base_offset: i64,
@@ -46,10 +47,10 @@ impl EndTransactionMarker {
         builder.build(base_offset, leader_epoch)
     }
 
-    /// Reads the marker from a record of a control batch; none if it is a control record of another kind.
+    /// Decodes the marker in a control batch's record. Returns `None` for other types of control record.
     ///
     /// # Errors
-    /// If key or value is too short.
+    /// If the key or the value is missing or too short.
     pub fn from_record(record: &Record) -> Result<Option<Self>, BatchError> {
         let missing = BatchError::Records("control record without key or value");
         let mut key = Reader::new(record.key.clone().ok_or(missing.clone())?);

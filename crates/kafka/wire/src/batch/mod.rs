@@ -1,7 +1,7 @@
-//! Record batches, magic 2: what Produce carries, logs store, followers copy and Fetch serves, always as raw bytes.
+//! Builds, parses and patches record batches (magic 2), which Produce, the log and Fetch all pass around as raw bytes.
 //!
-//! Who only moves batches reads the 61-byte [`BatchHeader`] and patches base offset and leader epoch in place, which the
-//! CRC does not cover. Who must look inside uses [`records`]. [`BatchBuilder`] writes new ones.
+//! To move a batch, parse the 61-byte [`BatchHeader`] and patch the base offset and leader epoch in place; the CRC does
+//! not cover them. Use [`records()`] to decode the records, and [`BatchBuilder`] to write a new batch.
 
 mod builder;
 mod compact;
@@ -25,39 +25,39 @@ pub use split::{Batch, Batches, batches};
 
 use thiserror::Error;
 
-/// Bytes that are no record batch we can use.
+/// A malformed or unsupported record batch.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum BatchError {
-    /// Fewer bytes than the header needs, or than it declares.
-    #[error("{available} bytes where a batch needs {needed}")]
+    /// The input is shorter than a header, or than the header's declared length.
+    #[error("truncated batch: {available} of {needed} bytes")]
     Truncated {
         /// Bytes needed.
         needed: usize,
-        /// Bytes there.
+        /// Bytes available.
         available: usize,
     },
-    /// The declared length cannot hold a header.
-    #[error("batch length {0}")]
+    /// The declared length is too small for a header.
+    #[error("invalid batch length {0}")]
     Length(i32),
-    /// An older (or no) message format.
-    #[error("magic {0} is not 2")]
+    /// The magic byte is not 2: an older or unknown message format.
+    #[error("unsupported magic {0}, expected 2")]
     Magic(i8),
-    /// The content is not what was written.
-    #[error("stored CRC {stored:#010x}, computed {computed:#010x}")]
+    /// The CRC does not match the content.
+    #[error("CRC mismatch: stored {stored:#010x}, computed {computed:#010x}")]
     Crc {
         /// CRC-32C in the header.
         stored: u32,
         /// CRC-32C of the bytes.
         computed: u32,
     },
-    /// Attributes name a compression that does not exist.
-    #[error("compression type {0}")]
+    /// The attributes contain an unknown compression type.
+    #[error("unknown compression type {0}")]
     CompressionType(u8),
-    /// The compressed records cannot be inflated, or only to more than is allowed.
-    #[error("compressed records: {0}")]
+    /// The compressed records are corrupt, or decompress to more than [`MAXIMUM_INFLATED`] bytes.
+    #[error("cannot decompress records: {0}")]
     Compression(&'static str),
     /// The records do not match the header, or their own lengths.
-    #[error("records: {0}")]
+    #[error("invalid records: {0}")]
     Records(&'static str),
 }
 

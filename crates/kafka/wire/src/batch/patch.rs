@@ -1,8 +1,8 @@
-//! What a broker changes in a batch it was given, without decoding it.
+//! Patches the header fields that a broker sets, without decoding the records.
 
 use bytes::{Bytes, BytesMut};
 
-use super::header::{flag, store_crc, whole};
+use super::header::{batch_bytes, flag, store_crc};
 use super::{BatchError, BatchHeader};
 
 /// Sets the base offset, in place. The CRC does not cover it.
@@ -21,7 +21,7 @@ pub fn set_leader_epoch(batch: &mut [u8], leader_epoch: i32) {
     batch[12..16].copy_from_slice(&leader_epoch.to_be_bytes());
 }
 
-/// A copy of a batch with this base offset and leader epoch: what a leader appends for a produced batch.
+/// Copies a batch and sets its base offset and leader epoch, as a leader does when it appends.
 ///
 /// # Panics
 /// If `batch` is shorter than a header.
@@ -32,14 +32,14 @@ pub fn relocated(batch: &[u8], base_offset: i64, leader_epoch: i32) -> Bytes {
     copy.freeze()
 }
 
-/// Turns the timestamps of one whole batch into the append time (`message.timestamp.type=LogAppendTime`), and updates
-/// the CRC, which covers them.
+/// Sets a batch's timestamp to the append time (`message.timestamp.type=LogAppendTime`), and updates the CRC, which
+/// covers it.
 ///
 /// # Errors
 /// If `batch` is not a whole batch.
 pub fn set_append_time(batch: &mut [u8], milliseconds: i64) -> Result<(), BatchError> {
     let header = BatchHeader::parse(batch)?;
-    let length = whole(&header, batch)?.len();
+    let length = batch_bytes(&header, batch)?.len();
     batch[21..23].copy_from_slice(&(header.attributes | flag::LOG_APPEND_TIME).to_be_bytes());
     batch[35..43].copy_from_slice(&milliseconds.to_be_bytes());
     store_crc(&mut batch[..length]);

@@ -1,22 +1,22 @@
-//! The records of a batch in another compression: what a producer does before it sends, and a leader whose topic wants one of its own.
+//! Changes a batch's compression. Producers do this before sending, and leaders if the topic sets `compression.type`.
 
 use bytes::Bytes;
 
-use super::header::{HEADER_LENGTH, LOG_OVERHEAD, store_crc, whole};
+use super::header::{HEADER_LENGTH, LOG_OVERHEAD, batch_bytes, store_crc};
 use super::{BatchError, BatchHeader, Compression};
 
-/// The batch that `batch` begins with, compressed in this way. One without records stays as it is.
+/// Re-encodes the first batch in `batch` with `compression`. An empty batch is returned unchanged.
 ///
 /// # Errors
-/// If it is no whole batch, or cannot be inflated.
+/// If the batch is incomplete or cannot be decompressed.
 pub fn recompressed(batch: &Bytes, compression: Compression) -> Result<Bytes, BatchError> {
     let mut header = BatchHeader::parse(batch)?;
-    let length = whole(&header, batch)?.len();
+    let length = batch_bytes(&header, batch)?.len();
     let before = header.compression()?;
     if before == compression || header.record_count == 0 {
         return Ok(batch.slice(..length));
     }
-    let records = compression.deflate(&before.inflate(batch.slice(HEADER_LENGTH..length))?);
+    let records = compression.compress(&before.decompress(batch.slice(HEADER_LENGTH..length))?);
     header.attributes = header.attributes & !Compression::ATTRIBUTES | compression as i16;
     header.batch_length =
         i32::try_from(HEADER_LENGTH - LOG_OVERHEAD + records.len()).map_err(|_| BatchError::Length(i32::MAX))?;
@@ -45,13 +45,13 @@ mod tests {
         let plain = builder.build(5, 3);
         let mut batch = plain.clone();
         for compression in ALL.into_iter().chain(ALL) {
-            batch = recompressed(&batch, compression).expect("sound");
-            let header = verify_crc(&batch).expect("its own CRC");
+            batch = recompressed(&batch, compression).expect("a valid batch");
+            let header = verify_crc(&batch).expect("a valid CRC");
             assert_eq!((header.compression(), header.total_length()), (Ok(compression), batch.len()));
             assert_eq!(records(&batch), records(&plain));
             assert_eq!((header.last_offset(), header.last_sequence(), header.producer_epoch), (104, 139, 2));
             assert_eq!(batch.len() < 3_000, compression != Compression::None, "{compression:?}: {} bytes", batch.len());
         }
-        assert_eq!(recompressed(&batch, Compression::None), Ok(plain), "there and back");
+        assert_eq!(recompressed(&batch, Compression::None), Ok(plain), "a round trip restores the original bytes");
     }
 }

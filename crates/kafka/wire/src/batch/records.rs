@@ -1,66 +1,66 @@
-//! The records inside a batch.
+//! Decodes the records in a batch.
 
 use bytes::Bytes;
 use kafka_protocol::protocol::StrBytes;
 
-use super::header::whole;
+use super::header::batch_bytes;
 use super::{BatchError, BatchHeader, HEADER_LENGTH};
 use crate::cursor::Cursor;
 
-/// A record's key and value share the memory of its (inflated) batch.
+/// A decoded record. The key and value share the memory of the (decompressed) batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// Its offset in the partition.
+    /// The offset in the partition.
     pub offset: i64,
-    /// Its timestamp in ms since 1970: of its creation, or of the append if the topic says so.
+    /// The timestamp in ms since 1970: the creation time, or the append time with `LogAppendTime`.
     pub timestamp: i64,
-    /// Its key.
+    /// The key; `None` if null.
     pub key: Option<Bytes>,
-    /// Its value; null is a tombstone in a compacted topic.
+    /// The value. `None` is a tombstone in a compacted topic.
     pub value: Option<Bytes>,
-    /// Its headers, in order; a key may occur more than once.
+    /// The headers, in order. A key may occur more than once.
     pub headers: Vec<Header>,
 }
 
 /// One header of a record: its key (invalid UTF-8 replaced, as Kafka's clients do) and its value.
 pub type Header = (StrBytes, Option<Bytes>);
 
-/// Smallest record: length, attributes, two deltas, two null lengths, header count.
-const SMALLEST_RECORD: usize = 7;
+/// Size in bytes of the smallest record: length, attributes, two deltas, two null lengths, header count.
+const MIN_RECORD_SIZE: usize = 7;
 
-/// All records of the batch that `batch` begins with, compressed or not. The CRC is not checked.
+/// Decodes all records of the first batch in `batch`, decompressing it if needed. The CRC is not checked.
 ///
 /// # Errors
-/// If the batch is incomplete, cannot be inflated, or its records do not match its header or their own lengths.
+/// If the batch is incomplete, cannot be decompressed, or its records do not match the header or their own lengths.
 pub fn records(batch: &Bytes) -> Result<Vec<Record>, BatchError> {
     let iterator = record_iterator(batch)?;
-    // The declared count is only a wish until the bytes prove it.
-    let mut records = Vec::with_capacity((iterator.left as usize).min(iterator.body.len() / SMALLEST_RECORD));
+    // The declared count is untrusted, so limit the allocation by the body's size.
+    let mut records = Vec::with_capacity((iterator.remaining as usize).min(iterator.body.len() / MIN_RECORD_SIZE));
     for record in iterator {
         records.push(record?);
     }
     Ok(records)
 }
 
-/// Like [`records`], one at a time and without allocating (but for inflating).
+/// Like [`records()`], but decodes one record at a time. Allocates only to decompress.
 ///
 /// # Errors
-/// If the batch is incomplete or cannot be inflated. Malformed records are errors of the iterator, and its end.
+/// If the batch is incomplete or cannot be decompressed. For a malformed record, the iterator yields an error and ends.
 pub fn record_iterator(batch: &Bytes) -> Result<Records, BatchError> {
     let header = BatchHeader::parse(batch)?;
-    let length = whole(&header, batch)?.len();
-    let left = u32::try_from(header.record_count).map_err(|_| BatchError::Records("negative record count"))?;
-    let body = header.compression()?.inflate(batch.slice(HEADER_LENGTH..length))?;
-    Ok(Records { header, body, position: 0, left, done: false })
+    let length = batch_bytes(&header, batch)?.len();
+    let remaining = u32::try_from(header.record_count).map_err(|_| BatchError::Records("negative record count"))?;
+    let body = header.compression()?.decompress(batch.slice(HEADER_LENGTH..length))?;
+    Ok(Records { header, body, position: 0, remaining, done: false })
 }
 
-/// See [`record_iterator`].
+/// An iterator over the records of one batch, created by [`record_iterator`].
 #[derive(Debug, Clone)]
 pub struct Records {
     header: BatchHeader,
     body: Bytes,
     position: usize,
-    left: u32,
+    remaining: u32,
     done: bool,
 }
 
@@ -73,18 +73,18 @@ impl Iterator for Records {
 }
 
 impl Records {
-    /// The next record, checked like any other and left where it is.
+    /// Validates the next record and returns a view of it, without copying.
     #[inline(always)]
     pub fn next_view(&mut self) -> Option<Result<RecordView<'_>, BatchError>> {
         if self.done {
             return None;
         }
         let mut rest = Cursor(&self.body[self.position..]);
-        if self.left == 0 {
+        if self.remaining == 0 {
             self.done = true;
             return (!rest.0.is_empty()).then_some(Err(BatchError::Records("bytes after the last record")));
         }
-        self.left -= 1;
+        self.remaining -= 1;
         let view = RecordView::read(&self.header, &self.body, &mut rest);
         (self.position, self.done) = (self.body.len() - rest.0.len(), view.is_err());
         Some(view)
@@ -108,14 +108,15 @@ pub struct RecordView<'a> {
 impl<'a> RecordView<'a> {
     #[inline(always)]
     fn read(batch: &BatchHeader, body: &'a Bytes, rest: &mut Cursor<'a>) -> Result<RecordView<'a>, BatchError> {
-        let length = natural(rest, "negative length")?;
-        let end = rest.0.len().checked_sub(length).ok_or(BatchError::Records("record beyond its batch"))?;
+        let length = read_length(rest, "negative length")?;
+        let end =
+            rest.0.len().checked_sub(length).ok_or(BatchError::Records("record extends past the end of the batch"))?;
         let _attributes = rest.take(1)?;
         let (timestamp_delta, offset_delta) = (rest.varlong()?, rest.varint()?);
         let (key, value) = (rest.varint_bytes()?, rest.varint_bytes()?);
         let (headers, last) = headers(rest)?;
         if rest.0.len() != end {
-            return Err(BatchError::Records("record of another length than declared"));
+            return Err(BatchError::Records("record length differs from its declared length"));
         }
         let timestamp = if batch.is_log_append_time() {
             batch.max_timestamp
@@ -126,30 +127,30 @@ impl<'a> RecordView<'a> {
         Ok(RecordView { offset, timestamp, key, value, headers, last, body })
     }
 
-    /// Its key, sharing the batch's memory.
+    /// The key, sharing the batch's memory.
     #[inline]
     pub fn key(&self) -> Option<Bytes> {
         self.key.map(|key| self.body.slice_ref(key))
     }
 
-    /// Its key, borrowed.
+    /// The key as a borrowed slice.
     #[inline]
     pub fn borrowed_key(&self) -> Option<&'a [u8]> {
         self.key
     }
 
-    /// Its value, sharing the batch's memory.
+    /// The value, sharing the batch's memory.
     pub fn value(&self) -> Option<Bytes> {
         self.value.map(|value| self.body.slice_ref(value))
     }
 
-    /// Its headers, in order.
+    /// The headers, in order.
     pub fn headers(&self) -> Vec<Header> {
         let shared = |bytes: &[u8]| self.body.slice_ref(bytes);
         self.borrowed_headers().map(|(key, value)| (text(shared(key)), value.map(shared))).collect()
     }
 
-    /// The value of its last header with this key.
+    /// The value of the last header with this key.
     #[inline(always)]
     pub fn last_header(&self, wanted: &str) -> Option<&'a [u8]> {
         let is_wanted = |(key, _): &BorrowedHeader| *key == wanted.as_bytes();
@@ -159,7 +160,7 @@ impl<'a> RecordView<'a> {
         }
     }
 
-    /// All of it, sharing the batch's memory.
+    /// Converts the view to a [`Record`] that shares the batch's memory.
     pub fn to_record(&self) -> Record {
         Record {
             offset: self.offset,
@@ -181,17 +182,17 @@ type BorrowedHeader<'a> = (&'a [u8], Option<&'a [u8]>);
 
 /// Reads a length or a count.
 #[inline(always)]
-fn natural(rest: &mut Cursor<'_>, if_negative: &'static str) -> Result<usize, BatchError> {
+fn read_length(rest: &mut Cursor<'_>, if_negative: &'static str) -> Result<usize, BatchError> {
     match rest.short_length() {
         Some(length) => Ok(length),
         None => usize::try_from(rest.varint()?).map_err(|_| BatchError::Records(if_negative)),
     }
 }
 
-/// Checks a record's headers; returns their bytes, and the last of them.
+/// Validates a record's headers. Returns their bytes and the last header.
 #[inline(always)]
 fn headers<'a>(rest: &mut Cursor<'a>) -> Result<(Cursor<'a>, Option<BorrowedHeader<'a>>), BatchError> {
-    let count = natural(rest, "negative header count")?;
+    let count = read_length(rest, "negative header count")?;
     let all = rest.0;
     // A header takes at least two bytes.
     if count > all.len() / 2 {

@@ -1,15 +1,15 @@
-//! Batches one after the other, as in a segment or a Fetch response.
+//! Splits concatenated batches, such as a segment or the records of a Fetch response.
 
 use bytes::{Buf, Bytes};
 
 use super::{BatchError, BatchHeader};
 
-/// One batch out of several.
+/// One batch, as yielded by [`Batches`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Batch {
-    /// Its header.
+    /// The parsed header.
     pub header: BatchHeader,
-    /// The whole batch, header included, sharing memory with what it came from.
+    /// The whole batch, header included, sharing the input's memory.
     pub bytes: Bytes,
 }
 
@@ -19,7 +19,7 @@ pub const fn batches(bytes: Bytes) -> Batches {
     Batches { rest: bytes, failed: false }
 }
 
-/// See [`batches`].
+/// An iterator over concatenated batches, created by [`batches`].
 #[derive(Debug, Clone)]
 pub struct Batches {
     rest: Bytes,
@@ -27,7 +27,7 @@ pub struct Batches {
 }
 
 impl Batches {
-    /// What has not been split off yet. After the last item: the partial trailing batch, or the malformed one.
+    /// The unconsumed bytes. After the last item, this is the partial trailing batch or the malformed one.
     pub const fn remainder(&self) -> &Bytes {
         &self.rest
     }

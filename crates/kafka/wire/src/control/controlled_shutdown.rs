@@ -1,29 +1,29 @@
-//! ControlledShutdown 3: a broker asks the controller to move its leaderships before it stops.
+//! ControlledShutdown version 3: a broker requests that the controller move its leaderships before it stops.
 
 use kafka_protocol::messages::TopicName;
 
 use super::{Structure, body, get, put};
 use crate::codec::{Malformed, Reader, Writer};
 
-/// I am about to stop.
+/// A broker's request to hand over the partitions that it leads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct ControlledShutdownRequest {
-    /// Who stops.
+    /// Id of the broker that is shutting down.
     pub broker_id: i32,
-    /// The epoch of its registration (KIP-380); -1 if unknown.
+    /// The broker's epoch (KIP-380); -1 if unknown.
     pub broker_epoch: i64,
 }
 
-/// What still stands in the way.
+/// The response to [`ControlledShutdownRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ControlledShutdownResponse {
     /// Error of the whole request.
     pub error_code: i16,
-    /// Partitions that the broker still leads; the shutdown may go on when there are none.
+    /// Partitions that the broker still leads. The shutdown can proceed when there are none.
     pub remaining_partitions: Vec<RemainingPartition>,
 }
 
-/// A partition that still has its leader on the broker.
+/// A partition whose leadership could not be moved.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct RemainingPartition {
     /// The topic's name.

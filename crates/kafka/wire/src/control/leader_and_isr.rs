@@ -1,4 +1,4 @@
-//! LeaderAndIsr 7: the controller tells a broker which replicas it leads or follows.
+//! LeaderAndIsr version 7: the controller notifies a broker of the partitions that it leads or follows.
 
 use kafka_protocol::messages::TopicName;
 use kafka_protocol::protocol::StrBytes;
@@ -7,22 +7,22 @@ use uuid::Uuid;
 use super::{Structure, body, get, get_integers, put, put_integers};
 use crate::codec::{Malformed, Reader, Writer};
 
-/// Become leader or follower.
+/// The controller's request that a broker become leader or follower of some partitions.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct LeaderAndIsrRequest {
     /// The controller's broker id.
     pub controller_id: i32,
-    /// Whether a KRaft controller asks, during a migration.
+    /// Whether the sender is a KRaft controller, during a migration.
     pub is_kraft_controller: bool,
-    /// The controller's epoch; a lower one than known is refused (STALE_CONTROLLER_EPOCH).
+    /// The controller's epoch. A broker rejects an epoch below the latest it has seen (STALE_CONTROLLER_EPOCH).
     pub controller_epoch: i32,
-    /// The epoch of the broker's registration that is meant, its znode's czxid (KIP-380); -1 for any.
+    /// The target broker's epoch, which is the czxid of its znode (KIP-380); -1 for any.
     pub broker_epoch: i64,
     /// 0 unknown, 1 incremental, 2 full. KRaft migration only.
     pub request_type: i8,
-    /// What to become, by topic.
+    /// The new partition states, by topic.
     pub topic_states: Vec<LeaderAndIsrTopicState>,
-    /// Addresses of the leaders named above.
+    /// Addresses of the leaders in `topic_states`.
     pub live_leaders: Vec<LeaderAndIsrLiveLeader>,
 }
 
@@ -33,7 +33,7 @@ pub struct LeaderAndIsrTopicState {
     pub topic_name: TopicName,
     /// The topic's id; nil if it has none.
     pub topic_id: Uuid,
-    /// Its partitions.
+    /// The states of the topic's partitions.
     pub partition_states: Vec<LeaderAndIsrPartitionState>,
 }
 
@@ -64,18 +64,18 @@ pub struct LeaderAndIsrPartitionState {
     pub leader_recovery_state: i8,
 }
 
-/// Where to reach a leader.
+/// A leader's address.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct LeaderAndIsrLiveLeader {
-    /// Its broker id.
+    /// The leader's broker id.
     pub broker_id: i32,
-    /// Its host.
+    /// The leader's host name.
     pub host_name: StrBytes,
-    /// Its port.
+    /// The leader's port.
     pub port: i32,
 }
 
-/// What became of it.
+/// The response to [`LeaderAndIsrRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct LeaderAndIsrResponse {
     /// Error of the whole request.
@@ -98,7 +98,7 @@ pub struct LeaderAndIsrTopicError {
 pub struct LeaderAndIsrPartitionError {
     /// Index within the topic.
     pub partition_index: i32,
-    /// Its error.
+    /// The partition's error code, or 0.
     pub error_code: i16,
 }
 

@@ -1,6 +1,6 @@
-//! The controller's requests to brokers, and one from a broker to the controller: LeaderAndIsr, StopReplica,
-//! UpdateMetadata, ControlledShutdown. Kafka 4 dropped them together with ZooKeeper, and kafka-protocol with it; field
-//! names, order and versions here are those of Kafka 3.9, the last release that had them.
+//! Encodes and decodes the ZooKeeper-era control requests: LeaderAndIsr, StopReplica, UpdateMetadata and
+//! ControlledShutdown. Kafka 4 and kafka-protocol dropped them together with ZooKeeper. Field names, order and versions
+//! follow Kafka 3.9, the last release that had them.
 
 mod controlled_shutdown;
 mod leader_and_isr;
@@ -23,7 +23,7 @@ pub use update_metadata::{
 
 use crate::codec::{Malformed, Reader, Writer};
 
-/// A structure with one (flexible) version: its fields, then its tagged fields, of which we have none.
+/// A structure with a single, flexible version: its fields, followed by an empty section of tagged fields.
 trait Structure: Sized {
     /// Appends the fields.
     fn put(&self, writer: &mut Writer);
@@ -51,7 +51,8 @@ fn get_integers(reader: &mut Reader) -> Result<Vec<i32>, Malformed> {
     reader.compact_array(Reader::i32)
 }
 
-/// Gives a top-level structure to the table of APIs. Headers of flexible messages: 2 for requests, 1 for responses.
+/// Implements `Body` for a request or response. Flexible messages use header version 2 for requests and 1 for
+/// responses.
 macro_rules! body {
     ($name:ty, version $version:literal, header $header:literal) => {
         impl crate::kafka::Body for $name {

@@ -1,22 +1,23 @@
-//! StopReplica 4: the controller tells a broker to stop following, and perhaps to delete, its replicas.
+//! StopReplica version 4: the controller requests that a broker stop replicating some partitions, and optionally delete
+//! them.
 
 use kafka_protocol::messages::TopicName;
 
 use super::{Structure, body, get, put};
 use crate::codec::{Malformed, Reader, Writer};
 
-/// Stop these replicas.
+/// The controller's request to stop or delete replicas.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StopReplicaRequest {
     /// The controller's broker id.
     pub controller_id: i32,
-    /// Whether a KRaft controller asks, during a migration.
+    /// Whether the sender is a KRaft controller, during a migration.
     pub is_kraft_controller: bool,
     /// The controller's epoch.
     pub controller_epoch: i32,
-    /// The epoch of the broker's registration that is meant; -1 for any.
+    /// The target broker's epoch; -1 for any.
     pub broker_epoch: i64,
-    /// What to stop, by topic.
+    /// The replicas to stop, by topic.
     pub topic_states: Vec<StopReplicaTopicState>,
 }
 
@@ -25,7 +26,7 @@ pub struct StopReplicaRequest {
 pub struct StopReplicaTopicState {
     /// The topic's name.
     pub topic_name: TopicName,
-    /// Its partitions.
+    /// The topic's partitions to stop.
     pub partition_states: Vec<StopReplicaPartitionState>,
 }
 
@@ -34,14 +35,14 @@ pub struct StopReplicaTopicState {
 pub struct StopReplicaPartitionState {
     /// Index within the topic.
     pub partition_index: i32,
-    /// The leader epoch it is stopped at, so that a delayed request stops no newer replica (KIP-570); -1 unknown, -2
-    /// when the topic is deleted.
+    /// The leader epoch, so that a delayed request cannot stop a newer replica (KIP-570); -1 if unknown, -2 if the
+    /// topic is being deleted.
     pub leader_epoch: i32,
-    /// Whether to delete its log too.
+    /// Whether to delete the replica's log too.
     pub delete_partition: bool,
 }
 
-/// What became of it.
+/// The response to [`StopReplicaRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StopReplicaResponse {
     /// Error of the whole request.
@@ -57,7 +58,7 @@ pub struct StopReplicaPartitionError {
     pub topic_name: TopicName,
     /// Index within the topic.
     pub partition_index: i32,
-    /// Its error.
+    /// The partition's error code, or 0.
     pub error_code: i16,
 }
 

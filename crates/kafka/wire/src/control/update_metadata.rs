@@ -1,4 +1,4 @@
-//! UpdateMetadata 8: the controller tells every broker what to answer Metadata requests with.
+//! UpdateMetadata version 8: the controller sends every broker the state from which it serves Metadata requests.
 
 use kafka_protocol::messages::TopicName;
 use kafka_protocol::protocol::StrBytes;
@@ -7,18 +7,18 @@ use uuid::Uuid;
 use super::{Structure, body, get, get_integers, put, put_integers};
 use crate::codec::{Malformed, Reader, Writer};
 
-/// What changed in the cluster.
+/// The controller's update to a broker's metadata cache.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct UpdateMetadataRequest {
     /// The controller's broker id.
     pub controller_id: i32,
-    /// Whether a KRaft controller asks, during a migration.
+    /// Whether the sender is a KRaft controller, during a migration.
     pub is_kraft_controller: bool,
     /// 0 unknown, 1 incremental, 2 full. KRaft migration only.
     pub request_type: i8,
     /// The controller's epoch.
     pub controller_epoch: i32,
-    /// The epoch of the broker's registration that is meant; -1 for any.
+    /// The target broker's epoch; -1 for any.
     pub broker_epoch: i64,
     /// Partitions that changed, by topic.
     pub topic_states: Vec<UpdateMetadataTopicState>,
@@ -33,11 +33,11 @@ pub struct UpdateMetadataTopicState {
     pub topic_name: TopicName,
     /// The topic's id; nil if it has none.
     pub topic_id: Uuid,
-    /// Its partitions.
+    /// The states of the topic's partitions.
     pub partition_states: Vec<UpdateMetadataPartitionState>,
 }
 
-/// One partition, as clients are to see it.
+/// One partition's state, as reported to clients.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct UpdateMetadataPartitionState {
     /// Index within the topic.
@@ -61,20 +61,20 @@ pub struct UpdateMetadataPartitionState {
 /// A live broker.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct UpdateMetadataBroker {
-    /// Its id.
+    /// The broker id.
     pub id: i32,
-    /// Where it listens.
+    /// One address per listener.
     pub endpoints: Vec<UpdateMetadataEndpoint>,
-    /// Its rack, if it has one.
+    /// The value of `broker.rack`, if set.
     pub rack: Option<StrBytes>,
 }
 
 /// One address of a broker.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct UpdateMetadataEndpoint {
-    /// Port.
+    /// The listener's port.
     pub port: i32,
-    /// Host.
+    /// The listener's host name.
     pub host: StrBytes,
     /// The listener's name.
     pub listener: StrBytes,
@@ -82,7 +82,7 @@ pub struct UpdateMetadataEndpoint {
     pub security_protocol: i16,
 }
 
-/// What became of it.
+/// The response to [`UpdateMetadataRequest`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct UpdateMetadataResponse {
     /// Error of the whole request.

@@ -1,4 +1,5 @@
-//! Numbers with a meaning: operations, special xids, events, states, modes, permissions.
+//! Defines ZooKeeper's numeric constants: operation codes, reserved xids, event types, session states, modes and
+//! permissions.
 
 macro_rules! codes {
     ($(#[$attribute:meta])* $name:ident: $type:ty { $($(#[$variant_attribute:meta])* $variant:ident = $code:literal,)* }) => {
@@ -10,15 +11,15 @@ macro_rules! codes {
         }
 
         impl $name {
-            /// All of them.
+            /// All variants.
             pub const ALL: &[Self] = &[$(Self::$variant,)*];
 
-            /// The one with this code.
+            /// The variant with this code, if any.
             pub const fn from_code(code: $type) -> Option<Self> {
                 match code { $($code => Some(Self::$variant),)* _ => None }
             }
 
-            /// Its name, for traces.
+            /// The variant's name, for traces.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$variant => stringify!($variant),)* }
             }
@@ -33,7 +34,7 @@ macro_rules! codes {
 pub(super) use codes;
 
 codes! {
-    /// What a client may ask for.
+    /// The operation code of a request.
     OpCode: i32 {
         /// A watch event; only from the server.
         Notification = 0,
@@ -41,7 +42,7 @@ codes! {
         Create = 1,
         /// Delete a znode.
         Delete = 2,
-        /// Does a znode exist?
+        /// Check whether a znode exists.
         Exists = 3,
         /// Read a znode's data.
         GetData = 4,
@@ -65,7 +66,7 @@ codes! {
         Multi = 14,
         /// Create a znode; the reply has its stat.
         Create2 = 15,
-        /// Does the connection watch a znode?
+        /// Check whether the connection watches a znode.
         CheckWatches = 17,
         /// Stop watching a znode.
         RemoveWatches = 18,
@@ -73,11 +74,11 @@ codes! {
         Auth = 100,
         /// Restore watches after a reconnect.
         SetWatches = 101,
-        /// The same, with persistent watches.
+        /// Restore watches after a reconnect, including persistent ones.
         SetWatches2 = 105,
         /// Watch a znode, or all below it, until the watch is removed.
         AddWatch = 106,
-        /// Begin a session: the connect request, which has no header and so no code of its own.
+        /// Begin a session. Labels the connect request, which has no header and so no code on the wire.
         CreateSession = -10,
         /// End the session.
         CloseSession = -11,
@@ -86,7 +87,7 @@ codes! {
     }
 }
 
-/// Xids that are no client's counter.
+/// Reserved xids, which are outside a client's request counter.
 pub mod xid {
     /// A watch event.
     pub const NOTIFICATION: i32 = -1;
@@ -99,9 +100,9 @@ pub mod xid {
 }
 
 codes! {
-    /// What a watch saw.
+    /// The change that triggered a watch.
     EventType: i32 {
-        /// Nothing: the session's state changed.
+        /// The session's state changed, not a znode.
         None = -1,
         /// The znode was created.
         NodeCreated = 1,
@@ -133,35 +134,35 @@ codes! {
 }
 
 codes! {
-    /// What kind of znode to create: bit 0 ephemeral, bit 1 sequential.
+    /// The kind of znode to create: bit 0 ephemeral, bit 1 sequential.
     CreateMode: i32 {
-        /// Lives until it is deleted.
+        /// Exists until it is deleted.
         Persistent = 0,
-        /// Dies with its session.
+        /// Deleted when its session ends.
         Ephemeral = 1,
-        /// Persistent, with a rising number appended to its name.
+        /// Persistent, with a sequence number appended to its name.
         PersistentSequential = 2,
-        /// Ephemeral, with a rising number appended to its name.
+        /// Ephemeral, with a sequence number appended to its name.
         EphemeralSequential = 3,
     }
 }
 
 codes! {
-    /// How long a watch added by `addWatch` lasts and how far it sees.
+    /// The lifetime and scope of a watch added by `addWatch`.
     AddWatchMode: i32 {
-        /// It stays when it has fired.
+        /// The watch stays registered after it fires.
         Persistent = 0,
-        /// Persistent, and it covers all znodes below too.
+        /// Persistent, and also covers all descendants.
         PersistentRecursive = 1,
     }
 }
 
 codes! {
-    /// Which watches of a znode `checkWatches` and `removeWatches` mean.
+    /// Selects the watches that `checkWatches` and `removeWatches` apply to.
     WatcherType: i32 {
-        /// Those of getChildren.
+        /// Watches set by getChildren.
         Children = 1,
-        /// Those of getData and exists.
+        /// Watches set by getData and exists.
         Data = 2,
         /// All, persistent ones included.
         Any = 3,
@@ -169,12 +170,12 @@ codes! {
 }
 
 impl CreateMode {
-    /// Whether the znode dies with its session.
+    /// Whether the znode is deleted when its session ends.
     pub const fn is_ephemeral(self) -> bool {
         self as i32 & 1 != 0
     }
 
-    /// Whether a rising number is appended to the znode's name.
+    /// Whether a sequence number is appended to the znode's name.
     pub const fn is_sequential(self) -> bool {
         self as i32 & 2 != 0
     }
@@ -190,8 +191,8 @@ pub mod permission {
     pub const CREATE: i32 = 4;
     /// Delete children.
     pub const DELETE: i32 = 8;
-    /// Change the list itself.
+    /// Change the access control list.
     pub const ADMIN: i32 = 16;
-    /// All of them.
+    /// All permissions.
     pub const ALL: i32 = 31;
 }

@@ -9,41 +9,41 @@ codes! {
         Ok = 0,
         /// The server failed.
         SystemError = -1,
-        /// The server's state is not what it should be; also the result of an operation that a multi did not come to.
+        /// The server's state is inconsistent. Also the result of the operations after the failed one in a multi.
         RuntimeInconsistency = -2,
-        /// The server's data is not what it should be.
+        /// The server's data is inconsistent.
         DataInconsistency = -3,
         /// The connection broke; whether the operation took effect is unknown.
         ConnectionLoss = -4,
-        /// The request could not be read.
+        /// The request could not be decoded.
         MarshallingError = -5,
-        /// No such operation.
+        /// The operation is not implemented.
         Unimplemented = -6,
-        /// No reply in time.
+        /// The operation timed out.
         OperationTimeout = -7,
-        /// The request makes no sense.
+        /// The request has invalid arguments.
         BadArguments = -8,
         /// A reconfiguration must wait for a quorum of the new configuration.
         NewConfigNoQuorum = -13,
-        /// Another reconfiguration is under way.
+        /// Another reconfiguration is in progress.
         ReconfigInProgress = -14,
         /// The session is not known to this server.
         UnknownSession = -12,
-        /// First of the codes that are the caller's fault.
+        /// Marks the start of the API errors, as opposed to system errors.
         ApiError = -100,
         /// No such znode.
         NoNode = -101,
-        /// Not permitted.
+        /// The access control list does not permit the operation.
         NoAuth = -102,
-        /// The znode has another version.
+        /// The znode's version differs from the expected one.
         BadVersion = -103,
-        /// Ephemeral znodes have no children.
+        /// Ephemeral znodes cannot have children.
         NoChildrenForEphemerals = -108,
-        /// The znode exists.
+        /// The znode already exists.
         NodeExists = -110,
         /// The znode has children.
         NotEmpty = -111,
-        /// The session is over.
+        /// The session has expired.
         SessionExpired = -112,
         /// An invalid callback; client side only.
         InvalidCallback = -113,

@@ -1,8 +1,8 @@
-//! ZooKeeper's client protocol, both sides, in its own encoding, jute.
+//! Encodes and decodes both sides of ZooKeeper's client protocol, which uses the jute format.
 //!
-//! A session begins with [`ConnectRequest`] and [`ConnectResponse`], which have no header. Then each request goes after
-//! a [`RequestHeader`], each reply after a [`ReplyHeader`], and a [`WatcherEvent`] comes as a reply to nobody.
-//! [`Encoder`] and [`Decoder`] are public: members of an ensemble speak jute among themselves too.
+//! A session begins with [`ConnectRequest`] and [`ConnectResponse`], which have no header. After that, each request
+//! starts with a [`RequestHeader`] and each reply with a [`ReplyHeader`]. A [`WatcherEvent`] is an unsolicited reply.
+//! [`Encoder`] and [`Decoder`] are public because the members of an ensemble also use jute with each other.
 
 mod code;
 mod error;

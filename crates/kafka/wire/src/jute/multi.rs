@@ -1,5 +1,5 @@
-//! Operations that write, alone or several in one multi. There each operation, and each result, goes after a header that
-//! names it, and a last header says done.
+//! Encodes and decodes write operations, alone or in a multi. In a multi, each operation or result follows a header
+//! with its type, and a final header has `done` set.
 
 use bytes::Bytes;
 
@@ -9,7 +9,7 @@ use super::record::{Acl, Stat};
 
 /// An operation that may be part of a multi. Paths are not validated here; versions are -1 for any.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[allow(missing_docs, reason = "the fields are ZooKeeper's own and say what they are")]
+#[allow(missing_docs, reason = "the field names are ZooKeeper's")]
 pub enum Operation {
     /// Create a znode. `flags` is the code of a [`super::CreateMode`].
     Create { path: String, data: Option<Bytes>, acl: Vec<Acl>, flags: i32 },
@@ -23,26 +23,26 @@ pub enum Operation {
     Check { path: String, version: i32 },
 }
 
-/// The result of one operation. If one of a multi fails, none takes effect and all results are errors: `Ok` (0) before the one that
-/// failed, its own error, and RuntimeInconsistency after it.
+/// The result of one operation. If an operation of a multi fails, none takes effect and all results are errors: `Ok`
+/// (0) for the earlier operations, the actual error for the failed one, and RuntimeInconsistency for the later ones.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[allow(missing_docs, reason = "the fields are ZooKeeper's own and say what they are")]
+#[allow(missing_docs, reason = "the field names are ZooKeeper's")]
 pub enum OperationResult {
-    /// Created, under this path (sequential znodes have their number appended).
+    /// The znode was created at this path, which includes any sequence number.
     Create { path: String },
-    /// Created, under this path, with this stat.
+    /// The znode was created at this path, with this stat.
     Create2 { path: String, stat: Stat },
-    /// Deleted.
+    /// The znode was deleted.
     Delete,
-    /// Written.
+    /// The data was written.
     SetData { stat: Stat },
-    /// The version is as expected.
+    /// The version matched.
     Check,
-    /// The multi failed: code of a [`super::ErrorCode`].
+    /// The multi failed. Holds the code of a [`super::ErrorCode`].
     Error(i32),
 }
 
-/// Goes before each operation and result, and after the last.
+/// Precedes each operation and result, and terminates the list.
 struct MultiHeader {
     operation: i32,
     done: bool,
@@ -64,7 +64,7 @@ impl MultiHeader {
 }
 
 impl Operation {
-    /// Which operation.
+    /// The operation code.
     pub const fn operation(&self) -> OpCode {
         match self {
             Self::Create { .. } => OpCode::Create,
@@ -75,7 +75,7 @@ impl Operation {
         }
     }
 
-    /// The znode meant.
+    /// The path of the target znode.
     pub fn path(&self) -> &str {
         match self {
             Self::Create { path, .. }
@@ -124,7 +124,7 @@ impl Operation {
 }
 
 impl OperationResult {
-    /// Which operation; [`OpCode::Error`] for an error.
+    /// The operation code, or [`OpCode::Error`] for an error.
     pub const fn operation(&self) -> OpCode {
         match self {
             Self::Create { .. } => OpCode::Create,

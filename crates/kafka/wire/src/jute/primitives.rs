@@ -1,19 +1,19 @@
-//! Jute's primitive types. All integers are big-endian; strings, buffers and vectors come after a 32-bit length, -1 for
-//! null.
+//! Reads and writes jute's primitive types. Integers are big-endian. Strings, buffers and vectors have a 32-bit length
+//! prefix, which is -1 for null.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use thiserror::Error;
 
 use crate::frame::{PREFIX, read_i32};
 
-/// Bytes that do not hold what jute promises.
+/// A jute decoding error, with a description of the malformed input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error("malformed jute: {0}")]
 pub struct JuteError(pub &'static str);
 
-const SHORT: JuteError = JuteError("fewer bytes than declared");
+const TRUNCATED: JuteError = JuteError("fewer bytes than declared");
 
-/// Reads primitives; buffers it hands out share the memory of what was received.
+/// Reads primitives. Returned buffers share the input's memory.
 #[derive(Debug, Clone)]
 pub struct Decoder {
     bytes: Bytes,
@@ -28,29 +28,29 @@ impl Decoder {
     /// Starts after the prefix of a whole frame. Bytes beyond the declared length are dropped.
     ///
     /// # Errors
-    /// If the frame is shorter than its prefix says.
+    /// If the frame is shorter than its declared length.
     pub fn from_frame(frame: Bytes) -> Result<Self, JuteError> {
         let length = read_i32(&frame, 0).ok_or(JuteError("no length prefix"))?;
         let length = usize::try_from(length).map_err(|_| JuteError("negative frame length"))?;
         if length > frame.len() - PREFIX {
-            return Err(JuteError("frame shorter than its prefix says"));
+            return Err(JuteError("frame shorter than its declared length"));
         }
         Ok(Self::new(frame.slice(PREFIX..PREFIX + length)))
     }
 
-    /// Bytes not read yet.
+    /// Number of unread bytes.
     pub fn remaining(&self) -> usize {
         self.bytes.len()
     }
 
-    /// The unread rest.
+    /// Returns the unread bytes.
     pub fn into_rest(self) -> Bytes {
         self.bytes
     }
 
     /// Reads one byte.
     pub fn byte(&mut self) -> Result<u8, JuteError> {
-        self.bytes.try_get_u8().map_err(|_| SHORT)
+        self.bytes.try_get_u8().map_err(|_| TRUNCATED)
     }
 
     /// Reads a boolean: any byte but zero is true.
@@ -60,29 +60,29 @@ impl Decoder {
 
     /// Reads a 32-bit integer.
     pub fn int(&mut self) -> Result<i32, JuteError> {
-        self.bytes.try_get_i32().map_err(|_| SHORT)
+        self.bytes.try_get_i32().map_err(|_| TRUNCATED)
     }
 
     /// Reads a 64-bit integer.
     pub fn long(&mut self) -> Result<i64, JuteError> {
-        self.bytes.try_get_i64().map_err(|_| SHORT)
+        self.bytes.try_get_i64().map_err(|_| TRUNCATED)
     }
 
-    /// Reads a buffer; none if it is null.
+    /// Reads a buffer; `None` if it is null.
     pub fn buffer(&mut self) -> Result<Option<Bytes>, JuteError> {
         match self.int()? {
             -1 => Ok(None),
             length => {
                 let length = usize::try_from(length).map_err(|_| JuteError("negative length"))?;
                 if length > self.remaining() {
-                    return Err(SHORT);
+                    return Err(TRUNCATED);
                 }
                 Ok(Some(self.bytes.split_to(length)))
             }
         }
     }
 
-    /// Reads a string; none if it is null.
+    /// Reads a string; `None` if it is null.
     pub fn nullable_ustring(&mut self) -> Result<Option<String>, JuteError> {
         let Some(bytes) = self.buffer()? else { return Ok(None) };
         let text = std::str::from_utf8(&bytes).map_err(|_| JuteError("string is not UTF-8"))?;
@@ -94,7 +94,8 @@ impl Decoder {
         self.nullable_ustring()?.ok_or(JuteError("null where a string is required"))
     }
 
-    /// Reads a vector (null counts as empty); no more elements than bytes left, and memory only for what is really there.
+    /// Reads a vector; null is read as empty. The element count may not exceed the remaining bytes, and memory grows
+    /// only with the elements actually read.
     pub fn vector<T>(
         &mut self,
         mut element: impl FnMut(&mut Self) -> Result<T, JuteError>,
@@ -122,7 +123,7 @@ pub struct Encoder {
 }
 
 impl Encoder {
-    /// Starts a bare message.
+    /// Starts a message without a length prefix.
     pub fn new() -> Self {
         Self::default()
     }
@@ -154,7 +155,7 @@ impl Encoder {
         self.bytes.put_i64(value);
     }
 
-    /// Writes a buffer; none as null.
+    /// Writes a buffer; `None` as null.
     pub fn buffer(&mut self, value: Option<&[u8]>) {
         let Some(value) = value else { return self.int(-1) };
         self.length(value.len());
@@ -174,7 +175,7 @@ impl Encoder {
         }
     }
 
-    /// Appends bytes as they are.
+    /// Appends bytes without a length prefix.
     pub fn raw(&mut self, bytes: &[u8]) {
         self.bytes.put_slice(bytes);
     }

@@ -1,4 +1,5 @@
-//! ZooKeeper's records: session handshake, headers, stat, access control, events.
+//! Encodes and decodes ZooKeeper's records: the session handshake, headers, stat, access control lists and watch
+//! events.
 
 use bytes::Bytes;
 
@@ -11,44 +12,44 @@ pub struct ConnectRequest {
     pub protocol_version: i32,
     /// The last zxid the client has seen; a server that is behind must refuse.
     pub last_zxid_seen: i64,
-    /// Session timeout wished for, in ms.
+    /// The requested session timeout, in ms.
     pub timeout: i32,
     /// The session to resume, or 0.
     pub session_id: i64,
-    /// Its password.
+    /// The password of the session to resume.
     pub password: Bytes,
-    /// Whether a read-only server will do; none if an old client left the byte out.
+    /// Whether the client accepts a read-only server. `None` if an old client omitted the byte.
     pub read_only: Option<bool>,
 }
 
-/// The answer to [`ConnectRequest`].
+/// The response to [`ConnectRequest`].
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ConnectResponse {
     /// Always 0.
     pub protocol_version: i32,
-    /// Session timeout granted, in ms; 0 if the session has expired.
+    /// The negotiated session timeout, in ms; 0 if the session has expired.
     pub timeout: i32,
-    /// The session; 0 if it has expired.
+    /// The session id; 0 if the session has expired.
     pub session_id: i64,
-    /// Its password.
+    /// The password needed to resume the session.
     pub password: Bytes,
-    /// Whether the server is read-only; none to leave the byte out, for clients that did.
+    /// Whether the server is read-only. `None` omits the byte, for clients that omitted theirs.
     pub read_only: Option<bool>,
 }
 
-/// Before each request.
+/// The header of every request after the handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct RequestHeader {
-    /// The client's counter, or a special xid.
+    /// The client's request counter, or a reserved xid.
     pub xid: i32,
     /// The operation's code.
     pub operation: i32,
 }
 
-/// Before each reply.
+/// The header of every reply after the handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct ReplyHeader {
-    /// The request's, or a special xid.
+    /// The request's xid, or a reserved xid.
     pub xid: i32,
     /// The last zxid the server had applied.
     pub zxid: i64,
@@ -59,36 +60,36 @@ pub struct ReplyHeader {
 /// A znode's metadata.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Stat {
-    /// Zxid of its creation.
+    /// Zxid of the znode's creation.
     pub czxid: i64,
-    /// Zxid of the last change of its data.
+    /// Zxid of the last data change.
     pub mzxid: i64,
-    /// Time of its creation, ms since 1970.
+    /// Creation time, in ms since 1970.
     pub ctime: i64,
-    /// Time of the last change of its data, ms since 1970.
+    /// Time of the last data change, in ms since 1970.
     pub mtime: i64,
-    /// Changes of its data.
+    /// Number of data changes.
     pub version: i32,
-    /// Changes of its children.
+    /// Number of changes to the list of children.
     pub cversion: i32,
-    /// Changes of its access control list.
+    /// Number of changes to the access control list.
     pub aversion: i32,
-    /// The session that owns it, or 0.
+    /// The session that owns an ephemeral znode, or 0.
     pub ephemeral_owner: i64,
-    /// Length of its data in bytes.
+    /// Length of the data in bytes.
     pub data_length: i32,
-    /// Number of its children.
+    /// Number of direct children.
     pub num_children: i32,
-    /// Zxid of the last change of its children.
+    /// Zxid of the last change to the list of children.
     pub pzxid: i64,
 }
 
-/// Who is meant by an access control entry.
+/// The identity that an access control entry applies to.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Id {
     /// Authentication scheme: `world`, `auth`, `digest`, `ip`.
     pub scheme: String,
-    /// Within the scheme.
+    /// The identity, in the scheme's format.
     pub id: String,
 }
 
@@ -97,7 +98,7 @@ pub struct Id {
 pub struct Acl {
     /// Bits of [`super::permission`].
     pub permissions: i32,
-    /// Who has them.
+    /// The identity that has the permissions.
     pub id: Id,
 }
 
@@ -113,7 +114,7 @@ pub struct WatcherEvent {
 }
 
 impl ConnectRequest {
-    /// As a frame.
+    /// Encodes the request as a frame.
     pub fn encode(&self) -> Bytes {
         let mut encoder = Encoder::frame();
         encoder.int(self.protocol_version);
@@ -125,7 +126,7 @@ impl ConnectRequest {
         encoder.finish()
     }
 
-    /// From a frame.
+    /// Decodes the request from a frame.
     ///
     /// # Errors
     /// If the bytes are not a connect request.
@@ -143,7 +144,7 @@ impl ConnectRequest {
 }
 
 impl ConnectResponse {
-    /// As a frame.
+    /// Encodes the response as a frame.
     pub fn encode(&self) -> Bytes {
         let mut encoder = Encoder::frame();
         encoder.int(self.protocol_version);
@@ -154,7 +155,7 @@ impl ConnectResponse {
         encoder.finish()
     }
 
-    /// From a frame.
+    /// Decodes the response from a frame.
     ///
     /// # Errors
     /// If the bytes are not a connect response.
@@ -181,34 +182,34 @@ fn get_read_only(decoder: &mut Decoder) -> Result<Option<bool>, JuteError> {
 }
 
 impl RequestHeader {
-    /// Appends it.
+    /// Encodes the header.
     pub fn put(&self, encoder: &mut Encoder) {
         encoder.int(self.xid);
         encoder.int(self.operation);
     }
 
-    /// Reads it.
+    /// Decodes a request header.
     pub fn get(decoder: &mut Decoder) -> Result<Self, JuteError> {
         Ok(Self { xid: decoder.int()?, operation: decoder.int()? })
     }
 }
 
 impl ReplyHeader {
-    /// Appends it.
+    /// Encodes the header.
     pub fn put(&self, encoder: &mut Encoder) {
         encoder.int(self.xid);
         encoder.long(self.zxid);
         encoder.int(self.error);
     }
 
-    /// Reads it.
+    /// Decodes a reply header.
     pub fn get(decoder: &mut Decoder) -> Result<Self, JuteError> {
         Ok(Self { xid: decoder.int()?, zxid: decoder.long()?, error: decoder.int()? })
     }
 }
 
 impl Stat {
-    /// Appends it.
+    /// Encodes the stat in 68 bytes.
     pub fn put(&self, encoder: &mut Encoder) {
         encoder.long(self.czxid);
         encoder.long(self.mzxid);
@@ -223,7 +224,7 @@ impl Stat {
         encoder.long(self.pzxid);
     }
 
-    /// Reads it.
+    /// Decodes a stat.
     pub fn get(decoder: &mut Decoder) -> Result<Self, JuteError> {
         Ok(Self {
             czxid: decoder.long()?,
@@ -242,23 +243,23 @@ impl Stat {
 }
 
 impl Acl {
-    /// Everything for everyone: ZooKeeper's `OPEN_ACL_UNSAFE`, which Kafka uses without security.
+    /// Grants all permissions to everyone: ZooKeeper's `OPEN_ACL_UNSAFE`, which Kafka uses without security.
     pub fn open() -> Vec<Self> {
         let id = Id { scheme: "world".to_owned(), id: "anyone".to_owned() };
         vec![Self { permissions: super::permission::ALL, id }]
     }
 
-    /// Appends it.
+    /// Encodes the entry.
     pub fn put(&self, encoder: &mut Encoder) {
         encoder.int(self.permissions);
         encoder.ustring(&self.id.scheme);
         encoder.ustring(&self.id.id);
     }
 
-    /// Reads it.
+    /// Decodes one access control entry.
     pub fn get(decoder: &mut Decoder) -> Result<Self, JuteError> {
         let permissions = decoder.int()?;
-        // kazoo sends an empty id, which `auth` has, as null.
+        // kazoo sends the empty id of the `auth` scheme as null.
         let text = |decoder: &mut Decoder| decoder.nullable_ustring().map(Option::unwrap_or_default);
         let id = Id { scheme: text(decoder)?, id: text(decoder)? };
         Ok(Self { permissions, id })
@@ -266,14 +267,14 @@ impl Acl {
 }
 
 impl WatcherEvent {
-    /// Appends it.
+    /// Encodes the event, without a reply header.
     pub fn put(&self, encoder: &mut Encoder) {
         encoder.int(self.event_type);
         encoder.int(self.state);
         encoder.ustring(&self.path);
     }
 
-    /// Reads it.
+    /// Decodes the event that follows a reply header.
     pub fn get(decoder: &mut Decoder) -> Result<Self, JuteError> {
         Ok(Self { event_type: decoder.int()?, state: decoder.int()?, path: decoder.ustring()? })
     }

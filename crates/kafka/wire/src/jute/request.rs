@@ -1,4 +1,4 @@
-//! What clients ask.
+//! Encodes and decodes the requests of ZooKeeper clients.
 
 use bytes::Bytes;
 use thiserror::Error;
@@ -10,11 +10,11 @@ use super::record::{Acl, RequestHeader};
 
 /// A request's body. Paths are not validated here; versions are -1 for any.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[allow(missing_docs, reason = "the fields are ZooKeeper's own and say what they are")]
+#[allow(missing_docs, reason = "the field names are ZooKeeper's")]
 pub enum Request {
-    /// One write (or check) by itself: create, create2, delete, setData, check.
+    /// A single write or check: create, create2, delete, setData, check.
     Write(Operation),
-    /// Does a znode exist?
+    /// Check whether a znode exists.
     Exists { path: String, watch: bool },
     /// Read a znode's data.
     GetData { path: String, watch: bool },
@@ -43,7 +43,7 @@ pub enum Request {
         persistent: Vec<String>,
         recursive: Vec<String>,
     },
-    /// Does this connection watch a znode? `kind` is the code of a [`super::WatcherType`].
+    /// Check whether this connection watches a znode. `kind` is the code of a [`super::WatcherType`].
     CheckWatches { path: String, kind: i32 },
     /// Stop watching a znode. `kind` is the code of a [`super::WatcherType`].
     RemoveWatches { path: String, kind: i32 },
@@ -55,16 +55,16 @@ pub enum Request {
     CloseSession,
 }
 
-/// Why a request frame was not understood.
+/// A failure to decode a request frame.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum RequestError {
-    /// There is not even a header: close the connection.
+    /// The header is missing or truncated. Close the connection.
     #[error("no request header: {0}")]
     Header(JuteError),
-    /// The body is malformed: answer MarshallingError or close the connection, as the real server does.
+    /// The body is malformed. Reply with MarshallingError or close the connection, as ZooKeeper does.
     #[error("{0:?}: {1}")]
     Body(RequestHeader, JuteError),
-    /// No operation of ours: answer Unimplemented.
+    /// The operation is not supported. Reply with Unimplemented.
     #[error("operation {} is not implemented", .0.operation)]
     Unimplemented(RequestHeader),
 }
@@ -76,7 +76,7 @@ impl From<Operation> for Request {
 }
 
 impl Request {
-    /// The operation asked for.
+    /// The operation code.
     pub const fn operation(&self) -> OpCode {
         match self {
             Self::Write(operation) => operation.operation(),
@@ -144,10 +144,10 @@ impl Request {
         }
     }
 
-    /// Reads the body of this operation; none if it is no operation of ours.
+    /// Decodes the body of a request with this operation code. Returns `None` if the operation is not supported.
     ///
     /// # Errors
-    /// If the bytes are not such a body. Bytes after it are ignored.
+    /// If the body is malformed. Trailing bytes are ignored.
     pub fn get(operation: i32, decoder: &mut Decoder) -> Result<Option<Self>, JuteError> {
         let Some(operation) = OpCode::from_code(operation) else { return Ok(None) };
         Ok(Some(match operation {
@@ -189,7 +189,7 @@ impl Request {
     }
 }
 
-/// A request as a frame.
+/// Encodes a request as a frame.
 pub fn encode_request(xid: i32, request: &Request) -> Bytes {
     let mut encoder = Encoder::frame();
     RequestHeader { xid, operation: request.operation().code() }.put(&mut encoder);
@@ -197,10 +197,10 @@ pub fn encode_request(xid: i32, request: &Request) -> Bytes {
     encoder.finish()
 }
 
-/// Reads a request frame (but not the first of a connection, which is a [`super::ConnectRequest`]).
+/// Decodes a request frame. The first frame of a connection is a [`super::ConnectRequest`] instead.
 ///
 /// # Errors
-/// See [`RequestError`] for what each deserves.
+/// See [`RequestError`] for how to handle each error.
 pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestError> {
     let mut decoder = Decoder::from_frame(frame).map_err(RequestError::Header)?;
     let header = RequestHeader::get(&mut decoder).map_err(RequestError::Header)?;

@@ -1,4 +1,4 @@
-//! What servers answer, and what they say unasked.
+//! Encodes and decodes the replies and watch events of ZooKeeper servers.
 
 use bytes::Bytes;
 
@@ -8,49 +8,49 @@ use super::multi::{self, OperationResult};
 use super::primitives::{Decoder, Encoder, JuteError};
 use super::record::{Acl, ReplyHeader, Stat, WatcherEvent};
 
-/// A reply's body, if the operation succeeded (a failed multi is one too: its results say so).
+/// The body of a reply whose header has no error. A failed multi also has a body, with the errors in its results.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[allow(missing_docs, reason = "the fields are ZooKeeper's own and say what they are")]
+#[allow(missing_docs, reason = "the field names are ZooKeeper's")]
 pub enum Response {
-    /// The result of a single write or check; never [`OperationResult::Error`], which is the header's business then.
+    /// The result of a single write or check. Never [`OperationResult::Error`], because the header carries that error.
     Write(OperationResult),
-    /// It exists.
+    /// The znode exists.
     Exists { stat: Stat },
     /// A znode's data.
     GetData { data: Option<Bytes>, stat: Stat },
     /// A znode's access control list.
     GetAcl { acl: Vec<Acl>, stat: Stat },
-    /// Written.
+    /// The access control list was written.
     SetAcl { stat: Stat },
     /// Names of children, without their parent's path.
     GetChildren { children: Vec<String> },
     /// Names of children, and the parent's stat.
     GetChildren2 { children: Vec<String>, stat: Stat },
-    /// Caught up.
+    /// The server has caught up with the leader.
     Sync { path: String },
     /// Results, one for each operation.
     Multi(Vec<OperationResult>),
-    /// Watched: an error code, which is 0.
+    /// The watch was added. The body is the error code 0.
     AddWatch,
-    /// Done, with nothing to say: ping, auth, setWatches, checkWatches, removeWatches, closeSession.
+    /// A reply without a body: ping, auth, setWatches, checkWatches, removeWatches, closeSession.
     Empty,
 }
 
-/// A reply frame, as far as it can be read without knowing what was asked.
+/// A reply frame, decoded as far as possible without knowing the request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
-    /// A watch event, unasked.
+    /// An unsolicited watch event.
     Event {
-        /// Last zxid the server had applied; -1 as real servers send it.
+        /// The zxid in the header. ZooKeeper sends -1.
         zxid: i64,
-        /// The event.
+        /// The change and the path that triggered the watch.
         event: WatcherEvent,
     },
-    /// The answer to the request with the header's xid.
+    /// The reply to the request with the header's xid.
     Answer {
-        /// Its header.
+        /// The xid, zxid and error code.
         header: ReplyHeader,
-        /// The rest; [`Response::get`] reads it once the operation is known.
+        /// The undecoded body. Pass it to [`Response::get`] with the request's operation.
         body: Bytes,
     },
 }
@@ -81,10 +81,10 @@ impl Response {
         }
     }
 
-    /// Reads the body of the answer to this operation; only if the header says that there was no error.
+    /// Decodes the body of a reply to `operation`. Call it only if the header has no error.
     ///
     /// # Errors
-    /// If the bytes are not such a body. Bytes after it are ignored.
+    /// If the body is malformed. Trailing bytes are ignored.
     pub fn get(operation: OpCode, body: Bytes) -> Result<Self, JuteError> {
         let mut decoder = Decoder::new(body);
         let decoder = &mut decoder;
@@ -114,13 +114,13 @@ impl Response {
             | OpCode::RemoveWatches
             | OpCode::CloseSession => Self::Empty,
             OpCode::Notification | OpCode::CreateSession | OpCode::Error => {
-                return Err(JuteError("an operation that has no reply"));
+                return Err(JuteError("the operation has no reply"));
             }
         })
     }
 }
 
-/// A successful reply as a frame. `zxid` is the last one the server had applied.
+/// Encodes a successful reply as a frame. `zxid` is the last one that the server has applied.
 pub fn encode_reply(xid: i32, zxid: i64, response: &Response) -> Bytes {
     let mut encoder = Encoder::frame();
     ReplyHeader { xid, zxid, error: ErrorCode::Ok.code() }.put(&mut encoder);
@@ -128,14 +128,14 @@ pub fn encode_reply(xid: i32, zxid: i64, response: &Response) -> Bytes {
     encoder.finish()
 }
 
-/// A reply that is an error, as a frame: a header alone.
+/// Encodes an error reply as a frame, which has only a header.
 pub fn encode_error(xid: i32, zxid: i64, error: ErrorCode) -> Bytes {
     let mut encoder = Encoder::frame();
     ReplyHeader { xid, zxid, error: error.code() }.put(&mut encoder);
     encoder.finish()
 }
 
-/// A watch event as a frame.
+/// Encodes a watch event as a frame.
 pub fn encode_event(event: &WatcherEvent) -> Bytes {
     let mut encoder = Encoder::frame();
     ReplyHeader { xid: xid::NOTIFICATION, zxid: -1, error: 0 }.put(&mut encoder);
@@ -143,7 +143,7 @@ pub fn encode_event(event: &WatcherEvent) -> Bytes {
     encoder.finish()
 }
 
-/// Reads a reply frame (but not the first of a connection, which is a [`super::ConnectResponse`]).
+/// Decodes a reply frame. The first frame of a connection is a [`super::ConnectResponse`] instead.
 ///
 /// # Errors
 /// If there is no header, or an event is malformed: close the connection.

@@ -1,4 +1,5 @@
-//! The table of APIs we speak. One more API is one more line here; enums, versions and dispatch follow from it.
+//! Lists the supported APIs. To add one, add a line to the table; the enums, version ranges and dispatch are generated
+//! from it.
 
 use bytes::Bytes;
 use kafka_protocol::messages::*;
@@ -11,7 +12,7 @@ use crate::control::*;
 
 macro_rules! apis {
     ($($key:literal $name:ident($request:ty, $response:ty) $audience:ident $minimum:literal..=$maximum:literal;)*) => {
-        /// An API we speak.
+        /// A supported Kafka API.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(i16)]
         pub enum Api {
@@ -19,10 +20,10 @@ macro_rules! apis {
         }
 
         impl Api {
-            /// All of them, by key.
+            /// All supported APIs, sorted by key.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
 
-            /// The API with this key, if we speak it.
+            /// The API with this key, if it is supported.
             pub const fn from_key(key: i16) -> Option<Self> {
                 match key { $($key => Some(Self::$name),)* _ => None }
             }
@@ -42,13 +43,14 @@ macro_rules! apis {
                 },)* }
             }
 
-            /// Whether the request at this version has header 2 and so tagged fields and compact lengths (KIP-482).
+            /// Whether the request at this version is flexible: header version 2, tagged fields and compact lengths
+            /// (KIP-482).
             pub(super) fn request_is_flexible(self, version: i16) -> bool {
                 match self { $(Self::$name => <$request as Body>::header_version(version) == 2,)* }
             }
 
-            /// Whether the response at this version has header 1, with tagged fields: always flexible, though an
-            /// ApiVersions response is flexible without it.
+            /// Whether the response at this version uses header version 1, which has tagged fields. All flexible
+            /// responses do, except ApiVersions.
             pub(super) fn response_has_tags(self, version: i16) -> bool {
                 match self { $(Self::$name => <$response as Body>::header_version(version) == 1,)* }
             }
@@ -69,7 +71,7 @@ macro_rules! apis {
         }
 
         impl Request {
-            /// The API asked for.
+            /// The request's API.
             pub const fn api(&self) -> Api {
                 match self { $(Self::$name(_) => Api::$name,)* }
             }
@@ -85,7 +87,7 @@ macro_rules! apis {
         }
 
         impl Response {
-            /// The API that answers.
+            /// The response's API.
             pub const fn api(&self) -> Api {
                 match self { $(Self::$name(_) => Api::$name,)* }
             }
@@ -116,8 +118,9 @@ macro_rules! apis {
     };
 }
 
-// Upper bounds are deliberate. Produce 13 identifies topics by id alone. Produce is advertised from 0 although 3 is the first one served: KAFKA-18659.
-// StopReplica and its kin are spoken at the last version Kafka 3.9 had.
+// The upper bounds are deliberate: Produce 13 identifies topics only by id. Produce is advertised from version 0,
+// although 3 is the first one served (KAFKA-18659). The control APIs, such as StopReplica, use their last version in
+// Kafka 3.9.
 apis! {
     0  Produce(ProduceRequest, ProduceResponse) Client 0..=12;
     1  Fetch(FetchRequest, FetchResponse) Client 4..=17;
@@ -178,12 +181,12 @@ apis! {
 }
 
 impl Api {
-    /// The key that stands for it on the wire.
+    /// The API key on the wire.
     pub const fn key(self) -> i16 {
         self as i16
     }
 
-    /// Kafka's name for it.
+    /// Kafka's name for the API, such as `"Produce"`.
     pub fn name(self) -> &'static str {
         super::names::api_name(self.key())
     }

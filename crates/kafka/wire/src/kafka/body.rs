@@ -1,4 +1,4 @@
-//! What a message body must be able to do, whoever defined it: kafka-protocol, or we ourselves.
+//! Defines the common interface of message bodies, for kafka-protocol's messages and this crate's own.
 
 use bytes::Bytes;
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Message};
@@ -9,16 +9,16 @@ use crate::codec::{Malformed, Writer};
 
 /// The body of one request or response, at any of its versions.
 pub(crate) trait Body: Sized {
-    /// Versions that can be encoded and decoded: lowest and highest.
+    /// The lowest and highest version that can be encoded and decoded.
     const VERSIONS: (i16, i16);
 
-    /// The version of the header that goes before this body.
+    /// The header version for this version of the body.
     fn header_version(version: i16) -> i16;
 
     /// Appends the body.
     fn write(&self, writer: &mut Writer, version: i16) -> Result<(), EncodeError>;
 
-    /// Reads the body; bytes left over are ignored. `flexible` if the version has compact lengths only (KIP-482).
+    /// Reads the body and ignores trailing bytes. `flexible` means that the version has only compact lengths (KIP-482).
     fn read(bytes: Bytes, version: i16, flexible: bool) -> Result<Self, Malformed>;
 }
 

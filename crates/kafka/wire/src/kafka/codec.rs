@@ -1,4 +1,4 @@
-//! Whole frames to requests and responses, and back.
+//! Encodes requests and responses as whole frames, and decodes them.
 
 use bytes::{Buf, Bytes};
 use kafka_protocol::messages::ApiVersionsResponse;
@@ -12,109 +12,112 @@ use crate::buffer;
 use crate::codec::{Malformed, Reader, Writer};
 use crate::frame::{PREFIX, read_i16, read_i32};
 
-/// What goes before a request's body.
+/// The header of a Kafka request.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct RequestHeader {
-    /// Which API.
+    /// The key of the request's API.
     pub api_key: i16,
-    /// At which version.
+    /// The version of the request and of its response.
     pub api_version: i16,
     /// Chosen by the client, repeated by the response.
     pub correlation_id: i32,
-    /// The client's own name for itself.
+    /// The client's `client.id`.
     pub client_id: Option<StrBytes>,
 }
 
 impl RequestHeader {
-    /// A header for one of our own requests.
+    /// Creates the header for an outgoing request.
     pub fn new(api: Api, api_version: i16, correlation_id: i32, client_id: Option<StrBytes>) -> Self {
         Self { api_key: api.key(), api_version, correlation_id, client_id }
     }
 }
 
-/// Why a request frame was not understood.
+/// A failure to decode a request frame.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum RequestError {
-    /// Nothing can be answered: close the connection.
+    /// The request is malformed. Close the connection.
     #[error("unparseable request ({label}): {reason}")]
     Unparseable {
-        /// API name, version and reason, for the trace.
+        /// The part that failed to parse: `"frame"`, `"header"`, or the API's name for the body.
         label: &'static str,
-        /// What was wrong.
+        /// The decoding error.
         reason: Malformed,
     },
-    /// The API is ours, the version is not. An ApiVersions request gets [`unsupported_api_versions`], any other has its
-    /// connection closed, as Kafka does.
-    #[error("{} version {} is not served", super::api_name(.0.api_key), .0.api_version)]
+    /// The API is supported, but not this version. As in Kafka, respond to ApiVersions with
+    /// [`unsupported_api_versions`], and close the connection for any other API.
+    #[error("{} version {} is not supported", super::api_name(.0.api_key), .0.api_version)]
     UnsupportedVersion(RequestHeader),
-    /// No API of ours: close the connection.
-    #[error("API key {} is not served", .0.api_key)]
+    /// The API is not supported. Close the connection.
+    #[error("API key {} is not supported", .0.api_key)]
     UnknownApi(RequestHeader),
 }
 
-/// Why a response frame was not understood: close the connection.
+/// A failure to decode a response frame. Close the connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error("unparseable response of {} version {api_version}: {reason}", super::api_name(*.api_key))]
 pub struct ResponseError {
-    /// The API that should have answered.
+    /// The API key of the request.
     pub api_key: i16,
     /// The version of the request.
     pub api_version: i16,
-    /// What was wrong.
+    /// The decoding error.
     pub reason: Malformed,
 }
 
-/// A message that cannot be put on the wire as asked.
+/// A failure to encode a message.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum EncodeError {
-    /// kafka-protocol refused: usually a field is set that this version lacks.
+    /// kafka-protocol rejected the message, usually because it sets a field that this version lacks.
     #[error("cannot encode: {0}")]
     Field(String),
-    /// The API key given is not the message's own.
-    #[error("the message is of API {actual}, not {asked}")]
+    /// The given API key does not match the message.
+    #[error("API key {asked} does not match the message's API key {actual}")]
     WrongApi {
-        /// The key given.
+        /// The API key that the caller passed.
         asked: i16,
-        /// The message's own.
+        /// The API key of the message.
         actual: i16,
     },
-    /// The version is outside of what we speak.
-    #[error("{} version {version} is not spoken", super::api_name(*.api_key))]
+    /// The version is not supported.
+    #[error("{} version {version} is not supported", super::api_name(*.api_key))]
     Version {
-        /// The API.
+        /// The API key of the message.
         api_key: i16,
-        /// The version asked for.
+        /// The requested version.
         version: i16,
     },
 }
 
-/// Bytes reserved for a message beside its records. To compute its size takes nearly as long as to write it.
-const USUAL: usize = 256;
+/// Bytes reserved for a message in addition to its records. Computing the exact size takes nearly as long as encoding.
+const RESERVED_BYTES: usize = 256;
 
-/// Bytes of the records in a request.
-fn request_records(request: &Request) -> usize {
+/// Size in bytes of the records in a Produce request; 0 for other APIs.
+fn request_records_size(request: &Request) -> usize {
     let Request::Produce(produce) = request else { return 0 };
     let partitions = produce.topic_data.iter().flat_map(|topic| &topic.partition_data);
     partitions.map(|it| it.records.as_ref().map_or(0, Bytes::len)).sum()
 }
 
-/// Bytes of the records in a response.
-fn response_records(response: &Response) -> usize {
+/// Size in bytes of the records in a Fetch response; 0 for other APIs.
+fn response_records_size(response: &Response) -> usize {
     let Response::Fetch(fetch) = response else { return 0 };
     let partitions = fetch.responses.iter().flat_map(|topic| &topic.partitions);
     partitions.map(|it| it.records.as_ref().map_or(0, Bytes::len)).sum()
 }
 
-/// A request as a frame, prefix included.
+/// Encodes a request as a frame, prefix included.
 ///
 /// # Errors
-/// If header and request disagree, or the request sets a field that the version lacks.
+/// If the header does not match the request, or the request sets a field that the version lacks.
 pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes, EncodeError> {
     let (api, version) = (request.api(), header.api_version);
-    check(api, header.api_key, version)?;
+    check_api_version(api, header.api_key, version)?;
     let client_id = header.client_id.as_deref();
-    let mut writer =
-        Writer { bytes: buffer::take(PREFIX + 11 + client_id.map_or(0, str::len) + USUAL + request_records(request)) };
+    let mut writer = Writer {
+        bytes: buffer::take(
+            PREFIX + 11 + client_id.map_or(0, str::len) + RESERVED_BYTES + request_records_size(request),
+        ),
+    };
     writer.i32(0);
     writer.i16(header.api_key);
     writer.i16(version);
@@ -129,10 +132,10 @@ pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes
     Ok(finish(writer))
 }
 
-/// A response as a frame, prefix included.
+/// Encodes a response as a frame, prefix included.
 ///
 /// # Errors
-/// If key and response disagree, or the response sets a field that the version lacks.
+/// If the API key does not match the response, or the response sets a field that the version lacks.
 pub fn encode_response(
     api_key: i16,
     api_version: i16,
@@ -140,8 +143,8 @@ pub fn encode_response(
     response: &Response,
 ) -> Result<Bytes, EncodeError> {
     let api = response.api();
-    check(api, api_key, api_version)?;
-    let mut writer = Writer { bytes: buffer::take(PREFIX + 5 + USUAL + response_records(response)) };
+    check_api_version(api, api_key, api_version)?;
+    let mut writer = Writer { bytes: buffer::take(PREFIX + 5 + RESERVED_BYTES + response_records_size(response)) };
     writer.i32(0);
     writer.i32(correlation_id);
     if api.response_has_tags(api_version) {
@@ -153,8 +156,8 @@ pub fn encode_response(
     Ok(finish(writer))
 }
 
-/// The answer to an ApiVersions request at a version we do not know: a **version 0** body with error 35 and the table,
-/// so that the client can read it and choose again (KIP-511).
+/// Encodes the response to an ApiVersions request of an unsupported version: a **version 0** body with error 35 and the
+/// supported ranges, so that the client can decode it and retry (KIP-511).
 pub fn unsupported_api_versions(correlation_id: i32) -> Bytes {
     let response = ApiVersionsResponse::default()
         .with_error_code(ErrorCode::UnsupportedVersion.code())
@@ -162,13 +165,13 @@ pub fn unsupported_api_versions(correlation_id: i32) -> Bytes {
     encode_response(Api::ApiVersions.key(), 0, correlation_id, &response.into()).expect("version 0 has these fields")
 }
 
-/// Reads a request frame, prefix included. Bytes after the body are ignored: librdkafka sends some with Metadata 9+.
+/// Decodes a request frame, prefix included. Bytes after the body are ignored: librdkafka sends some with Metadata 9+.
 ///
 /// # Errors
-/// See [`RequestError`] for what each deserves.
+/// See [`RequestError`] for how to handle each error.
 pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestError> {
     let unparseable = |label| move |reason| RequestError::Unparseable { label, reason };
-    let message = strip(frame).map_err(unparseable("frame"))?;
+    let message = strip_prefix(frame).map_err(unparseable("frame"))?;
     let mut reader = Reader::new(message);
     let mut header = fixed_header(&mut reader).map_err(unparseable("header"))?;
     let Some(api) = Api::from_key(header.api_key) else {
@@ -190,16 +193,16 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestE
     Ok((header, request))
 }
 
-/// Reads a response frame, prefix included, to a request of this API and version. Bytes after the body are ignored.
+/// Decodes the response frame (prefix included) to a request of this API and version. Bytes after the body are ignored.
 ///
 /// # Errors
-/// If the bytes are not such a response, or we do not speak the API at this version.
+/// If the response is malformed, or the API version is not supported.
 pub fn decode_response(api_key: i16, api_version: i16, frame: Bytes) -> Result<(i32, Response), ResponseError> {
     let unparseable = |reason| ResponseError { api_key, api_version, reason };
     let api = Api::from_key(api_key)
         .filter(|api| api.range().serves(api_version))
-        .ok_or(unparseable(Malformed("not an API version we speak")))?;
-    let mut reader = Reader::new(strip(frame).map_err(unparseable)?);
+        .ok_or(unparseable(Malformed("unsupported API version")))?;
+    let mut reader = Reader::new(strip_prefix(frame).map_err(unparseable)?);
     let correlation_id = reader.i32().map_err(unparseable)?;
     if api.response_has_tags(api_version) {
         reader.tagged_fields().map_err(unparseable)?;
@@ -212,8 +215,8 @@ pub fn decode_response(api_key: i16, api_version: i16, frame: Bytes) -> Result<(
     Ok((correlation_id, Response::read(api, body, version).map_err(unparseable)?))
 }
 
-/// A broker that does not know our ApiVersions version answers with a version 0 body; the error, first in every
-/// version, says so.
+/// A broker that does not support the requested ApiVersions version responds with a version 0 body. The error code,
+/// which is the first field in every version, reveals this.
 fn body_version(api: Api, api_version: i16, body: &[u8]) -> i16 {
     let unsupported = read_i16(body, 0) == Some(ErrorCode::UnsupportedVersion.code());
     if api == Api::ApiVersions && unsupported { 0 } else { api_version }
@@ -228,24 +231,24 @@ fn fixed_header(reader: &mut Reader) -> Result<RequestHeader, Malformed> {
     })
 }
 
-/// Takes the prefix off, and what follows the declared length.
-fn strip(mut frame: Bytes) -> Result<Bytes, Malformed> {
+/// Removes the length prefix and any bytes beyond the declared length.
+fn strip_prefix(mut frame: Bytes) -> Result<Bytes, Malformed> {
     let length = read_i32(&frame, 0).ok_or(Malformed("no length prefix"))?;
     let length = usize::try_from(length).map_err(|_| Malformed("negative frame length"))?;
     if length > frame.len() - PREFIX {
-        return Err(Malformed("frame shorter than its prefix says"));
+        return Err(Malformed("frame shorter than its declared length"));
     }
     frame.truncate(PREFIX + length);
     frame.advance(PREFIX);
     Ok(frame)
 }
 
-fn check(api: Api, asked: i16, version: i16) -> Result<(), EncodeError> {
-    if asked != api.key() {
-        return Err(EncodeError::WrongApi { asked, actual: api.key() });
+fn check_api_version(api: Api, api_key: i16, version: i16) -> Result<(), EncodeError> {
+    if api_key != api.key() {
+        return Err(EncodeError::WrongApi { asked: api_key, actual: api.key() });
     }
     if !api.range().serves(version) {
-        return Err(EncodeError::Version { api_key: asked, version });
+        return Err(EncodeError::Version { api_key, version });
     }
     Ok(())
 }

@@ -10,10 +10,10 @@ macro_rules! errors {
         }
 
         impl ErrorCode {
-            /// All of them, by code.
+            /// All error codes, in ascending order.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
 
-            /// The error with this code; a code from the future is `UnknownServerError`, as in Kafka's own clients.
+            /// The error with this code. An unknown code is `UnknownServerError`, as in Kafka's own clients.
             pub const fn from_code(code: i16) -> Self {
                 match code { $($code => Self::$name,)* _ => Self::UnknownServerError }
             }
@@ -176,7 +176,7 @@ impl ErrorCode {
         self as i16
     }
 
-    /// Whether this is no error at all.
+    /// Whether the code is `NONE`, which means success.
     pub const fn is_none(self) -> bool {
         matches!(self, Self::None)
     }
@@ -206,12 +206,12 @@ mod tests {
     }
 
     #[test]
-    fn a_code_from_the_future_is_an_unknown_server_error() {
+    fn an_unknown_code_maps_to_unknown_server_error() {
         assert_eq!(ErrorCode::from_code(9999), ErrorCode::UnknownServerError);
     }
 
     #[test]
-    fn names_are_kafkas() {
+    fn name_and_code_match_kafka() {
         assert_eq!(ErrorCode::NotLeaderOrFollower.to_string(), "NOT_LEADER_OR_FOLLOWER");
         assert_eq!(ErrorCode::NotLeaderOrFollower.code(), 6);
     }

@@ -1,13 +1,14 @@
-//! Keeps kafka-protocol from allocating by a length that a peer merely declares.
+//! Prevents kafka-protocol from allocating memory for a length that a peer only declares.
 //!
 //! Its array decoder reserves `declared length * size of element` before it reads the first element, so 5 bytes can
-//! reserve 400 GB. Kafka's generated Java has the same shape and the rule we use: no more elements than bytes left.
-//! The decoder is generic over its buffer, so the rule can live in the buffer:
+//! reserve 400 GB. Kafka's generated Java code avoids this by allowing no more elements than remaining bytes. The
+//! decoder is generic over its buffer, so this module enforces the same rule in the buffer:
 //!
-//! - An *unsigned varint* is a length, a tag or a count. One that exceeds the bytes left cannot be honest.
-//! - A *32-bit integer* may be a length or just a number. A first pass replaces each that exceeds the bytes left by
-//!   -2: harmless as a number (no number decides how the rest is read), refused as a length. Only if that pass
-//!   succeeds does a second read the real values. Flexible versions have no 32-bit lengths and need no first pass.
+//! - An *unsigned varint* is a length, a tag or a count. One that exceeds the remaining bytes is rejected.
+//! - A *32-bit integer* may be a length or a plain number. A first pass replaces each one that exceeds the remaining
+//!   bytes with -2, which is invalid as a length and harmless as a number (no number affects how the rest is decoded).
+//!   If that pass succeeds, a second one reads the real values. Flexible versions have no 32-bit lengths and skip the
+//!   first pass.
 
 use bytes::{Buf, Bytes, TryGetError};
 use kafka_protocol::protocol::Decodable;
@@ -15,28 +16,29 @@ use kafka_protocol::protocol::buf::ByteBuf;
 
 use crate::codec::Malformed;
 
-/// Decodes a body; what it allocates is in proportion to the bytes given. Bytes left over are ignored.
+/// Decodes a body with allocations proportional to the input's size. Trailing bytes are ignored.
 pub(crate) fn decode<T: Decodable>(bytes: Bytes, version: i16, flexible: bool) -> Result<T, Malformed> {
     const UNREADABLE: Malformed = Malformed("the body does not match its schema");
     if !flexible {
-        let mut probe = Guarded { whole: &bytes, bytes: &bytes, probing: true };
+        let mut probe = GuardedBuf { whole: &bytes, bytes: &bytes, probing: true };
         T::decode(&mut probe, version).map_err(|_| UNREADABLE)?;
     }
-    T::decode(&mut Guarded { whole: &bytes, bytes: &bytes, probing: false }, version).map_err(|_| UNREADABLE)
+    T::decode(&mut GuardedBuf { whole: &bytes, bytes: &bytes, probing: false }, version).map_err(|_| UNREADABLE)
 }
 
-/// A tag may be a larger number than there are bytes left: `[100, 0]` is an empty field 100. No tag comes near this.
-const HIGHEST_TAG: usize = 128;
+/// Slack for tags, which may exceed the remaining bytes: `[100, 0]` is an empty field with tag 100. All tags in use are
+/// below this.
+const MAX_TAG: usize = 128;
 
-struct Guarded<'a> {
+struct GuardedBuf<'a> {
     whole: &'a Bytes,
-    /// What is not read yet.
+    /// The unread part of `whole`.
     bytes: &'a [u8],
     probing: bool,
 }
 
-impl Guarded<'_> {
-    /// The unsigned varint that begins here, if a whole one does.
+impl GuardedBuf<'_> {
+    /// Decodes the next unsigned varint without consuming it, or returns `None` if it is incomplete.
     #[inline(never)]
     fn peek_varint(&self) -> Option<u64> {
         let mut value = 0u64;
@@ -50,7 +52,7 @@ impl Guarded<'_> {
     }
 }
 
-impl Buf for Guarded<'_> {
+impl Buf for GuardedBuf<'_> {
     #[inline]
     fn remaining(&self) -> usize {
         self.bytes.len()
@@ -66,8 +68,8 @@ impl Buf for Guarded<'_> {
         self.bytes.advance(count);
     }
 
-    // A varint is read byte by byte through this method. Checking at each of its bytes is sound: a later byte only
-    // starts a smaller number. Booleans come this way too, but no encoder writes one with the high bit set.
+    // A varint is read byte by byte through this method. Checking at each byte is safe, because a later byte starts a
+    // smaller number. Booleans are read here too, but no encoder sets their high bit.
     #[inline]
     fn try_get_u8(&mut self) -> Result<u8, TryGetError> {
         let available = self.bytes.len();
@@ -75,7 +77,7 @@ impl Buf for Guarded<'_> {
         if first >= 0x80 {
             let value = self.peek_varint().ok_or(TryGetError { requested: 5, available })?;
             let requested = usize::try_from(value).unwrap_or(usize::MAX);
-            if requested > available + HIGHEST_TAG {
+            if requested > available + MAX_TAG {
                 return Err(TryGetError { requested, available });
             }
         }
@@ -91,12 +93,12 @@ impl Buf for Guarded<'_> {
         };
         let value = i32::from_be_bytes(*bytes);
         self.bytes.advance(4);
-        let absurd = usize::try_from(value).is_ok_and(|length| length > self.bytes.len());
-        Ok(if self.probing && absurd { -2 } else { value })
+        let exceeds_input = usize::try_from(value).is_ok_and(|length| length > self.bytes.len());
+        Ok(if self.probing && exceeds_input { -2 } else { value })
     }
 }
 
-impl ByteBuf for Guarded<'_> {
+impl ByteBuf for GuardedBuf<'_> {
     #[inline]
     fn peek_bytes(&mut self, range: std::ops::Range<usize>) -> Bytes {
         self.whole.slice_ref(&self.bytes[range])

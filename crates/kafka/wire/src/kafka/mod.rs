@@ -1,7 +1,7 @@
-//! Kafka's protocol: frames, headers, and one `Request` and one `Response` variant per API we speak.
+//! Encodes and decodes Kafka's protocol: frames, headers, and one `Request` and `Response` variant per supported API.
 //!
-//! The messages are kafka-protocol's structs (re-exported as [`messages`]) and, for what left Kafka with ZooKeeper,
-//! those of [`crate::control`].
+//! The messages are kafka-protocol's structs (re-exported as [`messages`]), plus those of [`crate::control`] for the
+//! APIs that Kafka removed together with ZooKeeper.
 
 mod apis;
 mod body;

@@ -1,4 +1,4 @@
-//! Names of all API keys, for traces.
+//! Maps all API keys to their names, for traces.
 
 /// Kafka's name of an API key (`"Produce"`, `"LeaderAndIsr"`); `"Unknown"` if there is no such API.
 pub fn api_name(key: i16) -> &'static str {
@@ -32,7 +32,7 @@ mod tests {
     use kafka_protocol::messages::ApiKey;
 
     #[test]
-    fn every_name_stands_at_its_key() {
+    fn api_names_match_kafka_protocol() {
         for key in 0..NAMES.len() as i16 {
             if let Ok(api) = ApiKey::try_from(key) {
                 assert_eq!(api_name(key), format!("{api:?}"));

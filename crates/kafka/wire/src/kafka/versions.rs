@@ -1,46 +1,49 @@
-//! Which versions of which API are advertised and served.
+//! Defines the versions of each API that are advertised, served and sent.
 
 use kafka_protocol::messages::api_versions_response::ApiVersion;
 
 use super::apis::Api;
+#[allow(deprecated)]
+pub use crate::compat::ADD_PARTITIONS_OF_LEADERS;
 
-/// Who may ask.
+/// The peers to which an API is advertised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Audience {
-    /// Anyone.
+    /// All peers, including clients.
     Client,
-    /// Brokers and the controller; clients need not see it.
+    /// Only brokers and controllers.
     Broker,
 }
 
-/// The versions of one API.
+/// The supported versions of one API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Range {
-    /// Which API.
+    /// The API that the range applies to.
     pub api: Api,
-    /// Who may ask.
+    /// The peers to which the API is advertised.
     pub audience: Audience,
     /// Lowest version advertised.
     pub minimum: i16,
     /// Highest version advertised and served.
     pub maximum: i16,
-    /// Lowest version really served: Produce advertises 0-2 for librdkafka's sake (KAFKA-18659) and never serves them.
+    /// Lowest version actually served. Produce advertises 0-2 for librdkafka (KAFKA-18659) but never serves them.
     pub served_minimum: i16,
 }
 
 impl Range {
-    /// Whether a request at this version can be decoded and answered.
+    /// Whether a request at this version can be decoded and handled.
     pub const fn serves(&self, version: i16) -> bool {
         self.served_minimum <= version && version <= self.maximum
     }
 
-    /// The highest version that brokers and clients here use among themselves, unless they agree on more. They name topics in a Fetch, and
-    /// the later versions of ListOffsets are about tiered storage, those of AddPartitionsToTxn for leaders.
-    pub const fn spoken(&self) -> i16 {
+    /// The highest version that Odradek's brokers and clients send, unless they negotiate transactions version 2. Later
+    /// versions of Fetch use topic ids, those of ListOffsets concern tiered storage, and those of AddPartitionsToTxn
+    /// are for partition leaders.
+    pub const fn default_version(&self) -> i16 {
         match (self.api, transactions_v2(self.api)) {
             (Api::Fetch, _) => 12,
             (Api::ListOffsets, _) => 7,
-            (Api::AddPartitionsToTxn, _) => ADD_PARTITIONS_OF_LEADERS - 1,
+            (Api::AddPartitionsToTxn, _) => ADD_PARTITIONS_MIN_BROKER_VERSION - 1,
             (_, Some(version)) => version - 1,
             _ => self.maximum,
         }
@@ -52,10 +55,10 @@ impl Range {
     }
 }
 
-/// From this version on AddPartitionsToTxn is what leaders ask coordinators.
-pub const ADD_PARTITIONS_OF_LEADERS: i16 = 4;
+/// The first version of AddPartitionsToTxn that partition leaders, not clients, send to the coordinator.
+pub const ADD_PARTITIONS_MIN_BROKER_VERSION: i16 = 4;
 
-/// The version at which a request belongs to transactions version 2 (KIP-890), of an API that makes a difference.
+/// The API version that signals transactions version 2 (KIP-890), for the APIs that have one.
 pub const fn transactions_v2(api: Api) -> Option<i16> {
     match api {
         Api::Produce => Some(12),
@@ -69,7 +72,7 @@ pub fn table() -> impl Iterator<Item = Range> {
     Api::ALL.iter().map(|api| api.range())
 }
 
-/// The table for an ApiVersions response; the control APIs only if `to_brokers`.
+/// The version ranges for an ApiVersions response. Inter-broker APIs are included only if `to_brokers`.
 pub fn advertised(to_brokers: bool) -> Vec<ApiVersion> {
     table()
         .filter(|range| to_brokers || range.audience == Audience::Client)
@@ -82,10 +85,10 @@ pub fn advertised(to_brokers: bool) -> Vec<ApiVersion> {
         .collect()
 }
 
-/// The highest version that a client here speaks and a peer with this table serves, if any.
+/// The highest version up to [`Range::default_version`] that the peer also supports, if any.
 pub fn highest_common(api: Api, peer: &[ApiVersion]) -> Option<i16> {
     let ours = api.range();
     let theirs = peer.iter().find(|version| version.api_key == api.key())?;
-    let highest = ours.spoken().min(theirs.max_version);
+    let highest = ours.default_version().min(theirs.max_version);
     (highest >= ours.served_minimum.max(theirs.min_version)).then_some(highest)
 }

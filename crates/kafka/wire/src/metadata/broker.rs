@@ -1,4 +1,4 @@
-//! The record that registers a broker.
+//! Encodes and decodes Kafka's `RegisterBrokerRecord`.
 
 use uuid::Uuid;
 
@@ -7,34 +7,34 @@ use crate::codec::{Malformed, Reader, Writer};
 /// A broker's registration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RegisterBroker {
-    /// The broker.
+    /// The broker id.
     pub broker: i32,
-    /// The process that registered: drawn at its start.
+    /// The incarnation id, which the broker process draws at random when it starts.
     pub incarnation: Uuid,
-    /// Its broker epoch: the offset of this record.
+    /// The broker epoch: the offset of this record.
     pub broker_epoch: i64,
-    /// Where it is reached.
+    /// The host name of the broker's first listener.
     pub host: String,
-    /// Its port.
+    /// The port of that listener.
     pub port: u16,
-    /// Its rack.
+    /// The value of `broker.rack`, if set.
     pub rack: Option<String>,
-    /// Whether it is fenced.
+    /// Whether the broker is fenced.
     pub fenced: bool,
-    /// Whether it has begun a controlled shutdown.
+    /// Whether the broker has begun a controlled shutdown.
     pub stopping: bool,
 }
 
 impl RegisterBroker {
     pub(super) fn put(&self, writer: &mut Writer) {
         writer.i32(self.broker);
-        writer.bool(false); // it does not migrate from ZooKeeper
+        writer.bool(false); // IsMigratingZkBroker
         writer.uuid(self.incarnation);
         writer.i64(self.broker_epoch);
-        writer.compact_array(&[self], |writer, own| {
+        writer.compact_array(&[self], |writer, registration| {
             writer.compact_string("PLAINTEXT");
-            writer.compact_string(&own.host);
-            writer.i16(own.port as i16);
+            writer.compact_string(&registration.host);
+            writer.i16(registration.port as i16);
             writer.i16(0);
             writer.tagged_fields();
         });
@@ -57,7 +57,7 @@ impl RegisterBroker {
             reader.tagged_fields()?;
             Ok(endpoint)
         })?;
-        let (host, port) = endpoints.into_iter().next().ok_or(Malformed("a broker without an endpoint"))?;
+        let (host, port) = endpoints.into_iter().next().ok_or(Malformed("broker registration without an endpoint"))?;
         reader.compact_array(|reader| {
             reader.compact_string()?;
             reader.i16()?;

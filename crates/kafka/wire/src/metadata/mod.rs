@@ -1,5 +1,5 @@
-//! The records of KRaft's metadata log, as Kafka 4 writes them (metadata/src/main/resources/common/metadata). kafka-protocol has none of
-//! them.
+//! Encodes and decodes the records of KRaft's metadata log, as Kafka 4 writes them
+//! (metadata/src/main/resources/common/metadata). kafka-protocol has none of them.
 
 mod broker;
 mod partition;
@@ -10,86 +10,86 @@ use uuid::Uuid;
 
 pub use broker::RegisterBroker;
 pub use partition::{LOST, Partition, PartitionChange, UNASSIGNED};
-use tagged_fields::{Tagged, tagged};
+use tagged_fields::{TaggedFieldsWriter, read_tagged_fields};
 
 use crate::codec::{Malformed, Reader, Writer};
 
 /// The version of the frame around each record.
-const FRAME: u32 = 1;
+const FRAME_VERSION: u32 = 1;
 
 /// One record of the metadata log.
 #[derive(Debug, Clone, PartialEq)]
 pub enum MetadataRecord {
     /// A broker has registered.
     RegisterBroker(RegisterBroker),
-    /// There is a topic.
+    /// A topic was created.
     Topic {
-        /// Its name.
+        /// The topic's name.
         name: String,
-        /// Its id.
+        /// The topic's id, by which later records refer to it.
         id: Uuid,
     },
-    /// There is a partition.
+    /// A partition was created.
     Partition(Partition),
-    /// A setting has another value; none if it was deleted.
+    /// A setting was changed or deleted.
     Config {
-        /// The type of what it belongs to: 2 for a topic, 4 for a broker.
+        /// The type of the configured resource: 2 for a topic, 4 for a broker.
         resource_type: i8,
-        /// The name of what it belongs to.
+        /// The name of the configured resource.
         resource_name: String,
-        /// The setting.
+        /// The setting's name.
         name: String,
-        /// Its value.
+        /// The new value, or `None` if the setting was deleted.
         value: Option<String>,
     },
-    /// Something about a partition is different now.
+    /// A partition's leader, ISR or replicas changed.
     PartitionChange(PartitionChange),
-    /// A topic is gone, with its partitions.
+    /// A topic was deleted, with its partitions.
     RemoveTopic {
-        /// Its id.
+        /// The deleted topic's id.
         id: Uuid,
     },
-    /// A feature of the cluster has this level.
+    /// The level of a cluster feature was set.
     FeatureLevel {
-        /// Its name, such as `metadata.version`.
+        /// The feature's name, such as `metadata.version`.
         name: String,
-        /// Its level.
+        /// The finalized level.
         level: i16,
     },
-    /// A client quota has another value.
+    /// A client quota was changed or removed.
     ClientQuota {
-        /// Whom it limits: names by their types, such as `client-id`. None stands for everyone who has no quota of their own.
+        /// The quota's entity, as pairs of type (such as `client-id`) and name. A name of `None` is the default entity.
         entity: Vec<(String, Option<String>)>,
         /// The quota, such as `producer_byte_rate`.
         name: String,
-        /// Its value; none if it was removed.
+        /// The new value, or `None` if the quota was removed.
         value: Option<f64>,
     },
-    /// A broker has taken producer ids.
+    /// A block of producer ids was allocated to a broker.
     ProducerIds {
-        /// The broker.
+        /// Id of the broker that received the block.
         broker: i32,
-        /// Its epoch.
+        /// That broker's epoch.
         broker_epoch: i64,
-        /// The first id that no one has.
+        /// The first unallocated producer id.
         next: i64,
     },
-    /// A broker is fenced, or not any more, or about to stop.
+    /// A broker was fenced or unfenced, or began a controlled shutdown.
     BrokerRegistrationChange {
-        /// The broker.
+        /// The broker id.
         broker: i32,
-        /// Its epoch.
+        /// The epoch of the registration that changed.
         broker_epoch: i64,
-        /// Whether it is fenced now; none if that did not change.
+        /// Whether the broker is now fenced, or `None` if unchanged.
         fenced: Option<bool>,
-        /// Whether it has begun a controlled shutdown.
+        /// Whether the broker has begun a controlled shutdown.
         stopping: bool,
     },
-    /// Nothing: it shows that the leader can commit.
+    /// Changes nothing. Shows that the leader can commit.
     NoOp,
-    /// A record that says nothing about brokers and topics.
+    /// A record of any other type, which is not decoded.
     Other {
-        /// Its type.
+        /// The record type (Kafka's `apiKey`).
         key: i16,
     },
 }
@@ -120,13 +120,13 @@ impl MetadataRecord {
         }
     }
 
-    /// The value of a record in the log.
+    /// Encodes the metadata record as the value of a log record.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Writer::with_capacity(64);
-        writer.unsigned_varint(FRAME);
+        writer.unsigned_varint(FRAME_VERSION);
         writer.unsigned_varint(self.key() as u32);
         writer.unsigned_varint(self.version());
-        let mut tagged = Tagged::default();
+        let mut tagged = TaggedFieldsWriter::default();
         match self {
             Self::RegisterBroker(it) => it.put(&mut writer),
             Self::Topic { name, id } => {
@@ -173,20 +173,21 @@ impl MetadataRecord {
             }
             Self::NoOp | Self::Other { .. } => {}
         }
-        tagged.end(&mut writer);
+        tagged.finish(&mut writer);
         writer.bytes
     }
 
-    /// Reads the value of a record in the log.
+    /// Decodes the value of a log record.
     ///
     /// # Errors
-    /// If it is none, or of a frame that Kafka 4 does not write.
+    /// If the value is malformed, or has a frame version that Kafka 4 does not write.
     pub fn decode(value: Bytes) -> Result<Self, Malformed> {
         let mut reader = Reader::new(value);
-        if reader.unsigned_varint()? != FRAME {
-            return Err(Malformed("metadata record of an unknown frame version"));
+        if reader.unsigned_varint()? != FRAME_VERSION {
+            return Err(Malformed("unknown metadata record frame version"));
         }
-        let key = i16::try_from(reader.unsigned_varint()?).map_err(|_| Malformed("metadata record type"))?;
+        let key =
+            i16::try_from(reader.unsigned_varint()?).map_err(|_| Malformed("metadata record type out of range"))?;
         let version = reader.unsigned_varint()?;
         let reader = &mut reader;
         Ok(match key {
@@ -216,7 +217,7 @@ impl MetadataRecord {
             17 => {
                 let (broker, broker_epoch) = (reader.i32()?, reader.i64()?);
                 let (mut fenced, mut stopping) = (None, false);
-                tagged(reader, |tag, field| {
+                read_tagged_fields(reader, |tag, field| {
                     match tag {
                         0 => fenced = Some(field.i8()?).filter(|change| *change != 0).map(|change| change > 0),
                         1 => stopping = field.i8()? == 1,
@@ -254,8 +255,8 @@ mod tests {
         let recovering = Partition { recovering: true, eligible: vec![1], last_known: vec![3], ..partition.clone() };
         let lost = Partition { directories: vec![LOST, UNASSIGNED, id], ..partition.clone() };
         let change = PartitionChange { index: 1, topic, ..PartitionChange::default() };
-        let loses = PartitionChange { directories: Some(vec![LOST]), ..change.clone() };
-        let finds = PartitionChange { directories: Some(vec![UNASSIGNED; 2]), ..change.clone() };
+        let directory_lost = PartitionChange { directories: Some(vec![LOST]), ..change.clone() };
+        let directories_unassigned = PartitionChange { directories: Some(vec![UNASSIGNED; 2]), ..change.clone() };
         let full = PartitionChange {
             isr: Some(vec![]),
             leader: Some(-1),
@@ -300,8 +301,8 @@ mod tests {
             },
             MetadataRecord::PartitionChange(change),
             MetadataRecord::PartitionChange(full),
-            MetadataRecord::PartitionChange(loses),
-            MetadataRecord::PartitionChange(finds),
+            MetadataRecord::PartitionChange(directory_lost),
+            MetadataRecord::PartitionChange(directories_unassigned),
             MetadataRecord::RemoveTopic { id: topic },
             MetadataRecord::FeatureLevel { name: "metadata.version".into(), level: 30 },
             quota(Some(1_048_576.5)),
@@ -315,20 +316,21 @@ mod tests {
     }
 
     #[test]
-    fn every_record_is_read_as_it_was_written() {
+    fn every_record_round_trips() {
         for record in samples() {
             assert_eq!(MetadataRecord::decode(record.encode().into()), Ok(record));
         }
     }
 
     #[test]
-    fn a_partition_of_a_release_that_wrote_every_directory_as_lost_has_lost_none() {
+    fn a_partition_with_only_lost_directories_decodes_as_unassigned() {
         let partition = Partition { index: 1, replicas: vec![1, 2], isr: vec![1], ..Partition::default() };
         let old = MetadataRecord::Partition(Partition { directories: vec![LOST; 2], ..partition.clone() });
         assert_eq!(MetadataRecord::decode(old.encode().into()), Ok(MetadataRecord::Partition(partition)));
     }
 
-    /// By hand, from Kafka's schema: frame 1, type 17, version 2, broker 1, epoch 5, one tagged field: fenced = 1.
+    /// The expected bytes follow Kafka's schema: frame 1, type 17, version 2, broker 1, epoch 5, one tagged field:
+    /// fenced = 1.
     #[test]
     fn a_fenced_broker_is_written_as_kafka_writes_it() {
         let record = MetadataRecord::BrokerRegistrationChange {
@@ -341,11 +343,12 @@ mod tests {
     }
 
     #[test]
-    fn a_record_that_is_cut_off_is_refused_and_one_of_another_kind_is_known_by_its_type() {
+    fn truncated_records_do_not_panic_and_unknown_types_decode_as_other() {
         for record in samples() {
             let whole = Bytes::from(record.encode());
             for length in 0..whole.len() {
-                // Tagged fields at the end may be missing without being missed; nothing may panic.
+                // Decoding may succeed if only trailing tagged fields are missing, so check only that it does not
+                // panic.
                 let _ = MetadataRecord::decode(whole.slice(..length));
             }
         }

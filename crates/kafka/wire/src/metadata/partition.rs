@@ -1,70 +1,70 @@
-//! The records that create and change a partition.
+//! Encodes and decodes Kafka's `PartitionRecord` and `PartitionChangeRecord`.
 
 use uuid::Uuid;
 
-use super::tagged_fields::{Tagged, tagged};
+use super::tagged_fields::{TaggedFieldsWriter, read_tagged_fields};
 use crate::codec::{Malformed, Reader, Writer};
 
-/// Stands for the directory of a replica that its broker has not placed yet, or has not named (`DirectoryId.UNASSIGNED`).
+/// The directory id of a replica that its broker has not yet placed or reported (`DirectoryId.UNASSIGNED`).
 pub const UNASSIGNED: Uuid = Uuid::nil();
-/// Stands for a directory that has failed (`DirectoryId.LOST`).
+/// The directory id of a replica whose log directory has failed (`DirectoryId.LOST`).
 pub const LOST: Uuid = Uuid::from_u128(1);
-/// Stands for a leader that did not change.
-const SAME_LEADER: i32 = -2;
+/// The leader id that means "unchanged".
+const NO_LEADER_CHANGE: i32 = -2;
 
 /// A new partition.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Partition {
-    /// Its index.
+    /// Index within the topic.
     pub index: i32,
-    /// Its topic.
+    /// The topic's id.
     pub topic: Uuid,
-    /// Its replicas, preferred leader first.
+    /// All replicas, preferred leader first.
     pub replicas: Vec<i32>,
-    /// Its in-sync replicas.
+    /// The in-sync replicas.
     pub isr: Vec<i32>,
-    /// Replicas that go when a reassignment is over.
+    /// Replicas being removed by a reassignment.
     pub removing: Vec<i32>,
-    /// Replicas that a reassignment brings.
+    /// Replicas being added by a reassignment.
     pub adding: Vec<i32>,
-    /// Its leader, or -1.
+    /// The leader's broker id, or -1.
     pub leader: i32,
-    /// Its leader epoch.
+    /// The leader epoch.
     pub leader_epoch: i32,
-    /// How often it was changed.
+    /// Incremented by every change to the partition.
     pub partition_epoch: i32,
     /// Whether the leader has to recover from an unclean election.
     pub recovering: bool,
-    /// Replicas outside the ISR that have all that is committed (KIP-966).
+    /// Eligible leader replicas: outside the ISR, but with all committed records (KIP-966).
     pub eligible: Vec<i32>,
-    /// The last leader of a partition that no one may lead.
+    /// The last known leader, while no replica is eligible to lead.
     pub last_known: Vec<i32>,
-    /// The log directory of each replica; none where all are [`UNASSIGNED`].
+    /// The log directory of each replica. Empty if all are [`UNASSIGNED`].
     pub directories: Vec<Uuid>,
 }
 
-/// What is different about a partition; none where nothing is.
+/// A change to a partition. Fields that are `None` are unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PartitionChange {
-    /// Its index.
+    /// Index within the topic.
     pub index: i32,
-    /// Its topic.
+    /// The topic's id.
     pub topic: Uuid,
     /// The in-sync replicas.
     pub isr: Option<Vec<i32>>,
-    /// The leader, or -1. One that is named begins a leader epoch, even if it is the same.
+    /// The leader's broker id, or -1. Setting it bumps the leader epoch, even if the leader is the same.
     pub leader: Option<i32>,
     /// All replicas, preferred leader first.
     pub replicas: Option<Vec<i32>>,
-    /// Replicas that go when a reassignment is over.
+    /// Replicas being removed by a reassignment.
     pub removing: Option<Vec<i32>>,
-    /// Replicas that a reassignment brings.
+    /// Replicas being added by a reassignment.
     pub adding: Option<Vec<i32>>,
     /// Whether the leader has to recover from an unclean election.
     pub recovering: Option<bool>,
-    /// Replicas outside the ISR that have all that is committed (KIP-966).
+    /// Eligible leader replicas: outside the ISR, but with all committed records (KIP-966).
     pub eligible: Option<Vec<i32>>,
-    /// The last leader of a partition that no one may lead.
+    /// The last known leader, while no replica is eligible to lead.
     pub last_known: Option<Vec<i32>>,
     /// The log directory of each replica.
     pub directories: Option<Vec<Uuid>>,
@@ -74,17 +74,18 @@ fn put_ids(writer: &mut Writer, ids: &[i32]) {
     writer.compact_array(ids, |writer, id| writer.i32(*id));
 }
 
-/// Directories of these replicas; without names their brokers choose.
-fn put_directories(writer: &mut Writer, replicas: &[i32], named: &[Uuid]) {
-    match named {
+/// Writes each replica's directory id. If none are assigned, writes [`UNASSIGNED`] for each, so that the brokers
+/// choose.
+fn put_directories(writer: &mut Writer, replicas: &[i32], assigned: &[Uuid]) {
+    match assigned {
         [] => writer.compact_array(replicas, |writer, _| writer.uuid(UNASSIGNED)),
-        named => writer.compact_array(named, |writer, id| writer.uuid(*id)),
+        assigned => writer.compact_array(assigned, |writer, id| writer.uuid(*id)),
     }
 }
 
-/// None where nothing is said of any replica. Up to 7e171b0 every directory was written as [`LOST`]: where all of them are, the brokers
-/// name those again that really are.
-fn named_directories(directories: Vec<Uuid>) -> Vec<Uuid> {
+/// Returns an empty list if no replica has an assigned directory. A list of only [`LOST`] counts as unassigned too,
+/// because logs from older releases have it in every record. Brokers report the directories that really are lost again.
+fn assigned_directories(directories: Vec<Uuid>) -> Vec<Uuid> {
     let are_all = |id: Uuid| directories.iter().all(|it| *it == id);
     if are_all(UNASSIGNED) || are_all(LOST) { Vec::new() } else { directories }
 }
@@ -94,7 +95,7 @@ fn get_ids(reader: &mut Reader) -> Result<Vec<i32>, Malformed> {
 }
 
 impl Partition {
-    pub(super) fn put(&self, writer: &mut Writer, tagged: &mut Tagged) {
+    pub(super) fn put(&self, writer: &mut Writer, tagged: &mut TaggedFieldsWriter) {
         writer.i32(self.index);
         writer.uuid(self.topic);
         put_ids(writer, &self.replicas);
@@ -131,10 +132,10 @@ impl Partition {
             leader,
             leader_epoch,
             partition_epoch,
-            directories: named_directories(directories),
+            directories: assigned_directories(directories),
             ..Self::default()
         };
-        tagged(reader, |tag, field| {
+        read_tagged_fields(reader, |tag, field| {
             match tag {
                 0 => partition.recovering = field.i8()? == 1,
                 1 => partition.eligible = get_ids(field)?,
@@ -147,14 +148,14 @@ impl Partition {
     }
 }
 
-fn put_changed(tagged: &mut Tagged, tag: u32, ids: &Option<Vec<i32>>) {
+fn put_changed(tagged: &mut TaggedFieldsWriter, tag: u32, ids: &Option<Vec<i32>>) {
     if let Some(ids) = ids {
         tagged.field(tag, |writer| put_ids(writer, ids));
     }
 }
 
 impl PartitionChange {
-    pub(super) fn put(&self, writer: &mut Writer, tagged: &mut Tagged) {
+    pub(super) fn put(&self, writer: &mut Writer, tagged: &mut TaggedFieldsWriter) {
         writer.i32(self.index);
         writer.uuid(self.topic);
         put_changed(tagged, 0, &self.isr);
@@ -178,10 +179,10 @@ impl PartitionChange {
 
     pub(super) fn get(reader: &mut Reader) -> Result<Self, Malformed> {
         let mut change = Self { index: reader.i32()?, topic: reader.uuid()?, ..Self::default() };
-        tagged(reader, |tag, field| {
+        read_tagged_fields(reader, |tag, field| {
             match tag {
                 0 => change.isr = Some(get_ids(field)?),
-                1 => change.leader = Some(field.i32()?).filter(|leader| *leader != SAME_LEADER),
+                1 => change.leader = Some(field.i32()?).filter(|leader| *leader != NO_LEADER_CHANGE),
                 2 => change.replicas = Some(get_ids(field)?),
                 3 => change.removing = Some(get_ids(field)?),
                 4 => change.adding = Some(get_ids(field)?),
@@ -193,9 +194,9 @@ impl PartitionChange {
             }
             Ok(())
         })?;
-        // With other replicas come directories that no one has named.
+        // A change of replicas always carries directories, even if none are assigned.
         if change.replicas.is_some() {
-            change.directories = change.directories.map(named_directories).filter(|named| !named.is_empty());
+            change.directories = change.directories.map(assigned_directories).filter(|assigned| !assigned.is_empty());
         }
         Ok(change)
     }

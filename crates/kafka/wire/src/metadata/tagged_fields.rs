@@ -2,14 +2,14 @@
 
 use crate::codec::{Malformed, Reader, Writer};
 
-/// Tagged fields under construction (KIP-482), in the order of their tags.
+/// Collects tagged fields, which must be added in the order of their tags.
 #[derive(Default)]
-pub(super) struct Tagged {
+pub(super) struct TaggedFieldsWriter {
     count: u32,
     fields: Writer,
 }
 
-impl Tagged {
+impl TaggedFieldsWriter {
     pub(super) fn field(&mut self, tag: u32, put: impl FnOnce(&mut Writer)) {
         let mut field = Writer::default();
         put(&mut field);
@@ -19,13 +19,13 @@ impl Tagged {
         self.count += 1;
     }
 
-    pub(super) fn end(self, writer: &mut Writer) {
+    pub(super) fn finish(self, writer: &mut Writer) {
         writer.unsigned_varint(self.count);
         writer.bytes.extend_from_slice(&self.fields.bytes);
     }
 }
 
-pub(super) fn tagged(
+pub(super) fn read_tagged_fields(
     reader: &mut Reader,
     mut read: impl FnMut(u32, &mut Reader) -> Result<(), Malformed>,
 ) -> Result<(), Malformed> {

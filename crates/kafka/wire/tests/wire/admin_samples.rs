@@ -1,4 +1,4 @@
-//! Samples of what administrators say.
+//! Sample requests and responses of the admin APIs.
 
 use odradek_wire::kafka::messages::*;
 use odradek_wire::kafka::{Api, Request, Response};
@@ -41,10 +41,10 @@ pub fn request(api: Api, version: i16) -> Request {
             IncrementalAlterConfigsRequest::default().with_resources(vec![resource]).with_validate_only(true).into()
         }
         Api::DescribeLogDirs => {
-            let asked = describe_log_dirs_request::DescribableLogDirTopic::default()
+            let requested = describe_log_dirs_request::DescribableLogDirTopic::default()
                 .with_topic(topic())
                 .with_partitions(vec![3]);
-            DescribeLogDirsRequest::default().with_topics(Some(vec![asked])).into()
+            DescribeLogDirsRequest::default().with_topics(Some(vec![requested])).into()
         }
         Api::CreatePartitions => {
             use create_partitions_request::*;
@@ -60,18 +60,19 @@ pub fn request(api: Api, version: i16) -> Request {
                 .into()
         }
         Api::ElectLeaders => {
-            let asked = elect_leaders_request::TopicPartitions::default().with_topic(topic()).with_partitions(vec![3]);
+            let requested =
+                elect_leaders_request::TopicPartitions::default().with_topic(topic()).with_partitions(vec![3]);
             ElectLeadersRequest::default()
                 .when(version >= 1, |request| request.with_election_type(1))
-                .with_topic_partitions(Some(vec![asked]))
+                .with_topic_partitions(Some(vec![requested]))
                 .with_timeout_ms(30_000)
                 .into()
         }
         Api::DeleteRecords => {
             use delete_records_request::*;
-            let asked = DeleteRecordsPartition::default().with_partition_index(3).with_offset(40);
-            let asked = DeleteRecordsTopic::default().with_name(topic()).with_partitions(vec![asked]);
-            DeleteRecordsRequest::default().with_topics(vec![asked]).with_timeout_ms(30_000).into()
+            let requested = DeleteRecordsPartition::default().with_partition_index(3).with_offset(40);
+            let requested = DeleteRecordsTopic::default().with_name(topic()).with_partitions(vec![requested]);
+            DeleteRecordsRequest::default().with_topics(vec![requested]).with_timeout_ms(30_000).into()
         }
         Api::AlterPartitionReassignments => {
             use alter_partition_reassignments_request::*;
@@ -82,10 +83,13 @@ pub fn request(api: Api, version: i16) -> Request {
             AlterPartitionReassignmentsRequest::default().with_timeout_ms(30_000).with_topics(vec![moved]).into()
         }
         Api::ListPartitionReassignments => {
-            let asked = list_partition_reassignments_request::ListPartitionReassignmentsTopics::default()
+            let requested = list_partition_reassignments_request::ListPartitionReassignmentsTopics::default()
                 .with_name(topic())
                 .with_partition_indexes(vec![3]);
-            ListPartitionReassignmentsRequest::default().with_timeout_ms(30_000).with_topics(Some(vec![asked])).into()
+            ListPartitionReassignmentsRequest::default()
+                .with_timeout_ms(30_000)
+                .with_topics(Some(vec![requested]))
+                .into()
         }
         Api::DescribeClientQuotas => {
             let component = describe_client_quotas_request::ComponentData::default()

@@ -1,4 +1,4 @@
-//! An allocator that measures: hostile bytes must not make a decoder take memory out of proportion.
+//! Measures allocations, so that tests can check that malformed input cannot make a decoder allocate excessive memory.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
@@ -14,14 +14,14 @@ thread_local! {
 }
 
 fn count(bytes: isize) {
-    // A thread that is being torn down has no cells any more; nothing is measured then.
+    // Thread-locals no longer exist while a thread is exiting, so nothing is counted then.
     let _ = LIVE.try_with(|live| {
         live.set(live.get() + bytes);
         let _ = PEAK.try_with(|peak| peak.set(peak.get().max(live.get())));
     });
 }
 
-// SAFETY: everything is passed on to the system's allocator, which upholds the contract.
+// SAFETY: every call is forwarded to the system allocator, which upholds the contract.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
@@ -34,7 +34,7 @@ unsafe impl GlobalAlloc for Counting {
     }
 }
 
-/// Runs `work` and returns the most bytes that its thread had allocated at once, beyond what it had before.
+/// Runs `work` and returns the peak number of additional bytes that the thread allocated.
 pub fn peak<T>(work: impl FnOnce() -> T) -> usize {
     let before = LIVE.get();
     PEAK.set(before);
@@ -43,12 +43,15 @@ pub fn peak<T>(work: impl FnOnce() -> T) -> usize {
 }
 
 #[test]
-fn the_allocator_sees_what_an_unguarded_decoder_reserves() {
+fn the_allocator_measures_an_unguarded_decoders_huge_allocation() {
     use kafka_protocol::protocol::Decodable as _;
-    // Produce 3: no transactional id, acks, timeout, and a million topics that are not there.
+    // Produce 3: no transactional id, acks, timeout, and a declared count of a million topics without any data.
     let mut body = vec![0xff, 0xff, 0, 1, 0, 0, 0, 1];
     body.extend_from_slice(&1_000_000_i32.to_be_bytes());
     let reserved =
         peak(|| odradek_wire::kafka::messages::ProduceRequest::decode(&mut bytes::Bytes::from(body), 3).is_err());
-    assert!(reserved > 50_000_000, "only {reserved} bytes: the harness is blind, or kafka-protocol has been repaired");
+    assert!(
+        reserved > 50_000_000,
+        "only {reserved} bytes: the allocator does not count, or kafka-protocol has been fixed"
+    );
 }

@@ -1,4 +1,4 @@
-//! Record batches: built, patched, split and read, and checked against kafka-protocol's independent codec.
+//! Tests building, patching, splitting and reading batches, also against kafka-protocol's independent codec.
 
 use bytes::{Bytes, BytesMut};
 use indexmap::IndexMap;
@@ -17,7 +17,7 @@ fn plain(count: usize) -> Bytes {
 }
 
 #[test]
-fn a_header_holds_what_the_builder_was_told() {
+fn the_header_has_the_values_set_on_the_builder() {
     let mut builder = BatchBuilder::default();
     builder.producer(7, 3, 40).transactional();
     builder.append(1_000, None, Some(b"a"), &[]);
@@ -26,7 +26,7 @@ fn a_header_holds_what_the_builder_was_told() {
     let size = builder.size();
     let batch = builder.build(100, 5);
     assert_eq!(batch.len(), size);
-    let header = verify_crc(&batch).expect("sound");
+    let header = verify_crc(&batch).expect("a valid batch");
     assert_eq!((header.base_offset, header.last_offset(), header.next_offset()), (100, 102, 103));
     assert_eq!((header.base_timestamp, header.max_timestamp), (1_000, 1_500));
     assert_eq!((header.producer_id, header.producer_epoch, header.base_sequence), (7, 3, 40));
@@ -44,9 +44,9 @@ fn sequence_numbers_wrap_within_a_batch() {
     for _ in 0..4 {
         builder.append(0, None, None, &[]);
     }
-    let header = BatchHeader::parse(&builder.build(0, 0)).expect("sound");
+    let header = BatchHeader::parse(&builder.build(0, 0)).expect("a valid batch");
     assert_eq!(header.last_sequence(), 1);
-    let header = BatchHeader::parse(&plain(4)).expect("sound");
+    let header = BatchHeader::parse(&plain(4)).expect("a valid batch");
     assert_eq!(header.last_sequence(), NO_SEQUENCE);
 }
 
@@ -62,11 +62,11 @@ fn the_crc_detects_any_flipped_bit_from_byte_17_on() {
 }
 
 #[test]
-fn base_offset_and_leader_epoch_are_patched_under_the_same_crc() {
+fn patching_base_offset_and_leader_epoch_keeps_the_crc_valid() {
     let produced = samples::batch();
-    let before = verify_crc(&produced).expect("sound");
+    let before = verify_crc(&produced).expect("a valid batch");
     let stored = relocated(&produced, 4_711, 9);
-    let after = verify_crc(&stored).expect("still sound");
+    let after = verify_crc(&stored).expect("the CRC is still valid");
     assert_eq!((after.base_offset, after.partition_leader_epoch, after.crc), (4_711, 9, before.crc));
     assert_eq!(stored[16..], produced[16..]);
     let offsets: Vec<_> = records(&stored).expect("records").iter().map(|record| record.offset).collect();
@@ -77,7 +77,7 @@ fn base_offset_and_leader_epoch_are_patched_under_the_same_crc() {
 fn append_time_replaces_every_timestamp() {
     let mut batch = samples::batch().to_vec();
     set_append_time(&mut batch, 5_555).expect("a whole batch");
-    let header = verify_crc(&batch).expect("sound again");
+    let header = verify_crc(&batch).expect("the CRC is updated");
     assert!(header.is_log_append_time());
     let records = records(&batch.into()).expect("records");
     assert!(records.iter().all(|record| record.timestamp == 5_555));
@@ -100,7 +100,7 @@ fn a_cleaned_batch_keeps_its_gaps_and_its_end() {
     builder.append_at(5, 11, Some(b"l"), None, &[]);
     builder.end_at(9);
     let batch = builder.build(100, 1);
-    let header = verify_crc(&batch).expect("sound");
+    let header = verify_crc(&batch).expect("a valid batch");
     assert_eq!((header.last_offset(), header.record_count), (109, 2));
     let offsets: Vec<_> = records(&batch).expect("records").iter().map(|record| record.offset).collect();
     assert_eq!(offsets, [102, 105]);
@@ -112,7 +112,7 @@ fn a_partial_trailing_batch_ends_the_split_and_is_left_over() {
     let last = relocated(&plain(1), 5, 1);
     for cut in 0..last.len() {
         let mut split = batches([&whole, &last[..cut]].concat().into());
-        let found: Vec<_> = split.by_ref().map(|batch| batch.expect("sound").header.base_offset).collect();
+        let found: Vec<_> = split.by_ref().map(|batch| batch.expect("a valid batch").header.base_offset).collect();
         assert_eq!(found, [0, 2]);
         assert_eq!(split.remainder(), &last[..cut]);
     }
@@ -131,11 +131,11 @@ fn a_malformed_batch_ends_the_split_with_an_error() {
 }
 
 #[test]
-fn transaction_markers_survive() {
+fn transaction_markers_round_trip() {
     for kind in [MarkerKind::Abort, MarkerKind::Commit] {
         let marker = EndTransactionMarker { kind, coordinator_epoch: 12 };
         let batch = marker.to_batch(50, 3, 7, 1, 1_234);
-        let header = verify_crc(&batch).expect("sound");
+        let header = verify_crc(&batch).expect("a valid batch");
         assert!(header.is_control() && header.is_transactional());
         assert_eq!((header.producer_id, header.producer_epoch, header.base_sequence), (7, 1, NO_SEQUENCE));
         let records = records(&batch).expect("records");
@@ -170,7 +170,7 @@ fn batches_of_kafka_protocol_are_read_in_every_compression() {
         let options = theirs::RecordEncodeOptions { version: 2, compression };
         theirs::RecordBatchEncoder::encode(&mut bytes, &written, &options).expect("encodes");
         let bytes = bytes.freeze();
-        let header = verify_crc(&bytes).expect("sound");
+        let header = verify_crc(&bytes).expect("a valid batch");
         assert_eq!(header.compression().expect("known") as i16, compression as i16);
         assert_eq!((header.record_count, header.producer_id, header.last_offset()), (50, 7, 49));
         let read = records(&bytes).unwrap_or_else(|error| panic!("{compression:?}: {error}"));
@@ -210,19 +210,19 @@ proptest! {
     #![proptest_config(cases(500))]
 
     #[test]
-    fn what_is_built_is_read(samples in prop::collection::vec(sample(), 1..20), base in 0..1_i64 << 40) {
+    fn built_records_round_trip(samples in prop::collection::vec(sample(), 1..20), base in 0..1_i64 << 40) {
         let mut builder = BatchBuilder::default();
         for (timestamp, key, value, headers) in &samples {
             let headers: Vec<_> = headers.iter().map(|(key, value)| (key.as_str(), value.as_deref())).collect();
             builder.append(*timestamp, key.as_deref(), value.as_deref(), &headers);
         }
         let batch = builder.build(base, 3);
-        verify_crc(&batch).expect("sound");
+        verify_crc(&batch).expect("a valid batch");
         let read = records(&batch).expect("records");
         prop_assert_eq!(read.len(), samples.len());
         for (index, (record, (timestamp, key, value, headers))) in read.iter().zip(&samples).enumerate() {
             prop_assert_eq!(record.offset, base + index as i64);
-            // A delta between the ends of time does not fit in 64 bits; Kafka does not care either.
+            // The delta between extreme timestamps overflows 64 bits. Kafka does not handle that either.
             if (0..2_000_000_000_000).contains(timestamp) && (0..2_000_000_000_000).contains(&samples[0].0) {
                 prop_assert_eq!(record.timestamp, *timestamp);
             }
@@ -235,7 +235,7 @@ proptest! {
     }
 
     #[test]
-    fn kafka_protocol_reads_what_is_built(samples in prop::collection::vec(sample(), 1..20)) {
+    fn kafka_protocol_decodes_built_batches(samples in prop::collection::vec(sample(), 1..20)) {
         let mut builder = BatchBuilder::default();
         builder.producer(7, 1, 5).transactional();
         for (index, (_, key, value, _)) in samples.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Samples of what consumer groups say.
+//! Sample requests and responses of the consumer group APIs.
 
 use odradek_wire::kafka::messages::*;
 use odradek_wire::kafka::{Api, Request, Response};

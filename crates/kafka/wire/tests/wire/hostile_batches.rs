@@ -1,4 +1,4 @@
-//! Any bytes into every decoder of batches.
+//! Feeds random, mutated and forged bytes to every batch decoder.
 
 use bytes::Bytes;
 use odradek_wire::batch::{
@@ -9,7 +9,7 @@ use proptest::prelude::*;
 use crate::allocation::peak;
 use crate::{cases, samples};
 
-fn everything(bytes: &Bytes) {
+fn decode_all(bytes: &Bytes) {
     let _ = BatchHeader::parse(bytes)
         .map(|header| (header.last_offset(), header.next_offset(), header.last_sequence(), header.total_length()));
     let _ = verify_crc(bytes);
@@ -23,32 +23,32 @@ proptest! {
     #![proptest_config(cases(4_000))]
 
     #[test]
-    fn random_bytes_are_an_error_at_worst(mut bytes in prop::collection::vec(any::<u8>(), 0..300), sound: bool) {
-        if sound && bytes.len() >= 61 {
-            // A header that passes every check, before random records.
+    fn random_bytes_do_not_panic_or_overallocate(mut bytes in prop::collection::vec(any::<u8>(), 0..300), valid_header: bool) {
+        if valid_header && bytes.len() >= 61 {
+            // Make the header valid, so that the random records are decoded.
             let length = (bytes.len() - 12) as i32;
             bytes[8..12].copy_from_slice(&length.to_be_bytes());
             (bytes[16], bytes[22]) = (2, bytes[22] % 5);
             bytes[57..59].copy_from_slice(&[0, 0]);
         }
         let bytes = Bytes::from(bytes);
-        let taken = peak(|| everything(&bytes));
-        prop_assert!(taken < 1 << 20, "{taken} bytes");
+        let allocated = peak(|| decode_all(&bytes));
+        prop_assert!(allocated < 1 << 20, "{allocated} bytes");
     }
 
     #[test]
-    fn a_mutated_batch_is_an_error_at_worst(at in 0..200usize, new: u8, cut in 0..200usize) {
+    fn a_mutated_batch_does_not_panic_or_overallocate(at in 0..200usize, new: u8, cut in 0..200usize) {
         let mut bytes = samples::batch().to_vec();
         let at = at % bytes.len();
         bytes[at] = new;
         bytes.truncate(bytes.len() - cut % 4);
         let bytes = Bytes::from(bytes);
-        let taken = peak(|| everything(&bytes));
-        prop_assert!(taken < 1 << 20, "{taken} bytes");
+        let allocated = peak(|| decode_all(&bytes));
+        prop_assert!(allocated < 1 << 20, "{allocated} bytes");
     }
 }
 
-/// A batch with this record count and compression, and a CRC that fits.
+/// Builds a batch with this record count, compression type and body, and a valid CRC.
 fn forged(record_count: i32, compression: u8, body: &[u8]) -> Bytes {
     let mut bytes = BatchBuilder::default().build(0, 0).to_vec();
     bytes.extend_from_slice(body);
@@ -61,19 +61,19 @@ fn forged(record_count: i32, compression: u8, body: &[u8]) -> Bytes {
     bytes.into()
 }
 
-/// Bit by bit, as the standard defines CRC-32C: shares nothing with the crate in use.
+/// Computes CRC-32C bit by bit, independently of the library that the crate uses.
 fn crc32c(bytes: &[u8]) -> u32 {
     let step = |crc: u32| (crc >> 1) ^ (0x82f6_3b78 & (crc & 1).wrapping_neg());
     !bytes.iter().fold(!0u32, |crc, byte| (0..8).fold(crc ^ u32::from(*byte), |crc, _| step(crc)))
 }
 
 #[test]
-fn a_valid_crc_over_two_billion_absent_records_reserves_nothing() {
+fn a_huge_record_count_is_rejected_without_allocating() {
     for record_count in [i32::MAX, 1_000_000] {
         let batch = forged(record_count, 0, b"junk");
-        verify_crc(&batch).expect("the CRC fits");
-        let taken = peak(|| assert!(matches!(records(&batch), Err(BatchError::Records(_)))));
-        assert!(taken < 4_096, "{taken} bytes");
+        verify_crc(&batch).expect("the CRC is valid");
+        let allocated = peak(|| assert!(matches!(records(&batch), Err(BatchError::Records(_)))));
+        assert!(allocated < 4_096, "{allocated} bytes");
     }
 }
 
@@ -89,20 +89,20 @@ fn bytes_after_the_last_record_are_an_error() {
 }
 
 #[test]
-fn a_record_that_declares_two_billion_headers_reserves_nothing() {
+fn a_huge_header_count_is_rejected_without_allocating() {
     // Length 11, attributes, deltas, null key and value, then i32::MAX headers.
     let record = [22, 0, 0, 0, 1, 1, 0xfe, 0xff, 0xff, 0xff, 0x0f, 0];
     let batch = forged(1, 0, &record);
-    let taken = peak(|| assert_eq!(records(&batch), Err(BatchError::Records("more headers than bytes"))));
-    assert!(taken < 4_096, "{taken} bytes");
+    let allocated = peak(|| assert_eq!(records(&batch), Err(BatchError::Records("more headers than bytes"))));
+    assert!(allocated < 4_096, "{allocated} bytes");
 }
 
 #[test]
-fn a_snappy_block_cannot_declare_gigabytes() {
+fn a_huge_snappy_block_size_is_rejected_without_allocating() {
     // Raw snappy: the size comes first, as a varint of 2 GiB.
     let batch = forged(1, 2, &[0xff, 0xff, 0xff, 0xff, 0x07, 0, 0]);
-    let taken = peak(|| assert!(matches!(records(&batch), Err(BatchError::Compression(_)))));
-    assert!(taken < 4_096, "{taken} bytes");
+    let allocated = peak(|| assert!(matches!(records(&batch), Err(BatchError::Compression(_)))));
+    assert!(allocated < 4_096, "{allocated} bytes");
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn a_compression_bomb_stops_at_the_limit() {
     drop(zeros);
     assert!(bomb.len() < 1 << 20, "a bomb is small");
     let error = records(&forged(1, 4, &bomb)).expect_err("too large");
-    assert_eq!(error, BatchError::Compression("inflates to more than a frame"));
+    assert_eq!(error, BatchError::Compression("decompressed size exceeds the maximum frame size"));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Any bytes into every decoder of frames: an error at worst, and memory in proportion.
+//! Feeds random and mutated bytes to every frame decoder, which must not panic or allocate excessive memory.
 
 use bytes::Bytes;
 use odradek_wire::kafka::{
@@ -12,19 +12,19 @@ use proptest::sample::Index;
 use crate::allocation::peak;
 use crate::{cases, jute_samples, samples};
 
-/// Most bytes a decoder may allocate for a frame. An honest element of a few bytes becomes a structure of some hundred,
-/// and an array may claim as many elements as there are bytes left.
-fn allowed(frame: &[u8]) -> usize {
+/// The most bytes that a decoder may allocate for a frame. A valid element of a few bytes decodes to a few hundred, and
+/// an array may declare as many elements as there are remaining bytes.
+fn allocation_limit(frame: &[u8]) -> usize {
     16_384 + 1_024 * frame.len()
 }
 
-/// One change to a good frame.
+/// One change to a valid frame.
 #[derive(Debug, Clone)]
 enum Mutation {
     Flip(Index, u8),
     Truncate(Index),
     Insert(Index, Vec<u8>),
-    /// The number an attacker would write over a length.
+    /// Overwrites four bytes, usually with an extreme length.
     Overwrite(Index, [u8; 4]),
 }
 
@@ -44,23 +44,23 @@ fn mutation() -> impl Strategy<Value = Mutation> {
     ]
 }
 
-/// Applies mutations behind the first `spare` bytes, then mends the prefix.
-fn mutate(frame: &[u8], spare: usize, mutations: &[Mutation]) -> Bytes {
+/// Applies mutations after the first `skip` bytes, then fixes the length prefix.
+fn mutate(frame: &[u8], skip: usize, mutations: &[Mutation]) -> Bytes {
     let mut bytes = frame.to_vec();
     for mutation in mutations {
-        let room = bytes.len().saturating_sub(spare);
+        let room = bytes.len().saturating_sub(skip);
         if room == 0 {
             break;
         }
         match mutation {
-            Mutation::Flip(at, bit) => bytes[spare + at.index(room)] ^= 1 << bit,
-            Mutation::Truncate(at) => bytes.truncate(spare + at.index(room)),
+            Mutation::Flip(at, bit) => bytes[skip + at.index(room)] ^= 1 << bit,
+            Mutation::Truncate(at) => bytes.truncate(skip + at.index(room)),
             Mutation::Insert(at, new) => {
-                let at = spare + at.index(room);
+                let at = skip + at.index(room);
                 bytes.splice(at..at, new.iter().copied());
             }
             Mutation::Overwrite(at, new) => {
-                let at = spare + at.index(room);
+                let at = skip + at.index(room);
                 let end = bytes.len().min(at + 4);
                 bytes[at..end].copy_from_slice(&new[..end - at]);
             }
@@ -80,7 +80,7 @@ proptest! {
     #![proptest_config(cases(4_000))]
 
     #[test]
-    fn a_mutated_request_is_an_error_at_worst(
+    fn a_mutated_request_does_not_panic_or_overallocate(
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
     ) {
@@ -88,60 +88,60 @@ proptest! {
         let header = RequestHeader::new(api, version, 1, None);
         let frame = encode_request(&header, &samples::request(api, version)).expect("encodes");
         let frame = mutate(&frame, 12, &mutations);
-        let taken = peak(|| decode_request(frame.clone()));
-        prop_assert!(taken <= allowed(&frame), "{api:?} {version}: {taken} bytes for a frame of {}", frame.len());
+        let allocated = peak(|| decode_request(frame.clone()));
+        prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated} bytes for a frame of {}", frame.len());
     }
 
     #[test]
-    fn a_mutated_response_is_an_error_at_worst(
+    fn a_mutated_response_does_not_panic_or_overallocate(
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
     ) {
         let (api, version) = pick(&index);
         let frame = encode_response(api.key(), version, 1, &samples::response(api, version)).expect("encodes");
         let frame = mutate(&frame, 4, &mutations);
-        let taken = peak(|| decode_response(api.key(), version, frame.clone()));
-        prop_assert!(taken <= allowed(&frame), "{api:?} {version}: {taken} bytes for a frame of {}", frame.len());
+        let allocated = peak(|| decode_response(api.key(), version, frame.clone()));
+        prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated} bytes for a frame of {}", frame.len());
     }
 
     #[test]
-    fn a_random_body_is_an_error_at_worst(index in any::<Index>(), body in prop::collection::vec(any::<u8>(), 0..200)) {
+    fn a_random_body_does_not_panic_or_overallocate(index in any::<Index>(), body in prop::collection::vec(any::<u8>(), 0..200)) {
         let (api, version) = pick(&index);
         let header = [&api.key().to_be_bytes()[..], &version.to_be_bytes(), &[0, 0, 0, 1, 0xff, 0xff, 0]].concat();
         let message = [&header[..], &body].concat();
         let frame = Bytes::from([&(message.len() as i32).to_be_bytes(), &message[..]].concat());
-        let taken = peak(|| decode_request(frame.clone()));
-        prop_assert!(taken <= allowed(&frame), "{api:?} {version}: {taken}");
+        let allocated = peak(|| decode_request(frame.clone()));
+        prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated}");
         let frame = frame.slice(8..);
-        let taken = peak(|| decode_response(api.key(), version, frame.clone()));
-        prop_assert!(taken <= allowed(&frame), "{api:?} {version}: {taken}");
+        let allocated = peak(|| decode_response(api.key(), version, frame.clone()));
+        prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated}");
     }
 
     #[test]
-    fn random_bytes_are_an_error_at_worst(bytes in prop::collection::vec(any::<u8>(), 0..100), key: i16, version: i16) {
+    fn random_bytes_do_not_panic_or_overallocate(bytes in prop::collection::vec(any::<u8>(), 0..100), key: i16, version: i16) {
         let bytes = Bytes::from(bytes);
         let _ = frame_length(&bytes);
         let _ = (describe_request(&bytes), describe_response(&bytes));
         let _ = (jute::describe(&bytes, true), jute::describe(&bytes, false), jute::four_letter_word(&bytes), jute::text_length(&bytes));
-        let taken = peak(|| (decode_request(bytes.clone()), decode_response(key, version, bytes.clone()).is_ok()));
-        prop_assert!(taken <= allowed(&bytes));
-        let taken = peak(|| jute_everything(&bytes));
-        prop_assert!(taken <= allowed(&bytes));
+        let allocated = peak(|| (decode_request(bytes.clone()), decode_response(key, version, bytes.clone()).is_ok()));
+        prop_assert!(allocated <= allocation_limit(&bytes));
+        let allocated = peak(|| decode_all_jute(&bytes));
+        prop_assert!(allocated <= allocation_limit(&bytes));
     }
 
     #[test]
-    fn mutated_jute_is_an_error_at_worst(
+    fn mutated_jute_does_not_panic_or_overallocate(
         index in any::<Index>(),
         mutations in prop::collection::vec(mutation(), 1..5),
     ) {
         let frame = mutate(index.get::<Bytes>(&jute_samples::frames()), 8, &mutations);
-        let taken = peak(|| jute_everything(&frame));
-        prop_assert!(taken <= allowed(&frame), "{taken} bytes for a frame of {}", frame.len());
+        let allocated = peak(|| decode_all_jute(&frame));
+        prop_assert!(allocated <= allocation_limit(&frame), "{allocated} bytes for a frame of {}", frame.len());
     }
 }
 
-/// Every decoder of jute, whatever the bytes were meant for.
-fn jute_everything(bytes: &Bytes) {
+/// Runs every jute decoder on the bytes, regardless of their message type.
+fn decode_all_jute(bytes: &Bytes) {
     let _ = jute::decode_request(bytes.clone());
     let _ = jute::ConnectRequest::decode(bytes.clone());
     let _ = jute::ConnectResponse::decode(bytes.clone());
@@ -153,8 +153,8 @@ fn jute_everything(bytes: &Bytes) {
 }
 
 #[test]
-fn no_declared_length_reserves_memory_by_itself() {
-    // Every place of every sample where four bytes could be a length, overwritten with the largest ones.
+fn a_huge_length_at_any_position_does_not_overallocate() {
+    // Overwrite every four-byte range of every sample with very large lengths.
     for (api, version) in samples::all_versions() {
         let request = encode_request(&RequestHeader::new(api, version, 1, None), &samples::request(api, version));
         let response = encode_response(api.key(), version, 1, &samples::response(api, version));
@@ -163,21 +163,27 @@ fn no_declared_length_reserves_memory_by_itself() {
             for at in 12..request.len() - 4 {
                 let mut bytes = request.to_vec();
                 bytes[at..at + 4].copy_from_slice(&length);
-                let taken = peak(|| decode_request(bytes.clone().into()));
-                assert!(taken <= 2 * bytes.len() + allowed(&bytes), "{api:?} {version} at {at}: {taken}");
+                let allocated = peak(|| decode_request(bytes.clone().into()));
+                assert!(
+                    allocated <= 2 * bytes.len() + allocation_limit(&bytes),
+                    "{api:?} {version} at {at}: {allocated}"
+                );
             }
             for at in 8..response.len() - 4 {
                 let mut bytes = response.to_vec();
                 bytes[at..at + 4].copy_from_slice(&length);
-                let taken = peak(|| decode_response(api.key(), version, bytes.clone().into()));
-                assert!(taken <= 2 * bytes.len() + allowed(&bytes), "{api:?} {version} at {at}: {taken}");
+                let allocated = peak(|| decode_response(api.key(), version, bytes.clone().into()));
+                assert!(
+                    allocated <= 2 * bytes.len() + allocation_limit(&bytes),
+                    "{api:?} {version} at {at}: {allocated}"
+                );
             }
         }
     }
 }
 
 #[test]
-fn a_length_prefix_is_bounded() {
+fn negative_and_oversized_length_prefixes_are_rejected() {
     assert_eq!(frame_length(&[0, 0, 1]), Ok(None));
     assert_eq!(frame_length(&[0, 0, 0, 9, 1]), Ok(Some(13)));
     assert_eq!(frame_length(&[0xff; 4]), Err(FrameError::Negative(-1)));

@@ -1,4 +1,4 @@
-//! ZooKeeper's protocol: round trips, and bytes as other clients send them.
+//! Tests ZooKeeper's protocol with round trips, and with bytes as other clients send them.
 
 use bytes::Bytes;
 use odradek_wire::jute::*;
@@ -6,7 +6,7 @@ use odradek_wire::jute::*;
 use crate::jute_samples::{requests, responses, stat};
 
 #[test]
-fn every_request_survives() {
+fn every_request_round_trips() {
     for request in requests() {
         let frame = encode_request(42, &request);
         assert_eq!(frame_length(&frame), Ok(Some(frame.len())));
@@ -18,7 +18,7 @@ fn every_request_survives() {
 }
 
 #[test]
-fn every_response_survives() {
+fn every_response_round_trips() {
     for (operation, response) in responses() {
         let frame = encode_reply(42, 1 << 33, &response);
         let label = describe(&frame, false);
@@ -30,7 +30,7 @@ fn every_response_survives() {
 }
 
 #[test]
-fn a_session_is_begun_with_or_without_the_read_only_byte() {
+fn the_handshake_round_trips_with_or_without_the_read_only_byte() {
     for read_only in [None, Some(false), Some(true)] {
         let request = ConnectRequest {
             protocol_version: 0,
@@ -78,7 +78,7 @@ fn a_multi_has_the_bytes_that_zookeeper_documents() {
 }
 
 #[test]
-fn an_acl_may_have_no_id() {
+fn a_null_acl_id_decodes_as_empty() {
     let bytes = Bytes::from_static(&[0, 0, 0, 31, 0, 0, 0, 4, b'a', b'u', b't', b'h', 0xff, 0xff, 0xff, 0xff]);
     let id = Id { scheme: "auth".to_owned(), id: String::new() };
     assert_eq!(Acl::get(&mut Decoder::new(bytes)), Ok(Acl { permissions: 31, id }));
@@ -94,7 +94,7 @@ fn a_stat_takes_68_bytes() {
 }
 
 #[test]
-fn an_event_is_a_reply_to_nobody() {
+fn a_watch_event_round_trips_with_the_notification_xid() {
     let event = WatcherEvent {
         event_type: EventType::NodeDeleted.code(),
         state: KeeperState::SyncConnected.code(),
@@ -107,21 +107,21 @@ fn an_event_is_a_reply_to_nobody() {
 }
 
 #[test]
-fn replies_under_special_xids_name_their_operation() {
+fn replies_with_reserved_xids_are_labelled_with_their_operation() {
     let named = |xid| describe(&encode_reply(xid, 0, &Response::Empty), false).api;
     assert_eq!([named(xid::PING), named(xid::AUTH), named(xid::SET_WATCHES)], [Some(11), Some(100), Some(101)]);
 }
 
 #[test]
-fn an_error_is_a_header_alone() {
+fn an_error_reply_has_no_body() {
     let frame = encode_error(3, 9, ErrorCode::NoNode);
-    let Ok(Reply::Answer { header, body }) = decode_reply(frame) else { panic!("an answer") };
+    let Ok(Reply::Answer { header, body }) = decode_reply(frame) else { panic!("expected a reply") };
     assert_eq!((header.error, body.len()), (-101, 0));
     assert_eq!(ErrorCode::from_code(header.error), Some(ErrorCode::NoNode));
 }
 
 #[test]
-fn an_operation_of_another_time_is_unimplemented_not_malformed() {
+fn an_unknown_operation_is_unimplemented_not_malformed() {
     for operation in [16, 19, 21, 22, 102, 107, 9_999] {
         let mut encoder = Encoder::frame();
         RequestHeader { xid: 5, operation }.put(&mut encoder);
@@ -132,7 +132,7 @@ fn an_operation_of_another_time_is_unimplemented_not_malformed() {
 }
 
 #[test]
-fn a_malformed_body_still_tells_whom_to_answer() {
+fn the_error_for_a_malformed_body_includes_the_xid() {
     let mut encoder = Encoder::frame();
     RequestHeader { xid: 5, operation: OpCode::GetData.code() }.put(&mut encoder);
     encoder.int(1_000);
@@ -141,7 +141,7 @@ fn a_malformed_body_still_tells_whom_to_answer() {
 }
 
 #[test]
-fn a_multi_admits_no_reads() {
+fn a_multi_with_a_read_is_rejected() {
     let mut encoder = Encoder::frame();
     RequestHeader { xid: 5, operation: OpCode::Multi.code() }.put(&mut encoder);
     encoder.int(OpCode::GetData.code());
@@ -155,13 +155,13 @@ fn a_multi_admits_no_reads() {
 fn null_data_is_not_empty_data() {
     for data in [None, Some(Bytes::new())] {
         let request = Request::Write(Operation::SetData { path: "/a".to_owned(), data, version: -1 });
-        let (_, decoded) = decode_request(encode_request(1, &request)).expect("understood");
+        let (_, decoded) = decode_request(encode_request(1, &request)).expect("decodes");
         assert_eq!(decoded, request);
     }
 }
 
 #[test]
-fn four_letter_words_are_told_from_frames() {
+fn four_letter_words_are_distinguished_from_frames() {
     assert_eq!(four_letter_word(b"ruok"), Some("ruok"));
     assert_eq!(four_letter_word(b"srvr\n"), Some("srvr"));
     assert_eq!(four_letter_word(b"ru"), None);
@@ -173,7 +173,7 @@ fn four_letter_words_are_told_from_frames() {
 }
 
 #[test]
-fn create_modes_are_bits() {
+fn create_mode_codes_have_ephemeral_and_sequential_bits() {
     let bits = |mode: CreateMode| (mode.is_ephemeral(), mode.is_sequential());
     assert_eq!(bits(CreateMode::Persistent), (false, false));
     assert_eq!(bits(CreateMode::EphemeralSequential), (true, true));

@@ -1,4 +1,4 @@
-//! One of each of ZooKeeper's messages.
+//! Samples of each ZooKeeper message.
 
 use bytes::Bytes;
 use odradek_wire::jute::*;
@@ -75,7 +75,7 @@ pub fn requests() -> Vec<Request> {
     requests
 }
 
-/// What each request may be answered with.
+/// Sample responses, each with its operation.
 pub fn responses() -> Vec<(OpCode, Response)> {
     let children = || vec!["0".to_owned(), "1".to_owned()];
     let mut responses: Vec<_> =
@@ -103,7 +103,7 @@ pub fn responses() -> Vec<(OpCode, Response)> {
     responses
 }
 
-/// Good frames of every kind, both directions.
+/// Valid frames of every kind, in both directions.
 pub fn frames() -> Vec<Bytes> {
     let mut frames: Vec<_> = requests().iter().map(|request| encode_request(1, request)).collect();
     frames.extend(responses().iter().map(|(_, response)| encode_reply(1, 1 << 33, response)));

@@ -1,4 +1,4 @@
-//! One test binary, so that one counting allocator serves all of it.
+//! Builds all integration tests as one binary, so that they share the counting allocator.
 
 mod admin_samples;
 mod allocation;
@@ -17,7 +17,7 @@ mod transaction_samples;
 use proptest::prelude::ProptestConfig;
 use proptest::test_runner::RngSeed;
 
-/// The same cases at every run: a failure must be there again tomorrow.
+/// Uses a fixed seed, so that failures are reproducible.
 fn cases(cases: u32) -> ProptestConfig {
     ProptestConfig { cases, rng_seed: RngSeed::Fixed(0x0d_7a_de_c5), failure_persistence: None, ..Default::default() }
 }

@@ -1,4 +1,4 @@
-//! Samples of what KRaft's controllers and brokers say to each other.
+//! Sample requests and responses of the KRaft APIs.
 
 use odradek_wire::kafka::messages::*;
 use odradek_wire::kafka::{Api, Request, Response};

@@ -1,4 +1,4 @@
-//! Every message comes back as it went out.
+//! Checks that every message decodes to the value that was encoded.
 
 use odradek_wire::kafka::{
     Api, RequestHeader, StrBytes, api_name, decode_request, decode_response, describe_request, describe_response,
@@ -8,7 +8,7 @@ use odradek_wire::kafka::{
 use crate::samples::{all_versions, request, response};
 
 #[test]
-fn every_request_survives_every_version() {
+fn every_request_round_trips_at_every_version() {
     for (api, version) in all_versions() {
         for client_id in [None, Some(StrBytes::from_static_str("orders-0"))] {
             let header = RequestHeader::new(api, version, 1_234, client_id);
@@ -23,7 +23,7 @@ fn every_request_survives_every_version() {
 }
 
 #[test]
-fn every_response_survives_every_version() {
+fn every_response_round_trips_at_every_version() {
     for (api, version) in all_versions() {
         let sample = response(api, version);
         let frame = encode_response(api.key(), version, 1_234, &sample)
@@ -36,7 +36,7 @@ fn every_response_survives_every_version() {
 }
 
 #[test]
-fn what_is_served_is_what_the_sample_is_of() {
+fn every_api_matches_its_samples_key_and_name() {
     for (api, version) in all_versions() {
         assert_eq!((request(api, version).api(), response(api, version).api()), (api, api));
         assert_eq!(Api::from_key(api.key()), Some(api));
@@ -46,20 +46,20 @@ fn what_is_served_is_what_the_sample_is_of() {
 }
 
 #[test]
-fn two_of_us_agree_on_the_highest_version_that_we_speak() {
+fn peers_with_the_same_table_negotiate_the_default_version() {
     let table = versions::advertised(true);
     for &api in Api::ALL {
-        assert_eq!(versions::highest_common(api, &table), Some(api.range().spoken()));
+        assert_eq!(versions::highest_common(api, &table), Some(api.range().default_version()));
     }
 }
 
 #[test]
-fn peers_without_a_common_version_have_none() {
+fn negotiation_fails_without_a_common_served_version() {
     let mut old = versions::advertised(false);
     for range in &mut old {
         (range.min_version, range.max_version) = (0, 0);
     }
-    // A broker that stopped at Produce 0 shares only the versions we advertise but never speak.
+    // A peer that supports only Produce 0 has no common version, because 0 is advertised but never served.
     assert_eq!(versions::highest_common(Api::Produce, &old), None);
     assert_eq!(versions::highest_common(Api::Metadata, &old), Some(0));
     assert_eq!(versions::highest_common(Api::LeaderAndIsr, &old), None);

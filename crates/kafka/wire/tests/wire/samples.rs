@@ -1,4 +1,4 @@
-//! One message with every field set that its version has, for every API and version.
+//! Sample messages for every API and version, each with the fields of its version set.
 
 use bytes::Bytes;
 use odradek_wire::batch::BatchBuilder;
@@ -209,11 +209,11 @@ fn fetch_request(version: i16) -> FetchRequest {
         .when(version >= 5, |partition| partition.with_log_start_offset(12))
         .when(version >= 9, |partition| partition.with_current_leader_epoch(8))
         .when(version >= 12, |partition| partition.with_last_fetched_epoch(7));
-    let asked = FetchTopic::default().with_partitions(vec![partition]);
+    let requested = FetchTopic::default().with_partitions(vec![partition]);
     let forgotten = ForgottenTopic::default().with_partitions(vec![1, 2]);
-    let (asked, forgotten) = match version {
-        ..13 => (asked.with_topic(topic()), forgotten.with_topic(topic())),
-        _ => (asked.with_topic_id(id()), forgotten.with_topic_id(id())),
+    let (requested, forgotten) = match version {
+        ..13 => (requested.with_topic(topic()), forgotten.with_topic(topic())),
+        _ => (requested.with_topic_id(id()), forgotten.with_topic_id(id())),
     };
     FetchRequest::default()
         .when(version < 15, |request| request.with_replica_id(BrokerId(2)))
@@ -225,7 +225,7 @@ fn fetch_request(version: i16) -> FetchRequest {
         .with_min_bytes(1)
         .with_max_bytes(50 << 20)
         .with_isolation_level(1)
-        .with_topics(vec![asked])
+        .with_topics(vec![requested])
         .when(version >= 7, |request| {
             request.with_session_id(1 << 30).with_session_epoch(4).with_forgotten_topics_data(vec![forgotten])
         })
@@ -235,7 +235,7 @@ fn fetch_request(version: i16) -> FetchRequest {
 
 fn fetch_response(version: i16) -> FetchResponse {
     use fetch_response::*;
-    // A broker cuts the last batch at the byte limit: what Fetch carries need not be whole.
+    // A broker cuts the response at the byte limit, so the last batch may be incomplete.
     let records = [batch(), batch().slice(..70)].concat();
     let aborted = AbortedTransaction::default().with_producer_id(ProducerId(9)).with_first_offset(90);
     let partition = PartitionData::default()

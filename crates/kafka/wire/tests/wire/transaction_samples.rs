@@ -1,4 +1,4 @@
-//! Samples of what producers, brokers and tools say about transactions.
+//! Sample requests and responses of the transaction APIs.
 
 use odradek_wire::kafka::messages::*;
 use odradek_wire::kafka::{Api, Request, Response, versions};
@@ -18,7 +18,7 @@ pub fn request(api: Api, version: i16) -> Request {
         Api::AddPartitionsToTxn => {
             use add_partitions_to_txn_request::*;
             let topic = AddPartitionsToTxnTopic::default().with_name(topic()).with_partitions(vec![0, 2]);
-            if version >= versions::ADD_PARTITIONS_OF_LEADERS {
+            if version >= versions::ADD_PARTITIONS_MIN_BROKER_VERSION {
                 let transaction = AddPartitionsToTxnTransaction::default()
                     .with_transactional_id(id())
                     .with_producer_id(ProducerId(7))
@@ -94,7 +94,7 @@ pub fn response(api: Api, version: i16) -> Response {
                 AddPartitionsToTxnPartitionResult::default().with_partition_index(2).with_partition_error_code(51);
             let topic =
                 AddPartitionsToTxnTopicResult::default().with_name(topic()).with_results_by_partition(vec![partition]);
-            if version >= versions::ADD_PARTITIONS_OF_LEADERS {
+            if version >= versions::ADD_PARTITIONS_MIN_BROKER_VERSION {
                 let transaction =
                     AddPartitionsToTxnResult::default().with_transactional_id(id()).with_topic_results(vec![topic]);
                 return AddPartitionsToTxnResponse::default().with_results_by_transaction(vec![transaction]).into();

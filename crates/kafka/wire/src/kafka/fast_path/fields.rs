@@ -1,4 +1,5 @@
-//! The types of fields in flexible versions (KIP-482). Every function returns none where the shortcut ends.
+//! Reads and writes the field types of flexible versions (KIP-482). Every function returns `None` for input that the
+//! fast path does not handle.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +10,10 @@ use kafka_protocol::protocol::StrBytes;
 use crate::codec::Writer;
 use crate::cursor::Cursor;
 
-/// The tags that brokers here add. Kafka's own are far below, and these take one byte.
-const OWN_TAGS: std::ops::Range<i32> = 100..128;
-/// Memory is reserved for at most so many elements that are only declared.
-const RESERVED: usize = 64;
+/// The tags that Odradek's brokers add. Kafka's own tags are much lower, and these still fit in one byte.
+const CUSTOM_TAGS: std::ops::Range<i32> = 100..128;
+/// The most array elements to allocate on the basis of a declared length.
+const MAX_PREALLOCATED: usize = 64;
 
 /// A body that is being read.
 pub(super) struct Source<'a> {
@@ -25,13 +26,14 @@ impl Source<'_> {
         Source { whole, rest: Cursor(whole) }
     }
 
-    /// Not inlined, as is all that many fields share: a request takes the time that the processor needs to fetch its code.
+    /// Reads an unsigned varint. Like all code that many fields share, it is not inlined, because instruction fetches
+    /// dominate the time per request.
     #[inline(never)]
     fn number(&mut self) -> Option<usize> {
         Some(self.rest.unsigned_varint().ok()? as usize)
     }
 
-    /// A compact length, or none for null.
+    /// Reads a compact length. The inner `None` is null.
     fn length(&mut self) -> Option<Option<usize>> {
         Some(self.number()?.checked_sub(1))
     }
@@ -45,16 +47,17 @@ impl Source<'_> {
 pub(super) trait Field {
     fn write(&self, writer: &mut Writer) -> Option<()>;
 
-    /// Replaces the field's default by what is read.
+    /// Reads the field into `self`, which must have its default value.
     fn read(&mut self, source: &mut Source<'_>) -> Option<()>;
 }
 
-/// A field whose length comes first, and which may be null in some messages.
+/// A length-prefixed field, which is nullable in some messages.
 trait Compact: Field + Default {
     fn read_rest(&mut self, length: usize, source: &mut Source<'_>) -> Option<()>;
 }
 
-/// Implements [`Field`] for a structure with these fields and then its tagged ones. A condition says when it can be written so.
+/// Implements [`Field`] for a structure: the listed fields, then the tagged fields. With a condition, the structure is
+/// written only if the condition holds.
 macro_rules! structure {
     ($name:ty { $($field:ident),+ } $(if |$it:ident| $condition:expr)?) => {
         impl Field for $name {
@@ -182,7 +185,7 @@ impl<T: Field + Default> Compact for Vec<T> {
         if length > source.rest.0.len() {
             return None;
         }
-        *self = Vec::with_capacity(length.min(RESERVED));
+        *self = Vec::with_capacity(length.min(MAX_PREALLOCATED));
         (0..length).try_for_each(|_| self.push_mut(T::default()).read(source))
     }
 }
@@ -213,7 +216,7 @@ impl Field for BTreeMap<i32, Bytes> {
         }
         write_number(self.len(), writer)?;
         for (tag, bytes) in self {
-            OWN_TAGS.contains(tag).then(|| writer.i8(*tag as i8))?;
+            CUSTOM_TAGS.contains(tag).then(|| writer.i8(*tag as i8))?;
             write_number(bytes.len(), writer)?;
             writer.bytes.extend_from_slice(bytes);
         }
@@ -223,7 +226,7 @@ impl Field for BTreeMap<i32, Bytes> {
     #[inline(never)]
     fn read(&mut self, source: &mut Source<'_>) -> Option<()> {
         for _ in 0..source.number()? {
-            let tag = i32::try_from(source.number()?).ok().filter(|tag| OWN_TAGS.contains(tag))?;
+            let tag = i32::try_from(source.number()?).ok().filter(|tag| CUSTOM_TAGS.contains(tag))?;
             let length = source.number()?;
             self.insert(tag, source.bytes(length)?);
         }

@@ -1,7 +1,7 @@
-//! A shortcut for Produce and Fetch at the versions that nodes here speak, since most frames of a run are such.
+//! A fast codec for Produce and Fetch at the versions that Odradek's nodes send, which make up most frames of a run.
 //!
-//! It gives the same bytes and messages as kafka-protocol with a fraction of the code. It leaves all else to that crate: other versions,
-//! Kafka's own tagged fields, and whatever is malformed.
+//! It produces the same bytes and messages as kafka-protocol while executing far less code. Everything else falls back
+//! to that crate: other versions, Kafka's own tagged fields, and malformed input.
 
 mod fields;
 #[cfg(test)]
@@ -20,7 +20,8 @@ use self::fields::{Field, Source, structure};
 use super::apis::{Api, Request, Response};
 use crate::codec::Writer;
 
-/// Whether a tagged field of Kafka has its default: then it is not written. Its two numbers are -1, and it has no tags of its own.
+/// Whether one of Kafka's tagged fields has its default value and is therefore omitted: both numbers are -1 and it has
+/// no tags.
 macro_rules! unset {
     ($field:expr, $one:ident, $other:ident) => {
         $field.$one == -1 && $field.$other == -1 && $field.unknown_tagged_fields.is_empty()
@@ -61,7 +62,7 @@ structure!(PartitionData {
     && unset!(it.snapshot_id, epoch, end_offset));
 structure!(AbortedTransaction { producer_id, first_offset });
 
-/// Appends a request's body. Returns false, and appends nothing, if that is left to kafka-protocol.
+/// Appends a request's body. Returns false, and appends nothing, if the caller must fall back to kafka-protocol.
 pub(super) fn write_request(request: &Request, version: i16, writer: &mut Writer) -> bool {
     match (request, version) {
         (Request::Produce(body), 9..=12) => write(body, writer),
@@ -70,7 +71,7 @@ pub(super) fn write_request(request: &Request, version: i16, writer: &mut Writer
     }
 }
 
-/// As [`write_request`].
+/// Like [`write_request`], for a response.
 pub(super) fn write_response(response: &Response, version: i16, writer: &mut Writer) -> bool {
     match (response, version) {
         (Response::Produce(body), 9..=12) => write(body, writer),
@@ -79,7 +80,7 @@ pub(super) fn write_response(response: &Response, version: i16, writer: &mut Wri
     }
 }
 
-/// Reads a request's body; none if that is left to kafka-protocol.
+/// Reads a request's body. Returns `None` if the caller must fall back to kafka-protocol.
 #[inline]
 pub(super) fn read_request(api: Api, body: &Bytes, version: i16) -> Option<Request> {
     match (api, version) {
@@ -89,7 +90,7 @@ pub(super) fn read_request(api: Api, body: &Bytes, version: i16) -> Option<Reque
     }
 }
 
-/// As [`read_request`].
+/// Like [`read_request`], for a response.
 #[inline]
 pub(super) fn read_response(api: Api, body: &Bytes, version: i16) -> Option<Response> {
     match (api, version) {

@@ -1,4 +1,4 @@
-//! kafka-protocol is the model: the shortcut either agrees with it or leaves the message to it.
+//! Checks that the fast path either agrees with kafka-protocol or falls back to it.
 
 use std::collections::BTreeMap;
 
@@ -17,15 +17,15 @@ fn tag(tag: i32) -> BTreeMap<i32, Bytes> {
     BTreeMap::from([(tag, Bytes::from_static(b"own"))])
 }
 
-/// Neighbouring fields differ, so that a wrong order shows.
+/// Adjacent fields have different values, so that a wrong field order is detected.
 fn requests() -> Vec<(Request, i16)> {
     let data = |records| PartitionProduceData::default().with_index(3).with_records(records);
     let partitions = vec![data(Some(vec![7; 130].into())), data(None)];
     let topic = TopicProduceData::default().with_name(TopicName(text("mail"))).with_partition_data(partitions);
     let produce = ProduceRequest::default().with_acks(-1).with_timeout_ms(9).with_topic_data(vec![topic]);
-    let asked = FetchPartition::default().with_partition(1).with_current_leader_epoch(2).with_fetch_offset(3);
-    let asked = asked.with_last_fetched_epoch(4).with_log_start_offset(5).with_partition_max_bytes(6);
-    let topic = FetchTopic::default().with_topic(TopicName(text("mail"))).with_partitions(vec![asked]);
+    let partition = FetchPartition::default().with_partition(1).with_current_leader_epoch(2).with_fetch_offset(3);
+    let partition = partition.with_last_fetched_epoch(4).with_log_start_offset(5).with_partition_max_bytes(6);
+    let topic = FetchTopic::default().with_topic(TopicName(text("mail"))).with_partitions(vec![partition]);
     let fetch = FetchRequest::default()
         .with_replica_id(BrokerId(2))
         .with_max_wait_ms(500)
@@ -41,19 +41,20 @@ fn requests() -> Vec<(Request, i16)> {
 
 fn responses() -> Vec<(Response, i16)> {
     let error = BatchIndexAndErrorMessage::default().with_batch_index(2).with_batch_index_error_message(Some(text("")));
-    let answer = PartitionProduceResponse::default().with_index(1).with_error_code(87).with_base_offset(5);
-    let answer = answer.with_log_start_offset(3).with_record_errors(vec![error]).with_error_message(Some(text("no")));
+    let partition = PartitionProduceResponse::default().with_index(1).with_error_code(87).with_base_offset(5);
+    let partition =
+        partition.with_log_start_offset(3).with_record_errors(vec![error]).with_error_message(Some(text("no")));
     let aborted = AbortedTransaction::default().with_producer_id(ProducerId(6)).with_first_offset(2);
     let data = PartitionData::default().with_partition_index(1).with_high_watermark(9).with_last_stable_offset(8);
     let data = data.with_log_start_offset(7).with_records(Some(vec![7; 130].into()));
     let both = vec![data.clone().with_aborted_transactions(None), data.with_aborted_transactions(Some(vec![aborted]))];
-    vec![(produced(answer.clone()).into(), 9), (produced(answer).into(), 12), (fetched(both).into(), 12)]
+    vec![(produced(partition.clone()).into(), 9), (produced(partition).into(), 12), (fetched(both).into(), 12)]
 }
 
-fn produced(answer: PartitionProduceResponse) -> ProduceResponse {
+fn produced(partition: PartitionProduceResponse) -> ProduceResponse {
     let topic = TopicProduceResponse::default().with_name(TopicName(text("mail")));
     ProduceResponse::default()
-        .with_responses(vec![topic.with_partition_responses(vec![answer])])
+        .with_responses(vec![topic.with_partition_responses(vec![partition])])
         .with_throttle_time_ms(4)
 }
 
@@ -70,7 +71,7 @@ fn written(write: impl FnOnce(&mut Writer) -> bool) -> Option<Bytes> {
 }
 
 #[test]
-fn usual_messages_are_written_and_read_as_kafka_protocol_does() {
+fn common_messages_are_encoded_and_decoded_like_kafka_protocol() {
     for (request, version) in requests() {
         let bytes = written(|to| request.write(to, version).is_ok()).unwrap();
         assert_eq!(written(|to| write_request(&request, version, to)).as_ref(), Some(&bytes));
@@ -84,16 +85,16 @@ fn usual_messages_are_written_and_read_as_kafka_protocol_does() {
 }
 
 #[test]
-fn a_message_with_a_tagged_field_of_kafka_is_left_to_kafka_protocol() {
-    let (data, answer) = (PartitionData::default, PartitionProduceResponse::default);
+fn kafkas_tagged_fields_fall_back_to_kafka_protocol() {
+    let (data, partition) = (PartitionData::default, PartitionProduceResponse::default);
     let responses: [Response; 5] = [
         fetched(vec![data().with_diverging_epoch(EpochEndOffset::default().with_epoch(0))]).into(),
         fetched(vec![data().with_current_leader(fetch_response::LeaderIdAndEpoch::default().with_leader_epoch(0))])
             .into(),
         fetched(vec![data().with_snapshot_id(SnapshotId::default().with_end_offset(0))]).into(),
-        produced(answer().with_current_leader(produce_response::LeaderIdAndEpoch::default().with_leader_epoch(0)))
+        produced(partition().with_current_leader(produce_response::LeaderIdAndEpoch::default().with_leader_epoch(0)))
             .into(),
-        produced(answer()).with_node_endpoints(vec![produce_response::NodeEndpoint::default()]).into(),
+        produced(partition()).with_node_endpoints(vec![produce_response::NodeEndpoint::default()]).into(),
     ];
     for response in responses {
         assert_eq!(written(|to| write_response(&response, 12, to)), None, "{response:?}");
@@ -106,7 +107,7 @@ fn a_message_with_a_tagged_field_of_kafka_is_left_to_kafka_protocol() {
 
 fn damaged(bytes: &[u8], changes: &[(prop::sample::Index, u8)]) -> Bytes {
     let mut bytes = bytes.to_vec();
-    changes.iter().for_each(|(place, byte)| *place.get_mut(&mut bytes) = *byte);
+    changes.iter().for_each(|(index, byte)| *index.get_mut(&mut bytes) = *byte);
     bytes.into()
 }
 
@@ -114,7 +115,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2000))]
 
     #[test]
-    fn whatever_it_reads_of_damaged_bytes_is_what_kafka_protocol_reads(
+    fn mutated_bytes_decode_like_kafka_protocol_or_fall_back(
         changes in prop::collection::vec((any::<prop::sample::Index>(), prop_oneof![0..4u8, any::<u8>()]), 1..4),
     ) {
         for (request, version) in requests() {
