@@ -1,48 +1,49 @@
-//! What the log knows of a batch: its header's facts, and nothing of its records.
+//! Describes a stored batch by its header fields, without its records.
 
 use wire::batch::{BatchHeader, EndTransactionMarker, increment_sequence};
 
-/// A batch in a log.
+/// The metadata of a batch in a log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct AppendedBatch {
-    /// Offset of its first record.
+    /// Offset of the first record.
     pub base_offset: i64,
-    /// Offset of its last record.
+    /// Offset of the last record.
     pub last_offset: i64,
-    /// How many records it holds.
+    /// Number of records. After compaction it can be lower than the number of offsets.
     pub records: u32,
-    /// Epoch of the leader that appended it.
+    /// Epoch of the leader that appended the batch.
     pub leader_epoch: i32,
-    /// Its CRC, which covers neither base offset nor leader epoch.
+    /// The batch's CRC, which covers neither the base offset nor the leader epoch.
     pub crc: u32,
-    /// Id of its idempotent producer, or -1.
+    /// Id of the idempotent producer, or -1.
     pub producer_id: i64,
     /// The producer's epoch, or -1.
     pub producer_epoch: i16,
-    /// Sequence number of its first record, or -1.
+    /// Sequence number of the first record, or -1.
     pub sequence: i32,
-    /// Its largest timestamp, in ms.
+    /// The largest timestamp, in ms.
     pub max_timestamp: i64,
-    /// Its size in bytes, header included.
+    /// Size in bytes, header included.
     pub bytes: u32,
-    /// Whether it is part of a transaction.
+    /// Whether the batch is part of a transaction.
     pub transactional: bool,
-    /// Whether it holds control records, such as a transaction marker.
+    /// Whether the batch holds control records, such as a transaction marker.
     pub control: bool,
-    /// Its transaction marker, if it has one and more than its header was read.
+    /// The transaction marker. `None` for other batches, and if only the header was read.
     pub marker: Option<EndTransactionMarker>,
 }
 
 impl AppendedBatch {
-    /// The batch of this header, where it says it is.
+    /// Takes the metadata from a header, including its offsets.
     ///
     /// # Errors
-    /// If its offsets cannot be: negative, none at all, or fewer than its records. A batch without records is the cleaner's.
+    /// If the offsets are negative, overflow, form an empty range or are fewer than the records. A batch without
+    /// records is valid, because the cleaner writes them.
     #[inline]
     pub fn from_header(header: &BatchHeader) -> Result<AppendedBatch, &'static str> {
         let records = u32::try_from(header.record_count).map_err(|_| "negative record count")?;
         if header.last_offset_delta < 0 {
-            return Err("no offsets");
+            return Err("negative last offset delta");
         }
         if i64::from(header.last_offset_delta) + 1 < i64::from(records) {
             return Err("more records than offsets");
@@ -67,17 +68,17 @@ impl AppendedBatch {
         })
     }
 
-    /// The offset after it.
+    /// The offset after the last record.
     pub const fn next_offset(&self) -> i64 {
         self.last_offset + 1
     }
 
-    /// Whether it carries sequence numbers of an idempotent producer.
+    /// Whether the batch carries an idempotent producer's sequence numbers.
     pub const fn is_sequenced(&self) -> bool {
         self.producer_id >= 0 && !self.control
     }
 
-    /// Sequence number of its last record; wraps from 2^31 - 1 to 0.
+    /// Sequence number of the last record. Wraps from 2^31 - 1 to 0.
     pub const fn last_sequence(&self) -> i32 {
         increment_sequence(self.sequence, (self.last_offset - self.base_offset) as i32)
     }

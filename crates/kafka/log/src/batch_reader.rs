@@ -1,4 +1,4 @@
-//! Walking over the batches of a segment, header by header, and replaying what they do to the log's state.
+//! Reads a segment's batch headers in order, and replays them to rebuild the epoch cache and the producer state.
 
 use std::io;
 
@@ -7,13 +7,13 @@ use wire::batch::{BatchError, BatchHeader, HEADER_LENGTH, verify_crc};
 
 use crate::{AppendedBatch, Discontinuity, EpochCache, ProducerStates};
 
-/// Bytes read at a time when only headers matter; a larger batch's records are skipped over.
-pub(crate) const WINDOW: usize = 4096;
-/// Bytes read at a time when every byte is checked.
-const VERIFY_WINDOW: usize = 64 * 1024;
+/// Read size in bytes when only headers are needed. The records of larger batches are skipped.
+pub(crate) const HEADER_READ_SIZE: usize = 4096;
+/// Read size in bytes when CRCs are checked.
+const VERIFY_READ_SIZE: usize = 64 * 1024;
 
-/// The batches in `position..end` of something that can be read at a position.
-pub(crate) struct Walk<R> {
+/// Iterates over the batches in the byte range `position..end` of a source with positioned reads.
+pub(crate) struct BatchReader<R> {
     read: R,
     position: u64,
     end: u64,
@@ -22,19 +22,19 @@ pub(crate) struct Walk<R> {
     window_start: u64,
 }
 
-impl<R: FnMut(u64, usize) -> io::Result<Bytes>> Walk<R> {
-    /// Walks from `position`, where a batch begins. With `verify`, each batch's CRC is checked too.
-    pub fn new(position: u64, end: u64, verify: bool, read: R) -> Walk<R> {
-        Walk { read, position, end, verify, window: Bytes::new(), window_start: 0 }
+impl<R: FnMut(u64, usize) -> io::Result<Bytes>> BatchReader<R> {
+    /// Starts at `position`, which must be the start of a batch. With `verify`, also checks each batch's CRC.
+    pub fn new(position: u64, end: u64, verify: bool, read: R) -> BatchReader<R> {
+        BatchReader { read, position, end, verify, window: Bytes::new(), window_start: 0 }
     }
 
-    /// Where the next batch begins.
+    /// The byte position of the next batch.
     pub fn position(&self) -> u64 {
         self.position
     }
 
-    /// The next batch's header and position. `Ok(None)` at the end; the inner error is that of malformed bytes, after
-    /// which the walk stays where it is.
+    /// Returns the next batch's position and header, or `Ok(None)` at the end. The inner error reports malformed bytes,
+    /// and the reader does not advance past them.
     pub fn next(&mut self) -> io::Result<Option<Result<(u64, BatchHeader), BatchError>>> {
         if self.position >= self.end {
             return Ok(None);
@@ -58,12 +58,12 @@ impl<R: FnMut(u64, usize) -> io::Result<Bytes>> Walk<R> {
         Ok(Some(Ok((position, header))))
     }
 
-    /// The bytes from the current position on: `wanted` of them if there are as many.
+    /// Returns the buffered bytes from the current position: at least `wanted`, unless the range ends first.
     fn window(&mut self, wanted: usize) -> io::Result<&[u8]> {
         let wanted = wanted.min(usize::try_from(self.end - self.position).unwrap_or(usize::MAX));
         let window_end = self.window_start + self.window.len() as u64;
         if self.position < self.window_start || self.position + wanted as u64 > window_end {
-            let length = wanted.max(if self.verify { VERIFY_WINDOW } else { WINDOW });
+            let length = wanted.max(if self.verify { VERIFY_READ_SIZE } else { HEADER_READ_SIZE });
             let length = length.min(usize::try_from(self.end - self.position).unwrap_or(usize::MAX));
             self.window = (self.read)(self.position, length)?;
             self.window_start = self.position;
@@ -72,35 +72,35 @@ impl<R: FnMut(u64, usize) -> io::Result<Bytes>> Walk<R> {
     }
 }
 
-/// The state that the batches of a log lead to, taken in one after the other.
+/// The log state that results from applying batches in order.
 pub(crate) struct Replay {
-    /// The offset that the next batch must have.
+    /// The lowest base offset that the next batch may have.
     pub next_offset: i64,
     latest_epoch: i32,
-    /// The projection of the log onto its epochs.
+    /// The leader epochs of the replayed batches.
     pub epochs: EpochCache,
-    /// Producers as of the last batch.
+    /// The producer state after the last batch.
     pub producers: ProducerStates,
     /// The flaw `epoch_zero_lost_in_recovery`.
     pub loses_epoch_zero: bool,
 }
 
 impl Replay {
-    /// Nothing replayed: the log starts at `start_offset`, and what was before it left these producers.
+    /// Starts a replay at `start_offset`, with the producer state from before it.
     pub fn new(start_offset: i64, producers: ProducerStates) -> Replay {
         let epochs = EpochCache::default();
         Replay { next_offset: start_offset, latest_epoch: 0, epochs, producers, loses_epoch_zero: false }
     }
 
-    /// Goes on at an offset behind batches that cannot be read, whatever epoch they seemed to have.
+    /// Continues at `offset` after corrupt batches, and resets the epoch check because their epochs are unreliable.
     pub fn resume_at(&mut self, offset: i64) {
         (self.next_offset, self.latest_epoch) = (offset, 0);
     }
 
-    /// Takes in a batch.
+    /// Applies one batch.
     ///
     /// # Errors
-    /// If it cannot follow the one before; the state is unchanged then.
+    /// If the batch does not continue the log. The state is then unchanged.
     pub fn apply(&mut self, batch: &AppendedBatch) -> Result<(), Discontinuity> {
         check_continues(self.next_offset, self.latest_epoch, batch)?;
         self.next_offset = batch.next_offset();
@@ -113,9 +113,9 @@ impl Replay {
     }
 }
 
-/// Whether a batch may follow a log that ends at `end_offset` with a batch of `latest_epoch` (0 if it has none, which
-/// refuses batches that no leader stamped). Offsets may be missing between them: a log that was cleaned once has gaps, whatever its topic's
-/// policy is now. But a segment's index bears no more than 2^31 of them.
+/// Checks that a batch may follow a log that ends at `end_offset` in `latest_epoch`. For an empty log the epoch is 0,
+/// which rejects batches that no leader has stamped. Offset gaps are allowed, because the log may have been compacted
+/// under an earlier cleanup policy, but a segment's index can span at most 2^31 offsets.
 pub(crate) fn check_continues(end_offset: i64, latest_epoch: i32, batch: &AppendedBatch) -> Result<(), Discontinuity> {
     if batch.base_offset < end_offset || batch.last_offset.saturating_sub(end_offset) > i64::from(i32::MAX) {
         return Err(Discontinuity::Offset { expected: end_offset, found: batch.base_offset });
@@ -140,55 +140,55 @@ mod tests {
         builder.build(base_offset, leader_epoch)
     }
 
-    fn walk(bytes: &[u8], verify: bool) -> Walk<impl FnMut(u64, usize) -> io::Result<Bytes>> {
+    fn reader_over(bytes: &[u8], verify: bool) -> BatchReader<impl FnMut(u64, usize) -> io::Result<Bytes>> {
         let all = Bytes::copy_from_slice(bytes);
-        Walk::new(0, bytes.len() as u64, verify, move |position, length| {
+        BatchReader::new(0, bytes.len() as u64, verify, move |position, length| {
             let start = (position as usize).min(all.len());
             Ok(all.slice(start..(start + length).min(all.len())))
         })
     }
 
-    /// Base offsets up to the first malformed byte, and that byte.
-    fn walked(bytes: &[u8], verify: bool) -> (Vec<i64>, u64) {
-        let mut walk = walk(bytes, verify);
+    /// Returns the base offsets before the first malformed batch, and the position where reading stopped.
+    fn read_offsets(bytes: &[u8], verify: bool) -> (Vec<i64>, u64) {
+        let mut reader = reader_over(bytes, verify);
         let mut offsets = Vec::new();
-        while let Some(Ok((_, header))) = walk.next().expect("memory can be read") {
+        while let Some(Ok((_, header))) = reader.next().expect("in-memory reads succeed") {
             offsets.push(header.base_offset);
         }
-        (offsets, walk.position())
+        (offsets, reader.position())
     }
 
     #[test]
-    fn a_walk_visits_every_batch_whether_it_reads_bodies_or_not() {
+    fn reader_visits_every_batch_with_or_without_crc_checks() {
         let sizes = [1, 10_000, 3, 70_000, 200_000, 5];
         let batches: Vec<Bytes> = (0..6).map(|n| batch(n * 2, 0, &vec![7; sizes[n as usize]])).collect();
         let all = batches.concat();
         let expected = (vec![0, 2, 4, 6, 8, 10], all.len() as u64);
-        assert_eq!(walked(&all, false), expected);
-        assert_eq!(walked(&all, true), expected);
+        assert_eq!(read_offsets(&all, false), expected);
+        assert_eq!(read_offsets(&all, true), expected);
     }
 
     #[test]
-    fn only_a_verifying_walk_sees_a_rotten_body() {
+    fn corrupt_records_are_detected_only_with_crc_checks() {
         let mut all = [batch(0, 0, b"first"), batch(2, 0, b"second")].concat();
         let (first, last) = (batch(0, 0, b"first").len() as u64, all.len() - 1);
         all[last] ^= 1;
-        assert_eq!(walked(&all, false), (vec![0, 2], all.len() as u64));
-        assert_eq!(walked(&all, true), (vec![0], first));
+        assert_eq!(read_offsets(&all, false), (vec![0, 2], all.len() as u64));
+        assert_eq!(read_offsets(&all, true), (vec![0], first));
     }
 
     #[test]
-    fn a_replay_refuses_overlaps_and_falling_epochs() {
+    fn replay_rejects_overlapping_offsets_and_decreasing_epochs() {
         let header = |base, epoch| {
             let header = BatchHeader::parse(&batch(base, epoch, b"x")).expect("a batch");
-            AppendedBatch::from_header(&header).expect("sound")
+            AppendedBatch::from_header(&header).expect("valid offsets")
         };
         let mut replay = Replay::new(4, ProducerStates::default());
         assert_eq!(replay.apply(&header(4, 3)), Ok(()));
         assert_eq!(replay.apply(&header(4, 3)), Err(Discontinuity::Offset { expected: 6, found: 4 }));
         assert_eq!(replay.apply(&header(6, 2)), Err(Discontinuity::Epoch { latest: 3, found: 2 }));
         assert_eq!(replay.apply(&header(6, 3)), Ok(()));
-        assert_eq!(replay.apply(&header(10, 3)), Ok(()), "what was between them was cleaned away");
+        assert_eq!(replay.apply(&header(10, 3)), Ok(()), "compaction may leave gaps");
         assert_eq!(replay.next_offset, 12);
         let mut unstamped = Replay::new(0, ProducerStates::default());
         assert!(unstamped.apply(&header(0, -1)).is_err());
@@ -196,19 +196,19 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_can_be_walked_over(bytes in prop::collection::vec(any::<u8>(), 0..300), verify: bool) {
-            let (_, position) = walked(&bytes, verify);
+        fn reader_stays_in_bounds_on_random_bytes(bytes in prop::collection::vec(any::<u8>(), 0..300), verify: bool) {
+            let (_, position) = read_offsets(&bytes, verify);
             prop_assert!(position <= bytes.len() as u64);
         }
 
         #[test]
-        fn a_cut_loses_only_the_batch_it_cuts(at in 0usize..700, verify: bool) {
+        fn truncated_input_yields_all_complete_batches(at in 0usize..700, verify: bool) {
             let batches: Vec<Bytes> = (0..5).map(|n| batch(n * 2, 0, b"some value")).collect();
             let all = batches.concat();
             let at = at.min(all.len());
             let whole = at / batches[0].len();
             let expected: Vec<i64> = (0..whole as i64).map(|n| n * 2).collect();
-            prop_assert_eq!(walked(&all[..at], verify), (expected, (whole * batches[0].len()) as u64));
+            prop_assert_eq!(read_offsets(&all[..at], verify), (expected, (whole * batches[0].len()) as u64));
         }
     }
 }

@@ -1,25 +1,26 @@
-//! What may be set for a log, under Kafka's names.
+//! Defines a log's settings, named after Kafka's.
 
 use wire::batch::Compression;
 
-/// Historical flaws that live in the log. All are off by default.
+/// Historical bugs that can be switched on in the log. All are off by default.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct LogFlaws {
-    /// A flush syncs files but not the directories that name them (KAFKA-3968): power loss removes whole segments.
+    /// A flush syncs files but not their directories, so a power loss removes whole segments (KAFKA-3968).
     pub no_dir_fsync: bool,
     /// Opening a log rebuilds its epoch cache without epoch 0 (KAFKA-10432).
     pub epoch_zero_lost_in_recovery: bool,
-    /// Opening a log checks the headers of batches alone, whatever happened before.
+    /// Recovery checks only batch headers and no CRCs, even after an unclean shutdown.
     pub torn_batch_kept: bool,
-    /// A repeated batch is refused as out of order instead of being recognised (Redpanda #3039).
+    /// A retried batch is rejected as out of order instead of being deduplicated (Redpanda #3039).
     pub no_dedup: bool,
-    /// The sequence numbers of an aborted transaction count in the next one (Redpanda 8cd0bc66ed).
+    /// The sequence numbers of an aborted transaction carry over to the next one (Redpanda 8cd0bc66ed).
     pub sequences_outlive_aborts: bool,
-    /// A producer expires although a marker has come for it meanwhile (KAFKA-9144).
+    /// A transaction marker does not update the producer's last timestamp, so the producer expires too early
+    /// (KAFKA-9144).
     pub markers_are_no_life: bool,
 }
 
-/// Which time a record's timestamp is (`message.timestamp.type`).
+/// The source of a record's timestamp (`message.timestamp.type`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum TimestampType {
     /// The producer's clock when the record was created.
@@ -34,33 +35,34 @@ pub enum TimestampType {
 pub struct LogConfig {
     /// A segment is rolled before it would exceed this many bytes (`segment.bytes`).
     pub segment_bytes: u32,
-    /// A segment is rolled when a batch is this many ms younger than its first (`segment.ms`).
+    /// A segment is rolled when a batch's timestamp is more than this many ms after its first batch's (`segment.ms`).
     pub segment_ms: i64,
     /// Bytes between two entries of the offset index (`index.interval.bytes`).
     pub index_interval_bytes: u32,
     /// The largest batch a leader accepts, in bytes (`max.message.bytes`).
     pub max_message_bytes: u32,
-    /// A flush is due when this many messages are not flushed (`flush.messages`); `u64::MAX` means never.
+    /// A flush is due when this many messages are unflushed (`flush.messages`); `u64::MAX` means never.
     pub flush_messages: u64,
     /// A flush is due this many ms after the last (`flush.ms`), if there is anything to flush; `u64::MAX` means never.
     pub flush_ms: u64,
-    /// An idle producer is forgotten after this many ms (`producer.id.expiration.ms`).
+    /// An idle producer's state expires after this many ms (`producer.id.expiration.ms`).
     pub producer_id_expiration_ms: i64,
-    /// Whose clock stamps records (`message.timestamp.type`).
+    /// The source of record timestamps (`message.timestamp.type`).
     pub timestamp_type: TimestampType,
-    /// How batches are compressed, if not as their producers compressed them (`compression.type`).
+    /// The compression of stored batches (`compression.type`). `None` keeps the producer's.
     pub compression: Option<Compression>,
-    /// Whether the cleaner works on it (`cleanup.policy` has `compact`): it takes only records with keys.
+    /// Whether `cleanup.policy` includes `compact`. A compacted log rejects records without a key.
     pub compact: bool,
-    /// How dirty the log must be before it is cleaned (`min.cleanable.dirty.ratio`), in thousandths.
+    /// The dirty ratio at which the log is cleaned (`min.cleanable.dirty.ratio`), in thousandths.
     pub min_cleanable_dirty_permille: u64,
-    /// Records younger than this many ms are left alone (`min.compaction.lag.ms`).
+    /// Records newer than this many ms are not compacted (`min.compaction.lag.ms`).
     pub min_compaction_lag_ms: i64,
-    /// A log with a dirty record older than this many ms is cleaned however dirty it is (`max.compaction.lag.ms`).
+    /// A log with a dirty record older than this many ms is cleaned regardless of its dirty ratio
+    /// (`max.compaction.lag.ms`).
     pub max_compaction_lag_ms: i64,
-    /// A tombstone stays this many ms after it was first cleaned (`delete.retention.ms`).
+    /// A tombstone is retained for this many ms after its first cleaning (`delete.retention.ms`).
     pub delete_retention_ms: i64,
-    /// Flaws switched on.
+    /// The historical bugs that are switched on.
     pub flaws: LogFlaws,
 }
 

@@ -1,7 +1,7 @@
-//! Records that a request deletes (KIP-107): the log then starts inside a segment, perhaps inside a batch.
+//! Implements DeleteRecords (KIP-107), which can move the log start offset into a segment or even into a batch.
 //!
-//! Retention takes the files, a segment at a time. The offset itself is in memory and in the broker's checkpoint, so a broker
-//! that is killed may return with records that were deleted since the last one, as Kafka's does.
+//! Retention later deletes the files, one segment at a time. The offset is kept only in memory and in the broker's
+//! checkpoint. As in Kafka, records deleted since the last checkpoint can reappear after a crash.
 
 use bytes::Bytes;
 use wire::batch::BatchHeader;
@@ -9,30 +9,35 @@ use wire::batch::BatchHeader;
 use crate::{AppendError, AppendedBatch, Log, LogError};
 
 impl Log {
-    /// Deletes all records below `offset`, as far as they are committed; returns the log start offset.
+    /// Deletes the records below `offset`, up to the high watermark. Returns the log start offset.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn delete_records_before(&mut self, offset: i64) -> Result<i64, LogError> {
         self.check_online()?;
-        self.begin_at(offset.min(self.high_watermark))?;
+        self.advance_start_offset(offset.min(self.high_watermark))?;
         Ok(self.start_offset())
     }
 
-    /// Where the log starts, if that is after its first segment's beginning: what the broker's checkpoint holds.
+    /// The log start offset, if it is above the first segment's base offset. The broker checkpoints this value.
     pub fn start_within_segment(&self) -> Option<i64> {
         (self.start_offset() > self.segments[0].base).then_some(self.start_offset())
     }
 
-    /// Takes over the checkpoint after [`Log::open`]. A log of which a power loss has left nothing from there on begins there again.
+    /// Restores the checkpointed log start offset after [`Log::open`]. If a power loss left the log ending below
+    /// `offset`, the log is emptied and starts there.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn restore_start(&mut self, offset: i64) -> Result<(), LogError> {
-        if offset > self.end_offset() { self.truncate_fully_and_start_at(offset) } else { self.begin_at(offset) }
+        if offset > self.end_offset() {
+            self.truncate_fully_and_start_at(offset)
+        } else {
+            self.advance_start_offset(offset)
+        }
     }
 
-    fn begin_at(&mut self, offset: i64) -> Result<(), LogError> {
+    fn advance_start_offset(&mut self, offset: i64) -> Result<(), LogError> {
         if offset <= self.start_offset() {
             return Ok(());
         }
@@ -41,9 +46,12 @@ impl Log {
         if self.epochs.truncate_from_start(offset) { self.write_epochs() } else { Ok(()) }
     }
 
-    /// Appends a leader's batches to a follower's empty log that starts inside the first of them: the log takes that one whole, and
-    /// starts where it did. None if that is not so.
-    pub(crate) fn append_around_start(&mut self, bytes: &Bytes) -> Result<Option<Vec<AppendedBatch>>, AppendError> {
+    /// Appends to an empty follower log whose start offset is inside the first fetched batch. Stores that batch whole
+    /// and keeps the start offset. Returns `None` in all other cases.
+    pub(crate) fn append_across_start_offset(
+        &mut self,
+        bytes: &Bytes,
+    ) -> Result<Option<Vec<AppendedBatch>>, AppendError> {
         let start = self.end_offset();
         if self.start_offset() < start {
             return Ok(None);
@@ -59,7 +67,7 @@ impl Log {
             self.truncate_fully_and_start_at(start)?;
         }
         let batches = appended?;
-        self.begin_at(start)?;
+        self.advance_start_offset(start)?;
         Ok(Some(batches))
     }
 }

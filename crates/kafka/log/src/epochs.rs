@@ -1,41 +1,42 @@
-//! Where each leader epoch begins in the log (KIP-101), and the question that followers ask of it (KIP-279).
+//! Caches the start offset of each leader epoch (KIP-101), and looks up where an epoch ends for OffsetForLeaderEpoch
+//! (KIP-279).
 
 /// The first offset of a leader epoch.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct EpochStart {
     /// The leader epoch.
     pub epoch: i32,
-    /// Offset of its first record; for an epoch without any, the log end offset at its election.
+    /// Offset of the epoch's first record. For an epoch without records, the log end offset at the election.
     pub start_offset: i64,
 }
 
-/// The answer to OffsetForLeaderEpoch.
+/// The result of an OffsetForLeaderEpoch lookup.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct EpochEnd {
-    /// The largest epoch in the log that is not above the one asked for.
+    /// The largest epoch in the log that is not above the requested one.
     pub epoch: i32,
     /// The offset after that epoch's last record.
     pub end_offset: i64,
 }
 
 impl EpochEnd {
-    /// Nothing is known of the epoch.
+    /// The result for an unknown epoch.
     pub const UNDEFINED: EpochEnd = EpochEnd { epoch: -1, end_offset: -1 };
 }
 
-/// The epochs of a log, both epochs and start offsets strictly rising.
+/// The leader epoch cache. Epochs and start offsets are both strictly increasing.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct EpochCache {
     entries: Vec<EpochStart>,
 }
 
 impl EpochCache {
-    /// The entries in order.
+    /// The entries, oldest first.
     pub fn entries(&self) -> &[EpochStart] {
         &self.entries
     }
 
-    /// The newest epoch, with or without records.
+    /// The latest epoch, even if it has no records.
     pub fn latest(&self) -> Option<i32> {
         self.entries.last().map(|entry| entry.epoch)
     }
@@ -46,9 +47,10 @@ impl EpochCache {
         self.entries[..after].last().map(|entry| entry.epoch)
     }
 
-    /// Notes that `epoch` begins at `start_offset`: at an election, or with a batch. Returns whether that was news.
+    /// Records that `epoch` starts at `start_offset`, after an election or an append. Returns whether the cache
+    /// changed.
     ///
-    /// An entry that the new one contradicts is dropped: an epoch that was elected but never wrote, for instance.
+    /// Conflicting entries are removed, such as an epoch whose leader never appended.
     pub fn assign(&mut self, epoch: i32, start_offset: i64) -> bool {
         let contradicts = |last: &EpochStart| last.epoch > epoch || last.start_offset > start_offset;
         let replaces = |last: &EpochStart| last.epoch != epoch && last.start_offset == start_offset;
@@ -56,17 +58,17 @@ impl EpochCache {
         while self.entries.last().is_some_and(|last| contradicts(last) || replaces(last)) {
             self.entries.pop();
         }
-        let goes_on = self.entries.last().is_some_and(|last| last.epoch == epoch);
-        if !goes_on {
+        let continues = self.entries.last().is_some_and(|last| last.epoch == epoch);
+        if !continues {
             self.entries.push(EpochStart { epoch, start_offset });
         }
-        !goes_on || self.entries.len() < before
+        !continues || self.entries.len() < before
     }
 
-    /// The largest epoch not above `epoch` and where it ends; `log_end` ends the newest.
+    /// Returns the largest epoch not above `epoch`, and its end offset. The latest epoch ends at `log_end`.
     ///
-    /// Undefined for an epoch newer than all. For one older than all the answer is where the oldest begins: its data is
-    /// gone, and the follower shall go on from there.
+    /// An epoch above all cached ones is undefined. An epoch below all of them has been deleted, so the result is the
+    /// oldest epoch's start offset, from which the follower continues.
     pub fn end_of(&self, epoch: i32, log_end: i64) -> EpochEnd {
         let after = self.entries.partition_point(|entry| entry.epoch <= epoch);
         let floor = self.entries[..after].last().map_or(epoch, |entry| entry.epoch);
@@ -78,26 +80,26 @@ impl EpochCache {
         }
     }
 
-    /// Forgets the epochs that begin at or after `end_offset`, where the log now ends. Returns whether there were any.
+    /// Removes the epochs that start at or after the new log end. Returns whether there were any.
     pub fn truncate_from_end(&mut self, end_offset: i64) -> bool {
         let keep = self.entries.partition_point(|entry| entry.start_offset < end_offset);
-        let news = keep < self.entries.len();
+        let changed = keep < self.entries.len();
         self.entries.truncate(keep);
-        news
+        changed
     }
 
-    /// Forgets the epochs that end at or before `start_offset`, where the log now starts; the epoch that goes on there
-    /// starts there. Returns whether anything changed.
+    /// Removes the epochs that end at or before the new log start, and moves the first remaining epoch's start there.
+    /// Returns whether the cache changed.
     pub fn truncate_from_start(&mut self, start_offset: i64) -> bool {
         let after = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
         let Some(current) = after.checked_sub(1) else { return false };
-        let news = current > 0 || self.entries[current].start_offset < start_offset;
+        let changed = current > 0 || self.entries[current].start_offset < start_offset;
         self.entries.drain(..current);
         self.entries[0].start_offset = start_offset;
-        news
+        changed
     }
 
-    /// Forgets all.
+    /// Removes all entries.
     pub fn clear(&mut self) {
         self.entries.clear();
     }
@@ -120,23 +122,23 @@ mod tests {
     }
 
     #[test]
-    fn the_answer_is_the_largest_epoch_not_above_the_one_asked_and_its_end() {
+    fn lookup_returns_the_floor_epoch_and_its_end_offset() {
         let cache = cache(&[(2, 10), (3, 20), (7, 30)]);
-        for (asked, epoch, end_offset) in [
-            (7, 7, 42),   // the newest ends with the log
-            (3, 3, 30),   // another ends where the next begins
-            (5, 3, 30),   // one that never was: the one below it (KIP-279)
-            (1, 1, 10),   // older than all: its data is gone, go on from the oldest
-            (8, -1, -1),  // newer than all
-            (-1, -1, -1), // no epoch at all
+        for (requested, epoch, end_offset) in [
+            (7, 7, 42),   // the latest epoch ends at the log end
+            (3, 3, 30),   // an earlier epoch ends where the next starts
+            (5, 3, 30),   // a missing epoch: the next lower one (KIP-279)
+            (1, 1, 10),   // below all epochs: the start of the oldest
+            (8, -1, -1),  // above all epochs
+            (-1, -1, -1), // undefined epoch
         ] {
-            assert_eq!(cache.end_of(asked, 42), EpochEnd { epoch, end_offset }, "asked for {asked}");
+            assert_eq!(cache.end_of(requested, 42), EpochEnd { epoch, end_offset }, "requested epoch {requested}");
         }
         assert_eq!(EpochCache::default().end_of(0, 0), EpochEnd::UNDEFINED);
     }
 
     #[test]
-    fn epoch_zero_is_an_epoch() {
+    fn epoch_zero_is_cached_like_any_other() {
         // KAFKA-10432.
         let cache = cache(&[(0, 0), (1, 5)]);
         assert_eq!(cache.end_of(0, 9), EpochEnd { epoch: 0, end_offset: 5 });
@@ -144,31 +146,31 @@ mod tests {
     }
 
     #[test]
-    fn an_election_without_records_gives_way_to_the_next() {
+    fn an_epoch_without_records_is_replaced_by_the_next() {
         let mut cache = cache(&[(1, 0), (2, 10)]);
         assert!(cache.assign(4, 10));
         assert_eq!(entries(&cache), [(1, 0), (4, 10)]);
     }
 
     #[test]
-    fn an_epoch_begins_once() {
+    fn assigning_the_same_epoch_again_changes_nothing() {
         let mut cache = cache(&[(1, 0)]);
         assert!(!cache.assign(1, 5));
         assert_eq!(entries(&cache), [(1, 0)]);
     }
 
     #[test]
-    fn an_older_epoch_replaces_elections_that_never_wrote() {
+    fn an_older_epoch_replaces_newer_epochs_without_records() {
         let mut cache = cache(&[(1, 0), (5, 10)]);
         assert!(cache.assign(3, 10));
         assert_eq!(entries(&cache), [(1, 0), (3, 10)]);
         assert!(cache.assign(5, 20));
         assert!(cache.assign(3, 20));
-        assert_eq!(entries(&cache), [(1, 0), (3, 10)], "the older epoch goes on");
+        assert_eq!(entries(&cache), [(1, 0), (3, 10)], "the older epoch continues");
     }
 
     #[test]
-    fn cutting_the_log_forgets_what_began_there_or_later() {
+    fn truncate_from_end_removes_epochs_that_start_at_or_after_the_offset() {
         let mut cache = cache(&[(1, 0), (2, 10), (3, 20)]);
         assert!(!cache.truncate_from_end(21));
         assert!(cache.truncate_from_end(20));
@@ -178,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn the_epoch_that_goes_on_at_a_new_log_start_starts_there() {
+    fn truncate_from_start_moves_the_first_epoch_to_the_new_log_start() {
         let mut cache = cache(&[(1, 0), (2, 10), (3, 20)]);
         assert!(!cache.truncate_from_start(0));
         assert!(cache.truncate_from_start(15));
@@ -189,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn every_offset_knows_its_epoch() {
+    fn epoch_of_returns_the_epoch_that_contains_the_offset() {
         let cache = cache(&[(2, 10), (3, 20)]);
         assert_eq!(
             [9, 10, 19, 20, 99].map(|offset| cache.epoch_of(offset)),

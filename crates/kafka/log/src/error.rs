@@ -1,4 +1,4 @@
-//! What can go wrong, and the error code a client is told.
+//! Defines the log's errors and maps them to Kafka's error codes.
 
 use std::io;
 
@@ -6,19 +6,19 @@ use thiserror::Error;
 use wire::batch::BatchError;
 use wire::kafka::ErrorCode;
 
-/// A batch cannot follow the batches before it.
+/// A batch's offset or leader epoch does not continue the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum Discontinuity {
-    /// It does not begin where the log ends.
-    #[error("offset {found} where {expected} should follow")]
+    /// The batch starts below the log end offset, or ends 2^31 or more offsets beyond it.
+    #[error("unexpected base offset {found}, the log end offset is {expected}")]
     Offset {
         /// The log end offset.
         expected: i64,
         /// The batch's base offset.
         found: i64,
     },
-    /// Its leader epoch is lower than that of the batch before it.
-    #[error("leader epoch {found} after {latest}")]
+    /// The batch's leader epoch is lower than the previous batch's.
+    #[error("leader epoch {found} is below the latest epoch {latest}")]
     Epoch {
         /// The epoch of the last batch.
         latest: i32,
@@ -27,75 +27,73 @@ pub enum Discontinuity {
     },
 }
 
-/// What an idempotent producer did wrong (KIP-98).
+/// A batch failed the sequence or epoch checks for idempotent producers (KIP-98).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum ProducerError {
-    /// The batch does not continue the producer's sequence, and is none of the last five batches either.
-    #[error("producer {producer_id} sent sequence {found}, its last was {last}")]
+    /// The batch neither continues the producer's sequence nor repeats one of its last five batches.
+    #[error("out of order sequence number {found} from producer {producer_id}, the last was {last}")]
     OutOfOrderSequence {
-        /// The producer.
+        /// Id of the producer that sent the batch.
         producer_id: i64,
-        /// Its last sequence number in this epoch; -1 if it has none.
+        /// The producer's last sequence number in this epoch, or -1.
         last: i32,
         /// The batch's first sequence number.
         found: i32,
     },
-    /// The batch is from an epoch that has been fenced.
-    #[error("producer {producer_id} sent epoch {found}, the current one is {current}")]
+    /// The batch has a fenced producer epoch.
+    #[error("invalid epoch {found} from producer {producer_id}, the current epoch is {current}")]
     InvalidProducerEpoch {
-        /// The producer.
+        /// Id of the fenced producer.
         producer_id: i64,
-        /// Its current epoch.
+        /// The producer's current epoch.
         current: i16,
         /// The batch's epoch.
         found: i16,
     },
-    /// The marker is from a transaction coordinator that another one has replaced.
-    #[error(
-        "a coordinator of epoch {found} ends a transaction of producer {producer_id}, the current one has {current}"
-    )]
+    /// The marker is from a transaction coordinator that has been replaced.
+    #[error("coordinator epoch {found} is fenced for producer {producer_id}, the current epoch is {current}")]
     CoordinatorFenced {
-        /// The producer.
+        /// Id of the transaction's producer.
         producer_id: i64,
         /// The epoch of the coordinator that wrote the last marker.
         current: i32,
-        /// This one's.
+        /// The coordinator epoch in the rejected marker.
         found: i32,
     },
 }
 
-/// Why batches were not appended. Nothing was written then, but for [`AppendError::Io`], where one cannot know.
+/// A failed append. Nothing was written, except that after [`AppendError::Io`] the file's content is unknown.
 #[derive(Debug, Error)]
 pub enum AppendError {
-    /// The bytes are no whole batch, or not what was sent.
+    /// The batch is truncated, malformed or has a wrong CRC.
     #[error("corrupt batch: {0}")]
     Corrupt(#[from] BatchError),
-    /// The batch contradicts itself or the rules of the protocol.
+    /// The batch is inconsistent or violates the protocol.
     #[error("invalid batch: {0}")]
     Invalid(&'static str),
-    /// It exceeds `max.message.bytes`.
-    #[error("batch of {size} bytes, at most {maximum} are allowed")]
+    /// The batch exceeds `max.message.bytes`.
+    #[error("batch too large: {size} bytes, max.message.bytes is {maximum}")]
     TooLarge {
-        /// Its size in bytes.
+        /// The batch's size in bytes.
         size: u64,
-        /// The limit.
+        /// The value of `max.message.bytes`.
         maximum: u32,
     },
-    /// It exceeds `segment.bytes`.
-    #[error("batch of {size} bytes does not fit a segment of {maximum}")]
+    /// The batch exceeds `segment.bytes`.
+    #[error("batch too large: {size} bytes, segment.bytes is {maximum}")]
     TooLargeForSegment {
-        /// Its size in bytes.
+        /// The batch's size in bytes.
         size: u64,
-        /// The limit.
+        /// The value of `segment.bytes`.
         maximum: u32,
     },
     /// The producer's sequence or epoch is wrong.
     #[error(transparent)]
     Producer(#[from] ProducerError),
-    /// It cannot follow the log's last batch.
+    /// The batch does not continue the log.
     #[error(transparent)]
     Discontinuity(#[from] Discontinuity),
-    /// An earlier write failed, so that what is on the disk is unknown (KAFKA-10778).
+    /// An earlier write failed, so the content on disk is unknown (KAFKA-10778).
     #[error("the log is offline after a failed write")]
     Offline,
     /// The disk failed.
@@ -104,7 +102,7 @@ pub enum AppendError {
 }
 
 impl AppendError {
-    /// The code a Produce response carries.
+    /// The error code for a Produce response.
     pub const fn code(&self) -> ErrorCode {
         match self {
             AppendError::Corrupt(BatchError::Magic(_)) => ErrorCode::UnsupportedForMessageFormat,
@@ -130,27 +128,27 @@ impl From<LogError> for AppendError {
     }
 }
 
-/// Why nothing could be read.
+/// A failed read.
 #[derive(Debug, Error)]
 pub enum ReadError {
-    /// The log does not hold the offset.
-    #[error("offset {offset} is not in {start}..={end}")]
+    /// The offset is below the log start or above the log end.
+    #[error("offset {offset} is out of range {start}..={end}")]
     OutOfRange {
-        /// The offset asked for.
+        /// The requested offset.
         offset: i64,
         /// Log start offset.
         start: i64,
         /// Log end offset.
         end: i64,
     },
-    /// The disk returned something else than what was written.
-    #[error("{file} at {position}: {error}")]
+    /// A segment is corrupt.
+    #[error("corrupt segment {file} at byte {position}: {error}")]
     Corrupt {
         /// The segment file.
         file: String,
-        /// The byte in it.
+        /// Byte position in the file.
         position: u64,
-        /// What is wrong there.
+        /// The kind of corruption.
         error: BatchError,
     },
     /// The disk failed.
@@ -159,7 +157,7 @@ pub enum ReadError {
 }
 
 impl ReadError {
-    /// The code a Fetch or ListOffsets response carries.
+    /// The error code for a Fetch or ListOffsets response.
     pub const fn code(&self) -> ErrorCode {
         match self {
             ReadError::OutOfRange { .. } => ErrorCode::OffsetOutOfRange,
@@ -169,15 +167,15 @@ impl ReadError {
     }
 }
 
-/// Why the log itself cannot go on.
+/// A storage failure that takes the log offline.
 #[derive(Debug, Error)]
 pub enum LogError {
-    /// The disk failed. The log takes no more writes.
+    /// The disk failed. The log accepts no more writes.
     #[error("{path}: {error}")]
     Io {
         /// The file or directory.
         path: String,
-        /// What the disk said.
+        /// The underlying I/O error.
         error: io::Error,
     },
     /// An earlier write failed.
@@ -186,7 +184,7 @@ pub enum LogError {
 }
 
 impl LogError {
-    /// For `map_err`: an error of the disk at this path.
+    /// Returns a `map_err` closure that adds `path` to an I/O error.
     pub(crate) fn at(path: &str) -> impl FnOnce(io::Error) -> LogError + use<'_> {
         move |error| LogError::Io { path: path.to_owned(), error }
     }

@@ -1,4 +1,4 @@
-//! Flushing: what fsync must cover before the recovery point may move.
+//! Decides when to flush, and which files and directories must be fsynced before the recovery point advances.
 
 use std::io;
 
@@ -6,130 +6,135 @@ use host::{Disk, File};
 
 use crate::Log;
 
-/// A flush on its way. It owns its file handles, so that the log may go on meanwhile.
+/// A flush in progress. Owns its file handles, so that the log stays usable meanwhile.
 #[must_use = "nothing is flushed before `run`"]
 pub struct Flush {
     disk: Disk,
     files: Vec<File>,
     directories: Vec<String>,
-    covers: Flushed,
+    result: FlushResult,
 }
 
-/// What a flush has made durable: to be given to [`Log::flushed`].
-#[must_use = "the recovery point moves with `Log::flushed`"]
+/// The result of a completed flush. Pass it to [`Log::finish_flush`].
+#[must_use = "the recovery point moves with `Log::finish_flush`"]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Flushed {
-    /// All below was in the log when the flush began, and is fsynced now.
+pub struct FlushResult {
+    /// All records below this offset were in the log when the flush began, and are now fsynced.
     pub offset: i64,
-    cuts: u64,
+    truncations: u64,
     directory_changes: u64,
 }
 
 impl Flush {
-    /// All below is flushed once this has run.
+    /// The offset below which this flush makes all records durable.
     pub fn offset(&self) -> i64 {
-        self.covers.offset
+        self.result.offset
     }
 
-    /// Fsyncs files and directories.
+    /// Fsyncs the files, then the directories.
     ///
     /// # Errors
-    /// Of the disk. What is durable is unknown then, and trying again proves nothing: the log should be given up.
-    pub async fn run(self) -> io::Result<Flushed> {
+    /// If the disk fails. Durability is then unknown even if a retry succeeds, so the caller should take the log
+    /// offline.
+    pub async fn run(self) -> io::Result<FlushResult> {
         for file in &self.files {
             file.sync().await?;
         }
         for directory in &self.directories {
             self.disk.sync_dir(directory).await?;
         }
-        Ok(self.covers)
+        Ok(self.result)
     }
 }
 
 impl Log {
-    /// Whether a flush is due: by messages, by time, or because the directory or a rolled segment is not durable.
+    /// Whether a flush is due: by message count, by time, or because the directory or a rolled segment is not durable
+    /// yet.
     pub fn flush_due(&self, now_ms: i64) -> bool {
-        self.interval_is_over(now_ms) || self.active().base > self.recovery_point || self.directory_is_due()
+        self.flush_interval_reached(now_ms) || self.active().base > self.recovery_point || self.directory_needs_sync()
     }
 
-    /// Whether records wait for a flush to count (`flush.messages`, `flush.ms`). Any other flush goes on beside them.
-    pub fn interval_is_over(&self, now_ms: i64) -> bool {
+    /// Whether `flush.messages` or `flush.ms` is reached. Records then wait for the flush before they are replicated or
+    /// acknowledged. All other flushes run in the background.
+    pub fn flush_interval_reached(&self, now_ms: i64) -> bool {
         let messages = self.end_offset() - self.recovery_point.max(self.start_offset());
-        let waited = u64::try_from(now_ms.saturating_sub(self.last_flush_ms)).unwrap_or(0);
-        messages > 0 && (messages as u64 >= self.config.flush_messages || waited >= self.config.flush_ms)
+        let elapsed_ms = u64::try_from(now_ms.saturating_sub(self.last_flush_ms)).unwrap_or(0);
+        messages > 0 && (messages as u64 >= self.config.flush_messages || elapsed_ms >= self.config.flush_ms)
     }
 
-    /// How many ms ago the last flush was; none if there is nothing to flush.
-    pub fn unflushed_for(&self, now_ms: i64) -> Option<i64> {
-        let has_more = self.end_offset() > self.recovery_point.max(self.start_offset());
-        has_more.then(|| now_ms.saturating_sub(self.last_flush_ms))
+    /// The time since the last flush in ms, or `None` if there is nothing to flush.
+    pub fn ms_since_last_flush(&self, now_ms: i64) -> Option<i64> {
+        let has_unflushed = self.end_offset() > self.recovery_point.max(self.start_offset());
+        has_unflushed.then(|| now_ms.saturating_sub(self.last_flush_ms))
     }
 
-    /// Begins the flush that is due, if one is: of all, or, if only segments came or went, of all but the active one.
+    /// Starts a flush if one is due. It skips the active segment if the only reason is a roll or a deletion.
     pub fn begin_due_flush(&mut self, now_ms: i64) -> Option<Flush> {
-        if self.interval_is_over(now_ms) {
+        if self.flush_interval_reached(now_ms) {
             return Some(self.begin_flush());
         }
         let sealed = self.active().base;
-        let due = sealed > self.recovery_point || self.directory_is_due();
+        let due = sealed > self.recovery_point || self.directory_needs_sync();
         due.then(|| self.begin_flush_of(self.segments.len() - 1))
     }
 
-    /// Begins to flush everything up to the log end.
+    /// Starts a flush of everything up to the log end.
     pub fn begin_flush(&mut self) -> Flush {
         self.begin_flush_of(self.segments.len())
     }
 
-    /// Takes in a flush's result; returns the recovery point if it has moved. A flush that began before the log was
-    /// cut is void: it knows nothing of what replaced the bytes it saw.
-    pub fn flushed(&mut self, flushed: Flushed, now_ms: i64) -> Option<i64> {
-        if flushed.cuts != self.cuts {
+    /// Applies a flush's result, and returns the recovery point if it advanced. Ignores a flush that began before a
+    /// truncation, because it does not cover the records appended since.
+    pub fn finish_flush(&mut self, flushed: FlushResult, now_ms: i64) -> Option<i64> {
+        if flushed.truncations != self.truncations {
             return None;
         }
         self.directory_changes_synced = self.directory_changes_synced.max(flushed.directory_changes);
         self.ancestors_synced = true;
-        if self.start.change <= self.directory_changes_synced {
-            let swept = self.start.sweep(&self.disk, &self.directory);
-            // An error puts the log offline; the flush itself is done.
-            let _ = self.watch(swept);
+        if self.start.required_sync <= self.directory_changes_synced {
+            let deleted = self.start.delete_obsolete_files(&self.disk, &self.directory);
+            // A failed deletion takes the log offline, but the flush itself has succeeded.
+            let _ = self.offline_on_error(deleted);
         }
         self.last_flush_ms = now_ms;
-        assert!(flushed.offset <= self.end_offset(), "an uncut log holds all that was flushed");
+        assert!(flushed.offset <= self.end_offset(), "the flushed offset is beyond the log end");
         (flushed.offset > self.recovery_point).then(|| {
             self.recovery_point = flushed.offset;
             flushed.offset
         })
     }
 
-    /// After a move of the log start or a new segment, and at the start, unless the last shutdown was clean. An empty log that begins at
-    /// offset 0 waits for its first record.
-    fn directory_is_due(&self) -> bool {
-        self.end_offset() > 0 && self.start.change.max(self.active().created) > self.directory_changes_synced
+    /// Whether the directory needs an fsync: after the log start moved, after a roll, and after an unclean shutdown. An
+    /// empty log at offset 0 waits for its first record.
+    fn directory_needs_sync(&self) -> bool {
+        self.end_offset() > 0 && self.start.required_sync.max(self.active().created) > self.directory_changes_synced
     }
 
-    /// Begins to flush the first `count` segments, as far as they are not flushed yet.
+    /// Starts a flush of the unflushed segments among the first `count`.
     fn begin_flush_of(&mut self, count: usize) -> Flush {
         let offset = self.segments.get(count).map_or(self.end_offset(), |next| next.base).max(self.recovery_point);
         let mut files = Vec::new();
         for (index, segment) in self.segments.iter().enumerate() {
-            // A segment that ends at the recovery point may have been cut there, which fsync has not seen either.
+            // Include a segment that ends exactly at the recovery point: it may have been truncated there without an
+            // fsync.
             if segment.end < self.recovery_point {
                 continue;
             }
             files.extend((index < count).then(|| segment.file.clone()));
-            // The snapshot of the segment that begins where the flush ends lets retention delete the segments before.
+            // Retention may delete the flushed segments only once the next segment's producer snapshot is durable.
             files.extend(segment.snapshot.iter().filter(|_| segment.base <= offset).cloned());
         }
         let mut directories = Vec::new();
-        // A file that no directory names is lost with the power, however well it was synced (KAFKA-3968).
+        // A power loss removes even an fsynced file unless its directory entry is synced too (KAFKA-3968).
         if !self.config.flaws.no_dir_fsync {
             directories = self.unsynced_directories();
         }
-        let covers = Flushed { offset, cuts: self.cuts, directory_changes: self.directory_changes };
-        Flush { disk: self.disk.clone(), files, directories, covers }
+        let result = FlushResult { offset, truncations: self.truncations, directory_changes: self.directory_changes };
+        Flush { disk: self.disk.clone(), files, directories, result }
     }
 
-    /// The partition's directory if its entries have changed, and its ancestors until they are known to name it.
+    /// The directories to fsync: the partition's if its entries changed, and its ancestors until they have been synced
+    /// once.
     fn unsynced_directories(&self) -> Vec<String> {
         let mut directories = Vec::new();
         if self.directory_changes > self.directory_changes_synced {

@@ -1,13 +1,13 @@
-//! The sparse offset index of a segment: from an offset to a byte before which no wanted batch begins.
+//! Maps offsets to byte positions in a segment. The index is sparse, so a lookup gives the position from which to scan.
 
-/// An entry: the last offset of a batch, relative to the segment's base offset, and the byte where that batch begins.
+/// A batch's last offset, relative to the segment's base offset, and the batch's byte position.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct IndexEntry {
     offset: u32,
     position: u32,
 }
 
-/// A segment's index. It is only a shortcut: any of its entries may be missing.
+/// A segment's offset index. Lookups stay correct if entries are missing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OffsetIndex {
     base_offset: i64,
@@ -17,13 +17,13 @@ pub struct OffsetIndex {
 }
 
 impl OffsetIndex {
-    /// An empty index with an entry about every `interval` bytes.
+    /// Creates an empty index that adds an entry about every `interval` bytes.
     pub fn new(base_offset: i64, interval: u32) -> OffsetIndex {
         OffsetIndex { base_offset, interval, entries: Vec::new(), bytes_since_entry: 0 }
     }
 
-    /// Notes a batch at the segment's end; returns whether it got an entry.
-    pub fn note(&mut self, last_offset: i64, position: u32, bytes: u32) -> bool {
+    /// Records a batch appended to the segment. Returns whether an entry was added for it.
+    pub fn on_append(&mut self, last_offset: i64, position: u32, bytes: u32) -> bool {
         let is_due = self.bytes_since_entry > u64::from(self.interval);
         if is_due {
             let offset =
@@ -35,14 +35,14 @@ impl OffsetIndex {
         is_due
     }
 
-    /// A byte at which a batch begins, at or before the batch that holds `offset`.
+    /// Returns the position of a batch at or before the batch that contains `offset`.
     pub fn lookup(&self, offset: i64) -> u32 {
         let relative = offset.saturating_sub(self.base_offset);
         let after = sorted::partition_point_near_end(&self.entries, |entry| i64::from(entry.offset) <= relative);
         self.entries[..after].last().map_or(0, |entry| entry.position)
     }
 
-    /// The index file's content: relative offset and position, four bytes each, as in Kafka.
+    /// Encodes the `.index` file as Kafka does: relative offset and position, four bytes each.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(self.entries.len() * 8);
         for entry in &self.entries {
@@ -53,7 +53,7 @@ impl OffsetIndex {
     }
 }
 
-/// The positions in an index file's content; a torn entry at its end is left out.
+/// Decodes the positions in an `.index` file, ignoring a torn last entry.
 pub fn positions(file: &[u8]) -> impl Iterator<Item = u64> + '_ {
     file.chunks_exact(8).map(|entry| u64::from(u32::from_be_bytes([entry[4], entry[5], entry[6], entry[7]])))
 }
@@ -62,17 +62,17 @@ pub fn positions(file: &[u8]) -> impl Iterator<Item = u64> + '_ {
 mod tests {
     use super::*;
 
-    /// Batches of ten offsets and 100 bytes from offset 1000 on.
+    /// Indexes ten batches of ten offsets and 100 bytes each, starting at offset 1000.
     fn index(interval: u32) -> OffsetIndex {
         let mut index = OffsetIndex::new(1000, interval);
         for n in 0..10 {
-            index.note(1009 + i64::from(n) * 10, n * 100, 100);
+            index.on_append(1009 + i64::from(n) * 10, n * 100, 100);
         }
         index
     }
 
     #[test]
-    fn a_lookup_never_leads_past_the_batch() {
+    fn lookup_never_returns_a_position_past_the_batch() {
         for interval in [0, 50, 100, 250, 10_000] {
             let index = index(interval);
             for offset in 1000..1100 {

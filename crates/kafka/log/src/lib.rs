@@ -1,8 +1,8 @@
-//! One partition's log on a disk, as Kafka stores it.
+//! Stores one partition's log on disk, in Kafka's format.
 //!
-//! [`Log`] is a list of segments of raw record batches. Its decisions are plain structs that need no disk: [`EpochCache`]
-//! (where each leader epoch begins), [`ProducerStates`] (what was already appended), [`OffsetIndex`], [`TimeIndex`]. What is on the disk is
-//! the truth: opening a log rebuilds the rest from the batch headers.
+//! [`Log`] is a list of segments of raw record batches. Its logic is in plain structs that need no disk: [`EpochCache`]
+//! (the start offset of each leader epoch), [`ProducerStates`] (deduplication), [`OffsetIndex`] and [`TimeIndex`]. The
+//! segment files are authoritative: opening a log rebuilds everything else from the batch headers.
 
 mod append;
 mod batch;
@@ -10,6 +10,7 @@ mod batch_reader;
 pub mod checkpoint;
 mod clean;
 mod cleaner;
+mod compat;
 mod config;
 mod delete_records;
 mod epochs;
@@ -28,18 +29,20 @@ mod time_index;
 mod transactions;
 mod truncate;
 
-pub use append::Appended;
+pub use append::AppendOutcome;
 pub use batch::AppendedBatch;
-pub use clean::{Clean, CleanError, Cleaned, Rewritten};
-pub use cleaner::{Cleanable, OffsetMap};
+pub use clean::{CleanError, CleanedSegment, CleanerStats, CleaningJob};
+pub use cleaner::{CleanableRange, OffsetMap};
+#[allow(deprecated)]
+pub use compat::{Appended, Clean, Cleanable, Cleaned, Cut, Flushed, Rewritten, Verdict};
 pub use config::{LogConfig, LogFlaws, TimestampType};
 pub use epochs::{EpochCache, EpochEnd, EpochStart};
 pub use error::{AppendError, Discontinuity, LogError, ProducerError, ReadError};
-pub use flush::{Flush, Flushed};
+pub use flush::{Flush, FlushResult};
 pub use index::OffsetIndex;
 pub use log::Log;
-pub use producers::{ProducerState, ProducerStates, REMEMBERED_BATCHES, SequencedBatch, Verdict};
+pub use producers::{ProducerState, ProducerStates, REMEMBERED_BATCHES, SequenceCheck, SequencedBatch};
 pub use read::ReadBatches;
-pub use recovery::{Cut, Recovery};
+pub use recovery::{Recovery, Truncation};
 pub use time_index::TimeIndex;
 pub use transactions::EndedTransaction;

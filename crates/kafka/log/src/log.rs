@@ -1,4 +1,4 @@
-//! The log of one partition: its state, and what moves its bounds.
+//! Defines [`Log`], the counterpart of Kafka's `UnifiedLog`: its state, its offsets, and segment rolling.
 
 use host::Disk;
 
@@ -9,39 +9,40 @@ use crate::{
     checkpoint::{self, LEADER_EPOCH_CHECKPOINT},
 };
 
-/// One partition's log on a disk.
+/// One partition's log on disk.
 ///
-/// Every operation works on the page cache and returns at once; only [`crate::Flush`] waits. After a failed write the log
-/// is offline: it can be read, but refuses every further write (KAFKA-10778).
+/// Every operation works on the page cache and returns immediately; only [`crate::Flush`] waits. After a failed write
+/// the log is offline: it can be read, but rejects all further writes (KAFKA-10778).
 pub struct Log {
     pub(crate) disk: Disk,
     pub(crate) directory: String,
     pub(crate) config: LogConfig,
-    /// By base offset, without gaps; the last one is active. Never empty.
+    /// Sorted by base offset and contiguous. Never empty; the last one is the active segment.
     pub(crate) segments: Vec<Segment>,
     pub(crate) epochs: EpochCache,
     pub(crate) producers: ProducerStates,
     pub(crate) high_watermark: i64,
-    /// All below is on the disk, fsynced.
+    /// All records below this offset are fsynced.
     pub(crate) recovery_point: i64,
     pub(crate) last_flush_ms: i64,
-    /// How often the log was cut. A flush begun before a cut proves nothing about what was appended after it.
-    pub(crate) cuts: u64,
-    /// All below was in the last cleaning.
+    /// Counts truncations, so that a flush or a cleaning that began before one can be discarded.
+    pub(crate) truncations: u64,
+    /// The first offset that has not been cleaned.
     pub(crate) first_dirty: i64,
-    /// Base offset of the segment that cleaned records are being written for.
-    pub(crate) cleaning: Option<i64>,
-    /// How often files were created or deleted, and how many of these are fsynced.
+    /// Base offset of the `.swap` file that is waiting to replace its segments.
+    pub(crate) pending_swap: Option<i64>,
+    /// Counts file creations, renames and deletions. `directory_changes_synced` is the count at the last directory
+    /// fsync.
     pub(crate) directory_changes: u64,
     pub(crate) directory_changes_synced: u64,
-    /// Where the log starts, and what retention has not deleted yet.
+    /// The log start marker, and the files below it that are not deleted yet.
     pub(crate) start: LogStart,
-    /// Where a request has made the log start; its first segment may begin before.
+    /// The log start offset set by DeleteRecords. May be inside the first segment.
     pub(crate) deleted_before: i64,
-    /// Whether the directory itself is known to be in its parent after a power loss.
+    /// Whether the parent directories are fsynced, so that the partition directory survives a power loss.
     pub(crate) ancestors_synced: bool,
     pub(crate) offline: bool,
-    /// The leader's copy of a batch, on its way to the file.
+    /// Reusable buffer in which the leader sets a batch's offset and epoch before the write.
     pub(crate) scratch: Vec<u8>,
     pub(crate) recovery: Recovery,
 }
@@ -52,22 +53,22 @@ impl Log {
         &self.directory
     }
 
-    /// The settings.
+    /// The current settings.
     pub fn config(&self) -> &LogConfig {
         &self.config
     }
 
-    /// Changes the settings, from the next append on.
+    /// Replaces the settings, effective from the next append.
     pub fn set_config(&mut self, config: LogConfig) {
         self.config = config;
     }
 
-    /// What opening the log found and did.
+    /// The report of the recovery that ran in [`Log::open`].
     pub fn recovery(&self) -> &Recovery {
         &self.recovery
     }
 
-    /// Offset of the first record.
+    /// Log start offset: the lowest offset that can be read.
     #[inline]
     pub fn start_offset(&self) -> i64 {
         self.segments[0].base.max(self.deleted_before)
@@ -79,12 +80,12 @@ impl Log {
         self.active().end
     }
 
-    /// The high watermark: all below is committed, as far as this replica knows.
+    /// The offset below which this replica knows all records to be committed.
     pub fn high_watermark(&self) -> i64 {
         self.high_watermark
     }
 
-    /// All below is fsynced.
+    /// The offset below which all records are fsynced.
     pub fn recovery_point(&self) -> i64 {
         self.recovery_point
     }
@@ -94,22 +95,22 @@ impl Log {
         self.segments.iter().map(|segment| segment.size).sum()
     }
 
-    /// How many segments there are.
+    /// Number of segments, including the active one.
     pub fn segment_count(&self) -> usize {
         self.segments.len()
     }
 
-    /// Whether a failed write has put an end to all writing.
+    /// Whether the log rejects writes because an earlier write failed.
     pub fn is_offline(&self) -> bool {
         self.offline
     }
 
-    /// The newest leader epoch, with or without records.
+    /// The latest leader epoch, even if it has no records.
     pub fn latest_epoch(&self) -> Option<i32> {
         self.epochs.latest()
     }
 
-    /// Where the leader epochs begin.
+    /// The leader epoch cache.
     pub fn epochs(&self) -> &EpochCache {
         &self.epochs
     }
@@ -119,15 +120,15 @@ impl Log {
         &self.producers
     }
 
-    /// The answer to OffsetForLeaderEpoch: the largest epoch not above `epoch`, and where it ends (KIP-279).
+    /// Looks up the largest epoch not above `epoch` and its end offset, for OffsetForLeaderEpoch (KIP-279).
     pub fn epoch_end(&self, epoch: i32) -> EpochEnd {
         self.epochs.end_of(epoch, self.end_offset())
     }
 
-    /// Notes at an election that `epoch` begins at the log end, before any record of it exists (KAFKA-7415).
+    /// Records that a new leader's `epoch` starts at the log end, before it has any records (KAFKA-7415).
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn start_epoch(&mut self, epoch: i32) -> Result<(), LogError> {
         self.check_online()?;
         if self.epochs.assign(epoch, self.end_offset()) {
@@ -136,37 +137,38 @@ impl Log {
         Ok(())
     }
 
-    /// Moves the high watermark, as far as the log reaches; returns whether it moved.
+    /// Sets the high watermark, clamped to the log's start and end offsets. Returns whether it changed.
     pub fn set_high_watermark(&mut self, high_watermark: i64) -> bool {
         let before = self.high_watermark;
         self.high_watermark = high_watermark.clamp(self.start_offset(), self.end_offset());
-        self.producers.transactions.settle(self.high_watermark);
+        self.producers.transactions.on_high_watermark(self.high_watermark);
         self.high_watermark != before
     }
 
-    /// Forgets producers that have been idle for `producer.id.expiration.ms`.
+    /// Removes producers that have been idle for `producer.id.expiration.ms`.
     pub fn expire_producers(&mut self, now_ms: i64) {
         self.producers.expire(now_ms, self.config.producer_id_expiration_ms);
     }
 
-    /// Writes what is still only in memory, before a controlled shutdown flushes and ends the log.
+    /// Writes the active segment's index files. Call it before the final flush of a controlled shutdown.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn close(&mut self) -> Result<(), LogError> {
         self.check_online()?;
         let written = self.write_index();
         self.directory_changes += 1;
-        self.watch(written)
+        self.offline_on_error(written)
     }
 
-    /// Writes the active segment's index files if they are older than its last batch, for those who look into the folder of a running broker.
+    /// Rewrites the active segment's index files if they are stale, for tools that inspect a running broker's
+    /// directory.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn refresh_index(&mut self) -> Result<(), LogError> {
         self.check_online()?;
-        if self.active().has_old_index() { self.write_index() } else { Ok(()) }
+        if self.active().has_stale_index() { self.write_index() } else { Ok(()) }
     }
 
     fn write_index(&mut self) -> Result<(), LogError> {
@@ -182,7 +184,7 @@ impl Log {
         self.segments.last_mut().expect("a log has an active segment")
     }
 
-    /// The index of the segment that holds `offset`, which is in the log or its end.
+    /// The index of the segment that contains `offset`, which must be in the log or at its end.
     pub(crate) fn segment_of(&self, offset: i64) -> usize {
         self.segments.partition_point(|segment| segment.base <= offset).saturating_sub(1)
     }
@@ -191,16 +193,16 @@ impl Log {
         if self.offline { Err(LogError::Offline) } else { Ok(()) }
     }
 
-    /// Passes on the result of a write; a failed one puts the log offline.
-    pub(crate) fn watch<T, E>(&mut self, written: Result<T, E>) -> Result<T, E> {
+    /// Returns a write's result, and takes the log offline if the write failed.
+    pub(crate) fn offline_on_error<T, E>(&mut self, written: Result<T, E>) -> Result<T, E> {
         self.offline |= written.is_err();
         written
     }
 
-    /// Seals the active segment and begins the next.
+    /// Seals the active segment and starts a new one.
     pub(crate) fn roll(&mut self) -> Result<(), LogError> {
         let rolled = self.try_roll();
-        self.watch(rolled)
+        self.offline_on_error(rolled)
     }
 
     fn try_roll(&mut self) -> Result<(), LogError> {
@@ -214,14 +216,14 @@ impl Log {
         Ok(())
     }
 
-    /// Writes the epoch cache to its checkpoint, in the page cache: recovery rebuilds it from the log.
+    /// Writes the leader epoch checkpoint without an fsync, because recovery rebuilds it from the log.
     pub(crate) fn write_epochs(&mut self) -> Result<(), LogError> {
         let path = format!("{}/{LEADER_EPOCH_CHECKPOINT}", self.directory);
         let temporary = format!("{path}.tmp");
         let bytes = checkpoint::encode_epochs(self.epochs.entries());
-        let written = segment::replace(&self.disk, &temporary, &bytes)
+        let written = segment::overwrite(&self.disk, &temporary, &bytes)
             .and_then(|_| self.disk.rename(&temporary, &path).map_err(LogError::at(&path)));
         self.directory_changes += 1;
-        self.watch(written)
+        self.offline_on_error(written)
     }
 }

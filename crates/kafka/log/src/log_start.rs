@@ -1,67 +1,66 @@
-//! Where the log starts, in a way that a power loss cannot blur.
+//! Stores the log start offset safely against power loss, and deletes segments for retention.
 //!
-//! Without it, a directory whose first segment begins at 31 tells two stories: retention deleted what was before, or the
-//! power failed before the directory was synced, and only a later segment's entry made it to the disk. So the log start is
-//! the name of an empty file (a name is there or not, but never torn; of several, the highest counts), and what lies below it
-//! is deleted only after a flush has made the name durable.
+//! If the first segment starts at 31, either retention deleted the earlier ones, or a power loss removed their unsynced
+//! directory entries. To distinguish these cases, the log start offset is the name of an empty `.start` file. A name
+//! cannot be torn, and the highest one counts. Segments below it are deleted only after a flush has made the name
+//! durable.
 
 use host::{Disk, Open};
 
 use crate::segment::{self, Segment, path};
 use crate::{Log, LogError};
 
-/// What a partition's directory holds.
+/// The segments and the log start found in a partition's directory.
 pub(crate) struct Listing {
-    /// Base offsets of the log's segments, rising.
+    /// Base offsets of the log's segments, in ascending order.
     pub segments: Vec<i64>,
-    /// Where the log starts, and what is to be deleted.
     pub start: LogStart,
 }
 
-/// The log start, and what lies below it.
+/// The log start marker, and the obsolete files below it.
 pub(crate) struct LogStart {
-    /// The log start offset.
+    /// The offset in the current marker's name, or 0 without a marker.
     pub offset: i64,
-    /// Base offsets of segments whose files are to be deleted.
-    pub doomed: Vec<i64>,
-    /// The other markers.
-    outdated: Vec<i64>,
-    /// The directory change that a flush must have made durable before anything is deleted.
-    pub change: u64,
+    /// Base offsets of the segments below the log start.
+    pub obsolete_segments: Vec<i64>,
+    /// Offsets of superseded `.start` files.
+    obsolete_markers: Vec<i64>,
+    /// The value that `Log::directory_changes_synced` must reach before any file is deleted.
+    pub required_sync: u64,
 }
 
 impl LogStart {
-    /// Deletes what lies below the log start.
-    pub fn sweep(&mut self, disk: &Disk, directory: &str) -> Result<(), LogError> {
-        for base in self.doomed.drain(..) {
+    /// Deletes the segments and markers below the log start.
+    pub fn delete_obsolete_files(&mut self, disk: &Disk, directory: &str) -> Result<(), LogError> {
+        for base in self.obsolete_segments.drain(..) {
             segment::delete_files(disk, directory, base)?;
         }
-        for offset in self.outdated.drain(..) {
+        for offset in self.obsolete_markers.drain(..) {
             delete_marker(disk, directory, offset)?;
         }
         Ok(())
     }
 
-    /// Moves the log start up. The marker of the old one stays until the new one is durable.
-    pub fn advance(&mut self, disk: &Disk, directory: &str, offset: i64, change: u64) -> Result<(), LogError> {
-        assert!(offset > self.offset, "the log start only rises, but for a log that starts anew");
+    /// Advances the log start. The old marker is kept until the new one is durable.
+    pub fn advance(&mut self, disk: &Disk, directory: &str, offset: i64, required_sync: u64) -> Result<(), LogError> {
+        assert!(offset > self.offset, "the log start offset must increase");
         if self.offset > 0 {
-            self.outdated.push(self.offset);
+            self.obsolete_markers.push(self.offset);
         }
         self.offset = offset;
-        self.change = change;
+        self.required_sync = required_sync;
         let marker = path(directory, offset, "start");
         disk.open(&marker, Open::Create).map_err(LogError::at(&marker)).map(drop)
     }
 
-    /// Sets the log start, up or down, for a log of which nothing is kept.
-    pub fn reset(&mut self, disk: &Disk, directory: &str, offset: i64, change: u64) -> Result<(), LogError> {
-        self.sweep(disk, directory)?;
+    /// Moves the log start in either direction, after a full truncation.
+    pub fn reset(&mut self, disk: &Disk, directory: &str, offset: i64, required_sync: u64) -> Result<(), LogError> {
+        self.delete_obsolete_files(disk, directory)?;
         if self.offset > 0 {
             delete_marker(disk, directory, self.offset)?;
         }
         self.offset = 0;
-        if offset > 0 { self.advance(disk, directory, offset, change) } else { Ok(()) }
+        if offset > 0 { self.advance(disk, directory, offset, required_sync) } else { Ok(()) }
     }
 }
 
@@ -71,7 +70,6 @@ fn delete_marker(disk: &Disk, directory: &str, offset: i64) -> Result<(), LogErr
 }
 
 impl Listing {
-    /// Lists the directory.
     pub fn read(disk: &Disk, directory: &str) -> Result<Listing, LogError> {
         let entries = disk.list(directory).map_err(LogError::at(directory))?;
         let numbered = |suffix| {
@@ -80,15 +78,16 @@ impl Listing {
             offsets.sort_unstable();
             offsets
         };
-        let mut outdated = numbered("start");
-        let offset = outdated.pop().unwrap_or(0);
-        let (doomed, segments) = numbered("log").into_iter().partition(|base| *base < offset);
-        Ok(Listing { segments, start: LogStart { offset, doomed, outdated, change: 1 } })
+        let mut obsolete_markers = numbered("start");
+        let offset = obsolete_markers.pop().unwrap_or(0);
+        let (obsolete_segments, segments) = numbered("log").into_iter().partition(|base| *base < offset);
+        Ok(Listing { segments, start: LogStart { offset, obsolete_segments, obsolete_markers, required_sync: 1 } })
     }
 }
 
 impl Log {
-    /// Where the first segment begins once the oldest are gone, as many as leave at least `bytes` of the log (`retention.bytes`).
+    /// The first segment's base offset after deleting as many old segments as leave at least `bytes`
+    /// (`retention.bytes`).
     pub fn offset_for_size(&self, bytes: u64) -> i64 {
         let mut surplus = self.size().saturating_sub(bytes);
         let mut offset = self.segments[0].base;
@@ -99,53 +98,54 @@ impl Log {
         offset
     }
 
-    /// Where the first segment begins once the oldest are gone, as far as all their records are older than `oldest_kept` (`retention.ms`).
-    /// What has no timestamp is as old as what follows it.
+    /// The first segment's base offset after deleting the leading segments whose records are all older than
+    /// `oldest_kept` (`retention.ms`). A segment without timestamps expires only together with a later one.
     pub fn offset_for_age(&self, oldest_kept: i64) -> i64 {
         let old = self.segments.iter().take_while(|segment| segment.max_timestamp < oldest_kept);
         old.filter(|segment| segment.max_timestamp >= 0).last().map_or(self.segments[0].base, |segment| segment.end)
     }
 
-    /// Where the log begins once all segments are gone that hold only offsets below `offset`: a follower's need not end where the leader's do.
+    /// The log start offset after deleting the segments that are entirely below `offset`. A follower's segment
+    /// boundaries may differ from its leader's.
     pub fn offset_for_start(&self, offset: i64) -> i64 {
-        let gone = self.segments.iter().take_while(|segment| segment.size > 0 && segment.end <= offset);
-        gone.last().map_or(self.start_offset(), |segment| segment.end)
+        let deletable = self.segments.iter().take_while(|segment| segment.size > 0 && segment.end <= offset);
+        deletable.last().map_or(self.start_offset(), |segment| segment.end)
     }
 
-    /// Whether the first segment holds only offsets below `offset`, and is not the active one.
+    /// Whether the first segment is sealed and entirely below `offset`.
     pub fn has_segment_before(&self, offset: i64) -> bool {
         self.segments.len() > 1 && self.segments[0].end <= offset
     }
 
-    /// Begins a new segment if the active one holds records: retention takes whole segments, and never the active one.
+    /// Rolls the active segment unless it is empty, so that retention can delete its records.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn seal(&mut self) -> Result<(), LogError> {
         self.check_online()?;
         if self.active().base < self.end_offset() { self.roll() } else { Ok(()) }
     }
 
-    /// Lets retention delete all segments that hold only offsets below `offset`; returns the log start offset, which moves at
-    /// once, while the files go with the next flush.
+    /// Deletes the segments that are entirely below `offset`, and returns the log start offset. The offset moves
+    /// immediately; the files are deleted after the next flush.
     ///
-    /// What is not committed stays (KAFKA-5634), what is not flushed, and the active segment. The segment that the log is to
-    /// start with must have been flushed once with its snapshot, which tells of the producers before.
+    /// Keeps uncommitted records (KAFKA-5634), unflushed records and the active segment. A segment becomes the first
+    /// only after its producer snapshot has been flushed.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn delete_segments_before(&mut self, offset: i64) -> Result<i64, LogError> {
         self.check_online()?;
         let bound = offset.min(self.high_watermark).min(self.recovery_point);
-        let may_go = |pair: &&[Segment]| pair[0].end <= bound && pair[1].created <= self.directory_changes_synced;
-        let count = self.segments.windows(2).take_while(may_go).count();
+        let is_deletable = |pair: &&[Segment]| pair[0].end <= bound && pair[1].created <= self.directory_changes_synced;
+        let count = self.segments.windows(2).take_while(is_deletable).count();
         if count > 0 {
-            self.start.doomed.extend(self.segments.drain(..count).map(|segment| segment.base));
+            self.start.obsolete_segments.extend(self.segments.drain(..count).map(|segment| segment.base));
             self.directory_changes += 1;
             let base = self.segments[0].base;
             let moved = self.start.advance(&self.disk, &self.directory, base, self.directory_changes);
-            self.watch(moved)?;
-            self.producers.transactions.forget_before(base);
+            self.offline_on_error(moved)?;
+            self.producers.transactions.truncate_from_start(base);
             if self.epochs.truncate_from_start(self.start_offset()) {
                 self.write_epochs()?;
             }

@@ -1,4 +1,4 @@
-//! What the log remembers of idempotent producers, so that a retry is not appended twice (KIP-98).
+//! Tracks idempotent producers so that a retry is not appended twice (KIP-98), like Kafka's `ProducerStateManager`.
 
 use std::collections::BTreeMap;
 
@@ -7,30 +7,30 @@ use wire::batch::{MarkerKind, increment_sequence};
 use crate::transactions::Transactions;
 use crate::{AppendedBatch, LogFlaws, ProducerError};
 
-/// How many of a producer's last batches are remembered: as many as a client may have in flight (KAFKA-5494).
+/// Number of batches retained per producer: as many as a client may have in flight (KAFKA-5494).
 pub const REMEMBERED_BATCHES: usize = 5;
 
-/// Where a batch of a producer is.
+/// The sequence numbers and offsets of a producer's batch, kept to detect retries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct SequencedBatch {
-    /// Sequence number of its first record.
+    /// Sequence number of the first record.
     pub first_sequence: i32,
-    /// Sequence number of its last record.
+    /// Sequence number of the last record.
     pub last_sequence: i32,
-    /// Offset of its first record.
+    /// Offset of the first record.
     pub base_offset: i64,
-    /// Offset of its last record.
+    /// Offset of the last record.
     pub last_offset: i64,
-    /// Its largest timestamp, in ms.
+    /// The largest timestamp, in ms.
     pub timestamp: i64,
 }
 
-/// One producer's state.
+/// One producer's epoch and most recent batches.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProducerState {
     /// The producer's epoch.
     pub epoch: i16,
-    /// Largest timestamp of its newest batch or marker, in ms; from here it expires.
+    /// Largest timestamp of the producer's latest batch or marker, in ms. Expiration is measured from it.
     pub last_timestamp: i64,
     count: u8,
     batches: [SequencedBatch; REMEMBERED_BATCHES],
@@ -41,7 +41,7 @@ impl ProducerState {
         ProducerState { epoch, last_timestamp, count: 0, batches: Default::default() }
     }
 
-    /// Its last batches in this epoch, oldest first.
+    /// The retained batches of the current epoch, oldest first.
     pub fn batches(&self) -> &[SequencedBatch] {
         &self.batches[..usize::from(self.count)]
     }
@@ -51,7 +51,7 @@ impl ProducerState {
         self.batches().last().map_or(-1, |batch| batch.last_sequence)
     }
 
-    pub(crate) fn remember(&mut self, batch: SequencedBatch) {
+    pub(crate) fn add_batch(&mut self, batch: SequencedBatch) {
         if usize::from(self.count) == REMEMBERED_BATCHES {
             self.batches.rotate_left(1);
         } else {
@@ -61,16 +61,16 @@ impl ProducerState {
     }
 }
 
-/// What a leader does with an idempotent producer's batch.
+/// The result of checking an idempotent producer's batch on the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Verdict {
-    /// It is new: append it.
+pub enum SequenceCheck {
+    /// The batch is new and should be appended.
     Append,
-    /// It is in the log already: answer with where it is.
+    /// The batch repeats this earlier one, whose offsets go into the response.
     Duplicate(SequencedBatch),
 }
 
-/// The state of all producers of a partition, as their batches in the log left it.
+/// The state of all producers of a partition, derived from their batches in the log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ProducerStates {
     producers: BTreeMap<i64, ProducerState>,
@@ -83,7 +83,7 @@ impl ProducerStates {
         self.producers.get(&producer_id)
     }
 
-    /// All producers by id.
+    /// Iterates over the producers in order of id.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (i64, &ProducerState)> {
         self.producers.iter().map(|(id, state)| (*id, state))
     }
@@ -92,13 +92,13 @@ impl ProducerStates {
         self.producers.insert(producer_id, state);
     }
 
-    /// Judges a batch that a client sent to the leader. A producer that nothing is known of may begin with any sequence
-    /// number: what it wrote may have been deleted or have expired.
+    /// Checks the epoch and sequence of a batch that a client sent to the leader. An unknown producer may start at any
+    /// sequence number, because its earlier batches may have been deleted or its state may have expired.
     ///
     /// # Errors
-    /// If the epoch is fenced, or the batch neither continues the sequence nor repeats a remembered batch.
-    pub fn check(&self, batch: &AppendedBatch) -> Result<Verdict, ProducerError> {
-        let Some(state) = self.producers.get(&batch.producer_id) else { return Ok(Verdict::Append) };
+    /// If the epoch is fenced, or the batch neither continues the sequence nor repeats a retained batch.
+    pub fn check(&self, batch: &AppendedBatch) -> Result<SequenceCheck, ProducerError> {
+        let Some(state) = self.producers.get(&batch.producer_id) else { return Ok(SequenceCheck::Append) };
         let AppendedBatch { producer_id, producer_epoch, sequence, .. } = *batch;
         if producer_epoch < state.epoch {
             let (current, found) = (state.epoch, producer_epoch);
@@ -109,20 +109,20 @@ impl ProducerStates {
             let repeated =
                 |old: &&SequencedBatch| old.first_sequence == sequence && old.last_sequence == batch.last_sequence();
             if let Some(old) = state.batches().iter().find(repeated) {
-                return Ok(Verdict::Duplicate(*old));
+                return Ok(SequenceCheck::Duplicate(*old));
             }
             last = state.last_sequence();
         }
-        // A new epoch begins at 0, as does an epoch that only a marker has brought.
+        // Sequences start at 0 in a new epoch, including one that a marker introduced.
         let expected = if last == -1 { 0 } else { increment_sequence(last, 1) };
         if sequence == expected {
-            Ok(Verdict::Append)
+            Ok(SequenceCheck::Append)
         } else {
             Err(ProducerError::OutOfOrderSequence { producer_id, last, found: sequence })
         }
     }
 
-    /// Takes in a batch of the log, unjudged: the leader judged it, and a follower or a replay believes the log.
+    /// Updates the state for a batch in the log, without validation: the leader has already checked it.
     pub fn apply(&mut self, batch: &AppendedBatch) {
         if batch.producer_id < 0 {
             return;
@@ -135,10 +135,10 @@ impl ProducerStates {
         if state.epoch != producer_epoch {
             *state = ProducerState::new(producer_epoch, max_timestamp);
         }
-        // A marker counts as life too (KAFKA-9144).
+        // Markers also postpone the producer's expiration (KAFKA-9144).
         state.last_timestamp = max_timestamp;
         if batch.is_sequenced() && batch.sequence >= 0 {
-            state.remember(SequencedBatch {
+            state.add_batch(SequencedBatch {
                 first_sequence: batch.sequence,
                 last_sequence: batch.last_sequence(),
                 base_offset: batch.base_offset,
@@ -149,8 +149,9 @@ impl ProducerStates {
         self.transactions.apply(batch);
     }
 
-    /// The flaws of markers: something of a producer stays as it was before one.
-    pub(crate) fn overlook_marker(
+    /// Applies the flaws `markers_are_no_life` and `sequences_outlive_aborts` by restoring state from before the
+    /// marker.
+    pub(crate) fn apply_marker_flaws(
         &mut self,
         producer_id: i64,
         before: &ProducerState,
@@ -166,30 +167,30 @@ impl ProducerStates {
         }
     }
 
-    /// Forgets producers whose newest batch is `expiration_ms` or more before `now_ms`, except those with an open transaction.
+    /// Removes producers whose latest batch is at least `expiration_ms` old, unless they have an open transaction.
     pub fn expire(&mut self, now_ms: i64, expiration_ms: i64) {
         let transactions = &mut self.transactions;
         self.producers.retain(|id, state| {
-            let stays = now_ms.saturating_sub(state.last_timestamp) < expiration_ms || transactions.is_open(*id);
-            if !stays {
-                transactions.forget(*id);
+            let is_retained = now_ms.saturating_sub(state.last_timestamp) < expiration_ms || transactions.is_open(*id);
+            if !is_retained {
+                transactions.remove_producer(*id);
             }
-            stays
+            is_retained
         });
     }
 
-    /// What is left of the producers when a log is opened: as Kafka's snapshots, this keeps the last batch of each alone. A retry of an
-    /// earlier one is out of order then.
+    /// Drops all but each producer's last batch when a log is opened, because Kafka's snapshots store only that one. A
+    /// retry of an earlier batch is then out of order.
     pub(crate) fn keep_last_batches(&mut self) {
         for state in self.producers.values_mut() {
             if let Some(last) = state.batches().last().copied() {
                 (state.count, state.batches) = (0, Default::default());
-                state.remember(last);
+                state.add_batch(last);
             }
         }
     }
 
-    /// Forgets all.
+    /// Removes all producers and transactions.
     pub fn clear(&mut self) {
         *self = ProducerStates::default();
     }
@@ -223,8 +224,8 @@ mod tests {
         AppendedBatch { control: true, transactional: true, ..batch(epoch, -1, 1, 500) }
     }
 
-    /// After these (epoch, sequence, records), the verdict on another.
-    fn check(written: &[(i16, i32, i32)], then: (i16, i32, i32)) -> Result<Verdict, ProducerError> {
+    /// Applies the `written` batches and checks `then`. Each tuple is (epoch, sequence, records).
+    fn check(written: &[(i16, i32, i32)], then: (i16, i32, i32)) -> Result<SequenceCheck, ProducerError> {
         let mut producers = ProducerStates::default();
         let mut offset = 0;
         for (epoch, sequence, records) in written {
@@ -234,30 +235,30 @@ mod tests {
         producers.check(&batch(then.0, then.1, then.2, offset))
     }
 
-    fn out_of_order(last: i32, found: i32) -> Result<Verdict, ProducerError> {
+    fn out_of_order(last: i32, found: i32) -> Result<SequenceCheck, ProducerError> {
         Err(ProducerError::OutOfOrderSequence { producer_id: PRODUCER, last, found })
     }
 
-    fn base_of(verdict: Result<Verdict, ProducerError>) -> i64 {
-        match verdict {
-            Ok(Verdict::Duplicate(old)) => old.base_offset,
-            other => panic!("no duplicate: {other:?}"),
+    fn base_of(result: Result<SequenceCheck, ProducerError>) -> i64 {
+        match result {
+            Ok(SequenceCheck::Duplicate(old)) => old.base_offset,
+            other => panic!("expected a duplicate: {other:?}"),
         }
     }
 
     #[test]
     fn a_batch_must_continue_the_sequence() {
-        assert_eq!(check(&[(0, 0, 10)], (0, 10, 5)), Ok(Verdict::Append));
+        assert_eq!(check(&[(0, 0, 10)], (0, 10, 5)), Ok(SequenceCheck::Append));
         assert_eq!(check(&[(0, 0, 10)], (0, 11, 5)), out_of_order(9, 11));
     }
 
     #[test]
-    fn a_producer_that_nothing_is_known_of_may_begin_anywhere() {
-        assert_eq!(check(&[], (3, 77, 1)), Ok(Verdict::Append));
+    fn an_unknown_producer_may_start_at_any_sequence() {
+        assert_eq!(check(&[], (3, 77, 1)), Ok(SequenceCheck::Append));
     }
 
     #[test]
-    fn each_of_the_last_five_batches_is_recognised_and_answered_with_its_offset() {
+    fn a_retry_of_any_of_the_last_five_batches_is_a_duplicate() {
         let written: Vec<_> = (0..7).map(|n| (0, n * 10, 10)).collect();
         for n in 2..7 {
             assert_eq!(base_of(check(&written, (0, n * 10, 10))), i64::from(n * 10));
@@ -266,34 +267,34 @@ mod tests {
     }
 
     #[test]
-    fn a_start_leaves_the_last_batch_of_each_producer() {
+    fn only_the_last_batch_is_deduplicated_after_a_restart() {
         let mut producers = ProducerStates::default();
         (0..3).for_each(|n| producers.apply(&batch(0, n * 10, 10, i64::from(n) * 10)));
         producers.keep_last_batches();
         assert_eq!(producers.check(&batch(0, 10, 10, 30)), out_of_order(29, 10));
         assert_eq!(base_of(producers.check(&batch(0, 20, 10, 30))), 20);
-        assert_eq!(producers.check(&batch(0, 30, 10, 30)), Ok(Verdict::Append));
+        assert_eq!(producers.check(&batch(0, 30, 10, 30)), Ok(SequenceCheck::Append));
     }
 
     #[test]
-    fn half_a_known_batch_is_no_duplicate() {
+    fn a_partial_retry_is_out_of_order() {
         assert_eq!(check(&[(0, 0, 10)], (0, 0, 5)), out_of_order(9, 0));
     }
 
     #[test]
     fn sequences_wrap_from_the_largest_number_to_zero() {
-        assert_eq!(check(&[(0, i32::MAX, 1)], (0, 0, 4)), Ok(Verdict::Append));
-        assert_eq!(check(&[(0, i32::MAX - 1, 4)], (0, 2, 4)), Ok(Verdict::Append));
+        assert_eq!(check(&[(0, i32::MAX, 1)], (0, 0, 4)), Ok(SequenceCheck::Append));
+        assert_eq!(check(&[(0, i32::MAX - 1, 4)], (0, 2, 4)), Ok(SequenceCheck::Append));
         assert_eq!(base_of(check(&[(0, i32::MAX - 1, 4), (0, 2, 4)], (0, i32::MAX - 1, 4))), 0);
     }
 
     #[test]
     fn a_new_epoch_begins_at_zero_and_fences_the_old() {
-        assert_eq!(check(&[(0, 0, 10)], (1, 0, 1)), Ok(Verdict::Append));
+        assert_eq!(check(&[(0, 0, 10)], (1, 0, 1)), Ok(SequenceCheck::Append));
         assert_eq!(check(&[(0, 0, 10)], (1, 10, 1)), out_of_order(-1, 10));
         let fenced = ProducerError::InvalidProducerEpoch { producer_id: PRODUCER, current: 1, found: 0 };
         assert_eq!(check(&[(0, 0, 10), (1, 0, 1)], (0, 10, 1)), Err(fenced));
-        // A batch of the old epoch is not recognised in the new one.
+        // A batch of the old epoch is not a duplicate in the new epoch.
         assert_eq!(check(&[(0, 0, 10), (1, 0, 1)], (1, 0, 10)), out_of_order(0, 0));
     }
 
@@ -303,7 +304,7 @@ mod tests {
         producers.apply(&batch(0, 0, 10, 0));
         producers.apply(&marker(1));
         assert!(producers.check(&batch(0, 10, 1, 501)).is_err());
-        assert_eq!(producers.check(&batch(1, 0, 1, 501)), Ok(Verdict::Append));
+        assert_eq!(producers.check(&batch(1, 0, 1, 501)), Ok(SequenceCheck::Append));
         assert!(producers.check(&batch(1, 5, 1, 501)).is_err());
     }
 
@@ -312,21 +313,21 @@ mod tests {
         let mut producers = ProducerStates::default();
         producers.apply(&batch(0, 0, 10, 0));
         producers.apply(&marker(0));
-        assert_eq!(producers.check(&batch(0, 10, 1, 501)), Ok(Verdict::Append));
+        assert_eq!(producers.check(&batch(0, 10, 1, 501)), Ok(SequenceCheck::Append));
     }
 
     #[test]
-    fn an_idle_producer_expires_and_may_then_begin_anywhere() {
+    fn an_idle_producer_expires_and_may_then_start_at_any_sequence() {
         let mut producers = ProducerStates::default();
         producers.apply(&batch(0, 0, 10, 0));
         producers.expire(1000 + 99, 100);
         assert!(producers.check(&batch(0, 5, 1, 10)).is_err());
         producers.expire(1000 + 100, 100);
-        assert_eq!(producers.check(&batch(0, 5, 1, 10)), Ok(Verdict::Append));
+        assert_eq!(producers.check(&batch(0, 5, 1, 10)), Ok(SequenceCheck::Append));
     }
 
     #[test]
-    fn batches_without_a_producer_leave_no_trace() {
+    fn batches_without_a_producer_id_add_no_state() {
         let mut producers = ProducerStates::default();
         producers.apply(&AppendedBatch { producer_id: -1, sequence: -1, ..batch(-1, -1, 10, 0) });
         assert_eq!(producers, ProducerStates::default());

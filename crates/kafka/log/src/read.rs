@@ -1,4 +1,4 @@
-//! Reading: whole batches as raw bytes, and the offset for a timestamp.
+//! Reads whole batches as raw bytes, and looks up offsets by timestamp.
 
 use bytes::Bytes;
 use wire::batch::{self, BatchHeader};
@@ -6,21 +6,21 @@ use wire::batch::{self, BatchHeader};
 use crate::segment::Segment;
 use crate::{AppendedBatch, Log, ReadError};
 
-/// What a read returns.
+/// The batches returned by [`Log::read`].
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ReadBatches {
-    /// Whole batches one after the other. The first may begin before the offset asked for.
+    /// Concatenated whole batches. The first may start before the requested offset.
     pub bytes: Bytes,
-    /// What they are.
+    /// The metadata of each batch in `bytes`.
     pub batches: Vec<AppendedBatch>,
 }
 
 impl Log {
-    /// Reads batches from the one that holds `from` on: none that ends at or after `up_to`, and at most `max_bytes`,
-    /// unless `at_least_one` is set and the first is larger. One read returns batches of one segment.
+    /// Reads batches from one segment, starting with the batch that contains `from` and stopping before any batch that
+    /// reaches `up_to`. Returns at most `max_bytes`, unless `at_least_one` is set and the first batch is larger.
     ///
     /// # Errors
-    /// If `from` is below the log start or above the log end, or the disk does not return what was written.
+    /// If `from` is below the log start or above the log end, the segment is corrupt, or the disk fails.
     pub fn read(&self, from: i64, max_bytes: usize, up_to: i64, at_least_one: bool) -> Result<ReadBatches, ReadError> {
         let (start, end) = (self.start_offset(), self.end_offset());
         if from < start || from > end {
@@ -32,11 +32,11 @@ impl Log {
         self.segments[self.segment_of(from)].read(from, max_bytes, up_to, at_least_one)
     }
 
-    /// The first record (its offset and timestamp, in ms) whose timestamp is `timestamp` or later. The caller decides
-    /// whether its client may see that offset already.
+    /// Returns the offset and timestamp (ms) of the first record at or after `timestamp`. The caller decides whether
+    /// the offset is visible to its client yet.
     ///
     /// # Errors
-    /// If the disk does not return what was written.
+    /// If a segment is corrupt or the disk fails.
     pub fn offset_for_timestamp(&self, timestamp: i64) -> Result<Option<(i64, i64)>, ReadError> {
         for segment in self.segments.iter().filter(|segment| segment.max_timestamp >= timestamp) {
             if let Some(found) = segment.offset_for_timestamp(timestamp)? {
@@ -46,10 +46,11 @@ impl Log {
         Ok(None)
     }
 
-    /// The record (its offset and timestamp, in ms) with the greatest timestamp, the first of several; none in an empty log.
+    /// Returns the offset and timestamp (ms) of the first record with the largest timestamp, or `None` if the log is
+    /// empty.
     ///
     /// # Errors
-    /// If the disk does not return what was written.
+    /// If a segment is corrupt or the disk fails.
     pub fn offset_of_max_timestamp(&self) -> Result<Option<(i64, i64)>, ReadError> {
         match self.segments.iter().map(|segment| segment.max_timestamp).max() {
             Some(greatest) if self.start_offset() < self.end_offset() => self.offset_for_timestamp(greatest),
@@ -68,16 +69,16 @@ impl Segment {
         self.file.look_at(start, wanted.min(available), |bytes| self.whole_batches(start, bytes, up_to))?
     }
 
-    /// Copies the whole batches below `up_to` out of `bytes`, which begin at byte `start`.
+    /// Copies the whole batches below `up_to` out of `bytes`, which were read at file position `start`.
     fn whole_batches(&self, start: u64, bytes: &[u8], up_to: i64) -> Result<ReadBatches, ReadError> {
         let mut read = ReadBatches::default();
         let mut length = 0;
         while length < bytes.len() {
             let rest = &bytes[length..];
-            // The rest may be a part of a batch, and even of its header.
+            // The remaining bytes may end inside a batch or its header.
             let header = match BatchHeader::parse(rest) {
                 Err(batch::BatchError::Truncated { .. }) => break,
-                // What comes before the damage can be read.
+                // Return the batches before the corrupt one.
                 Err(_) if length > 0 => break,
                 header => header.map_err(|error| self.corrupt(start + length as u64, error))?,
             };
@@ -94,9 +95,9 @@ impl Segment {
     }
 
     fn offset_for_timestamp(&self, timestamp: i64) -> Result<Option<(i64, i64)>, ReadError> {
-        let mut walk = self.walk(0);
-        while let Some(step) = walk.next()? {
-            let (position, header) = step.map_err(|error| self.corrupt(walk.position(), error))?;
+        let mut reader = self.read_headers(0);
+        while let Some(entry) = reader.next()? {
+            let (position, header) = entry.map_err(|error| self.corrupt(reader.position(), error))?;
             if header.max_timestamp < timestamp {
                 continue;
             }

@@ -1,9 +1,9 @@
-//! Opening a log: finding out what of it a crash or a power loss has left.
+//! Opens a log and recovers it after a crash or a power loss, like Kafka's `LogLoader`.
 //!
-//! A walk over all batch headers rebuilds index, epoch cache and producers. Where no fsync has vouched for the bytes (in the segment
-//! with the recovery point and all after it, and always in the last) the walk checks every CRC too, and cuts the log at the first
-//! byte that does not continue it. Elsewhere Kafka looks at nothing: what has rotted there stays, readers get stuck at it, and the
-//! walk goes on behind it.
+//! Recovery reads all batch headers to rebuild the indexes, the epoch cache and the producer state. After an unclean
+//! shutdown it also checks the CRCs of segments that may be unflushed (the one with the recovery point, all later ones,
+//! and always the last), and truncates the log at the first invalid batch. Kafka does not check the other segments, so
+//! corruption there stays on disk: reads stop at it, and recovery skips it.
 
 use std::io;
 
@@ -16,38 +16,38 @@ use crate::log_start::Listing;
 use crate::segment::{self, Segment};
 use crate::{EpochCache, EpochStart, Log, LogConfig, LogError, ProducerStates, checkpoint, snapshot};
 
-/// What opening a log found and did.
+/// A report of the checks and repairs that opening a log performed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Recovery {
-    /// The offset from which on CRCs were checked; none after a clean shutdown.
+    /// The first offset whose CRC was checked. `None` after a clean shutdown.
     pub verified_from: Option<i64>,
-    /// Where the log was cut, if it was.
-    pub cut: Option<Cut>,
-    /// How many segments could not follow the log and were deleted.
+    /// The truncation that recovery made, if any.
+    pub cut: Option<Truncation>,
+    /// Number of segments deleted because they did not continue the log.
     pub deleted_segments: usize,
-    /// How many segments have batches that cannot be read, and were kept.
+    /// Number of flushed segments with unreadable batches. These segments are kept.
     pub damaged_segments: usize,
 }
 
-/// A cut that recovery made.
+/// A truncation made by recovery.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Cut {
-    /// The log end offset since.
+pub struct Truncation {
+    /// The log end offset after the truncation.
     pub offset: i64,
-    /// How many bytes of its last segment went.
+    /// Number of bytes removed from the last remaining segment.
     pub bytes: u64,
-    /// What was wrong with the first of them.
+    /// A description of the first invalid batch or missing segment.
     pub reason: String,
 }
 
 impl Log {
     /// Loads the partition's directory (`data/email-0`), or creates it.
     ///
-    /// `clean` says that a clean-shutdown marker was found (and deleted, KAFKA-10471). `recovery_point` and
-    /// `high_watermark` come from their checkpoint files; 0 if there are none.
+    /// `clean` means that a clean-shutdown marker was found (and deleted, KAFKA-10471). `recovery_point` and
+    /// `high_watermark` come from their checkpoint files, or are 0 without one.
     ///
     /// # Errors
-    /// Of the disk. What is wrong with the files' content is not an error but cut off: see [`Log::recovery`].
+    /// If the disk fails. Invalid content is not an error but is truncated: see [`Log::recovery`].
     pub fn open(
         disk: &Disk,
         directory: &str,
@@ -62,25 +62,25 @@ impl Log {
         let Listing { segments: bases, start } = Listing::read(disk, directory)?;
         let mut replay = Replay::new(start.offset, read_snapshot(disk, directory, start.offset)?);
         replay.loses_epoch_zero = config.flaws.epoch_zero_lost_in_recovery;
-        let mut loading =
-            Loading { disk, directory, config: &config, segments: Vec::new(), replay, recovery: Recovery::default() };
+        let mut loader =
+            LogLoader { disk, directory, config: &config, segments: Vec::new(), replay, recovery: Recovery::default() };
         for (index, base) in bases.iter().enumerate() {
             let next = bases.get(index + 1).copied();
             let fsynced = next.is_some_and(|next| next <= recovery_point);
-            let verify = !clean && !fsynced && !loading.config.flaws.torn_batch_kept;
-            loading.load(*base, next, verify, clean || fsynced)?;
-            loading.replay.producers.transactions.settle(high_watermark);
+            let verify = !clean && !fsynced && !loader.config.flaws.torn_batch_kept;
+            loader.load(*base, next, verify, clean || fsynced)?;
+            loader.replay.producers.transactions.on_high_watermark(high_watermark);
         }
-        let Loading { mut segments, replay, recovery, .. } = loading;
+        let LogLoader { mut segments, replay, recovery, .. } = loader;
         let Replay { mut epochs, mut producers, next_offset: end, .. } = replay;
         if recovery.damaged_segments > 0 {
-            // What was misread may be an epoch that never was.
+            // A corrupt header may have added an epoch that never existed, so prefer the checkpoint.
             epochs = read_epochs(disk, directory)?.unwrap_or(epochs);
         }
         let recovery_point = if clean { end } else { recovery_point.clamp(0, end) };
-        // What an earlier incarnation flushed of directory and snapshots is not known, unless it ended well.
-        let sound = recovery.cut.is_none() && recovery.deleted_segments == 0 && start.doomed.is_empty();
-        let settled = clean && !segments.is_empty() && sound && !swapped;
+        // The directory and the snapshots are known to be durable only after a clean shutdown.
+        let intact = recovery.cut.is_none() && recovery.deleted_segments == 0 && start.obsolete_segments.is_empty();
+        let is_durable = clean && !segments.is_empty() && intact && !swapped;
         if segments.is_empty() {
             segments.push(Segment::create(disk, directory, end, &config, producers.clone())?);
         }
@@ -99,14 +99,14 @@ impl Log {
             high_watermark: 0,
             recovery_point,
             last_flush_ms: now_ms,
-            cuts: 0,
+            truncations: 0,
             first_dirty: 0,
-            cleaning: None,
+            pending_swap: None,
             directory_changes: 1,
-            directory_changes_synced: u64::from(settled),
+            directory_changes_synced: u64::from(is_durable),
             start,
             deleted_before: 0,
-            ancestors_synced: settled,
+            ancestors_synced: is_durable,
             offline: false,
             scratch: Vec::new(),
             recovery,
@@ -116,15 +116,16 @@ impl Log {
         Ok(log)
     }
 
-    /// The log itself tells where its epochs begin. Only an election without a record is lost by that, as in Kafka.
+    /// Rewrites the checkpoint if it differs from the epochs rebuilt from the log. As in Kafka, this loses only an
+    /// epoch without records.
     fn repair_epoch_checkpoint(&mut self) -> Result<(), LogError> {
         let stored = read_epochs(&self.disk, &self.directory)?;
         if stored.is_some_and(|stored| stored == self.epochs) { Ok(()) } else { self.write_epochs() }
     }
 }
 
-/// A log in the middle of being loaded.
-struct Loading<'a> {
+/// The state of [`Log::open`] while it loads segments.
+struct LogLoader<'a> {
     disk: &'a Disk,
     directory: &'a str,
     config: &'a LogConfig,
@@ -133,17 +134,18 @@ struct Loading<'a> {
     recovery: Recovery,
 }
 
-impl Loading<'_> {
-    /// Adds the next segment by base offset, or deletes it if it does not continue the log. A `trusted` one is kept whatever is in it.
+impl LogLoader<'_> {
+    /// Loads the next segment, or deletes it if it does not continue the log. A `trusted` segment is kept even if it is
+    /// corrupt.
     fn load(&mut self, base: i64, next: Option<i64>, verify: bool, trusted: bool) -> Result<(), LogError> {
         let path = segment::path(self.directory, base, "log");
         let file = self.disk.open(&path, Open::Existing).map_err(LogError::at(&path))?;
         let mut segment = Segment::empty(file, base, self.config, self.replay.producers.clone());
         if self.recovery.cut.is_some() || base != self.replay.next_offset {
-            // A base below the log's end: the file was deleted by a truncation that a power loss has undone in part.
+            // A base offset below the log end means that a power loss restored a file that a truncation had deleted.
             if base > self.replay.next_offset {
                 let (offset, reason) = (self.replay.next_offset, format!("the next segment begins at {base}"));
-                self.recovery.cut.get_or_insert(Cut { offset, bytes: 0, reason });
+                self.recovery.cut.get_or_insert(Truncation { offset, bytes: 0, reason });
             }
             self.recovery.deleted_segments += 1;
             return segment::delete_files(self.disk, self.directory, base);
@@ -152,36 +154,37 @@ impl Loading<'_> {
             self.recovery.verified_from.get_or_insert(base);
         }
         let size = segment.file.len();
-        let mut flaw = segment.load(size, verify, &mut self.replay).map_err(LogError::at(&path))?;
-        if flaw.is_some() && trusted && next == Some(segment.end) {
-            // All its records are there. What follows is what a power loss has left of a cut.
+        let mut corruption = segment.load(size, verify, &mut self.replay).map_err(LogError::at(&path))?;
+        if corruption.is_some() && trusted && next == Some(segment.end) {
+            // The segment has all its records. The trailing bytes are from a truncation that a power loss partly undid.
             segment.file.set_len(segment.size).map_err(LogError::at(&path))?;
-            flaw = None;
+            corruption = None;
         }
-        if flaw.is_some() && trusted {
+        if corruption.is_some() && trusted {
             self.recovery.damaged_segments += 1;
-            if self.go_on_behind_damage(&mut segment, size, next)? {
-                flaw = None;
+            if self.skip_corrupt_batches(&mut segment, size, next)? {
+                corruption = None;
             }
         }
-        if let Some(reason) = flaw {
+        if let Some(reason) = corruption {
             segment.file.set_len(segment.size).map_err(LogError::at(&path))?;
-            self.recovery.cut = Some(Cut { offset: segment.end, bytes: size - segment.size, reason });
+            self.recovery.cut = Some(Truncation { offset: segment.end, bytes: size - segment.size, reason });
         }
-        assert_eq!(segment.end, self.replay.next_offset, "the segment ends where the replay does");
+        assert_eq!(segment.end, self.replay.next_offset, "the segment and the replay have different end offsets");
         self.segments.push(segment);
         Ok(())
     }
 
-    /// Goes on at the next batch that the index file knows of. False if that leads nowhere, and no next segment says where this one ends.
-    fn go_on_behind_damage(&mut self, segment: &mut Segment, size: u64, next: Option<i64>) -> Result<bool, LogError> {
+    /// Resumes loading at the next batch listed in the index file. Returns false if that does not reach the end of the
+    /// file and there is no next segment to supply the end offset.
+    fn skip_corrupt_batches(&mut self, segment: &mut Segment, size: u64, next: Option<i64>) -> Result<bool, LogError> {
         let path = segment::path(self.directory, segment.base, "log");
         let index =
-            read_if_there(self.disk, &segment::path(self.directory, segment.base, "index"))?.unwrap_or_default();
+            read_if_exists(self.disk, &segment::path(self.directory, segment.base, "index"))?.unwrap_or_default();
         for position in index::positions(&index).filter(|position| *position < size) {
             if position > segment.size {
                 segment.skip_to(position);
-                if segment.go_on(size, &mut self.replay).map_err(LogError::at(&path))?.is_none() {
+                if segment.resume_load(size, &mut self.replay).map_err(LogError::at(&path))?.is_none() {
                     break;
                 }
             }
@@ -194,16 +197,16 @@ impl Loading<'_> {
     }
 }
 
-/// The producers before the log's first segment, as they were when it was rolled.
+/// Reads the producer snapshot taken when the segment at `base` was created. A missing or corrupt one is empty.
 fn read_snapshot(disk: &Disk, directory: &str, base: i64) -> Result<ProducerStates, LogError> {
-    let bytes = read_if_there(disk, &segment::path(directory, base, "snapshot"))?;
+    let bytes = read_if_exists(disk, &segment::path(directory, base, "snapshot"))?;
     Ok(bytes.and_then(|bytes| snapshot::decode(&bytes)).unwrap_or_default())
 }
 
-/// The epochs in the checkpoint: without a file there are none, and a damaged one counts for nothing.
+/// Reads the leader epoch checkpoint. A missing file gives an empty cache, a corrupt one `None`.
 fn read_epochs(disk: &Disk, directory: &str) -> Result<Option<EpochCache>, LogError> {
     let path = format!("{directory}/{}", checkpoint::LEADER_EPOCH_CHECKPOINT);
-    let stored = read_if_there(disk, &path)?.unwrap_or_else(|| checkpoint::encode_epochs(&[]));
+    let stored = read_if_exists(disk, &path)?.unwrap_or_else(|| checkpoint::encode_epochs(&[]));
     let Ok(entries) = checkpoint::decode_epochs(&stored) else { return Ok(None) };
     let mut epochs = EpochCache::default();
     for EpochStart { epoch, start_offset } in entries {
@@ -212,7 +215,7 @@ fn read_epochs(disk: &Disk, directory: &str) -> Result<Option<EpochCache>, LogEr
     Ok(Some(epochs))
 }
 
-fn read_if_there(disk: &Disk, path: &str) -> Result<Option<Vec<u8>>, LogError> {
+fn read_if_exists(disk: &Disk, path: &str) -> Result<Option<Vec<u8>>, LogError> {
     match disk.read(path) {
         Ok(bytes) => Ok(Some(bytes)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),

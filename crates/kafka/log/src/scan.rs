@@ -1,78 +1,78 @@
-//! A second reader of a partition's files, to check at the end of a run what the log and its events claim.
+//! Parses a partition's files independently, to verify the log and its events at the end of a run.
 //!
-//! It shares no code with the rest of the crate nor with `wire`, whose CRC comes from another library: no one would notice what both get
-//! wrong in the same way. It repairs nothing and stops at nothing that it can step over.
+//! The scanner shares no code with the rest of this crate or with `wire`, and uses a different CRC library, so that a
+//! shared bug cannot hide. It repairs nothing, and continues after a problem whenever it can.
 
-/// A batch as it lies on the disk.
+/// A batch as stored on disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ScannedBatch {
-    /// Base offset of its segment.
+    /// Base offset of the batch's segment.
     pub segment: i64,
-    /// The byte in the segment's file where it begins.
+    /// Byte position in the segment file.
     pub position: u64,
-    /// Its length in bytes.
+    /// Length in bytes, header included.
     pub length: u32,
-    /// Offset of its first record.
+    /// Offset of the first record.
     pub base_offset: i64,
-    /// Offset of its last record.
+    /// Offset of the last record.
     pub last_offset: i64,
-    /// How many records it says it holds.
+    /// The record count in the header.
     pub records: i32,
-    /// Its leader epoch.
+    /// The partition leader epoch in the header.
     pub leader_epoch: i32,
-    /// The CRC in its header.
+    /// The CRC in the header.
     pub crc: u32,
-    /// Whether that is the CRC of its bytes.
+    /// Whether `crc` matches the batch's bytes.
     pub crc_ok: bool,
-    /// Its producer's id, or -1.
+    /// The producer's id, or -1.
     pub producer_id: i64,
-    /// Its producer's epoch, or -1.
+    /// The producer's epoch, or -1.
     pub producer_epoch: i16,
-    /// Sequence number of its first record, or -1.
+    /// Sequence number of the first record, or -1.
     pub sequence: i32,
-    /// Its largest timestamp, in ms.
+    /// The largest timestamp, in ms.
     pub max_timestamp: i64,
 }
 
-/// Something that should not be in a partition's files.
+/// Corruption or an inconsistency in a partition's files.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Problem {
-    /// The file.
+    /// The file's name, without its directory.
     pub file: String,
-    /// The byte in it.
+    /// Byte position in the file.
     pub position: u64,
-    /// What is wrong.
+    /// A description of the problem.
     pub what: String,
 }
 
-/// A partition's files, read.
+/// The result of scanning a partition's files.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ScannedLog {
-    /// Where the log starts: what the highest `.start` file is called, or 0.
+    /// The log start offset: the number of the highest `.start` file, or 0.
     pub log_start: i64,
     /// The offset after the last batch.
     pub log_end: i64,
     /// All batches in order.
     pub batches: Vec<ScannedBatch>,
-    /// What is wrong. Torn bytes at the end are normal after a power loss until the log has been opened again.
+    /// The problems found. A torn tail is normal after a power loss, until the log is opened again.
     pub problems: Vec<Problem>,
 }
 
-/// Reads the files of one partition's directory: names without the directory, and contents. A `compacted` one may lack offsets,
-/// records and whole batches inside a segment; still each segment begins where the one before ends.
+/// Scans one partition's files, given as (name without directory, content). A `compacted` log may have gaps inside a
+/// segment, but each segment must still start where the previous one ends.
 pub fn scan(files: &[(String, Vec<u8>)], compacted: bool) -> ScannedLog {
     let files: Vec<(&str, &[u8])> = files.iter().map(|(name, content)| (name.as_str(), content.as_slice())).collect();
     scan_borrowed(&files, compacted)
 }
 
-/// Whether a scan looks at the file of this name.
+/// Whether a scan reads the file with this name.
 pub fn is_scanned(name: &str) -> bool {
     numbered(name, "log").or(numbered(name, "start")).is_some()
 }
 
-/// As [`scan`], for files that the caller does not own.
+/// Like [`scan`], for borrowed names and contents.
 pub fn scan_borrowed(files: &[(&str, &[u8])], compacted: bool) -> ScannedLog {
-    // Files below the log start wait for their deletion.
+    // Segments below the log start are awaiting deletion.
     let log_start = files.iter().filter_map(|(name, _)| numbered(name, "start")).max().unwrap_or(0);
     let mut segments: Vec<(i64, &str, &[u8])> = files
         .iter()
@@ -90,7 +90,7 @@ pub fn scan_borrowed(files: &[(&str, &[u8])], compacted: bool) -> ScannedLog {
     scanned
 }
 
-/// The offset in a name such as `00000000000000000031.log`.
+/// Parses the offset in a name such as `00000000000000000031.log`.
 fn numbered(name: &str, wanted: &str) -> Option<i64> {
     let (digits, suffix) = name.split_once('.')?;
     if suffix != wanted || digits.len() != 20 {
@@ -110,7 +110,7 @@ fn scan_segment(scanned: &mut ScannedLog, base: i64, name: &str, content: &[u8],
             scanned.report(name, at, format!("{what} in the last {} bytes", rest.len()));
             return;
         };
-        scanned.judge(name, at, &batch, compacted);
+        scanned.check_batch(name, at, &batch, compacted);
         scanned.log_end = scanned.log_end.max(batch.last_offset.saturating_add(1));
         scanned.batches.push(batch);
         position += length;
@@ -118,7 +118,7 @@ fn scan_segment(scanned: &mut ScannedLog, base: i64, name: &str, content: &[u8],
 }
 
 impl ScannedLog {
-    fn judge(&mut self, name: &str, at: u64, batch: &ScannedBatch, compacted: bool) {
+    fn check_batch(&mut self, name: &str, at: u64, batch: &ScannedBatch, compacted: bool) {
         if !batch.crc_ok {
             self.report(name, at, format!("CRC of the batch at offset {} is wrong", batch.base_offset));
         }
@@ -131,8 +131,8 @@ impl ScannedLog {
             self.report(name, at, format!("leader epoch {} after {latest}", batch.leader_epoch));
         }
         let offsets = batch.last_offset.saturating_sub(batch.base_offset).saturating_add(1);
-        let least = i32::from(!compacted);
-        if batch.records < least || i64::from(batch.records) > offsets {
+        let min_records = i32::from(!compacted);
+        if batch.records < min_records || i64::from(batch.records) > offsets {
             self.report(name, at, format!("{} records at {offsets} offsets", batch.records));
         }
     }
@@ -142,7 +142,7 @@ impl ScannedLog {
     }
 }
 
-/// The batch that `bytes` begin with, and its length; none if there is no whole one of format 2.
+/// Parses the first batch in `bytes` and returns it with its length. `None` unless it is complete and has magic 2.
 fn read_batch(bytes: &[u8], segment: i64, position: u64) -> Option<(ScannedBatch, usize)> {
     let mut cursor = bytes;
     let base_offset = i64::from_be_bytes(next(&mut cursor)?);
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sound_log_scans_without_problems_and_with_all_its_facts() {
+    fn scanning_a_valid_log_returns_all_header_fields_and_no_problems() {
         let files = [
             file(14, &[batch(14, 3)]),
             file(6, &[batch(6, 0)]),
@@ -219,8 +219,8 @@ mod tests {
         let scanned = scan(&files, false);
         assert_eq!(scanned.problems, []);
         assert_eq!((scanned.log_start, scanned.log_end), (10, 16));
-        let facts: Vec<_> = scanned.batches.iter().map(|b| (b.segment, b.base_offset, b.last_offset)).collect();
-        assert_eq!(facts, [(10, 10, 11), (10, 12, 13), (14, 14, 15)]);
+        let offsets: Vec<_> = scanned.batches.iter().map(|b| (b.segment, b.base_offset, b.last_offset)).collect();
+        assert_eq!(offsets, [(10, 10, 11), (10, 12, 13), (14, 14, 15)]);
         let one = scanned.batches[1];
         assert!(one.crc_ok);
         assert_eq!((one.leader_epoch, one.records, one.max_timestamp), (3, 2, 9));
@@ -239,11 +239,11 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_of_damage_is_told() {
-        let mut rotten = batch(2, 0);
-        *rotten.last_mut().expect("not empty") ^= 4;
+    fn every_kind_of_corruption_is_reported() {
+        let mut corrupt = batch(2, 0);
+        *corrupt.last_mut().expect("not empty") ^= 4;
         for (files, expected) in [
-            (vec![file(0, &[batch(0, 0), rotten])], "CRC of the batch at offset 2 is wrong"),
+            (vec![file(0, &[batch(0, 0), corrupt])], "CRC of the batch at offset 2 is wrong"),
             (vec![file(0, &[batch(0, 0), batch(4, 0)])], "offset 4 where 2 should follow"),
             (vec![file(0, &[batch(0, 0), batch(0, 0)])], "offset 0 where 2 should follow"),
             (vec![file(0, &[batch(0, 5), batch(2, 4)])], "leader epoch 4 after 5"),
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_compacted_log_may_lack_offsets_inside_a_segment_but_no_segment() {
+    fn a_compacted_log_may_have_gaps_inside_segments_but_not_between_them() {
         let compacted = |files: &[(String, Vec<u8>)]| scan(files, true).problems.len();
         assert_eq!(compacted(&[file(0, &[batch(2, 0), batch(8, 0)]), file(10, &[batch(12, 0)])]), 0);
         assert_eq!(compacted(&[file(0, &[batch(2, 0)]), file(10, &[batch(12, 0)])]), 1);
@@ -272,7 +272,7 @@ mod tests {
         }
 
         #[test]
-        fn no_changed_byte_goes_unnoticed(at in 0usize..200, change in 1u8..) {
+        fn any_changed_byte_changes_the_scan_result(at in 0usize..200, change in 1u8..) {
             let mut content = [batch(0, 1), batch(2, 1)].concat();
             let at = at % content.len();
             let before = scan(&[file(0, &[content.clone()])], false);

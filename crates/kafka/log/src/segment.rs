@@ -1,4 +1,4 @@
-//! A segment: a file of batches, named after its base offset, with its index.
+//! Manages one segment, like Kafka's `LogSegment`: a file of batches named after its base offset, and its indexes.
 
 use std::io;
 
@@ -6,15 +6,15 @@ use bytes::Bytes;
 use host::{Disk, File, Open};
 use wire::batch::{BatchError, BatchHeader};
 
-use crate::batch_reader::{Replay, WINDOW, Walk};
+use crate::batch_reader::{BatchReader, HEADER_READ_SIZE, Replay};
 use crate::{AppendedBatch, LogConfig, LogError, OffsetIndex, ProducerStates, ReadError, TimeIndex, snapshot};
 
-/// The path of a segment's file: its base offset in twenty digits, then what the file holds.
+/// The path of a segment's file: the base offset in twenty digits, then the suffix.
 pub(crate) fn path(directory: &str, base_offset: i64, suffix: &str) -> String {
     format!("{directory}/{base_offset:020}.{suffix}")
 }
 
-/// The base offset in a file name with this suffix.
+/// Parses the base offset from a file name with this suffix.
 pub(crate) fn base_offset(name: &str, suffix: &str) -> Option<i64> {
     let digits = name.strip_suffix(suffix)?.strip_suffix('.')?;
     if digits.len() != 20 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -23,33 +23,33 @@ pub(crate) fn base_offset(name: &str, suffix: &str) -> Option<i64> {
     digits.parse().ok()
 }
 
-/// One segment.
+/// An open segment file with its in-memory indexes.
 pub(crate) struct Segment {
-    /// Offset of its first record, once it has one.
+    /// The base offset.
     pub base: i64,
-    /// The offset after its last record.
+    /// The offset after the last record.
     pub end: i64,
-    /// Its size in bytes.
+    /// Size in bytes.
     pub size: u64,
-    /// Its largest timestamp in ms; `i64::MIN` if it is empty.
+    /// The largest timestamp in ms, or `i64::MIN` if the segment is empty.
     pub max_timestamp: i64,
-    /// Its batches.
+    /// The `.log` file.
     pub file: File,
-    /// The snapshot file written when it was rolled, if this incarnation wrote it.
+    /// The producer snapshot file, if this incarnation wrote it.
     pub snapshot: Option<File>,
-    /// The directory change that brought it and its snapshot.
+    /// The value of `Log::directory_changes` when the segment and its snapshot were created.
     pub created: u64,
-    /// Producers before its first batch. Kept, so that a truncation replays one segment and not the log.
+    /// The producer state before the first batch, so that a truncation replays only one segment.
     pub producers_before: ProducerStates,
     pub(crate) first_timestamp: Option<i64>,
     index: OffsetIndex,
     times: TimeIndex,
-    /// How long the segment was when its index files were written.
+    /// The segment's size when its index files were last written.
     indexed: Option<u64>,
 }
 
 impl Segment {
-    /// A new, empty segment with its file.
+    /// Creates an empty segment and its file.
     pub fn create(
         disk: &Disk,
         directory: &str,
@@ -62,7 +62,7 @@ impl Segment {
         Ok(Segment::empty(file, base, config, producers))
     }
 
-    /// Over a file whose content is not known yet.
+    /// Wraps a file whose batches have not been loaded yet.
     pub fn empty(file: File, base: i64, config: &LogConfig, producers_before: ProducerStates) -> Segment {
         Segment {
             base,
@@ -80,99 +80,100 @@ impl Segment {
         }
     }
 
-    /// Takes in the file's batches up to byte `end`, as far as they continue the log; says why they do not go on. Then the
-    /// log ends where this segment does.
+    /// Loads the file's batches up to byte `end`. Stops at the first batch that is invalid or does not continue the
+    /// log, and returns the reason.
     pub fn load(&mut self, end: u64, verify: bool, replay: &mut Replay) -> io::Result<Option<String>> {
-        assert_eq!(self.size, 0, "a segment is loaded once");
-        self.walk_on(end, verify, replay)
+        assert_eq!(self.size, 0, "the segment is already loaded");
+        self.load_batches(end, verify, replay)
     }
 
-    /// Leaves out bytes that cannot be read.
+    /// Skips unreadable bytes.
     pub fn skip_to(&mut self, position: u64) {
-        assert!(position >= self.size, "what was read stays");
+        assert!(position >= self.size, "cannot skip backwards");
         self.size = position;
     }
 
-    /// Takes in more of the file's batches, from where the segment ends now.
-    pub fn go_on(&mut self, end: u64, replay: &mut Replay) -> io::Result<Option<String>> {
-        self.walk_on(end, false, replay)
+    /// Continues loading from the segment's current size, without checking CRCs.
+    pub fn resume_load(&mut self, end: u64, replay: &mut Replay) -> io::Result<Option<String>> {
+        self.load_batches(end, false, replay)
     }
 
-    fn walk_on(&mut self, end: u64, verify: bool, replay: &mut Replay) -> io::Result<Option<String>> {
+    fn load_batches(&mut self, end: u64, verify: bool, replay: &mut Replay) -> io::Result<Option<String>> {
         let file = self.file.clone();
-        let mut walk = Walk::new(self.size, end, verify, |position, length| file.read_at(position, length));
-        while let Some(step) = walk.next()? {
-            let marked = match &step {
+        let mut reader = BatchReader::new(self.size, end, verify, |position, length| file.read_at(position, length));
+        while let Some(entry) = reader.next()? {
+            let control_bytes = match &entry {
                 Ok((position, header)) if header.is_control() => file.read_at(*position, header.total_length())?,
                 _ => Bytes::new(),
             };
-            if let Err(reason) = self.take(step, &marked, replay) {
+            if let Err(reason) = self.load_batch(entry, &control_bytes, replay) {
                 return Ok(Some(reason));
             }
         }
         Ok(None)
     }
 
-    /// Takes in a batch, given its header, and its bytes too if it is a control batch.
-    fn take(
+    /// Replays and indexes one batch. `control_bytes` holds the whole batch if it is a control batch.
+    fn load_batch(
         &mut self,
-        step: Result<(u64, BatchHeader), BatchError>,
-        marked: &Bytes,
+        entry: Result<(u64, BatchHeader), BatchError>,
+        control_bytes: &Bytes,
         replay: &mut Replay,
     ) -> Result<(), String> {
-        let (position, header) = step.map_err(|error| error.to_string())?;
-        let batch = AppendedBatch::from_header(&header)?.with_marker(marked);
-        if !self.holds(&batch, position) {
-            return Err("batch beyond what a segment can hold".to_owned());
+        let (position, header) = entry.map_err(|error| error.to_string())?;
+        let batch = AppendedBatch::from_header(&header)?.with_marker(control_bytes);
+        if !self.can_index(&batch, position) {
+            return Err("batch offset or position exceeds the segment's index range".to_owned());
         }
         replay.apply(&batch).map_err(|error| error.to_string())?;
-        self.note(&batch);
+        self.on_append(&batch);
         Ok(())
     }
 
-    /// Appends batches that lie in `bytes` one after the other. One write.
+    /// Appends the concatenated batches in `bytes` with one write.
     pub fn append(&mut self, bytes: &[u8], batches: &[AppendedBatch]) -> io::Result<()> {
         let position = self.file.append(bytes)?;
-        assert_eq!(position, self.size, "the file ends where the segment does");
+        assert_eq!(position, self.size, "the file length differs from the segment size");
         for batch in batches {
-            self.note(batch);
+            self.on_append(batch);
         }
-        assert_eq!(self.size, position + bytes.len() as u64, "the batches are all of the bytes");
+        assert_eq!(self.size, position + bytes.len() as u64, "the batch sizes differ from the bytes written");
         Ok(())
     }
 
-    fn note(&mut self, batch: &AppendedBatch) {
-        assert!(batch.base_offset >= self.end, "batches follow one another");
+    fn on_append(&mut self, batch: &AppendedBatch) {
+        assert!(batch.base_offset >= self.end, "the batch starts below the segment's end offset");
         let position = u32::try_from(self.size).expect("a segment is rolled before 4 GiB");
-        let indexed = self.index.note(batch.last_offset, position, batch.bytes);
+        let indexed = self.index.on_append(batch.last_offset, position, batch.bytes);
         let offset = u32::try_from(batch.last_offset - self.base).expect("a segment is rolled before 2^31 offsets");
-        self.times.note(batch.max_timestamp, offset, indexed);
+        self.times.on_append(batch.max_timestamp, offset, indexed);
         self.size += u64::from(batch.bytes);
         self.end = batch.next_offset();
         self.max_timestamp = self.max_timestamp.max(batch.max_timestamp);
         self.first_timestamp.get_or_insert(batch.max_timestamp);
     }
 
-    /// Whether positions and relative offsets of a batch at byte `position` fit the index.
-    fn holds(&self, batch: &AppendedBatch, position: u64) -> bool {
+    /// Whether the position and the relative offsets of a batch at byte `position` fit in an index entry.
+    fn can_index(&self, batch: &AppendedBatch, position: u64) -> bool {
         batch.last_offset - self.base <= i64::from(i32::MAX) && position <= u64::from(u32::MAX)
     }
 
-    /// Whether a batch at byte `position` (where this segment will end) belongs into the next segment.
+    /// Whether a batch that would be written at byte `position` must go into a new segment.
     pub fn must_roll_before(&self, batch: &AppendedBatch, position: u64, config: &LogConfig) -> bool {
         let full = position + u64::from(batch.bytes) > u64::from(config.segment_bytes);
         let first_timestamp = self.first_timestamp.unwrap_or(batch.max_timestamp);
         let old = batch.max_timestamp.saturating_sub(first_timestamp) > config.segment_ms;
-        position > 0 && (full || old || !self.holds(batch, position))
+        position > 0 && (full || old || !self.can_index(batch, position))
     }
 
-    /// The first batch that ends at or after `offset`, and its position.
+    /// Finds the position and header of the first batch that ends at or after `offset`.
     pub fn locate(&self, offset: i64) -> Result<Option<(u64, BatchHeader)>, ReadError> {
         let mut position = u64::from(self.index.lookup(offset));
-        // Every fetch comes here, so sound headers are read in place. The walk below deals with all else.
+        // Fast path, because every fetch calls this: parse valid headers without copying. The reader below handles the
+        // rest.
         while position < self.size {
             let start = position;
-            let length = (self.size - start).min(WINDOW as u64) as usize;
+            let length = (self.size - start).min(HEADER_READ_SIZE as u64) as usize;
             let found = self.file.look_at(start, length, |window| {
                 loop {
                     let header = BatchHeader::parse(window.get((position - start) as usize..)?).ok()?;
@@ -190,9 +191,9 @@ impl Segment {
                 break;
             }
         }
-        let mut walk = self.walk(position);
-        while let Some(step) = walk.next()? {
-            let (position, header) = step.map_err(|error| self.corrupt(walk.position(), error))?;
+        let mut reader = self.read_headers(position);
+        while let Some(entry) = reader.next()? {
+            let (position, header) = entry.map_err(|error| self.corrupt(reader.position(), error))?;
             if header.last_offset() >= offset {
                 return Ok(Some((position, header)));
             }
@@ -200,35 +201,35 @@ impl Segment {
         Ok(None)
     }
 
-    /// Walks over the headers from byte `position`, where a batch begins.
-    pub fn walk(&self, position: u64) -> Walk<impl FnMut(u64, usize) -> io::Result<Bytes>> {
-        Walk::new(position, self.size, false, |position, length| self.file.read_at(position, length))
+    /// Reads batch headers from `position`, which must be the start of a batch.
+    pub fn read_headers(&self, position: u64) -> BatchReader<impl FnMut(u64, usize) -> io::Result<Bytes>> {
+        BatchReader::new(position, self.size, false, |position, length| self.file.read_at(position, length))
     }
 
-    /// The error for bytes that are not what was written.
+    /// Builds the error for corrupt bytes at `position`.
     pub fn corrupt(&self, position: u64, error: BatchError) -> ReadError {
         ReadError::Corrupt { file: path("", self.base, "log")[1..].to_owned(), position, error }
     }
 
-    /// Writes the index files. Kafka's tools read them, and recovery where a batch's header is damaged.
+    /// Writes the index files. Kafka's tools read them, and recovery uses the offset index to skip a corrupt header.
     pub fn write_index(&mut self, disk: &Disk, directory: &str) -> Result<(), LogError> {
-        replace(disk, &path(directory, self.base, "index"), &self.index.to_bytes())?;
+        overwrite(disk, &path(directory, self.base, "index"), &self.index.to_bytes())?;
         if disk.has_other_readers() {
-            replace(disk, &path(directory, self.base, "timeindex"), &self.times.to_bytes())?;
+            overwrite(disk, &path(directory, self.base, "timeindex"), &self.times.to_bytes())?;
         }
         self.indexed = Some(self.size);
         Ok(())
     }
 
-    /// Whether the index files are missing or older than the segment's last batch.
-    pub fn has_old_index(&self) -> bool {
+    /// Whether the index files are missing or do not cover the last batch.
+    pub fn has_stale_index(&self) -> bool {
         self.indexed != Some(self.size)
     }
 
-    /// Writes the producers before this segment's first batch, for the time when earlier segments are deleted.
+    /// Writes the producer state before the first batch, which recovery needs once earlier segments are deleted.
     pub fn write_snapshot(&mut self, disk: &Disk, directory: &str) -> Result<(), LogError> {
         let bytes = snapshot::encode(&self.producers_before);
-        self.snapshot = Some(replace(disk, &path(directory, self.base, "snapshot"), &bytes)?);
+        self.snapshot = Some(overwrite(disk, &path(directory, self.base, "snapshot"), &bytes)?);
         Ok(())
     }
 }
@@ -244,8 +245,8 @@ pub(crate) fn delete_files(disk: &Disk, directory: &str, base: i64) -> Result<()
     Ok(())
 }
 
-/// Writes a small file anew, in the page cache.
-pub(crate) fn replace(disk: &Disk, path: &str, bytes: &[u8]) -> Result<File, LogError> {
+/// Creates or overwrites a small file, without an fsync.
+pub(crate) fn overwrite(disk: &Disk, path: &str, bytes: &[u8]) -> Result<File, LogError> {
     let written = disk.open(path, Open::Create).and_then(|file| {
         file.set_len(0)?;
         file.append(bytes)?;

@@ -1,5 +1,5 @@
-//! Producer snapshots: the producers' state before a segment, which outlives the segments that brought it about
-//! (KAFKA-7190). A CRC guards it: a torn snapshot counts as none (KAFKA-9892).
+//! Encodes and decodes producer snapshots, which preserve producer state when earlier segments are deleted
+//! (KAFKA-7190). A CRC detects a torn snapshot, which is then ignored (KAFKA-9892).
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,17 @@ use crate::ProducerStates;
 use crate::producers::{ProducerState, SequencedBatch};
 use crate::transactions::Transactions;
 
-/// Without transactions, as before there were any.
-const PLAIN: u16 = 0;
-/// With the open transactions and the coordinators' epochs behind the producers.
-const TRANSACTIONAL: u16 = 1;
-const HEADER: usize = 6;
+/// The format version that holds only producers.
+const VERSION_WITHOUT_TRANSACTIONS: u16 = 0;
+/// The format version that adds open transactions and coordinator epochs after the producers.
+const VERSION_WITH_TRANSACTIONS: u16 = 1;
+const HEADER_LENGTH: usize = 6;
 
-/// Version, CRC-32C of the rest, then the producers by id.
+/// Encodes the version, a CRC-32C of the rest, then the producers in order of id.
 pub(crate) fn encode(producers: &ProducerStates) -> Vec<u8> {
-    let mut bytes = vec![0; HEADER];
-    let version = if producers.transactions.is_empty() { PLAIN } else { TRANSACTIONAL };
+    let mut bytes = vec![0; HEADER_LENGTH];
+    let version =
+        if producers.transactions.is_empty() { VERSION_WITHOUT_TRANSACTIONS } else { VERSION_WITH_TRANSACTIONS };
     bytes[..2].copy_from_slice(&version.to_be_bytes());
     bytes.extend_from_slice(&(producers.iter().len() as u32).to_be_bytes());
     for (id, state) in producers.iter() {
@@ -32,7 +33,7 @@ pub(crate) fn encode(producers: &ProducerStates) -> Vec<u8> {
             bytes.extend_from_slice(&batch.timestamp.to_be_bytes());
         }
     }
-    if version == TRANSACTIONAL {
+    if version == VERSION_WITH_TRANSACTIONS {
         let (open, coordinators) = producers.transactions.parts();
         bytes.extend_from_slice(&(open.len() as u32).to_be_bytes());
         for (first, producer) in open {
@@ -45,17 +46,17 @@ pub(crate) fn encode(producers: &ProducerStates) -> Vec<u8> {
             bytes.extend_from_slice(&epoch.to_be_bytes());
         }
     }
-    let crc = crc32c::crc32c(&bytes[HEADER..]);
-    bytes[2..HEADER].copy_from_slice(&crc.to_be_bytes());
+    let crc = crc32c::crc32c(&bytes[HEADER_LENGTH..]);
+    bytes[2..HEADER_LENGTH].copy_from_slice(&crc.to_be_bytes());
     bytes
 }
 
-/// None if the bytes are not a whole, undamaged snapshot.
+/// Returns `None` if the snapshot is truncated or corrupt.
 pub(crate) fn decode(bytes: &[u8]) -> Option<ProducerStates> {
     let mut reader = Reader(bytes);
     let version = u16::from_be_bytes(reader.take()?);
     let crc = u32::from_be_bytes(reader.take()?);
-    if version > TRANSACTIONAL || crc != crc32c::crc32c(reader.0) {
+    if version > VERSION_WITH_TRANSACTIONS || crc != crc32c::crc32c(reader.0) {
         return None;
     }
     let mut producers = ProducerStates::default();
@@ -64,7 +65,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Option<ProducerStates> {
         let epoch = i16::from_be_bytes(reader.take()?);
         let mut state = ProducerState::new(epoch, i64::from_be_bytes(reader.take()?));
         for _ in 0..u8::from_be_bytes(reader.take()?) {
-            state.remember(SequencedBatch {
+            state.add_batch(SequencedBatch {
                 first_sequence: i32::from_be_bytes(reader.take()?),
                 last_sequence: i32::from_be_bytes(reader.take()?),
                 base_offset: i64::from_be_bytes(reader.take()?),
@@ -74,7 +75,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Option<ProducerStates> {
         }
         producers.insert(id, state);
     }
-    if version == TRANSACTIONAL {
+    if version == VERSION_WITH_TRANSACTIONS {
         let (mut open, mut coordinators) = (BTreeMap::new(), BTreeMap::new());
         for _ in 0..u32::from_be_bytes(reader.take()?) {
             open.insert(i64::from_be_bytes(reader.take()?), i64::from_be_bytes(reader.take()?));
@@ -107,7 +108,7 @@ mod tests {
             let mut state = ProducerState::new(id as i16, 1000 + id);
             for n in 0..=id {
                 let (sequence, offset) = (n as i32 * 10, n * 100);
-                state.remember(SequencedBatch {
+                state.add_batch(SequencedBatch {
                     first_sequence: sequence,
                     last_sequence: sequence + 9,
                     base_offset: offset,
@@ -121,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_with_transactions_reads_back_and_one_without_is_as_it_always_was() {
+    fn a_snapshot_with_transactions_round_trips_and_one_without_has_version_0() {
         assert_eq!(encode(&some_producers())[..2], [0, 0]);
         let mut producers = some_producers();
         producers.transactions = Transactions::from_parts(BTreeMap::from([(7, 1)]), BTreeMap::from([(2, 5)]));
@@ -135,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_or_rotten_snapshot_counts_as_none() {
+    fn a_torn_or_corrupt_snapshot_is_ignored() {
         let whole = encode(&some_producers());
         for length in 0..whole.len() {
             assert_eq!(decode(&whole[..length]), None, "cut at {length}");

@@ -1,6 +1,7 @@
-//! The sparse time index of a segment: from a time to an offset before which nothing is as young. Only Kafka's tools read it.
+//! Builds a segment's sparse time index, which maps a timestamp to the first offset that reaches it. Only Kafka's tools
+//! read it.
 
-/// An entry: the largest timestamp so far, and the last offset of the first batch that has it, relative to the segment's base offset.
+/// The largest timestamp so far, and the relative last offset of the first batch that has it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct TimeEntry {
     timestamp: i64,
@@ -11,23 +12,25 @@ struct TimeEntry {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TimeIndex {
     entries: Vec<TimeEntry>,
-    youngest: Option<TimeEntry>,
+    max_entry: Option<TimeEntry>,
 }
 
 impl TimeIndex {
-    /// Notes a batch at the segment's end, whose last offset is `offset` behind the base; `indexed` if the offset index has an entry for it.
-    pub fn note(&mut self, timestamp: i64, offset: u32, indexed: bool) {
-        if self.youngest.is_none_or(|youngest| timestamp > youngest.timestamp) {
-            self.youngest = Some(TimeEntry { timestamp, offset });
+    /// Records a batch appended to the segment. `offset` is its last offset relative to the base offset, and `indexed`
+    /// is whether the offset index added an entry for it.
+    pub fn on_append(&mut self, timestamp: i64, offset: u32, indexed: bool) {
+        if self.max_entry.is_none_or(|max_entry| timestamp > max_entry.timestamp) {
+            self.max_entry = Some(TimeEntry { timestamp, offset });
         }
-        if indexed && self.entries.last() != self.youngest.as_ref() {
-            self.entries.extend(self.youngest);
+        if indexed && self.entries.last() != self.max_entry.as_ref() {
+            self.entries.extend(self.max_entry);
         }
     }
 
-    /// The index file's content: timestamp in eight bytes, relative offset in four, as in Kafka. The last entry is the youngest batch's.
+    /// Encodes the `.timeindex` file as Kafka does: timestamp in eight bytes, relative offset in four. The last entry
+    /// has the segment's largest timestamp.
     pub fn to_bytes(&self) -> Vec<u8> {
-        let rest = self.youngest.filter(|youngest| self.entries.last() != Some(youngest));
+        let rest = self.max_entry.filter(|max_entry| self.entries.last() != Some(max_entry));
         let entries = self.entries.iter().copied().chain(rest);
         entries.flat_map(|entry| entry.timestamp.to_be_bytes().into_iter().chain(entry.offset.to_be_bytes())).collect()
     }
@@ -38,13 +41,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn timestamps_only_grow_and_the_youngest_batch_is_the_last_entry() {
+    fn timestamps_increase_and_the_last_entry_has_the_largest() {
         let mut index = TimeIndex::default();
         assert!(index.to_bytes().is_empty());
         for (timestamp, offset, indexed) in
             [(50, 0, false), (40, 1, true), (45, 2, true), (70, 3, false), (60, 4, false)]
         {
-            index.note(timestamp, offset, indexed);
+            index.on_append(timestamp, offset, indexed);
         }
         let bytes = index.to_bytes();
         let entry = |at: usize| {

@@ -1,6 +1,7 @@
-//! Which transactions are open in a partition, and how those ended that a marker has closed (KIP-98).
+//! Tracks a partition's open and aborted transactions (KIP-98).
 //!
-//! A reader of committed records reads below the first record whose fate is open (the last stable offset), and leaves out what was aborted.
+//! A `read_committed` consumer reads only below the last stable offset, which is the first record of an undecided
+//! transaction, and skips aborted records.
 
 use std::collections::BTreeMap;
 
@@ -9,32 +10,32 @@ use wire::batch::{BatchHeader, EndTransactionMarker, MarkerKind};
 
 use crate::{AppendError, AppendedBatch, Log, ProducerError};
 
-/// A transaction that a marker has ended.
+/// A transaction that was committed or aborted by a marker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct EndedTransaction {
-    /// Its producer.
+    /// Id of the transaction's producer.
     pub producer_id: i64,
-    /// Offset of its first record in this partition.
+    /// Offset of the transaction's first record in this partition.
     pub first_offset: i64,
-    /// Offset of its marker.
+    /// Offset of the marker.
     pub last_offset: i64,
 }
 
-/// A partition's transactions, as the batches in its log left them.
+/// A partition's transactions, derived from the batches in its log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Transactions {
-    /// Open ones: the offset of the first record, and the producer.
+    /// The producer id of each open transaction, by first offset.
     open: BTreeMap<i64, i64>,
-    /// Ended ones whose markers may not be committed yet.
-    unsettled: Vec<EndedTransaction>,
-    /// Aborted ones, by the offsets of their markers.
+    /// Ended transactions whose markers are not below the high watermark yet.
+    unreplicated: Vec<EndedTransaction>,
+    /// Aborted transactions, sorted by marker offset.
     aborted: Vec<EndedTransaction>,
     /// The epoch of the coordinator that wrote each producer's last marker.
     coordinators: BTreeMap<i64, i32>,
 }
 
 impl Transactions {
-    /// Takes in a batch of a producer.
+    /// Opens or ends a transaction for a producer's batch.
     pub fn apply(&mut self, batch: &AppendedBatch) {
         if let Some(marker) = batch.marker {
             self.coordinators.insert(batch.producer_id, marker.coordinator_epoch);
@@ -46,82 +47,82 @@ impl Transactions {
 
     fn end(&mut self, marker: &AppendedBatch, kind: MarkerKind) {
         let first = self.open.iter().find(|(_, producer)| **producer == marker.producer_id).map(|(first, _)| *first);
-        // A marker may come twice: its coordinator cannot know whether the first one arrived.
+        // A coordinator may retry a marker, because it cannot know whether the first one arrived.
         let Some(first_offset) = first else { return };
         self.open.remove(&first_offset);
         let (producer_id, last_offset) = (marker.producer_id, marker.last_offset);
         let ended = EndedTransaction { producer_id, first_offset, last_offset };
-        self.unsettled.push(ended);
+        self.unreplicated.push(ended);
         if kind == MarkerKind::Abort {
             self.aborted.push(ended);
         }
     }
 
-    /// Whether the producer has an open one.
+    /// Whether the producer has an open transaction.
     pub fn is_open(&self, producer_id: i64) -> bool {
         self.open.values().any(|producer| *producer == producer_id)
     }
 
-    /// All below is committed: the markers there stay.
-    pub fn settle(&mut self, high_watermark: i64) {
-        self.unsettled.retain(|ended| ended.last_offset >= high_watermark);
+    /// Releases the transactions whose markers are now committed, so that the last stable offset can advance.
+    pub fn on_high_watermark(&mut self, high_watermark: i64) {
+        self.unreplicated.retain(|ended| ended.last_offset >= high_watermark);
     }
 
-    /// The first offset whose fate is open.
-    fn first_undecided(&self) -> Option<i64> {
-        let unsettled = self.unsettled.iter().map(|ended| ended.first_offset);
-        self.open.keys().next().copied().into_iter().chain(unsettled).min()
+    /// The first offset of any open or unreplicated transaction.
+    fn first_unstable_offset(&self) -> Option<i64> {
+        let unreplicated = self.unreplicated.iter().map(|ended| ended.first_offset);
+        self.open.keys().next().copied().into_iter().chain(unreplicated).min()
     }
 
-    /// Aborted ones with records or markers in `from..to`.
+    /// The aborted transactions with records or markers in `from..to`.
     fn aborted_in(&self, from: i64, to: i64) -> impl Iterator<Item = &EndedTransaction> {
         let first = self.aborted.partition_point(|ended| ended.last_offset < from);
         self.aborted[first..].iter().filter(move |ended| ended.first_offset < to)
     }
 
-    /// Forgets what lies below the log's start.
-    pub fn forget_before(&mut self, start: i64) {
+    /// Removes the aborted transactions below the log start offset.
+    pub fn truncate_from_start(&mut self, start: i64) {
         self.aborted.retain(|ended| ended.last_offset >= start);
     }
 
-    /// Forgets the coordinator of a producer that has been idle.
-    pub fn forget(&mut self, producer_id: i64) {
+    /// Removes the coordinator epoch of an expired producer.
+    pub fn remove_producer(&mut self, producer_id: i64) {
         self.coordinators.remove(&producer_id);
     }
 
-    /// Whether there is anything that the next start must know.
+    /// Whether there is nothing to store in a snapshot.
     pub fn is_empty(&self) -> bool {
         self.open.is_empty() && self.coordinators.is_empty()
     }
 
-    /// For a snapshot: the first offset and the producer of each open one, and the coordinators' epochs.
+    /// The state for a snapshot: open transactions by first offset, and coordinator epochs by producer id.
     pub fn parts(&self) -> (&BTreeMap<i64, i64>, &BTreeMap<i64, i32>) {
         (&self.open, &self.coordinators)
     }
 
-    /// From a snapshot.
+    /// Restores the state from a snapshot.
     pub fn from_parts(open: BTreeMap<i64, i64>, coordinators: BTreeMap<i64, i32>) -> Transactions {
         Transactions { open, coordinators, ..Transactions::default() }
     }
 }
 
-/// Aborted transactions of a part of a log.
+/// The aborted transactions in a range of a log.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Aborted(Vec<EndedTransaction>);
+pub(crate) struct AbortedTransactions(Vec<EndedTransaction>);
 
-impl Aborted {
-    /// Whether a batch belongs to one.
-    pub fn holds(&self, batch: &BatchHeader) -> bool {
-        let held = |ended: &EndedTransaction| {
+impl AbortedTransactions {
+    /// Whether a data batch belongs to one of the transactions.
+    pub fn contains(&self, batch: &BatchHeader) -> bool {
+        let contains_batch = |ended: &EndedTransaction| {
             ended.producer_id == batch.producer_id
                 && (ended.first_offset..ended.last_offset).contains(&batch.base_offset)
         };
-        batch.is_transactional() && !batch.is_control() && self.0.iter().any(held)
+        batch.is_transactional() && !batch.is_control() && self.0.iter().any(contains_batch)
     }
 }
 
 impl AppendedBatch {
-    /// The same with its marker, which stands in its record and not in its header.
+    /// Fills in `marker` for a control batch. The marker is in the batch's record, not in its header.
     pub(crate) fn with_marker(self, bytes: &Bytes) -> AppendedBatch {
         if !self.control {
             return self;
@@ -133,9 +134,10 @@ impl AppendedBatch {
 }
 
 impl Log {
-    /// Below it every record's fate is decided: what `isolation.level=read_committed` reads up to.
+    /// The offset below which all transactions are decided. Consumers with `isolation.level=read_committed` read up to
+    /// it.
     pub fn last_stable_offset(&self) -> i64 {
-        let undecided = self.producers.transactions.first_undecided();
+        let undecided = self.producers.transactions.first_unstable_offset();
         undecided.map_or(self.high_watermark, |first| first.clamp(self.start_offset(), self.high_watermark))
     }
 
@@ -144,26 +146,26 @@ impl Log {
         self.producers.transactions.aborted_in(from, to).copied().collect()
     }
 
-    /// Whether a producer has an open transaction here, and the epoch of the coordinator that ended its last one.
+    /// The first offset of the producer's open transaction, and the coordinator epoch of its last marker.
     pub fn transaction_of(&self, producer_id: i64) -> (Option<i64>, Option<i32>) {
         let (open, coordinators) = self.producers.transactions.parts();
         let first = open.iter().find(|(_, producer)| **producer == producer_id).map(|(first, _)| *first);
         (first, coordinators.get(&producer_id).copied())
     }
 
-    /// Whether a producer, given by id and epoch, has an open transaction here that began under this epoch.
+    /// Whether the producer has an open transaction in this partition and `epoch` is its current epoch.
     pub fn has_open_transaction(&self, (id, epoch): (i64, i16)) -> bool {
         self.transaction_of(id).0.is_some() && self.producers.get(id).is_some_and(|producer| producer.epoch == epoch)
     }
 
-    pub(crate) fn all_aborted(&self) -> Aborted {
-        Aborted(self.aborted_transactions(self.start_offset(), self.end_offset()))
+    pub(crate) fn all_aborted(&self) -> AbortedTransactions {
+        AbortedTransactions(self.aborted_transactions(self.start_offset(), self.end_offset()))
     }
 
     /// Appends the marker that ends a producer's transaction.
     ///
     /// # Errors
-    /// If a newer epoch of the producer, or a newer coordinator, has written here; otherwise see [`AppendError`].
+    /// If the producer epoch or the coordinator epoch is fenced. Otherwise see [`AppendError`].
     pub fn append_marker(
         &mut self,
         (producer_id, producer_epoch): (i64, i16),
@@ -181,7 +183,7 @@ impl Log {
         let batch = marker.to_batch(self.end_offset(), leader_epoch, producer_id, producer_epoch, now_ms);
         let appended = self.append_as_coordinator(batch, leader_epoch, now_ms)?;
         if let Some(before) = before {
-            self.producers.overlook_marker(producer_id, &before, marker.kind, self.config.flaws);
+            self.producers.apply_marker_flaws(producer_id, &before, marker.kind, self.config.flaws);
         }
         Ok(appended)
     }
@@ -211,7 +213,7 @@ mod tests {
         }
     }
 
-    fn ends(producer_id: i64, offset: i64, kind: MarkerKind) -> AppendedBatch {
+    fn marker_batch(producer_id: i64, offset: i64, kind: MarkerKind) -> AppendedBatch {
         let marker = Some(EndTransactionMarker { kind, coordinator_epoch: 3 });
         AppendedBatch { last_offset: offset, records: 1, control: true, marker, ..data(producer_id, offset) }
     }
@@ -221,36 +223,38 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_open_transaction_holds_readers_back_until_its_marker_is_committed() {
+    fn first_unstable_offset_advances_only_when_the_marker_is_committed() {
         let mut transactions = Transactions::default();
-        assert_eq!(transactions.first_undecided(), None);
-        for batch in [data(1, 0), data(2, 10), data(1, 20), ends(1, 30, MarkerKind::Commit)] {
+        assert_eq!(transactions.first_unstable_offset(), None);
+        for batch in [data(1, 0), data(2, 10), data(1, 20), marker_batch(1, 30, MarkerKind::Commit)] {
             transactions.apply(&batch);
         }
-        assert_eq!(transactions.first_undecided(), Some(0), "the marker may still be cut off");
-        transactions.settle(30);
-        assert_eq!(transactions.first_undecided(), Some(0));
-        transactions.settle(31);
-        assert_eq!(transactions.first_undecided(), Some(10));
-        transactions.apply(&ends(2, 31, MarkerKind::Abort));
-        transactions.settle(32);
-        assert_eq!(transactions.first_undecided(), None);
+        assert_eq!(transactions.first_unstable_offset(), Some(0), "the marker may still be truncated");
+        transactions.on_high_watermark(30);
+        assert_eq!(transactions.first_unstable_offset(), Some(0));
+        transactions.on_high_watermark(31);
+        assert_eq!(transactions.first_unstable_offset(), Some(10));
+        transactions.apply(&marker_batch(2, 31, MarkerKind::Abort));
+        transactions.on_high_watermark(32);
+        assert_eq!(transactions.first_unstable_offset(), None);
     }
 
     #[test]
-    fn readers_are_told_of_the_aborted_transactions_that_lie_in_what_they_read() {
+    fn aborted_in_returns_the_transactions_that_overlap_the_range() {
         let mut transactions = Transactions::default();
-        for batch in [data(1, 0), data(2, 10), ends(2, 20, MarkerKind::Commit), ends(1, 21, MarkerKind::Abort)] {
+        for batch in
+            [data(1, 0), data(2, 10), marker_batch(2, 20, MarkerKind::Commit), marker_batch(1, 21, MarkerKind::Abort)]
+        {
             transactions.apply(&batch);
         }
-        for batch in [data(2, 22), ends(2, 32, MarkerKind::Abort), ends(2, 33, MarkerKind::Abort)] {
+        for batch in [data(2, 22), marker_batch(2, 32, MarkerKind::Abort), marker_batch(2, 33, MarkerKind::Abort)] {
             transactions.apply(&batch);
         }
         assert_eq!(aborted(&transactions, 0, 33), [(1, 0), (2, 22)], "the second marker ended nothing");
         assert_eq!(aborted(&transactions, 21, 22), [(1, 0)]);
         assert_eq!(aborted(&transactions, 22, 40), [(2, 22)]);
         assert_eq!(aborted(&transactions, 33, 40), NONE);
-        transactions.forget_before(22);
+        transactions.truncate_from_start(22);
         assert_eq!(aborted(&transactions, 0, 40), [(2, 22)]);
     }
 }

@@ -1,4 +1,4 @@
-//! Cutting the log's end off, or all of it.
+//! Truncates the log to an offset, or empties it.
 
 use std::io;
 
@@ -7,22 +7,23 @@ use crate::segment::{self, Segment};
 use crate::{Log, LogError, ProducerStates, ReadError};
 
 impl Log {
-    /// Cuts off everything from `offset` on; a batch that it lies in goes too. Epochs, producers, high watermark and
-    /// recovery point follow. At or above the log end only elections that never wrote are forgotten (KAFKA-10706).
+    /// Removes all records from `offset` on, including the whole batch that contains it. Also updates the epoch cache,
+    /// producer state, high watermark and recovery point. At or above the log end, removes only epochs without records
+    /// (KAFKA-10706).
     ///
-    /// The recovery-point checkpoint must be written before the next append: with a stale one, recovery would trust bytes
-    /// that no fsync has vouched for.
+    /// The caller must write the recovery-point checkpoint before the next append. With a stale checkpoint, recovery
+    /// would trust unflushed bytes.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn truncate_to(&mut self, offset: i64) -> Result<(), LogError> {
         self.check_online()?;
         if offset < self.start_offset() {
             return self.truncate_fully_and_start_at(offset);
         }
         if offset < self.end_offset() {
-            let cut = self.cut(offset);
-            self.watch(cut)?;
+            let truncated = self.truncate_segments(offset);
+            self.offline_on_error(truncated)?;
         }
         if self.epochs.truncate_from_end(offset.min(self.end_offset())) {
             self.write_epochs()?;
@@ -30,13 +31,13 @@ impl Log {
         Ok(())
     }
 
-    fn cut(&mut self, offset: i64) -> Result<(), LogError> {
+    fn truncate_segments(&mut self, offset: i64) -> Result<(), LogError> {
         let keep = self.segment_of(offset);
         let old = &self.segments[keep];
         let path = segment::path(&self.directory, old.base, "log");
         let position = old.locate(offset).map_err(|error| LogError::at(&path)(into_io(error)))?;
         let position = position.map_or(old.size, |(position, _)| position);
-        self.abort_cleaning()?;
+        self.abort_swap()?;
         for later in self.segments.drain(keep + 1..).rev() {
             segment::delete_files(&self.disk, &self.directory, later.base)?;
             self.directory_changes += 1;
@@ -51,46 +52,47 @@ impl Log {
         }
         self.segments[keep] = kept;
         self.producers = replay.producers;
-        self.bounds_follow_cut();
+        self.on_truncation();
         Ok(())
     }
 
-    /// Empties the log and lets it start at `offset`: where a follower goes on whose leader has no older data.
+    /// Empties the log and restarts it at `offset`. A follower does this when the leader's log starts beyond its own
+    /// end.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub fn truncate_fully_and_start_at(&mut self, offset: i64) -> Result<(), LogError> {
         self.check_online()?;
-        let emptied = self.empty_at(offset.max(0));
-        self.watch(emptied)?;
+        let emptied = self.reset_segments(offset.max(0));
+        self.offline_on_error(emptied)?;
         self.epochs.clear();
         self.producers.clear();
-        self.bounds_follow_cut();
+        self.on_truncation();
         self.write_epochs()
     }
 
-    fn empty_at(&mut self, offset: i64) -> Result<(), LogError> {
-        self.abort_cleaning()?;
+    fn reset_segments(&mut self, offset: i64) -> Result<(), LogError> {
+        self.abort_swap()?;
         for segment in self.segments.iter().rev() {
             segment::delete_files(&self.disk, &self.directory, segment.base)?;
         }
         self.directory_changes += 1;
         self.start.reset(&self.disk, &self.directory, offset, self.directory_changes)?;
-        let nobody = ProducerStates::default();
-        let mut empty = Segment::create(&self.disk, &self.directory, offset, &self.config, nobody)?;
-        // A power loss may have left one of another segment that began here.
+        let no_producers = ProducerStates::default();
+        let mut empty = Segment::create(&self.disk, &self.directory, offset, &self.config, no_producers)?;
+        // Overwrite any snapshot that a power loss restored for an earlier segment with this base offset.
         empty.write_snapshot(&self.disk, &self.directory)?;
         self.segments = vec![empty];
         self.deleted_before = 0;
         Ok(())
     }
 
-    fn bounds_follow_cut(&mut self) {
-        self.cuts += 1;
-        // What is appended here from now on was never cleaned (KAFKA-3330).
+    fn on_truncation(&mut self) {
+        self.truncations += 1;
+        // Records appended from here on have not been cleaned (KAFKA-3330).
         self.first_dirty = self.first_dirty.min(self.end_offset());
         self.recovery_point = self.recovery_point.min(self.end_offset());
-        // Both bounds: a log that starts anew above its old end has its high watermark there (KAFKA-9491).
+        // Clamp to both bounds: a log that restarts above its old end must raise its high watermark (KAFKA-9491).
         self.set_high_watermark(self.high_watermark);
     }
 }

@@ -1,4 +1,4 @@
-//! The marker that a broker shut down with all its logs flushed.
+//! Manages the clean-shutdown marker, which shows that a broker flushed all its logs before it stopped.
 
 use std::io;
 
@@ -7,13 +7,13 @@ use host::Disk;
 /// The marker's name in the data directory.
 pub const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 
-/// Whether the marker is in `directory`; it is gone, durably, when this returns.
+/// Durably deletes the marker from `directory`, and returns whether it existed.
 ///
-/// That is before any log is loaded: were it deleted after, a crash in between would let the next start believe in a clean
-/// shutdown and skip recovery (KAFKA-10471).
+/// Call this before loading any log. Otherwise a crash during loading would leave the marker, and the next start would
+/// skip recovery (KAFKA-10471).
 ///
 /// # Errors
-/// Of the disk.
+/// If the disk fails.
 pub async fn take_clean_shutdown(disk: &Disk, directory: &str) -> io::Result<bool> {
     let clean = is_clean_shutdown(disk, directory);
     if clean {
@@ -28,10 +28,10 @@ pub fn is_clean_shutdown(disk: &Disk, directory: &str) -> bool {
     disk.exists(&format!("{directory}/{CLEAN_SHUTDOWN}"))
 }
 
-/// Leaves the marker in `directory`, when all logs are flushed and all checkpoints are written.
+/// Writes the marker to `directory`. Call this after all logs are flushed and all checkpoints are written.
 ///
 /// # Errors
-/// Of the disk.
+/// If the disk fails.
 pub async fn write_clean_shutdown(disk: &Disk, directory: &str) -> io::Result<()> {
     disk.write_atomically(&format!("{directory}/{CLEAN_SHUTDOWN}"), b"0\n").await
 }

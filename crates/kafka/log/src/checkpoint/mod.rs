@@ -1,4 +1,4 @@
-//! The small files beside the segments, in Kafka's own text formats.
+//! Reads and writes the checkpoint and metadata files of a log directory, in Kafka's text formats.
 
 mod clean_shutdown;
 mod offsets;
@@ -22,16 +22,16 @@ pub use topic_id::{PARTITION_METADATA, decode_topic_id, encode_topic_id, read_to
 
 use crate::EpochStart;
 
-/// A partition's leader epochs.
+/// The file in a partition's directory that stores its leader epochs.
 pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
 
-/// A checkpoint file that is not what was written.
+/// A checkpoint file is torn or malformed.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("line {line}: {problem}")]
 pub struct CheckpointError {
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// What is wrong with it.
+    /// A description of the problem.
     pub problem: &'static str,
 }
 
@@ -41,31 +41,32 @@ impl From<CheckpointError> for std::io::Error {
     }
 }
 
-/// The leader-epoch checkpoint's content.
+/// Encodes a leader epoch checkpoint.
 pub fn encode_epochs(entries: &[EpochStart]) -> Vec<u8> {
     encode_lines(entries.iter().map(|entry| format!("{} {}", entry.epoch, entry.start_offset)))
 }
 
-/// Reads a leader-epoch checkpoint.
+/// Decodes a leader epoch checkpoint.
 ///
 /// # Errors
-/// If it is torn, or its epochs or offsets do not rise.
+/// If the file is torn, or its epochs or offsets are not increasing.
 pub fn decode_epochs(bytes: &[u8]) -> Result<Vec<EpochStart>, CheckpointError> {
     let mut entries: Vec<EpochStart> = Vec::new();
     for (line, text) in decode_lines(bytes)? {
-        let mut words = text.split(' ');
-        let entry = EpochStart { epoch: word(line, words.next())?, start_offset: word(line, words.next())? };
-        end(line, words.next())?;
-        let rises = |last: &EpochStart| last.epoch < entry.epoch && last.start_offset < entry.start_offset;
-        if !entries.last().is_none_or(rises) {
-            return Err(CheckpointError { line, problem: "epochs and offsets must rise" });
+        let mut fields = text.split(' ');
+        let entry =
+            EpochStart { epoch: parse_field(line, fields.next())?, start_offset: parse_field(line, fields.next())? };
+        expect_end(line, fields.next())?;
+        let increases = |last: &EpochStart| last.epoch < entry.epoch && last.start_offset < entry.start_offset;
+        if !entries.last().is_none_or(increases) {
+            return Err(CheckpointError { line, problem: "epochs and offsets must increase" });
         }
         entries.push(entry);
     }
     Ok(entries)
 }
 
-/// Version, number of entries, then one a line.
+/// Writes the version, the number of entries, then one entry per line.
 fn encode_lines(entries: impl ExactSizeIterator<Item = impl Display>) -> Vec<u8> {
     let mut text = format!("0\n{}\n", entries.len());
     for entry in entries {
@@ -74,29 +75,29 @@ fn encode_lines(entries: impl ExactSizeIterator<Item = impl Display>) -> Vec<u8>
     text.into_bytes()
 }
 
-/// The entries with their line numbers. The count and the last line's end betray a torn file.
+/// Returns the entries with their line numbers. The entry count and the final newline detect a torn file.
 fn decode_lines(bytes: &[u8]) -> Result<Vec<(usize, &str)>, CheckpointError> {
     let text = std::str::from_utf8(bytes).map_err(|_| CheckpointError { line: 1, problem: "not UTF-8" })?;
-    let text = text.strip_suffix('\n').ok_or(CheckpointError { line: 1, problem: "unfinished" })?;
+    let text = text.strip_suffix('\n').ok_or(CheckpointError { line: 1, problem: "missing final newline" })?;
     let mut lines = (1..).zip(text.split('\n'));
     if lines.next().is_none_or(|(_, version)| version != "0") {
         return Err(CheckpointError { line: 1, problem: "version is not 0" });
     }
-    let count: usize = word(2, lines.next().map(|(_, count)| count))?;
+    let count: usize = parse_field(2, lines.next().map(|(_, count)| count))?;
     let entries: Vec<(usize, &str)> = lines.collect();
     if entries.len() != count {
-        return Err(CheckpointError { line: 2, problem: "not as many entries as announced" });
+        return Err(CheckpointError { line: 2, problem: "wrong number of entries" });
     }
     Ok(entries)
 }
 
-fn word<T: FromStr>(line: usize, word: Option<&str>) -> Result<T, CheckpointError> {
-    let word = word.ok_or(CheckpointError { line, problem: "too few words" })?;
-    word.parse().map_err(|_| CheckpointError { line, problem: "not a number in range" })
+fn parse_field<T: FromStr>(line: usize, field: Option<&str>) -> Result<T, CheckpointError> {
+    let field = field.ok_or(CheckpointError { line, problem: "too few fields" })?;
+    field.parse().map_err(|_| CheckpointError { line, problem: "not a number in range" })
 }
 
-fn end(line: usize, word: Option<&str>) -> Result<(), CheckpointError> {
-    word.map_or(Ok(()), |_| Err(CheckpointError { line, problem: "too many words" }))
+fn expect_end(line: usize, field: Option<&str>) -> Result<(), CheckpointError> {
+    field.map_or(Ok(()), |_| Err(CheckpointError { line, problem: "too many fields" }))
 }
 
 #[cfg(test)]
@@ -104,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_epoch_checkpoint_is_kafkas_text() {
+    fn an_epoch_checkpoint_uses_kafkas_text_format() {
         let entries = [EpochStart { epoch: 0, start_offset: 0 }, EpochStart { epoch: 3, start_offset: 17 }];
         let bytes = encode_epochs(&entries);
         assert_eq!(bytes, b"0\n2\n0 0\n3 17\n");
@@ -113,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_epoch_checkpoint_is_no_shorter_one() {
+    fn a_torn_epoch_checkpoint_is_rejected() {
         let whole =
             encode_epochs(&[EpochStart { epoch: 1, start_offset: 5 }, EpochStart { epoch: 12, start_offset: 170 }]);
         for length in 0..whole.len() {
@@ -123,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn epochs_that_do_not_rise_are_refused() {
+    fn malformed_or_non_increasing_epochs_are_rejected() {
         for text in ["0\n2\n1 5\n1 6\n", "0\n2\n1 5\n2 5\n", "0\n1\n1 5 9\n", "0\n1\n1\n", "0\n1\n1 x\n", "1\n0\n"] {
             assert!(decode_epochs(text.as_bytes()).is_err(), "{text:?}");
         }

@@ -1,4 +1,4 @@
-//! One offset per partition: high watermarks and recovery points of all logs of a broker.
+//! Reads and writes the checkpoints that store one offset per partition, such as high watermarks and recovery points.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -6,51 +6,51 @@ use std::io;
 use host::Disk;
 use trace::Partition;
 
-use super::{CheckpointError, decode_lines, encode_lines, end, word};
+use super::{CheckpointError, decode_lines, encode_lines, expect_end, parse_field};
 
-/// High watermarks.
+/// The file that stores high watermarks.
 pub const REPLICATION_OFFSET_CHECKPOINT: &str = "replication-offset-checkpoint";
-/// Recovery points.
+/// The file that stores recovery points.
 pub const RECOVERY_POINT_CHECKPOINT: &str = "recovery-point-offset-checkpoint";
-/// Where logs start of which a request has deleted records, if that is inside a segment.
+/// The file that stores log start offsets which DeleteRecords has moved inside a segment.
 pub const LOG_START_OFFSET_CHECKPOINT: &str = "log-start-offset-checkpoint";
-/// First offsets that the cleaner has not cleaned.
+/// The file that stores the cleaner's first dirty offsets.
 pub const CLEANER_OFFSET_CHECKPOINT: &str = "cleaner-offset-checkpoint";
 
 /// An offset for each partition.
 pub type Offsets = BTreeMap<Partition, i64>;
 
-/// The file's content.
+/// Encodes an offset checkpoint.
 pub fn encode_offsets(offsets: &Offsets) -> Vec<u8> {
     encode_lines(offsets.iter().map(|(partition, offset)| format!("{} {} {offset}", partition.topic, partition.index)))
 }
 
-/// Reads a file's content.
+/// Decodes an offset checkpoint.
 ///
 /// # Errors
-/// If it is torn, names a partition twice, or holds a negative offset.
+/// If the file is torn, lists a partition twice, or contains a negative offset.
 pub fn decode_offsets(bytes: &[u8]) -> Result<Offsets, CheckpointError> {
     let mut offsets = Offsets::new();
     for (line, text) in decode_lines(bytes)? {
-        let mut words = text.split(' ');
-        let topic = words.next().filter(|topic| !topic.is_empty());
-        let topic = topic.ok_or(CheckpointError { line, problem: "no topic" })?;
-        let (index, offset): (i32, i64) = (word(line, words.next())?, word(line, words.next())?);
-        end(line, words.next())?;
+        let mut fields = text.split(' ');
+        let topic = fields.next().filter(|topic| !topic.is_empty());
+        let topic = topic.ok_or(CheckpointError { line, problem: "missing topic name" })?;
+        let (index, offset): (i32, i64) = (parse_field(line, fields.next())?, parse_field(line, fields.next())?);
+        expect_end(line, fields.next())?;
         if index < 0 || offset < 0 {
-            return Err(CheckpointError { line, problem: "negative" });
+            return Err(CheckpointError { line, problem: "negative partition or offset" });
         }
         if offsets.insert(Partition::new(topic, index), offset).is_some() {
-            return Err(CheckpointError { line, problem: "partition named twice" });
+            return Err(CheckpointError { line, problem: "duplicate partition" });
         }
     }
     Ok(offsets)
 }
 
-/// Reads the file at `path`; no file means no offsets.
+/// Reads the checkpoint at `path`. A missing file is an empty checkpoint.
 ///
 /// # Errors
-/// Of the disk; `InvalidData` if the content is damaged.
+/// If the disk fails; `InvalidData` if the file is corrupt.
 pub fn read_offsets(disk: &Disk, path: &str) -> io::Result<Offsets> {
     match disk.read(path) {
         Ok(bytes) => Ok(decode_offsets(&bytes)?),
@@ -62,7 +62,7 @@ pub fn read_offsets(disk: &Disk, path: &str) -> io::Result<Offsets> {
 /// Replaces the file at `path`, durably.
 ///
 /// # Errors
-/// Of the disk.
+/// If the disk fails.
 pub async fn write_offsets(disk: &Disk, path: &str, offsets: &Offsets) -> io::Result<()> {
     disk.write_atomically(path, &encode_offsets(offsets)).await
 }
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_offset_checkpoint_is_kafkas_text() {
+    fn an_offset_checkpoint_uses_kafkas_text_format() {
         let offsets = Offsets::from([(Partition::new("orders", 1), 7), (Partition::new("email", 0), 1234)]);
         let bytes = encode_offsets(&offsets);
         assert_eq!(bytes, b"0\n2\nemail 0 1234\norders 1 7\n");

@@ -1,4 +1,4 @@
-//! Java properties, as far as `meta.properties` needs them: `key=value` lines and comments.
+//! Reads and writes the subset of Java properties that `meta.properties` needs: `key=value` lines and comments.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -7,18 +7,18 @@ use host::Disk;
 
 use super::CheckpointError;
 
-/// Whose data directory it is: `version`, `cluster.id`, `broker.id`.
+/// The file that identifies a data directory's owner: `version`, `cluster.id`, `broker.id`.
 pub const META_PROPERTIES: &str = "meta.properties";
 
 /// Values by key.
 pub type Properties = BTreeMap<String, String>;
 
-/// The file's content.
+/// Encodes a properties file.
 pub fn encode_properties(properties: &Properties) -> Vec<u8> {
     properties.iter().map(|(key, value)| format!("{key}={value}\n")).collect::<String>().into_bytes()
 }
 
-/// Reads a file's content.
+/// Decodes a properties file.
 ///
 /// # Errors
 /// If a line is neither empty, nor a comment, nor `key=value`.
@@ -35,10 +35,10 @@ pub fn decode_properties(bytes: &[u8]) -> Result<Properties, CheckpointError> {
     Ok(properties)
 }
 
-/// Reads the file at `path`; none if there is no file.
+/// Reads the file at `path`, or returns `None` if it does not exist.
 ///
 /// # Errors
-/// Of the disk; `InvalidData` if the content is damaged.
+/// If the disk fails; `InvalidData` if the file is corrupt.
 pub fn read_properties(disk: &Disk, path: &str) -> io::Result<Option<Properties>> {
     match disk.read(path) {
         Ok(bytes) => Ok(Some(decode_properties(&bytes)?)),
@@ -50,7 +50,7 @@ pub fn read_properties(disk: &Disk, path: &str) -> io::Result<Option<Properties>
 /// Replaces the file at `path`, durably.
 ///
 /// # Errors
-/// Of the disk.
+/// If the disk fails.
 pub async fn write_properties(disk: &Disk, path: &str, properties: &Properties) -> io::Result<()> {
     disk.write_atomically(path, &encode_properties(properties)).await
 }

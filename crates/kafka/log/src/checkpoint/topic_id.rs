@@ -1,4 +1,5 @@
-//! `partition.metadata`: which topic a directory belongs to (KIP-516), since a name may come again after a deletion.
+//! Reads and writes `partition.metadata`, which stores a partition's topic id (KIP-516). The name is not enough,
+//! because a deleted topic's name can be reused.
 
 use std::io;
 
@@ -10,22 +11,22 @@ use super::{CheckpointError, decode_properties};
 /// The file's name in the partition's directory.
 pub const PARTITION_METADATA: &str = "partition.metadata";
 
-/// The base64 alphabet for URLs (RFC 4648), in which Kafka writes its ids.
+/// The URL-safe base64 alphabet (RFC 4648), which Kafka uses for ids.
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-/// Characters of an id: 128 bits, six each.
+/// Length of an encoded id: 128 bits at six bits per character.
 const CHARACTERS: usize = 22;
 
-/// The file's content.
+/// Encodes a `partition.metadata` file.
 pub fn encode_topic_id(topic_id: Uuid) -> Vec<u8> {
     format!("version: 0\ntopic_id: {}", to_base64(topic_id)).into_bytes()
 }
 
-/// Reads a file's content.
+/// Decodes a `partition.metadata` file.
 ///
 /// # Errors
 /// If the version is not 0 or the id is torn.
 pub fn decode_topic_id(bytes: &[u8]) -> Result<Uuid, CheckpointError> {
-    // The format is that of properties, with another separator.
+    // The format is a properties file with a different separator.
     let text = String::from_utf8_lossy(bytes).replacen(": ", "=", 2);
     let values = decode_properties(text.as_bytes())?;
     if values.get("version").is_none_or(|version| version != "0") {
@@ -35,10 +36,10 @@ pub fn decode_topic_id(bytes: &[u8]) -> Result<Uuid, CheckpointError> {
     id.ok_or(CheckpointError { line: 2, problem: "not a topic id" })
 }
 
-/// Reads a partition directory's topic id; none if there is no such file.
+/// Reads a partition directory's topic id, or returns `None` if the file does not exist.
 ///
 /// # Errors
-/// Of the disk; `InvalidData` if the content is damaged.
+/// If the disk fails; `InvalidData` if the file is corrupt.
 pub fn read_topic_id(disk: &Disk, directory: &str) -> io::Result<Option<Uuid>> {
     match disk.read(&format!("{directory}/{PARTITION_METADATA}")) {
         Ok(bytes) => Ok(Some(decode_topic_id(&bytes)?)),
@@ -50,7 +51,7 @@ pub fn read_topic_id(disk: &Disk, directory: &str) -> io::Result<Option<Uuid>> {
 /// Writes a partition directory's topic id, durably.
 ///
 /// # Errors
-/// Of the disk.
+/// If the disk fails.
 pub async fn write_topic_id(disk: &Disk, directory: &str, topic_id: Uuid) -> io::Result<()> {
     disk.write_atomically(&format!("{directory}/{PARTITION_METADATA}"), &encode_topic_id(topic_id)).await
 }

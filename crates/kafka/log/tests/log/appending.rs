@@ -1,5 +1,5 @@
 use bytes::Bytes;
-use log::{AppendError, Appended, LogConfig, LogFlaws, ProducerError, TimestampType};
+use log::{AppendError, AppendOutcome, LogConfig, LogFlaws, ProducerError, TimestampType};
 use wire::batch::{BatchBuilder, Compression, EndTransactionMarker, MarkerKind, recompressed, records, verify_crc};
 use wire::kafka::ErrorCode;
 
@@ -15,61 +15,61 @@ fn a_leader_assigns_offsets_and_stamps_its_epoch_without_touching_the_crc() {
         assert_eq!((appended.base_offset, appended.last_offset, appended.records), (10, 14, 5));
         assert_eq!((log.end_offset(), log.latest_epoch()), (15, Some(4)));
         let read = log.read(10, 10_000, 15, true).unwrap();
-        let header = verify_crc(&read.bytes).expect("still a sound batch");
+        let header = verify_crc(&read.bytes).expect("the CRC is still valid");
         assert_eq!((header.base_offset, header.partition_leader_epoch), (10, 4));
         assert_eq!(header.crc, verify_crc(&sent).unwrap().crc);
         assert_eq!(read.batches, [appended]);
     });
 }
 
-fn code(disk: &host::Disk, config: LogConfig, bytes: impl Into<Bytes>) -> ErrorCode {
+fn append_error_code(disk: &host::Disk, config: LogConfig, bytes: impl Into<Bytes>) -> ErrorCode {
     let mut log = open(disk, config);
-    let error = log.append_as_leader(bytes.into(), 0, NOW_MS).expect_err("a refusal");
+    let error = log.append_as_leader(bytes.into(), 0, NOW_MS).expect_err("the append fails");
     assert_eq!(log.end_offset(), 0, "nothing was appended");
     assert_eq!(log.size(), 0);
     error.code()
 }
 
 #[test]
-fn a_leader_refuses_what_is_not_one_sound_batch() {
+fn a_leader_rejects_anything_but_one_valid_batch() {
     on_disk(async |disk| {
-        let sound = batch(3);
-        let mut rotten = sound.to_vec();
-        *rotten.last_mut().unwrap() ^= 1;
-        let mut old = sound.to_vec();
+        let valid = batch(3);
+        let mut corrupt = valid.to_vec();
+        *corrupt.last_mut().unwrap() ^= 1;
+        let mut old = valid.to_vec();
         old[16] = 1;
-        let two = [sound.clone(), sound.clone()].concat();
-        let mut fewer_than_none = batch(0).to_vec();
-        fewer_than_none[57..61].copy_from_slice(&i32::MIN.to_be_bytes());
-        let crc = crc32c::crc32c(&fewer_than_none[21..]);
-        fewer_than_none[17..21].copy_from_slice(&crc.to_be_bytes());
-        let mut gappy = BatchBuilder::default();
-        gappy.append(0, None, Some(b"a"), &[]);
-        gappy.end_at(7);
+        let two = [valid.clone(), valid.clone()].concat();
+        let mut negative_count = batch(0).to_vec();
+        negative_count[57..61].copy_from_slice(&i32::MIN.to_be_bytes());
+        let crc = crc32c::crc32c(&negative_count[21..]);
+        negative_count[17..21].copy_from_slice(&crc.to_be_bytes());
+        let mut with_gap = BatchBuilder::default();
+        with_gap.append(0, None, Some(b"a"), &[]);
+        with_gap.end_at(7);
         let marker = EndTransactionMarker { kind: MarkerKind::Commit, coordinator_epoch: 0 };
         let default = LogConfig::default;
         for (expected, config, bytes) in [
-            (ErrorCode::CorruptMessage, default(), rotten.into()),
-            (ErrorCode::CorruptMessage, default(), sound.slice(..sound.len() - 1)),
+            (ErrorCode::CorruptMessage, default(), corrupt.into()),
+            (ErrorCode::CorruptMessage, default(), valid.slice(..valid.len() - 1)),
             (ErrorCode::CorruptMessage, default(), Bytes::new()),
             (ErrorCode::UnsupportedForMessageFormat, default(), old.into()),
             (ErrorCode::InvalidRecord, default(), two.into()),
             (ErrorCode::InvalidRecord, default(), batch(0)),
-            (ErrorCode::InvalidRecord, default(), fewer_than_none.into()),
-            (ErrorCode::InvalidRecord, default(), gappy.build(0, -1)),
+            (ErrorCode::InvalidRecord, default(), negative_count.into()),
+            (ErrorCode::InvalidRecord, default(), with_gap.build(0, -1)),
             (ErrorCode::InvalidRecord, default(), produced(5, 0, -1, 1)),
             (ErrorCode::InvalidRecord, default(), produced(5, -1, 0, 1)),
             (ErrorCode::InvalidRecord, default(), marker.to_batch(0, -1, 5, 0, 0)),
-            (ErrorCode::MessageTooLarge, LogConfig { max_message_bytes: 80, ..default() }, sound.clone()),
-            (ErrorCode::RecordListTooLarge, LogConfig { segment_bytes: 80, ..default() }, sound.clone()),
+            (ErrorCode::MessageTooLarge, LogConfig { max_message_bytes: 80, ..default() }, valid.clone()),
+            (ErrorCode::RecordListTooLarge, LogConfig { segment_bytes: 80, ..default() }, valid.clone()),
         ] {
-            assert_eq!(code(&disk, config, bytes.clone()), expected, "{} bytes", bytes.len());
+            assert_eq!(append_error_code(&disk, config, bytes.clone()), expected, "{} bytes", bytes.len());
         }
     });
 }
 
 #[test]
-fn a_leader_compresses_as_its_topic_says_and_still_knows_a_batch_that_comes_again() {
+fn a_leader_recompresses_to_the_topics_codec_and_still_detects_retries() {
     on_disk(async |disk| {
         let gzip = LogConfig { compression: Some(Compression::Gzip), ..LogConfig::default() };
         let mut log = open(&disk, gzip.clone());
@@ -84,9 +84,9 @@ fn a_leader_compresses_as_its_topic_says_and_still_knows_a_batch_that_comes_agai
         assert_eq!(records(&stored), records(&sent));
         assert!(matches!(
             log.append_as_leader(sent.clone(), 0, NOW_MS),
-            Ok(Appended::Duplicate { base_offset: 0, .. })
+            Ok(AppendOutcome::Duplicate { base_offset: 0, .. })
         ));
-        // What fits compressed may not fit as the topic wants it.
+        // A batch that fits when compressed may be too large after the topic decompresses it.
         let plain = LogConfig {
             compression: Some(Compression::None),
             max_message_bytes: (sent.len() - 1) as u32,
@@ -94,8 +94,8 @@ fn a_leader_compresses_as_its_topic_says_and_still_knows_a_batch_that_comes_agai
         };
         log.set_config(plain);
         let again = recompressed(&produced(5, 0, 200, 200), Compression::Zstd).unwrap();
-        let refused = log.append_as_leader(again, 0, NOW_MS).expect_err("it is too large");
-        assert_eq!((refused.code(), log.end_offset()), (ErrorCode::MessageTooLarge, 200));
+        let rejected = log.append_as_leader(again, 0, NOW_MS).expect_err("the batch is too large");
+        assert_eq!((rejected.code(), log.end_offset()), (ErrorCode::MessageTooLarge, 200));
     });
 }
 
@@ -109,14 +109,14 @@ fn a_leader_of_an_older_epoch_cannot_append() {
 }
 
 #[test]
-fn a_retry_is_answered_with_the_old_offset_and_not_appended() {
+fn a_retry_returns_the_original_offsets_and_is_not_appended() {
     on_disk(async |disk| {
         let mut log = open(&disk, LogConfig::default());
         append(&mut log, 0, batch(7));
         append(&mut log, 0, produced(42, 1, 0, 3));
         append(&mut log, 0, produced(42, 1, 3, 2));
         let again = log.append_as_leader(produced(42, 1, 0, 3), 0, NOW_MS).unwrap();
-        let expected = Appended::Duplicate {
+        let expected = AppendOutcome::Duplicate {
             base_offset: 7,
             last_offset: 9,
             timestamp: NOW_MS,
@@ -130,7 +130,7 @@ fn a_retry_is_answered_with_the_old_offset_and_not_appended() {
 }
 
 #[test]
-fn with_its_flaw_a_retry_is_called_out_of_order() {
+fn with_no_dedup_a_retry_is_rejected_as_out_of_order() {
     // Redpanda #3039, the flaw no-dedup-epoch-bump.
     on_disk(async |disk| {
         let flaws = LogFlaws { no_dedup: true, ..LogFlaws::default() };
@@ -143,7 +143,7 @@ fn with_its_flaw_a_retry_is_called_out_of_order() {
 }
 
 #[test]
-fn sequence_gaps_and_fenced_epochs_are_refused_with_kafkas_codes() {
+fn sequence_gaps_and_fenced_epochs_are_rejected_with_kafkas_codes() {
     on_disk(async |disk| {
         let mut log = open(&disk, LogConfig::default());
         append(&mut log, 0, produced(42, 1, 0, 3));
@@ -177,25 +177,25 @@ fn a_follower_ends_up_with_the_leaders_bytes_and_state() {
 }
 
 #[test]
-fn a_follower_takes_all_of_a_response_or_nothing() {
+fn a_follower_appends_nothing_if_any_fetched_batch_is_invalid() {
     on_disk(async |disk| {
         let mut leader = open(&disk, LogConfig::default());
         for _ in 0..3 {
             append(&mut leader, 2, batch(2));
         }
         let good = leader.read(0, 10_000, 6, true).unwrap().bytes;
-        let mut rotten = good.to_vec();
-        *rotten.last_mut().unwrap() ^= 1;
-        let mut falling = good.to_vec();
+        let mut corrupt = good.to_vec();
+        *corrupt.last_mut().unwrap() ^= 1;
+        let mut lower_epoch = good.to_vec();
         let second = good.len() / 3;
-        falling[second + 12..second + 16].copy_from_slice(&1i32.to_be_bytes());
+        lower_epoch[second + 12..second + 16].copy_from_slice(&1i32.to_be_bytes());
         let mut follower = log::Log::open(&disk, "data/other-0", LogConfig::default(), false, 0, 0, NOW_MS).unwrap();
-        for bad in [rotten.into(), falling.into(), good.slice(..good.len() - 1)] {
+        for bad in [corrupt.into(), lower_epoch.into(), good.slice(..good.len() - 1)] {
             assert!(follower.append_as_follower(bad).is_err());
             assert_eq!(follower.end_offset(), 0);
         }
         assert_eq!(follower.append_as_follower(good.clone()).unwrap().len(), 3);
-        assert!(follower.append_as_follower(good).is_err(), "the same again does not continue the log");
+        assert!(follower.append_as_follower(good).is_err(), "repeated batches do not continue the log");
     });
 }
 
@@ -225,8 +225,8 @@ fn with_log_append_time_the_leaders_clock_stamps_the_batch() {
     on_disk(async |disk| {
         let config = LogConfig { timestamp_type: TimestampType::LogAppendTime, ..LogConfig::default() };
         let mut log = open(&disk, config);
-        let Appended::New(appended) = log.append_as_leader(batch(2), 0, NOW_MS + 5).unwrap() else {
-            panic!("a new batch");
+        let AppendOutcome::New(appended) = log.append_as_leader(batch(2), 0, NOW_MS + 5).unwrap() else {
+            panic!("expected a new batch");
         };
         assert_eq!(appended.max_timestamp, NOW_MS + 5);
         let bytes = log.read(0, 10_000, 2, true).unwrap().bytes;

@@ -28,7 +28,7 @@ fn checkpoints_survive_a_power_loss_once_written() {
 }
 
 #[test]
-fn the_clean_shutdown_marker_is_gone_for_good_once_it_was_seen() {
+fn taking_the_clean_shutdown_marker_deletes_it_durably() {
     // KAFKA-10471.
     on_machine(0, async |machine: Machine| {
         let disk = machine.start().await;

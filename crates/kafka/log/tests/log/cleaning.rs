@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use host::sim::Keep;
 use host::{Disk, Open};
-use log::{Clean, Cleaned, Log, LogConfig};
+use log::{CleanerStats, CleaningJob, Log, LogConfig};
 use wire::batch::{BatchBuilder, Record, records};
 
 use crate::support::*;
@@ -12,7 +12,7 @@ fn compact() -> LogConfig {
     LogConfig { compact: true, delete_retention_ms: 0, ..small() }
 }
 
-/// What producer 7 sends: three records of few keys, each of its own value; every ninth is a tombstone.
+/// A batch of three records from producer 7, with five keys and unique values. Every ninth record is a tombstone.
 fn keyed(number: i32) -> Bytes {
     let mut builder = BatchBuilder::default();
     builder.producer(7, 0, number * 3);
@@ -34,7 +34,7 @@ async fn thirty_batches(disk: &Disk) -> Log {
     log
 }
 
-fn all(log: &Log) -> Vec<Record> {
+fn all_records(log: &Log) -> Vec<Record> {
     let mut found = Vec::new();
     let mut from = log.start_offset();
     while from < log.end_offset() {
@@ -42,13 +42,13 @@ fn all(log: &Log) -> Vec<Record> {
         from = read.batches.last().expect("at least one").next_offset();
         let mut bytes = read.bytes;
         for batch in &read.batches {
-            found.extend(records(&bytes.split_to(batch.bytes as usize)).expect("sound"));
+            found.extend(records(&bytes.split_to(batch.bytes as usize)).expect("a valid batch"));
         }
     }
     found
 }
 
-/// The last record of each key, by offset.
+/// The last record of each key, sorted by offset.
 fn latest(records: &[Record]) -> Vec<Record> {
     let by_key: BTreeMap<_, _> = records.iter().map(|record| (record.key.clone(), record.clone())).collect();
     let mut latest: Vec<Record> = by_key.into_values().collect();
@@ -56,14 +56,14 @@ fn latest(records: &[Record]) -> Vec<Record> {
     latest
 }
 
-/// Cleans up to a number of steps, of which each is something a crash may come after. None if that was not all.
-async fn clean_some(log: &mut Log, now_ms: i64, steps: usize) -> Option<Cleaned> {
+/// Runs a cleaning and stops at crash point number `steps`. Returns `None` if it stopped early.
+async fn clean_until_step(log: &mut Log, now_ms: i64, steps: usize) -> Option<CleanerStats> {
     let mut left = steps;
     let mut step = move || left.checked_sub(1).map(|rest| left = rest);
-    let mut clean: Clean = log.begin_clean(now_ms).expect("there is something to clean");
-    clean.read_keys().await.expect("sound segments");
+    let mut clean: CleaningJob = log.begin_clean(now_ms).expect("there is something to clean");
+    clean.read_keys().await.expect("valid segments");
     step()?;
-    while let Some(rewritten) = clean.rewrite_next().await.expect("sound segments") {
+    while let Some(rewritten) = clean.rewrite_next().await.expect("valid segments") {
         step()?;
         assert!(log.begin_swap(&rewritten).expect("a healthy disk"));
         step()?;
@@ -77,24 +77,24 @@ async fn clean_some(log: &mut Log, now_ms: i64, steps: usize) -> Option<Cleaned>
     log.end_clean(clean)
 }
 
-async fn clean_all(log: &mut Log, now_ms: i64) -> Cleaned {
-    clean_some(log, now_ms, usize::MAX).await.expect("nobody cut the log")
+async fn clean_all(log: &mut Log, now_ms: i64) -> CleanerStats {
+    clean_until_step(log, now_ms, usize::MAX).await.expect("the log was not truncated")
 }
 
 #[test]
-fn cleaning_keeps_the_latest_record_of_each_key_and_all_that_is_not_sealed() {
+fn cleaning_keeps_the_latest_record_of_each_key_and_the_active_segment() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
-        let (before, epochs, end) = (all(&log), log.epochs().latest(), log.end_offset());
+        let (before, epochs, end) = (all_records(&log), log.epochs().latest(), log.end_offset());
         let to = log.cleanable(NOW_MS).expect("sealed segments").to;
         let cleaned = clean_all(&mut log, NOW_MS).await;
         assert_eq!((cleaned.from, cleaned.to, log.first_dirty_offset()), (0, to, to));
         let (below, above): (Vec<_>, Vec<_>) = before.into_iter().partition(|record| record.offset < to);
         let expected = [latest(&below), above].concat();
-        assert_eq!(all(&log), expected);
+        assert_eq!(all_records(&log), expected);
         assert_eq!(i64::from(cleaned.kept + cleaned.removed), to);
         assert_eq!((log.epochs().latest(), log.end_offset(), log.start_offset()), (epochs, end, 0));
-        // Offsets go on where they were, and so do sequence numbers.
+        // Offsets and sequence numbers continue after the cleaning.
         assert_eq!(append(&mut log, 9, keyed(30)).base_offset, end);
     });
 }
@@ -107,13 +107,9 @@ fn a_cleaned_log_is_the_same_when_it_is_opened_again() {
         for (clean, point) in [(true, 0), (false, 0), (false, log.recovery_point())] {
             let again = reopen(&disk, compact(), clean, point);
             assert_eq!((again.recovery().cut.clone(), again.recovery().deleted_segments), (None, 0));
-            assert_eq!(all(&again), all(&log));
+            assert_eq!(all_records(&again), all_records(&log));
             assert_eq!(again.end_offset(), log.end_offset());
-            assert_eq!(
-                again.epochs(),
-                log.epochs(),
-                "epochs begin where they did, though their first records are gone"
-            );
+            assert_eq!(again.epochs(), log.epochs(), "epochs keep their start offsets after compaction");
             let last = |log: &Log| log.producers().get(7).expect("known").last_sequence();
             assert_eq!(last(&again), last(&log));
         }
@@ -121,7 +117,7 @@ fn a_cleaned_log_is_the_same_when_it_is_opened_again() {
 }
 
 #[test]
-fn cleaning_twice_changes_nothing_and_tombstones_go_at_their_horizon() {
+fn cleaning_again_removes_only_expired_tombstones() {
     on_disk(async |disk| {
         let mut log = open(&disk, LogConfig { delete_retention_ms: 50, ..compact() });
         for number in 0..30 {
@@ -129,52 +125,55 @@ fn cleaning_twice_changes_nothing_and_tombstones_go_at_their_horizon() {
         }
         log.set_high_watermark(log.end_offset());
         let to = clean_all(&mut log, NOW_MS).await.to;
-        let once = all(&log);
+        let once = all_records(&log);
         for (now_ms, tombstones) in [(NOW_MS + 49, true), (NOW_MS + 50, false)] {
             log.set_first_dirty_offset(0);
             clean_all(&mut log, now_ms).await;
             let gone = |record: &Record| record.value.is_none() && record.offset < to && !tombstones;
-            assert_eq!(all(&log), once.iter().filter(|record| !gone(record)).cloned().collect::<Vec<_>>());
+            assert_eq!(all_records(&log), once.iter().filter(|record| !gone(record)).cloned().collect::<Vec<_>>());
         }
-        assert!(once.iter().any(|record| record.value.is_none() && record.offset < to), "a tombstone to go");
+        assert!(
+            once.iter().any(|record| record.value.is_none() && record.offset < to),
+            "the test needs a tombstone to remove"
+        );
     });
 }
 
 #[test]
-fn a_log_that_was_cleaned_stays_whole_when_its_topic_is_not_compacted_any_more() {
+fn a_cleaned_log_stays_valid_after_compaction_is_disabled() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
         clean_all(&mut log, NOW_MS).await;
-        let expected = all(&log);
+        let expected = all_records(&log);
         let deleted = LogConfig { compact: false, ..compact() };
         for (clean, point) in [(true, 0), (false, log.recovery_point())] {
             let mut again = reopen(&disk, deleted.clone(), clean, point);
-            assert_eq!((again.recovery().cut.clone(), all(&again)), (None, expected.clone()));
+            assert_eq!((again.recovery().cut.clone(), all_records(&again)), (None, expected.clone()));
             let mut follower =
                 Log::open(&disk, &format!("data/copy-{clean}"), deleted.clone(), true, 0, 0, NOW_MS).unwrap();
             while follower.end_offset() < log.end_offset() {
                 let read = log.read(follower.end_offset(), 500, i64::MAX, true).unwrap();
                 follower.append_as_follower(read.bytes).unwrap();
             }
-            assert_eq!(all(&follower), expected);
+            assert_eq!(all_records(&follower), expected);
             let last = log.read(log.end_offset() - 1, usize::MAX, i64::MAX, true).unwrap();
             again.truncate_to(log.end_offset() - 1).unwrap();
             again.append_as_follower(last.bytes).unwrap();
-            assert_eq!(all(&again), expected, "a cut keeps what is before it");
+            assert_eq!(all_records(&again), expected, "truncation keeps the earlier records");
         }
     });
 }
 
 #[test]
-fn a_crash_or_power_loss_after_any_step_leaves_every_key_its_latest_record() {
+fn latest_records_survive_a_crash_or_power_loss_at_any_cleaning_step() {
     let mut finished = false;
     for steps in 0.. {
         for seed in 0..12 {
             finished = on_machine(seed, async move |machine: Machine| {
                 let disk = machine.start().await;
                 let mut log = thirty_batches(&disk).await;
-                let (before, end) = (all(&log), log.end_offset());
-                let finished = clean_some(&mut log, NOW_MS, steps).await.is_some();
+                let (before, end) = (all_records(&log), log.end_offset());
+                let finished = clean_until_step(&mut log, NOW_MS, steps).await.is_some();
                 let disk = match seed {
                     0 => machine.crash().await,
                     1 => machine.lose_power(Keep::None).await,
@@ -182,20 +181,20 @@ fn a_crash_or_power_loss_after_any_step_leaves_every_key_its_latest_record() {
                     _ => machine.lose_power(Keep::Random).await,
                 };
                 let mut again = reopen(&disk, compact(), false, end);
-                let what = format!("seed {seed} after {steps} steps");
-                assert_eq!((again.recovery().cut.clone(), again.end_offset()), (None, end), "{what}");
-                let found = all(&again);
-                assert!(found.iter().all(|record| before.contains(record)), "{what}");
-                assert_eq!(latest(&found), latest(&before), "{what}");
+                let context = format!("seed {seed} after {steps} steps");
+                assert_eq!((again.recovery().cut.clone(), again.end_offset()), (None, end), "{context}");
+                let found = all_records(&again);
+                assert!(found.iter().all(|record| before.contains(record)), "{context}");
+                assert_eq!(latest(&found), latest(&before), "{context}");
                 let names: Vec<String> = disk.list(DIRECTORY).unwrap().into_iter().map(|entry| entry.name).collect();
                 assert!(
                     !names.iter().any(|name| name.ends_with("swap") || name.ends_with("cleaned")),
-                    "{what}: {names:?}"
+                    "{context}: {names:?}"
                 );
-                // And the next cleaning finishes the work.
+                // The next cleaning completes the interrupted one.
                 again.set_high_watermark(end);
                 clean_all(&mut again, NOW_MS).await;
-                assert_eq!(latest(&all(&again)), latest(&before), "{what}");
+                assert_eq!(latest(&all_records(&again)), latest(&before), "{context}");
                 finished
             });
         }
@@ -207,7 +206,7 @@ fn a_crash_or_power_loss_after_any_step_leaves_every_key_its_latest_record() {
 }
 
 #[test]
-fn a_cut_voids_a_cleaning_at_any_step_and_no_start_brings_back_what_was_cut() {
+fn truncation_aborts_a_cleaning_and_recovery_does_not_undo_the_truncation() {
     for steps in 0..5 {
         for crash in [true, false] {
             on_machine(steps, async move |machine: Machine| {
@@ -232,15 +231,15 @@ fn a_cut_voids_a_cleaning_at_any_step_and_no_start_brings_back_what_was_cut() {
                 log.truncate_to(2).unwrap();
                 let other = append(&mut log, 7, keyed(50));
                 if let Some(rewritten) = rewritten {
-                    let went_on = if steps > 0 { log.finish_swap(rewritten) } else { log.begin_swap(&rewritten) };
-                    assert!(!went_on.unwrap(), "the log was cut");
+                    let swapped = if steps > 0 { log.finish_swap(rewritten) } else { log.begin_swap(&rewritten) };
+                    assert!(!swapped.unwrap(), "the truncation aborts the swap");
                 }
                 flush(&mut log).await;
-                let expected = all(&log);
+                let expected = all_records(&log);
                 let disk = if crash { machine.crash().await } else { machine.lose_power(Keep::Random).await };
                 let again = reopen(&disk, compact(), false, log.recovery_point());
                 assert_eq!(contents(&again).last(), Some(&other));
-                assert_eq!(all(&again), expected);
+                assert_eq!(all_records(&again), expected);
             });
         }
     }
@@ -257,22 +256,22 @@ fn a_follower_of_a_cleaned_log_ends_with_the_same_records() {
             let read = leader.read(follower.end_offset(), 500, i64::MAX, true).unwrap();
             follower.append_as_follower(read.bytes).unwrap();
         }
-        assert_eq!(all(&follower), all(&leader));
+        assert_eq!(all_records(&follower), all_records(&leader));
         assert_eq!(follower.epochs().latest(), leader.epochs().latest());
         let again = Log::open(&disk, other, compact(), false, 0, 0, NOW_MS).unwrap();
-        assert_eq!((again.recovery().cut.clone(), all(&again)), (None, all(&leader)));
+        assert_eq!((again.recovery().cut.clone(), all_records(&again)), (None, all_records(&leader)));
     });
 }
 
 #[test]
-fn any_offset_of_a_cleaned_log_can_be_read_from_and_cut_at() {
+fn a_cleaned_log_can_be_read_and_truncated_at_any_offset() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
         clean_all(&mut log, NOW_MS).await;
-        let records = all(&log);
+        let records = all_records(&log);
         for offset in (0..log.end_offset()).rev() {
             if offset >= log.end_offset() {
-                // The cut before took the whole batch, and the gap before it.
+                // The previous truncation removed the whole batch and the gap before it.
                 continue;
             }
             let read = log.read(offset, usize::MAX, i64::MAX, true).unwrap();
@@ -280,28 +279,28 @@ fn any_offset_of_a_cleaned_log_can_be_read_from_and_cut_at() {
             log.truncate_to(offset).unwrap();
             assert!(log.end_offset() <= offset);
             let kept: Vec<Record> = records.iter().filter(|it| it.offset < log.end_offset()).cloned().collect();
-            assert_eq!(all(&log), kept, "cut at {offset}");
+            assert_eq!(all_records(&log), kept, "truncated to {offset}");
             assert!(
                 log.first_dirty_offset() <= log.end_offset(),
-                "what is appended anew was never cleaned (KAFKA-3330)"
+                "records appended after a truncation are dirty (KAFKA-3330)"
             );
         }
     });
 }
 
 #[test]
-fn a_timestamp_is_found_behind_what_was_cleaned_away() {
+fn timestamp_lookup_skips_removed_records() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
         clean_all(&mut log, NOW_MS).await;
-        let first = all(&log)[0].offset;
+        let first = all_records(&log)[0].offset;
         assert!(first > 0);
         assert_eq!(log.offset_for_timestamp(NOW_MS).unwrap(), Some((first, NOW_MS)));
     });
 }
 
 #[test]
-fn nothing_is_cleaned_above_the_high_watermark_in_the_active_segment_or_too_young() {
+fn uncommitted_active_and_recent_segments_are_not_cleanable() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
         let sealed = log.cleanable(NOW_MS).unwrap().to;
@@ -318,14 +317,14 @@ fn nothing_is_cleaned_above_the_high_watermark_in_the_active_segment_or_too_youn
 }
 
 #[test]
-fn what_waited_too_long_is_overdue() {
+fn dirty_records_are_overdue_after_the_max_compaction_lag() {
     on_disk(async |disk| {
         let mut log = thirty_batches(&disk).await;
         log.set_config(LogConfig { max_compaction_lag_ms: 1000, ..compact() });
         let overdue = |log: &Log, now_ms| log.cleanable(now_ms).unwrap().overdue;
         assert_eq!((overdue(&log, NOW_MS + 1000), overdue(&log, NOW_MS + 1001)), (false, true));
         clean_all(&mut log, NOW_MS).await;
-        assert!(!overdue(&log, NOW_MS + 1001), "what is clean waits for nothing");
+        assert!(!overdue(&log, NOW_MS + 1001), "a clean log is never overdue");
     });
 }
 
@@ -342,15 +341,15 @@ fn a_damaged_segment_is_not_cleaned() {
 }
 
 #[test]
-fn what_cannot_be_cleaned_is_refused_no_key_no_records_or_offsets_beyond_all_bounds() {
+fn a_compacted_log_rejects_missing_keys_empty_batches_and_overflowing_offsets() {
     on_disk(async |disk| {
         let mut log = open(&disk, compact());
-        let mut from_afar = keyed(0).to_vec();
-        wire::batch::set_base_offset(&mut from_afar, i64::MAX);
+        let mut max_offset = keyed(0).to_vec();
+        wire::batch::set_base_offset(&mut max_offset, i64::MAX);
         let mut keyless = BatchBuilder::default();
         keyless.append(NOW_MS, None, Some(b"value"), &[]);
         let empty = BatchBuilder::default().build(0, -1);
-        for bytes in [keyless.build(0, -1), empty, from_afar.into()] {
+        for bytes in [keyless.build(0, -1), empty, max_offset.into()] {
             let error = log.append_as_leader(bytes, 0, NOW_MS).unwrap_err();
             assert_eq!(error.code(), wire::kafka::ErrorCode::InvalidRecord);
         }

@@ -16,13 +16,13 @@ fn after_a_failed_write_the_log_is_offline_until_it_is_opened_again() {
             let error = log.append_as_leader(batch(1), 5, NOW_MS).expect_err("a broken disk");
             assert!(matches!(error, AppendError::Io(_)), "{error}");
             assert_eq!(error.code(), ErrorCode::KafkaStorageError);
-            machine.mend_disk();
+            machine.heal_disk();
             assert!(matches!(log.append_as_leader(batch(1), 5, NOW_MS), Err(AppendError::Offline)));
             assert!(matches!(log.append_as_follower(batch(1)), Err(AppendError::Offline)));
             assert!(matches!(log.truncate_to(0), Err(LogError::Offline)));
             assert!(matches!(log.start_epoch(7), Err(LogError::Offline)));
             assert_eq!((log.end_offset(), log.latest_epoch()), (before, Some(n as i32)), "the state did not move");
-            assert_eq!(contents(&log).last().unwrap().next_offset(), before, "reading goes on");
+            assert_eq!(contents(&log).last().unwrap().next_offset(), before, "reads still work");
             let mut again = open(&disk, LogConfig::default());
             assert_eq!(again.end_offset(), before);
             append(&mut again, n as i32, batch(1));
@@ -37,19 +37,19 @@ fn a_disk_that_cannot_be_read_is_an_error_not_an_empty_log() {
         drop(ten_batches(&disk));
         machine.break_disk(DiskFault::Error { prefix: DIRECTORY.to_owned() });
         assert!(log::Log::open(&disk, DIRECTORY, small(), false, 0, 0, NOW_MS).is_err());
-        machine.mend_disk();
+        machine.heal_disk();
         assert_eq!(open(&disk, small()).end_offset(), 100);
     });
 }
 
 #[test]
-fn a_rotten_header_is_an_error_of_the_read() {
+fn reading_a_corrupt_header_fails_with_corrupt_message() {
     on_machine(0, async |machine: Machine| {
         let disk = machine.start().await;
         let log = ten_batches(&disk);
         let path = format!("{DIRECTORY}/{:020}.log", 0);
         machine.break_disk(DiskFault::BitRot { path, position: 16, length: 1, flips: 1 });
-        let error = log.read(0, 1000, 100, true).expect_err("rot");
+        let error = log.read(0, 1000, 100, true).expect_err("a corrupt header");
         assert_eq!(error.code(), ErrorCode::CorruptMessage, "{error}");
         assert!(log.read(20, 1000, 100, true).is_ok(), "other segments are fine");
     });

@@ -16,7 +16,7 @@ fn a_flush_is_due_by_messages_or_by_time() {
         append(&mut log, 0, batch(1));
         assert!(log.flush_due(NOW_MS));
         let flushed = log.begin_due_flush(NOW_MS).expect("due").run().await.unwrap();
-        assert_eq!(log.flushed(flushed, NOW_MS), Some(5));
+        assert_eq!(log.finish_flush(flushed, NOW_MS), Some(5));
         assert_eq!(log.recovery_point(), 5);
         assert!(!log.flush_due(NOW_MS + 5000));
     });
@@ -28,14 +28,14 @@ fn a_rolled_segment_is_flushed_and_the_active_one_is_not() {
         let mut log = ten_batches(&disk);
         assert!(log.flush_due(NOW_MS));
         let flushed = log.begin_due_flush(NOW_MS).expect("due").run().await.unwrap();
-        let sealed = log.flushed(flushed, NOW_MS).expect("it moved");
+        let sealed = log.finish_flush(flushed, NOW_MS).expect("the recovery point advanced");
         assert!(sealed > 0 && sealed < 100, "{sealed}");
         assert!(!log.flush_due(i64::MAX));
     });
 }
 
 #[test]
-fn a_flush_that_began_before_a_cut_is_void() {
+fn a_flush_that_began_before_a_truncation_is_ignored() {
     on_disk(async |disk| {
         let mut log = ten_batches(&disk);
         let stale = log.begin_flush().run().await.unwrap();
@@ -43,13 +43,13 @@ fn a_flush_that_began_before_a_cut_is_void() {
         for _ in 0..6 {
             append(&mut log, 1, batch(10));
         }
-        assert_eq!(log.flushed(stale, NOW_MS), None);
+        assert_eq!(log.finish_flush(stale, NOW_MS), None);
         assert_eq!(log.recovery_point(), 0);
     });
 }
 
 #[test]
-fn the_recovery_point_follows_a_cut() {
+fn truncation_lowers_the_recovery_point() {
     on_disk(async |disk| {
         let mut log = ten_batches(&disk);
         flush(&mut log).await;
@@ -58,7 +58,7 @@ fn the_recovery_point_follows_a_cut() {
     });
 }
 
-/// The log end after ten batches, a flush, and a power loss that keeps nothing unsynced.
+/// The log end offset after ten batches, a flush, and a power loss that drops all unsynced data.
 fn end_after_power_loss(flaws: LogFlaws) -> i64 {
     on_machine(0, async move |machine: Machine| {
         let disk = machine.start().await;
@@ -68,14 +68,14 @@ fn end_after_power_loss(flaws: LogFlaws) -> i64 {
             append(&mut log, 0, batch(10));
         }
         flush(&mut log).await;
-        assert_eq!(log.recovery_point(), 100, "the log believes that all is flushed");
+        assert_eq!(log.recovery_point(), 100, "the recovery point is at the log end");
         let disk = machine.lose_power(Keep::None).await;
         reopen(&disk, config, false, 100).end_offset()
     })
 }
 
 #[test]
-fn what_is_flushed_survives_a_power_loss() {
+fn flushed_records_survive_a_power_loss() {
     assert_eq!(end_after_power_loss(LogFlaws::default()), 100);
 }
 
@@ -86,7 +86,7 @@ fn files_are_lost_without_directory_sync() {
 }
 
 #[test]
-fn what_is_not_flushed_may_be_lost_but_does_survive_a_crash() {
+fn unflushed_records_survive_a_crash_but_not_a_power_loss() {
     on_machine(0, async |machine: Machine| {
         let disk = machine.start().await;
         drop(ten_batches(&disk));
@@ -98,7 +98,7 @@ fn what_is_not_flushed_may_be_lost_but_does_survive_a_crash() {
 }
 
 #[test]
-fn appends_go_on_while_a_flush_is_on_its_way() {
+fn appends_succeed_during_a_flush() {
     on_machine(0, async |machine: Machine| {
         let disk = machine.start().await;
         let mut log = ten_batches(&disk);
@@ -107,7 +107,7 @@ fn appends_go_on_while_a_flush_is_on_its_way() {
             append(&mut log, 0, batch(10));
         }
         let flushed = flush.run().await.unwrap();
-        assert_eq!(log.flushed(flushed, NOW_MS), Some(100));
+        assert_eq!(log.finish_flush(flushed, NOW_MS), Some(100));
         let disk = machine.lose_power(Keep::None).await;
         assert!(reopen(&disk, small(), false, 100).end_offset() >= 100);
     });

@@ -1,6 +1,6 @@
-//! The log on a simulated disk.
+//! Tests the log on a simulated disk.
 
-// The name that other crates know it by.
+// Use the same name as the other crates of the workspace.
 extern crate odradek_log as log;
 
 mod appending;

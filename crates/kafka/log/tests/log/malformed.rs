@@ -1,4 +1,4 @@
-//! No bytes, wherever they come from, make the log panic.
+//! Checks that arbitrary bytes, on disk or in an append, never make the log panic.
 
 use bytes::Bytes;
 use host::Open;
@@ -9,7 +9,7 @@ use proptest::test_runner::TestRunner;
 
 use crate::support::*;
 
-/// A sound stretch of a log with some bytes changed, or bytes that never were one.
+/// Generates valid batches with some bytes changed or cut off, or random bytes.
 fn bytes() -> impl Strategy<Value = Vec<u8>> {
     let changes = prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 0..4);
     let mutated = (1usize..4, any::<prop::sample::Index>(), changes).prop_map(|(batches, cut, changes)| {
@@ -20,8 +20,8 @@ fn bytes() -> impl Strategy<Value = Vec<u8>> {
             wire::batch::set_leader_epoch(&mut one, 1);
             bytes.extend(one);
         }
-        for (place, byte) in changes {
-            *place.get_mut(&mut bytes) = byte;
+        for (at, byte) in changes {
+            *at.get_mut(&mut bytes) = byte;
         }
         bytes.truncate(cut.index(bytes.len() * 2));
         bytes
@@ -29,20 +29,20 @@ fn bytes() -> impl Strategy<Value = Vec<u8>> {
     prop_oneof![mutated, prop::collection::vec(any::<u8>(), 0..300)]
 }
 
-/// Checks many inputs in one world, since a world costs more than a log.
-fn check_all(check: impl Fn(&host::Disk, Vec<u8>, String) + Send + 'static) {
+/// Checks many inputs in one world, because a world is more expensive to create than a log.
+fn for_many_inputs(check: impl Fn(&host::Disk, Vec<u8>, String) + Send + 'static) {
     on_disk(async move |disk| {
         let mut runner = TestRunner::deterministic();
         for n in 0..1000 {
-            let input = bytes().new_tree(&mut runner).expect("it generates").current();
+            let input = bytes().new_tree(&mut runner).expect("the strategy generates a value").current();
             check(&disk, input, format!("data/fuzz-{n}"));
         }
     });
 }
 
 #[test]
-fn any_file_can_be_opened_and_is_a_sound_log_then() {
-    check_all(|disk, content, directory| {
+fn any_segment_file_recovers_to_a_valid_log() {
+    for_many_inputs(|disk, content, directory| {
         disk.create_dir_all(&directory).unwrap();
         let file = disk.open(&format!("{directory}/{:020}.log", 0), Open::New).unwrap();
         file.append(&content).unwrap();
@@ -64,21 +64,21 @@ fn any_file_can_be_opened_and_is_a_sound_log_then() {
 }
 
 #[test]
-fn any_bytes_can_be_appended_or_are_refused_without_a_trace() {
-    check_all(|disk, content, directory| {
+fn any_append_is_valid_or_leaves_the_log_unchanged() {
+    for_many_inputs(|disk, content, directory| {
         let mut log = log::Log::open(disk, &directory, LogConfig::default(), false, 0, 0, NOW_MS).unwrap();
         let content = Bytes::from(content);
         for attempt in 0..3 {
             let (size, end) = (log.size(), log.end_offset());
-            let refused = match attempt {
+            let rejected = match attempt {
                 0 => log.append_as_leader(content.clone(), 1, NOW_MS).is_err(),
                 1 => log.append_as_coordinator(content.clone(), 1, NOW_MS).is_err(),
                 _ => log.append_as_follower(content.clone()).is_err(),
             };
-            assert!(!refused || (log.size(), log.end_offset()) == (size, end));
+            assert!(!rejected || (log.size(), log.end_offset()) == (size, end));
         }
         let again = log::Log::open(disk, &directory, LogConfig::default(), false, 0, 0, NOW_MS).unwrap();
-        assert_eq!(again.recovery().cut, None, "whatever was accepted is a sound log");
+        assert_eq!(again.recovery().cut, None, "accepted batches must pass recovery");
         assert_eq!(contents(&again), contents(&log));
     });
 }

@@ -1,9 +1,9 @@
-//! The log against a plain list of batches, through crashes and power losses.
+//! Compares the log with a model, a plain list of batches, across crashes and power losses.
 
 use bytes::Bytes;
 use host::Disk;
 use host::sim::Keep;
-use log::{Appended, AppendedBatch, EpochCache, Flush, Log, LogConfig, ProducerStates};
+use log::{AppendOutcome, AppendedBatch, EpochCache, Flush, Log, LogConfig, ProducerStates};
 use proptest::prelude::*;
 use wire::batch::BatchBuilder;
 
@@ -11,37 +11,37 @@ use crate::support::*;
 
 #[derive(Clone, Debug)]
 enum Step {
-    /// A client produces; with 0 it has no producer id.
+    /// A client produces a batch. Producer 0 is not idempotent.
     Produce {
         producer: i64,
         records: usize,
     },
-    /// The producer sends a batch again that the log remembers.
+    /// The producer resends one of its retained batches.
     Retry {
         producer: i64,
         back: usize,
     },
-    /// This replica is elected, and may write or not.
+    /// This replica becomes the leader of a new epoch, in which it may or may not append.
     Elect,
-    /// It follows another leader, which has less: all from this part of the log on goes.
+    /// The replica follows a leader with a shorter log, and truncates to the chosen offset.
     Truncate {
-        part: prop::sample::Index,
+        position: prop::sample::Index,
     },
-    /// It follows a leader whose log starts further on.
-    StartAnew {
+    /// The replica follows a leader whose log starts beyond this log's end.
+    TruncateFully {
         gap: i64,
     },
     Flush,
-    FlushWhatIsDue,
-    /// A flush begins, and goes on in the background.
+    FlushIfDue,
+    /// A background flush starts.
     BeginFlush,
-    /// It ends, if neither a crash nor a power loss came before.
+    /// The background flush completes, unless a restart came first.
     EndFlush,
-    /// The recovery point goes into its checkpoint file.
+    /// The recovery point is written to its checkpoint file.
     Checkpoint,
-    /// All is committed, and retention wants all below this part of the log to go.
+    /// All records are committed, and retention deletes the segments below the chosen offset.
     Retain {
-        part: prop::sample::Index,
+        position: prop::sample::Index,
     },
     Crash,
     PowerLoss,
@@ -55,32 +55,32 @@ fn step() -> impl Strategy<Value = Step> {
         12 => (0i64..4, 1usize..12).prop_map(|(producer, records)| Step::Produce { producer, records }),
         2 => (1i64..4, 0usize..5).prop_map(|(producer, back)| Step::Retry { producer, back }),
         2 => Just(Step::Elect),
-        2 => any::<prop::sample::Index>().prop_map(|part| Step::Truncate { part }),
-        1 => (0i64..30).prop_map(|gap| Step::StartAnew { gap }),
+        2 => any::<prop::sample::Index>().prop_map(|position| Step::Truncate { position }),
+        1 => (0i64..30).prop_map(|gap| Step::TruncateFully { gap }),
         3 => Just(Step::Flush),
-        3 => Just(Step::FlushWhatIsDue),
+        3 => Just(Step::FlushIfDue),
         2 => Just(Step::BeginFlush),
         2 => Just(Step::EndFlush),
         2 => Just(Step::Checkpoint),
-        2 => any::<prop::sample::Index>().prop_map(|part| Step::Retain { part }),
+        2 => any::<prop::sample::Index>().prop_map(|position| Step::Retain { position }),
         1 => Just(Step::Crash),
         3 => Just(Step::PowerLoss),
         1 => any::<bool>().prop_map(|power_loss| Step::Shutdown { power_loss }),
     ]
 }
 
-/// What the log must be.
+/// The expected state of the log.
 struct Model {
-    /// All batches since the log last started anew, those that retention deleted included.
+    /// All batches since the last full truncation, including those that retention deleted.
     batches: Vec<AppendedBatch>,
-    /// Where the log starts.
+    /// The log start offset.
     start: i64,
     end: i64,
-    /// All below is on the disk for good.
+    /// All records below this offset are durable.
     flushed: i64,
-    /// Whether a cut may be undone by a power loss.
-    cut_unsynced: bool,
-    /// All batches there ever were.
+    /// Whether a power loss may still undo a truncation.
+    truncation_unsynced: bool,
+    /// All batches ever appended.
     history: Vec<AppendedBatch>,
     epoch: i32,
     /// The content of the recovery-point checkpoint.
@@ -105,7 +105,7 @@ impl Run {
             start: 0,
             end: 0,
             flushed: 0,
-            cut_unsynced: false,
+            truncation_unsynced: false,
             history: Vec::new(),
             epoch: 0,
             checkpoint: 0,
@@ -122,10 +122,10 @@ impl Run {
                 self.model.epoch += 1;
                 self.log.start_epoch(self.model.epoch).unwrap();
             }
-            Step::Truncate { part } => self.truncate(self.offset(part)),
-            Step::StartAnew { gap } => self.start_anew(*gap).await,
+            Step::Truncate { position } => self.truncate(self.offset(position)),
+            Step::TruncateFully { gap } => self.truncate_fully(*gap).await,
             Step::Flush => self.flush_all().await,
-            Step::FlushWhatIsDue => {
+            Step::FlushIfDue => {
                 let flush = self.log.begin_due_flush(NOW_MS);
                 self.end_flush(flush).await;
             }
@@ -135,21 +135,21 @@ impl Run {
                 self.end_flush(flush).await;
             }
             Step::Checkpoint => self.model.checkpoint = self.log.recovery_point(),
-            Step::Retain { part } => {
+            Step::Retain { position } => {
                 self.log.set_high_watermark(self.model.end);
-                let offset = self.offset(part);
+                let offset = self.offset(position);
                 self.model.start = self.log.delete_segments_before(offset).unwrap();
                 assert!(self.model.start <= offset.max(self.model.start));
             }
             Step::Crash => {
                 self.disk = self.machine.crash().await;
                 self.reopen(false);
-                self.check_unchanged();
+                self.assert_unchanged();
             }
             Step::PowerLoss => {
                 self.disk = self.machine.lose_power(Keep::Random).await;
                 self.reopen(false);
-                self.check_after_power_loss();
+                self.assert_valid_after_power_loss();
             }
             Step::Shutdown { power_loss } => {
                 self.log.close().unwrap();
@@ -158,11 +158,14 @@ impl Run {
                 self.disk =
                     if *power_loss { self.machine.lose_power(Keep::Random).await } else { self.machine.crash().await };
                 self.reopen(true);
-                self.check_unchanged();
+                self.assert_unchanged();
             }
         }
         assert_eq!((self.log.start_offset(), self.log.end_offset()), (self.model.start, self.model.end));
-        assert!(self.log.recovery_point() <= self.model.flushed.max(self.model.start), "never beyond what is flushed");
+        assert!(
+            self.log.recovery_point() <= self.model.flushed.max(self.model.start),
+            "the recovery point is beyond the flushed offset"
+        );
     }
 
     fn produce(&mut self, producer: i64, records: usize) {
@@ -171,7 +174,7 @@ impl Run {
         self.model.values += 1;
         let bytes = unique_batch(producer, sequence, records, self.model.values);
         let appended = self.log.append_as_leader(bytes, self.model.epoch, NOW_MS).unwrap();
-        let Appended::New(batch) = appended else { panic!("a new batch: {appended:?}") };
+        let AppendOutcome::New(batch) = appended else { panic!("expected a new batch: {appended:?}") };
         assert_eq!(batch.base_offset, self.model.end);
         self.model.end = batch.next_offset();
         self.model.batches.push(batch);
@@ -184,12 +187,12 @@ impl Run {
         let records = (old.last_offset - old.base_offset + 1) as usize;
         let bytes = unique_batch(producer, old.first_sequence, records, 0);
         let appended = self.log.append_as_leader(bytes, self.model.epoch, NOW_MS).unwrap();
-        assert!(matches!(appended, Appended::Duplicate { .. }));
+        assert!(matches!(appended, AppendOutcome::Duplicate { .. }));
         assert_eq!((appended.base_offset(), appended.last_offset()), (old.base_offset, old.last_offset));
     }
 
-    fn offset(&self, part: &prop::sample::Index) -> i64 {
-        self.model.start + part.index((self.model.end - self.model.start + 1) as usize) as i64
+    fn offset(&self, position: &prop::sample::Index) -> i64 {
+        self.model.start + position.index((self.model.end - self.model.start + 1) as usize) as i64
     }
 
     fn truncate(&mut self, offset: i64) {
@@ -198,16 +201,16 @@ impl Run {
             self.model.batches.retain(|batch| batch.last_offset < offset);
             self.model.end = self.model.batches.last().map_or(self.model.start, AppendedBatch::next_offset);
             self.model.end = self.model.end.max(self.model.start);
-            self.model.cut_unsynced = true;
+            self.model.truncation_unsynced = true;
         }
         self.model.flushed = self.model.flushed.min(self.model.end);
-        // The broker's duty, as Kafka's LogManager.truncateTo does it.
+        // The broker must checkpoint after a truncation, as Kafka's `LogManager.truncateTo` does.
         self.model.checkpoint = self.log.recovery_point();
-        // What replaces it comes from a leader with a higher epoch.
+        // The records that replace the truncated ones come from a leader with a higher epoch.
         self.model.epoch += 1;
     }
 
-    async fn start_anew(&mut self, gap: i64) {
+    async fn truncate_fully(&mut self, gap: i64) {
         let offset = self.model.end + gap;
         self.log.truncate_fully_and_start_at(offset).unwrap();
         self.model.batches.clear();
@@ -222,13 +225,13 @@ impl Run {
         flush(&mut self.log).await;
         assert_eq!(self.log.recovery_point(), self.model.end);
         self.model.flushed = self.model.end;
-        self.model.cut_unsynced = false;
+        self.model.truncation_unsynced = false;
     }
 
     async fn end_flush(&mut self, flush: Option<Flush>) {
         if let Some(flush) = flush {
             let flushed = flush.run().await.unwrap();
-            self.log.flushed(flushed, NOW_MS);
+            self.log.finish_flush(flushed, NOW_MS);
             self.model.flushed = self.model.flushed.max(self.log.recovery_point());
         }
     }
@@ -236,11 +239,12 @@ impl Run {
     fn reopen(&mut self, clean: bool) {
         self.flush = None;
         self.log = reopen(&self.disk, config(), clean, self.model.checkpoint);
-        self.check_derived_state();
+        self.assert_derived_state();
     }
 
-    /// Epoch cache and producers are what the log's batches make them, and the independent scan sees the same batches.
-    fn check_derived_state(&self) {
+    /// Asserts that the epoch cache and the producer state match the log's batches, and that the scanner finds the same
+    /// batches.
+    fn assert_derived_state(&self) {
         let batches = contents(&self.log);
         let mut epochs = EpochCache::default();
         for batch in &batches {
@@ -254,44 +258,45 @@ impl Run {
         let scanned = log::scan::scan(&self.machine.files(), false);
         assert_eq!(scanned.problems, []);
         assert_eq!((scanned.log_start, scanned.log_end), (self.log.start_offset(), self.log.end_offset()));
-        let facts: Vec<_> =
+        let scanned_headers: Vec<_> =
             scanned.batches.iter().map(|b| (b.base_offset, b.last_offset, b.leader_epoch, b.crc)).collect();
         let expected: Vec<_> = batches.iter().map(|b| (b.base_offset, b.last_offset, b.leader_epoch, b.crc)).collect();
-        assert_eq!(facts, expected);
+        assert_eq!(scanned_headers, expected);
     }
 
-    fn check_unchanged(&self) {
+    fn assert_unchanged(&self) {
         let start = self.model.start;
         let expected: Vec<_> = self.model.batches.iter().filter(|batch| batch.base_offset >= start).copied().collect();
         assert_eq!(contents(&self.log), expected);
         assert_eq!(self.log.recovery().cut, None);
     }
 
-    /// What is left is a prefix with all that was flushed. Only a cut that was not flushed may be undone.
-    fn check_after_power_loss(&mut self) {
+    /// Asserts that the log is a prefix of the model and has all flushed records. Only an unflushed truncation may be
+    /// undone.
+    fn assert_valid_after_power_loss(&mut self) {
         let found = contents(&self.log);
         let start = self.log.start_offset();
-        assert!(start <= self.model.start, "the log starts at {start}, which loses what was not deleted");
+        assert!(start <= self.model.start, "the log starts at {start}, so undeleted records were lost");
         let deleted = self.model.batches.iter().filter(|batch| batch.last_offset < start);
         let whole: Vec<AppendedBatch> = deleted.chain(&found).copied().collect();
         let same = whole.iter().zip(&self.model.batches).take_while(|(found, expected)| found == expected).count();
         let survived = whole[..same].last().map_or(start, AppendedBatch::next_offset);
         assert!(survived >= self.model.flushed, "{survived} of {} flushed", self.model.flushed);
-        if !self.model.cut_unsynced {
-            assert_eq!(same, whole.len(), "a prefix of what was there");
+        if !self.model.truncation_unsynced {
+            assert_eq!(same, whole.len(), "the recovered log must be a prefix of the original");
         }
         for batch in &whole[same..] {
-            // The CRC does not cover the leader epoch: if the disk stored only the beginning of a batch that replaced one of the same size, the
-            // old records stand under the new epoch. Kafka cannot tell them apart either.
+            // The CRC does not cover the leader epoch. If a batch overwrote one of the same size and only its first
+            // bytes reached the disk, the old records appear under the new epoch. Kafka cannot detect this either.
             let is_known =
                 |known: &AppendedBatch| AppendedBatch { leader_epoch: batch.leader_epoch, ..*known } == *batch;
-            assert!(self.model.history.iter().any(is_known), "{batch:?} never was in the log");
+            assert!(self.model.history.iter().any(is_known), "{batch:?} was never appended");
         }
-        self.model.cut_unsynced |= self.log.recovery().cut.is_some();
+        self.model.truncation_unsynced |= self.log.recovery().cut.is_some();
         self.model.start = start;
         self.model.end = self.log.end_offset();
         self.model.batches = whole;
-        // What recovery brought back follows an older leader; the next one is of a higher epoch.
+        // The recovered records are from an older leader. The next leader has a higher epoch.
         self.model.epoch += 1;
     }
 }
@@ -311,7 +316,7 @@ fn unique_batch(producer: i64, sequence: i32, records: usize, value: u64) -> Byt
     builder.build(0, -1)
 }
 
-fn holds(seed: u64, steps: Vec<Step>) {
+fn assert_matches_model(seed: u64, steps: Vec<Step>) {
     on_machine(seed, async move |machine: Machine| {
         let mut run = Run::start(machine).await;
         for step in &steps {
@@ -322,7 +327,7 @@ fn holds(seed: u64, steps: Vec<Step>) {
 }
 
 #[test]
-fn after_a_power_loss_the_records_of_a_replaced_batch_may_stand_under_the_new_epoch() {
+fn after_a_power_loss_overwritten_records_may_appear_under_the_new_epoch() {
     on_machine(11_801_491_690_162_759_853, async move |machine: Machine| {
         let mut run = Run::start(machine).await;
         let produce = |records| Step::Produce { producer: 0, records };
@@ -334,7 +339,8 @@ fn after_a_power_loss_the_records_of_a_replaced_batch_may_stand_under_the_new_ep
         run.step(&produce(7)).await;
         run.step(&Step::PowerLoss).await;
         let last = *contents(&run.log).last().expect("a batch");
-        let old = run.model.history.iter().find(|batch| batch.crc == last.crc).expect("its records were there");
+        let old =
+            run.model.history.iter().find(|batch| batch.crc == last.crc).expect("the records were appended earlier");
         assert!(old.leader_epoch < last.leader_epoch);
     });
 }
@@ -343,10 +349,10 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_log_is_its_batches_and_after_a_power_loss_a_prefix_with_all_that_was_flushed(
+    fn the_log_matches_the_model_and_keeps_flushed_records_after_a_power_loss(
         seed: u64,
         steps in prop::collection::vec(step(), 1..60),
     ) {
-        holds(seed, steps);
+        assert_matches_model(seed, steps);
     }
 }

@@ -59,7 +59,7 @@ fn offsets_outside_the_log_are_out_of_range() {
 }
 
 #[test]
-fn a_timestamp_leads_to_the_first_record_that_is_as_young() {
+fn timestamp_lookup_returns_the_first_record_at_or_after_it() {
     on_disk(async |disk| {
         let mut log = open(&disk, small());
         for n in 0..10 {

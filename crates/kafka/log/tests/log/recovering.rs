@@ -23,7 +23,7 @@ fn an_empty_directory_is_an_empty_log() {
 }
 
 #[test]
-fn a_reopened_log_is_the_same_log() {
+fn reopening_restores_batches_epochs_and_producers() {
     on_disk(async |disk| {
         for clean in [false, true] {
             let mut log = open(&disk, small());
@@ -44,7 +44,7 @@ fn a_reopened_log_is_the_same_log() {
     });
 }
 
-/// The epochs known after epochs 0 and 1 were written and the log was opened again.
+/// The cached epochs after appending in epochs 0 and 1 and reopening the log.
 fn epochs_after_reopening(flaws: LogFlaws) -> Vec<i32> {
     on_machine(0, async move |machine: Machine| {
         let disk = machine.start().await;
@@ -65,17 +65,17 @@ fn epoch_zero_is_recovered_unless_its_flaw_is_on() {
 }
 
 #[test]
-fn a_torn_batch_or_a_hole_is_cut_off() {
+fn recovery_truncates_a_torn_or_zeroed_tail() {
     on_disk(async |disk| {
-        for (what, tail) in
+        for (description, tail) in
             [("torn", batch(3).slice(..50)), ("a hole", vec![0; 5000].into()), ("short", vec![1; 9].into())]
         {
             let mut log = open(&disk, LogConfig::default());
             append(&mut log, 0, batch(10));
             disk.open(&active(&disk), Open::Existing).unwrap().append(&tail).unwrap();
             let mut again = reopen(&disk, LogConfig::default(), false, 0);
-            let cut = again.recovery().cut.clone().expect(what);
-            assert_eq!((cut.offset, cut.bytes, again.end_offset()), (10, tail.len() as u64, 10), "{what}");
+            let cut = again.recovery().cut.clone().expect(description);
+            assert_eq!((cut.offset, cut.bytes, again.end_offset()), (10, tail.len() as u64, 10), "{description}");
             assert_eq!(append(&mut again, 0, batch(5)).base_offset, 10);
             again.truncate_to(0).unwrap();
         }
@@ -83,7 +83,7 @@ fn a_torn_batch_or_a_hole_is_cut_off() {
 }
 
 #[test]
-fn rot_behind_the_recovery_point_is_found_and_cuts_the_log_with_all_later_segments() {
+fn corruption_above_the_recovery_point_truncates_the_log_and_later_segments() {
     on_disk(async |disk| {
         drop(ten_batches(&disk));
         let first = path(&format!("{:020}.log", 0));
@@ -91,7 +91,7 @@ fn rot_behind_the_recovery_point_is_found_and_cuts_the_log_with_all_later_segmen
         let position = file.len() - 1;
         let byte = file.read_at(position, 1).unwrap()[0];
         file.write_at(position, &[byte ^ 1]).unwrap();
-        // With a recovery point above, nobody looks at the first segment's records.
+        // Recovery does not check the CRCs of segments below the recovery point.
         assert_eq!(reopen(&disk, small(), false, 100).end_offset(), 100);
         assert_eq!(reopen(&disk, small(), true, 0).end_offset(), 100);
         let again = reopen(&disk, small(), false, 0);
@@ -102,28 +102,28 @@ fn rot_behind_the_recovery_point_is_found_and_cuts_the_log_with_all_later_segmen
 }
 
 #[test]
-fn a_rotten_header_in_an_old_segment_costs_no_other_batch() {
+fn a_corrupt_header_in_a_flushed_segment_does_not_truncate_the_log() {
     on_disk(async |disk| {
-        // A bit of the base offset, of the length, of the leader epoch and of the magic byte of the first batch.
+        // Flip one bit of the first batch's base offset, length, leader epoch or magic byte.
         for (byte, bit) in [(7, 6), (11, 1), (15, 0), (16, 0)] {
             let mut log = ten_batches(&disk);
             let file = disk.open(&path(&format!("{:020}.log", 0)), Open::Existing).unwrap();
-            let sound = file.read_at(byte, 1).unwrap()[0];
-            file.write_at(byte, &[sound ^ 1 << bit]).unwrap();
+            let valid = file.read_at(byte, 1).unwrap()[0];
+            file.write_at(byte, &[valid ^ 1 << bit]).unwrap();
             for (clean, recovery_point) in [(true, 0), (false, 90)] {
                 let again = reopen(&disk, small(), clean, recovery_point);
                 assert_eq!((again.start_offset(), again.end_offset()), (0, 100), "byte {byte}");
                 assert_eq!((again.segment_count(), again.epochs()), (log.segment_count(), log.epochs()), "byte {byte}");
-                assert!(again.read(20, 1000, 100, true).is_ok(), "readers go on behind it");
+                assert!(again.read(20, 1000, 100, true).is_ok(), "later segments are readable");
             }
-            file.write_at(byte, &[sound]).unwrap();
+            file.write_at(byte, &[valid]).unwrap();
             log.truncate_to(0).unwrap();
         }
     });
 }
 
 #[test]
-fn what_a_power_loss_leaves_of_a_cut_goes_from_an_old_segment_too() {
+fn recovery_trims_trailing_bytes_from_a_flushed_segment() {
     on_disk(async |disk| {
         let whole = contents(&ten_batches(&disk));
         let first = disk.open(&path(&format!("{:020}.log", 0)), Open::Existing).unwrap();
@@ -135,7 +135,7 @@ fn what_a_power_loss_leaves_of_a_cut_goes_from_an_old_segment_too() {
 }
 
 #[test]
-fn the_last_segment_is_verified_whatever_the_recovery_point_says() {
+fn the_last_segment_is_verified_regardless_of_the_recovery_point() {
     on_disk(async |disk| {
         drop(ten_batches(&disk));
         let file = disk.open(&active(&disk), Open::Existing).unwrap();
@@ -148,7 +148,7 @@ fn the_last_segment_is_verified_whatever_the_recovery_point_says() {
 }
 
 #[test]
-fn a_lost_segment_cuts_the_log_before_it() {
+fn recovery_truncates_the_log_at_a_missing_segment() {
     on_disk(async |disk| {
         drop(ten_batches(&disk));
         let second =
@@ -174,7 +174,7 @@ fn a_resurrected_segment_inside_the_log_is_dropped() {
 }
 
 #[test]
-fn the_index_file_of_an_open_log_follows_what_is_appended() {
+fn refresh_index_updates_the_active_segments_index_file() {
     on_disk(async |disk| {
         let mut log = open(&disk, small());
         let index = |disk: &host::Disk| {
@@ -194,14 +194,14 @@ fn the_index_file_of_an_open_log_follows_what_is_appended() {
 }
 
 #[test]
-fn no_index_checkpoint_or_snapshot_matters_torn_or_missing() {
+fn recovery_tolerates_torn_or_missing_indexes_checkpoints_and_snapshots() {
     on_disk(async |disk| {
         let mut log = open(&disk, small());
         for n in 0..10 {
             append(&mut log, n / 3, produced(7, 0, n * 10, 10));
         }
         log.close().unwrap();
-        let spoil: [fn(&host::Disk, &str); 3] = [
+        let corrupt: [fn(&host::Disk, &str); 3] = [
             |disk, path| disk.delete(path).unwrap(),
             |disk, path| disk.open(path, Open::Existing).unwrap().set_len(0).unwrap(),
             |disk, path| {
@@ -210,12 +210,12 @@ fn no_index_checkpoint_or_snapshot_matters_torn_or_missing() {
                 file.write_at(0, &vec![0xff; length / 2]).unwrap();
             },
         ];
-        for spoil in spoil {
+        for corrupt in corrupt {
             for clean in [true, false] {
                 let names: Vec<String> = disk.list(DIRECTORY).unwrap().into_iter().map(|entry| entry.name).collect();
                 assert!(names.iter().any(|name| name.ends_with(".index")) || !clean, "{names:?}");
                 for name in names.iter().filter(|name| !name.ends_with(".log")) {
-                    spoil(&disk, &path(name));
+                    corrupt(&disk, &path(name));
                 }
                 let mut again = reopen(&disk, small(), clean, 0);
                 assert_eq!(contents(&again), contents(&log));
@@ -230,7 +230,7 @@ fn no_index_checkpoint_or_snapshot_matters_torn_or_missing() {
 }
 
 #[test]
-fn the_high_watermark_starts_from_its_checkpoint_within_the_log() {
+fn the_checkpointed_high_watermark_is_clamped_to_the_log() {
     on_disk(async |disk| {
         drop(ten_batches(&disk));
         for (checkpoint, expected) in [(0, 0), (40, 40), (400, 100), (-1, 0)] {

@@ -26,7 +26,7 @@ fn retention_deletes_whole_segments_below_the_high_watermark_only() {
 }
 
 #[test]
-fn a_sealed_log_may_lose_everything_and_goes_on_where_it_ended() {
+fn deleting_all_sealed_segments_preserves_the_end_offset() {
     on_disk(async |disk| {
         let mut log = ten_batches(&disk);
         log.set_high_watermark(100);
@@ -44,7 +44,7 @@ fn a_sealed_log_may_lose_everything_and_goes_on_where_it_ended() {
 }
 
 #[test]
-fn the_oldest_segments_go_as_long_as_enough_is_left() {
+fn size_retention_selects_the_oldest_segments_beyond_the_limit() {
     on_disk(async |disk| {
         let log = ten_batches(&disk);
         assert_eq!(log.offset_for_size(log.size()), 0);
@@ -55,20 +55,20 @@ fn the_oldest_segments_go_as_long_as_enough_is_left() {
 }
 
 #[test]
-fn segments_grow_old_with_their_youngest_record_and_those_without_a_timestamp_never() {
+fn time_retention_uses_the_largest_timestamp_and_keeps_segments_without_one() {
     on_disk(async |disk| {
         let log = ten_batches(&disk);
         assert_eq!((log.offset_for_age(NOW_MS), log.offset_for_age(NOW_MS + 1)), (0, 100));
-        let mut timeless = BatchBuilder::default();
-        timeless.append(-1, None, Some(b"a"), &[]);
+        let mut no_timestamp = BatchBuilder::default();
+        no_timestamp.append(-1, None, Some(b"a"), &[]);
         let mut log = Log::open(&disk, "data/timeless", small(), false, 0, 0, NOW_MS).unwrap();
-        append(&mut log, 0, timeless.build(0, -1));
+        append(&mut log, 0, no_timestamp.build(0, -1));
         assert_eq!(log.offset_for_age(NOW_MS + 1), 0);
     });
 }
 
 #[test]
-fn retention_spares_what_is_not_flushed() {
+fn retention_keeps_unflushed_segments() {
     on_disk(async |disk| {
         let mut log = ten_batches(&disk);
         log.set_high_watermark(100);
@@ -77,8 +77,8 @@ fn retention_spares_what_is_not_flushed() {
 }
 
 #[test]
-fn producers_outlive_the_segments_they_wrote() {
-    // KAFKA-7190: a retry is recognised even when the log no longer holds the batch.
+fn producer_state_survives_segment_deletion() {
+    // KAFKA-7190: a retry is deduplicated even after retention has deleted the batch.
     on_machine(3, async |machine: Machine| {
         let disk = machine.start().await;
         let mut log = open(&disk, small());
@@ -122,13 +122,13 @@ fn a_power_loss_between_deletions_leaves_no_gap() {
 }
 
 #[test]
-fn deleted_records_cannot_be_read_and_a_restart_takes_their_bound_from_the_checkpoint() {
+fn deleted_records_are_unreadable_and_the_start_offset_is_restored_after_a_restart() {
     on_disk(async |disk| {
         let mut log = ten_batches(&disk);
         assert_eq!(log.delete_records_before(15).unwrap(), 0, "nothing is committed");
         log.set_high_watermark(40);
         assert_eq!(log.delete_records_before(15).unwrap(), 15, "inside a batch");
-        assert_eq!(log.delete_records_before(5).unwrap(), 15, "a log start does not go back");
+        assert_eq!(log.delete_records_before(5).unwrap(), 15, "the log start offset never decreases");
         assert!(log.read(14, 1_000, 100, true).is_err());
         assert_eq!(log.read(15, 1_000, 100, true).unwrap().batches[0].base_offset, 10);
         assert_eq!(log.epochs().entries()[0].start_offset, 15);
@@ -136,7 +136,7 @@ fn deleted_records_cannot_be_read_and_a_restart_takes_their_bound_from_the_check
         flush(&mut log).await;
         assert_eq!(log.delete_records_before(30).unwrap(), 30);
         assert!(log.has_segment_before(30));
-        assert_eq!(log.delete_segments_before(30).unwrap(), 30, "files go by whole segments");
+        assert_eq!(log.delete_segments_before(30).unwrap(), 30, "only whole segments are deleted");
         assert!(!log.has_segment_before(30));
         flush(&mut log).await;
         let mut log = reopen(&disk, small(), false, 100);
@@ -146,22 +146,22 @@ fn deleted_records_cannot_be_read_and_a_restart_takes_their_bound_from_the_check
         assert_eq!(
             (log.start_offset(), log.end_offset()),
             (120, 120),
-            "a log that lost all from there on begins there"
+            "a log that ends below the checkpoint restarts there"
         );
     });
 }
 
 #[test]
-fn a_follower_may_begin_inside_a_batch() {
+fn a_followers_log_may_start_inside_a_batch() {
     on_disk(async |disk| {
-        let leaders = ten_batches(&disk);
-        let copied = leaders.read(25, 1_000, 100, true).unwrap();
+        let leader = ten_batches(&disk);
+        let copied = leader.read(25, 1_000, 100, true).unwrap();
         assert_eq!(copied.batches[0].base_offset, 20);
         let mut log = Log::open(&disk, "data/copied", small(), false, 0, 0, NOW_MS).unwrap();
         log.truncate_fully_and_start_at(25).unwrap();
         let appended = log.append_as_follower(copied.bytes.clone()).unwrap();
         assert_eq!(appended, copied.batches);
         assert_eq!((log.start_offset(), log.end_offset()), (25, copied.batches.last().unwrap().next_offset()));
-        assert!(log.append_as_follower(copied.bytes).is_err(), "once");
+        assert!(log.append_as_follower(copied.bytes).is_err(), "the batches are accepted only once");
     });
 }

@@ -1,4 +1,4 @@
-//! A machine with a disk, and batches to put on it.
+//! Provides a simulated machine with a disk, and helpers that build logs and batches.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -6,7 +6,7 @@ use std::rc::Rc;
 use bytes::Bytes;
 use host::sim::{DiskFault, Keep, World, WorldOptions};
 use host::{Disk, Host};
-use log::{Appended, AppendedBatch, Log, LogConfig, ProducerStates, SequencedBatch};
+use log::{AppendOutcome, AppendedBatch, Log, LogConfig, ProducerStates, SequencedBatch};
 use trace::EventId;
 use wire::batch::BatchBuilder;
 
@@ -14,14 +14,14 @@ pub const DIRECTORY: &str = "data/email-0";
 pub const NOW_MS: i64 = 1_700_000_000_000;
 const NODE: &str = "broker-1";
 
-/// A node that does nothing but lend its disk.
+/// A simulated node that only provides a disk.
 pub struct Machine {
     world: World,
     host: Rc<RefCell<Option<Host>>>,
 }
 
 impl Machine {
-    /// Starts the node; returns its new incarnation's disk.
+    /// Starts the node and returns the new incarnation's disk.
     pub async fn start(&self) -> Disk {
         self.world.start(NODE, EventId::ROOT);
         while self.host.borrow().is_none() {
@@ -30,27 +30,27 @@ impl Machine {
         self.host.borrow().as_ref().expect("the node has booted").disk()
     }
 
-    /// The process dies and comes back; the page cache stays.
+    /// Kills and restarts the process. The page cache survives.
     pub async fn crash(&self) -> Disk {
         self.world.kill(NODE, EventId::ROOT);
         self.host.take();
         self.start().await
     }
 
-    /// The machine loses power and comes back.
+    /// Cuts the power and restarts the node.
     pub async fn lose_power(&self, keep: Keep) -> Disk {
         self.world.power_loss(NODE, EventId::ROOT, keep);
         self.host.take();
         self.start().await
     }
 
-    /// From here on something is wrong with the disk.
+    /// Injects a disk fault, which lasts until `heal_disk`.
     pub fn break_disk(&self, fault: DiskFault) {
         self.world.disk_fault(EventId::ROOT, NODE, fault);
     }
 
-    /// The disk is whole again.
-    pub fn mend_disk(&self) {
+    /// Heals all disk faults.
+    pub fn heal_disk(&self) {
         self.world.heal(EventId::ROOT);
     }
 
@@ -63,7 +63,7 @@ impl Machine {
     }
 }
 
-/// Runs `test` on a machine whose disk behaves as `seed` says.
+/// Runs `test` on a machine whose random disk behaviour is drawn from `seed`.
 pub fn on_machine<T: Send + 'static>(seed: u64, test: impl AsyncFnOnce(Machine) -> T + Send + 'static) -> T {
     let options = WorldOptions { seed, ..WorldOptions::default() };
     let run = host::sim::run(options, move |world| {
@@ -100,7 +100,7 @@ pub fn batch(records: usize) -> Bytes {
     produced(-1, -1, -1, records)
 }
 
-/// What producer `id` sends; every record's timestamp is now.
+/// A batch from producer `id`, with all timestamps set to `NOW_MS`.
 pub fn produced(id: i64, epoch: i16, sequence: i32, records: usize) -> Bytes {
     let mut builder = BatchBuilder::default();
     builder.producer(id, epoch, sequence);
@@ -111,13 +111,13 @@ pub fn produced(id: i64, epoch: i16, sequence: i32, records: usize) -> Bytes {
 }
 
 pub fn append(log: &mut Log, leader_epoch: i32, bytes: Bytes) -> AppendedBatch {
-    match log.append_as_leader(bytes, leader_epoch, NOW_MS).expect("a sound batch") {
-        Appended::New(batch) => batch,
-        Appended::Duplicate { .. } => panic!("a new batch"),
+    match log.append_as_leader(bytes, leader_epoch, NOW_MS).expect("a valid batch") {
+        AppendOutcome::New(batch) => batch,
+        AppendOutcome::Duplicate { .. } => panic!("expected a new batch"),
     }
 }
 
-/// A log of ten batches of ten records, two in a segment.
+/// A log of ten batches of ten records, with two batches per segment.
 pub fn ten_batches(disk: &Disk) -> Log {
     let mut log = open(disk, small());
     for _ in 0..10 {
@@ -129,7 +129,7 @@ pub fn ten_batches(disk: &Disk) -> Log {
 
 pub async fn flush(log: &mut Log) {
     let flushed = log.begin_flush().run().await.expect("a healthy disk");
-    log.flushed(flushed, NOW_MS);
+    log.finish_flush(flushed, NOW_MS);
 }
 
 /// All batches of a log.
@@ -144,7 +144,7 @@ pub fn contents(log: &Log) -> Vec<AppendedBatch> {
     batches
 }
 
-/// Each producer's id, epoch and last batch: what a restart leaves of them.
+/// Each producer's id, epoch and last batch, which is the state that survives a restart.
 pub fn last_batches(producers: &ProducerStates) -> Vec<(i64, i16, Option<SequencedBatch>)> {
     producers.iter().map(|(id, state)| (id, state.epoch, state.batches().last().copied())).collect()
 }

@@ -2,7 +2,7 @@ use log::{EpochEnd, LogConfig};
 
 use crate::support::*;
 
-/// Ten batches of ten records, two of them in each epoch from 0 to 4, from one idempotent producer.
+/// Ten batches of ten records from one idempotent producer, with two batches in each epoch from 0 to 4.
 fn epochs_of_twenty(disk: &host::Disk) -> log::Log {
     let mut log = open(disk, small());
     for n in 0..10 {
@@ -12,7 +12,7 @@ fn epochs_of_twenty(disk: &host::Disk) -> log::Log {
 }
 
 #[test]
-fn a_cut_takes_epochs_producers_and_bounds_with_it_wherever_it_falls() {
+fn truncation_to_any_offset_updates_epochs_producers_and_high_watermark() {
     on_disk(async |disk| {
         for offset in 0..=100 {
             let mut log = epochs_of_twenty(&disk);
@@ -20,13 +20,13 @@ fn a_cut_takes_epochs_producers_and_bounds_with_it_wherever_it_falls() {
             let before = contents(&log);
             log.truncate_to(offset).unwrap();
             let end = if offset == 100 { 100 } else { offset / 10 * 10 };
-            assert_eq!(log.end_offset(), end, "cut at {offset}");
+            assert_eq!(log.end_offset(), end, "truncated to {offset}");
             assert_eq!(contents(&log), before[..end as usize / 10]);
             assert_eq!(log.high_watermark(), end.min(90));
             let fresh = reopen(&disk, small(), false, 0);
-            assert_eq!(fresh.epochs(), log.epochs(), "cut at {offset}");
-            assert_eq!(last_batches(fresh.producers()), last_batches(log.producers()), "cut at {offset}");
-            // The sequence continues from what is left; the segment's file does, too.
+            assert_eq!(fresh.epochs(), log.epochs(), "truncated to {offset}");
+            assert_eq!(last_batches(fresh.producers()), last_batches(log.producers()), "truncated to {offset}");
+            // The producer's sequence and the segment file both continue from the new log end.
             if end > 0 {
                 append(&mut log, 9, produced(7, 0, end as i32, 10));
             }
@@ -38,7 +38,8 @@ fn a_cut_takes_epochs_producers_and_bounds_with_it_wherever_it_falls() {
 
 #[test]
 fn a_follower_truncates_to_the_leaders_epoch_end() {
-    // KIP-279: the follower was told of an epoch below its own, and cuts what its leader never had.
+    // KIP-279: the leader responds with an epoch below the follower's latest, and the follower truncates the divergent
+    // records.
     on_disk(async |disk| {
         let mut log = epochs_of_twenty(&disk);
         assert_eq!(log.epoch_end(3), EpochEnd { epoch: 3, end_offset: 80 });
@@ -50,8 +51,8 @@ fn a_follower_truncates_to_the_leaders_epoch_end() {
 }
 
 #[test]
-fn a_cut_at_the_log_end_still_forgets_elections_that_never_wrote() {
-    // KAFKA-10706: else the follower asks for an epoch that its leader never saw, again and again.
+fn truncation_to_the_log_end_removes_epochs_without_records() {
+    // KAFKA-10706: otherwise the follower keeps requesting an epoch that its leader never saw.
     on_disk(async |disk| {
         let mut log = epochs_of_twenty(&disk);
         log.start_epoch(8).unwrap();
@@ -63,7 +64,7 @@ fn a_cut_at_the_log_end_still_forgets_elections_that_never_wrote() {
 }
 
 #[test]
-fn an_election_is_cached_before_its_first_record() {
+fn a_new_epoch_is_cached_before_its_first_record() {
     // KAFKA-7415.
     on_disk(async |disk| {
         let mut log = epochs_of_twenty(&disk);
@@ -76,7 +77,7 @@ fn an_election_is_cached_before_its_first_record() {
 }
 
 #[test]
-fn a_follower_may_take_older_epochs_than_its_own_empty_election() {
+fn a_follower_accepts_batches_older_than_its_own_empty_epoch() {
     on_disk(async |disk| {
         let mut leader = log::Log::open(&disk, "data/leader-0", LogConfig::default(), false, 0, 0, NOW_MS).unwrap();
         append(&mut leader, 1, batch(2));
@@ -90,8 +91,8 @@ fn a_follower_may_take_older_epochs_than_its_own_empty_election() {
 }
 
 #[test]
-fn a_log_that_starts_anew_has_all_its_bounds_there() {
-    // KAFKA-9491: the high watermark too.
+fn full_truncation_moves_start_end_and_high_watermark_to_the_new_offset() {
+    // KAFKA-9491: the high watermark must move too.
     on_disk(async |disk| {
         for offset in [5, 50, 500] {
             let mut log = epochs_of_twenty(&disk);
@@ -109,7 +110,7 @@ fn a_log_that_starts_anew_has_all_its_bounds_there() {
 }
 
 #[test]
-fn a_cut_below_the_log_start_starts_the_log_anew() {
+fn truncation_below_the_log_start_empties_the_log() {
     on_disk(async |disk| {
         let mut log = open(&disk, small());
         log.truncate_fully_and_start_at(50).unwrap();
