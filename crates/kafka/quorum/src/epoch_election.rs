@@ -1,41 +1,41 @@
-//! The votes of one election.
+//! Counts the votes of one election or pre-vote.
 
 use std::collections::BTreeSet;
 
-/// Who said what so far.
+/// The voters that have granted or rejected their vote so far.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Tally {
+pub struct EpochElection {
     granted: BTreeSet<i32>,
     rejected: BTreeSet<i32>,
 }
 
-impl Tally {
-    /// An election that begins with the candidate's own vote.
-    pub fn of(candidate: i32) -> Tally {
-        Tally { granted: BTreeSet::from([candidate]), rejected: BTreeSet::new() }
+impl EpochElection {
+    /// Starts an election with the candidate's own vote.
+    pub fn new(candidate: i32) -> EpochElection {
+        EpochElection { granted: BTreeSet::from([candidate]), rejected: BTreeSet::new() }
     }
 
-    /// Counts an answer. The first one of a voter stands.
-    pub fn count(&mut self, voter: i32, granted: bool) {
-        if self.has_answered(voter) {
+    /// Records a vote. Only a voter's first response counts.
+    pub fn record_vote(&mut self, voter: i32, granted: bool) {
+        if self.has_responded(voter) {
             return;
         }
-        let side = if granted { &mut self.granted } else { &mut self.rejected };
-        side.insert(voter);
+        let voters = if granted { &mut self.granted } else { &mut self.rejected };
+        voters.insert(voter);
     }
 
-    /// Whether the voter has answered.
-    pub fn has_answered(&self, voter: i32) -> bool {
+    /// Whether the voter has granted or rejected its vote.
+    pub fn has_responded(&self, voter: i32) -> bool {
         self.granted.contains(&voter) || self.rejected.contains(&voter)
     }
 
-    /// Whether a majority of so many voters has granted its vote.
-    pub fn is_won(&self, voters: usize) -> bool {
-        self.granted.len() > voters / 2
+    /// Whether a majority of the voters has granted its vote.
+    pub fn is_won(&self, voter_count: usize) -> bool {
+        self.granted.len() > voter_count / 2
     }
 
-    /// Whether too many of so many voters have refused.
-    pub fn is_lost(&self, voters: usize) -> bool {
-        voters - self.rejected.len() <= voters / 2
+    /// Whether enough voters have rejected their vote that a majority is impossible.
+    pub fn is_lost(&self, voter_count: usize) -> bool {
+        voter_count - self.rejected.len() <= voter_count / 2
     }
 }

@@ -1,109 +1,128 @@
-//! What a leader knows of the other voters.
+//! Tracks the voters' progress on the leader, to advance the high watermark and to check that a majority still fetches.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::Flaws;
 
-/// The state of a leader.
+/// A leader's state for one epoch.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Leadership {
+pub struct LeaderState {
     id: i32,
-    /// The offset of the epoch's first record: nothing is committed before that one is (Raft, section 5.4.2).
-    start: i64,
-    /// How far each voter's log is known to reach; the leader's own only as far as it is on the disk.
-    ends: BTreeMap<i32, i64>,
-    committed: Option<i64>,
-    /// Who has fetched since the last time a majority had.
-    heard: BTreeSet<i32>,
-    /// When the leader gives up, unless a majority fetches before.
-    doubts_at: Duration,
-    /// Voters that have shown that they know of this epoch.
-    attached: BTreeSet<i32>,
-    announces_at: Duration,
+    /// The offset of the epoch's first record. The high watermark does not advance until that record is committed
+    /// (Raft, section 5.4.2).
+    epoch_start_offset: i64,
+    /// Each voter's log end offset. The leader's own entry counts only flushed records.
+    end_offsets: BTreeMap<i32, i64>,
+    high_watermark: Option<i64>,
+    /// The voters that have fetched since the check-quorum timer was last reset.
+    fetched_voters: BTreeSet<i32>,
+    /// The leader resigns at this time unless a majority has fetched.
+    check_quorum_deadline: Duration,
+    /// The voters that have acknowledged this epoch, by a fetch or a BeginQuorumEpoch response.
+    acknowledged_voters: BTreeSet<i32>,
+    next_begin_epoch_at: Duration,
 }
 
-impl Leadership {
-    /// `id` leads among these voters from `start` on. The leader gives up after `patience` without a majority.
-    pub fn new(id: i32, voters: &BTreeSet<i32>, start: i64, now: Duration, patience: Duration) -> Leadership {
-        Leadership {
+impl LeaderState {
+    /// Creates the state of the new leader `id`, which resigns after `check_quorum_timeout` without fetches from a
+    /// majority.
+    pub fn new(
+        id: i32,
+        voters: &BTreeSet<i32>,
+        epoch_start_offset: i64,
+        now: Duration,
+        check_quorum_timeout: Duration,
+    ) -> LeaderState {
+        LeaderState {
             id,
-            start,
-            ends: voters.iter().map(|voter| (*voter, 0)).collect(),
-            committed: None,
-            heard: BTreeSet::new(),
-            doubts_at: now + patience,
-            attached: BTreeSet::from([id]),
-            announces_at: now,
+            epoch_start_offset,
+            end_offsets: voters.iter().map(|voter| (*voter, 0)).collect(),
+            high_watermark: None,
+            fetched_voters: BTreeSet::new(),
+            check_quorum_deadline: now + check_quorum_timeout,
+            acknowledged_voters: BTreeSet::from([id]),
+            next_begin_epoch_at: now,
         }
     }
 
-    /// Up to where all is committed; none before the epoch's first record is.
-    pub fn committed(&self) -> Option<i64> {
-        self.committed
+    /// The offset below which all records are committed, or `None` until the epoch's first record is committed.
+    pub fn high_watermark(&self) -> Option<i64> {
+        self.high_watermark
     }
 
-    /// When the leader gives up, or announces itself again; never if it is the only voter.
-    pub fn wakes_at(&self, flaws: Flaws) -> Option<Duration> {
-        let announces = (self.attached.len() < self.ends.len()).then_some(self.announces_at);
-        announces.into_iter().chain(self.doubts_at(flaws)).min()
+    /// The next time to resign or to resend BeginQuorumEpoch. Normally `None` for a single voter.
+    pub fn next_deadline(&self, flaws: Flaws) -> Option<Duration> {
+        let begin_epoch_at =
+            (self.acknowledged_voters.len() < self.end_offsets.len()).then_some(self.next_begin_epoch_at);
+        begin_epoch_at.into_iter().chain(self.resign_deadline(flaws)).min()
     }
 
-    /// Whether no majority has fetched for too long.
-    pub fn is_alone(&self, now: Duration, flaws: Flaws) -> bool {
-        self.doubts_at(flaws).is_some_and(|at| now >= at)
+    /// Whether the check-quorum timeout has passed without fetches from a majority.
+    pub fn is_check_quorum_expired(&self, now: Duration, flaws: Flaws) -> bool {
+        self.resign_deadline(flaws).is_some_and(|at| now >= at)
     }
 
-    fn doubts_at(&self, flaws: Flaws) -> Option<Duration> {
-        let resigns = if self.ends.len() > 1 { !flaws.isolated_leader_stays } else { flaws.lone_voter_resigns };
-        resigns.then_some(self.doubts_at)
+    fn resign_deadline(&self, flaws: Flaws) -> Option<Duration> {
+        let resigns = if self.end_offsets.len() > 1 { !flaws.isolated_leader_stays } else { flaws.lone_voter_resigns };
+        resigns.then_some(self.check_quorum_deadline)
     }
 
-    /// The voters to announce the epoch to, if it is time; the next time is `interval` later.
-    pub fn announce(&mut self, now: Duration, interval: Duration) -> Vec<i32> {
-        if now < self.announces_at {
+    /// Returns the voters that have not acknowledged the epoch if BeginQuorumEpoch is due, and schedules the next round
+    /// after `interval`.
+    pub fn poll_begin_quorum_epoch(&mut self, now: Duration, interval: Duration) -> Vec<i32> {
+        if now < self.next_begin_epoch_at {
             return Vec::new();
         }
-        self.announces_at = now + interval;
-        self.ends.keys().copied().filter(|voter| !self.attached.contains(voter)).collect()
+        self.next_begin_epoch_at = now + interval;
+        self.end_offsets.keys().copied().filter(|voter| !self.acknowledged_voters.contains(voter)).collect()
     }
 
-    /// The other voters, those with the longest log first.
+    /// The other voters, longest log first.
     pub fn successors(&self) -> Vec<i32> {
-        let mut others: Vec<i32> = self.ends.keys().copied().filter(|voter| *voter != self.id).collect();
-        others.sort_by_key(|voter| std::cmp::Reverse(self.ends[voter]));
+        let mut others: Vec<i32> = self.end_offsets.keys().copied().filter(|voter| *voter != self.id).collect();
+        others.sort_by_key(|voter| std::cmp::Reverse(self.end_offsets[voter]));
         others
     }
 
-    /// A voter has answered an announcement.
-    pub fn attach(&mut self, voter: i32) {
-        self.attached.insert(voter);
+    /// Records a voter's response to BeginQuorumEpoch.
+    pub fn acknowledge(&mut self, voter: i32) {
+        self.acknowledged_voters.insert(voter);
     }
 
-    /// A replica's log reaches up to `end`. A voter's fetch proves that it follows. Returns whether more is committed now.
-    pub fn reached(&mut self, replica: i32, end: i64, now: Duration, patience: Duration) -> bool {
-        let majority = self.ends.len() / 2 + 1;
-        let Some(known) = self.ends.get_mut(&replica) else { return false };
-        *known = end;
+    /// Records a replica's log end offset. A voter's fetch also acknowledges the epoch. Returns whether the high
+    /// watermark advanced.
+    pub fn update_end_offset(
+        &mut self,
+        replica: i32,
+        end_offset: i64,
+        now: Duration,
+        check_quorum_timeout: Duration,
+    ) -> bool {
+        let majority = self.end_offsets.len() / 2 + 1;
+        let Some(known) = self.end_offsets.get_mut(&replica) else { return false };
+        *known = end_offset;
         if replica != self.id {
-            self.attached.insert(replica);
-            self.heard.insert(replica);
-            if self.heard.len() + 1 >= majority {
-                self.heard.clear();
-                self.doubts_at = now + patience;
+            self.acknowledged_voters.insert(replica);
+            self.fetched_voters.insert(replica);
+            if self.fetched_voters.len() + 1 >= majority {
+                self.fetched_voters.clear();
+                self.check_quorum_deadline = now + check_quorum_timeout;
             }
         }
-        self.commit(majority)
+        self.maybe_advance_high_watermark(majority)
     }
 
-    fn commit(&mut self, majority: usize) -> bool {
-        let mut ends: Vec<i64> = self.ends.values().copied().collect();
-        ends.sort_unstable_by(|a, b| b.cmp(a));
-        let reached = ends[majority - 1];
-        if reached <= self.start || self.committed.is_some_and(|committed| reached <= committed) {
+    fn maybe_advance_high_watermark(&mut self, majority: usize) -> bool {
+        let mut end_offsets: Vec<i64> = self.end_offsets.values().copied().collect();
+        end_offsets.sort_unstable_by(|a, b| b.cmp(a));
+        let majority_offset = end_offsets[majority - 1];
+        if majority_offset <= self.epoch_start_offset
+            || self.high_watermark.is_some_and(|current| majority_offset <= current)
+        {
             return false;
         }
-        self.committed = Some(reached);
+        self.high_watermark = Some(majority_offset);
         true
     }
 }
@@ -112,46 +131,46 @@ impl Leadership {
 mod tests {
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(3);
+    const TIMEOUT: Duration = Duration::from_secs(3);
 
     fn at(seconds: u64) -> Duration {
         Duration::from_secs(seconds)
     }
 
-    fn leads(voters: &[i32], start: i64) -> Leadership {
-        Leadership::new(voters[0], &voters.iter().copied().collect(), start, at(0), PATIENCE)
+    fn new_leader(voters: &[i32], epoch_start_offset: i64) -> LeaderState {
+        LeaderState::new(voters[0], &voters.iter().copied().collect(), epoch_start_offset, at(0), TIMEOUT)
     }
 
     #[test]
-    fn nothing_is_committed_before_a_majority_has_a_record_of_this_epoch() {
-        let mut leadership = leads(&[1, 2, 3], 10);
-        assert!(!leadership.reached(1, 12, at(0), PATIENCE));
-        assert!(!leadership.reached(2, 10, at(0), PATIENCE), "what a majority has is of earlier epochs");
-        assert!(leadership.reached(3, 11, at(0), PATIENCE));
-        assert_eq!(leadership.committed(), Some(11));
-        assert!(!leadership.reached(3, 9, at(0), PATIENCE), "a replica that lost its tail takes nothing back");
-        assert_eq!(leadership.committed(), Some(11));
+    fn high_watermark_waits_until_a_majority_has_a_record_of_this_epoch() {
+        let mut leader = new_leader(&[1, 2, 3], 10);
+        assert!(!leader.update_end_offset(1, 12, at(0), TIMEOUT));
+        assert!(!leader.update_end_offset(2, 10, at(0), TIMEOUT), "the majority has only records of earlier epochs");
+        assert!(leader.update_end_offset(3, 11, at(0), TIMEOUT));
+        assert_eq!(leader.high_watermark(), Some(11));
+        assert!(!leader.update_end_offset(3, 9, at(0), TIMEOUT), "the high watermark never decreases");
+        assert_eq!(leader.high_watermark(), Some(11));
     }
 
     #[test]
-    fn a_leader_that_no_majority_fetches_from_gives_up() {
-        let mut leadership = leads(&[1, 2, 3, 4, 5], 0);
-        leadership.reached(2, 0, at(2), PATIENCE);
-        assert!(leadership.is_alone(at(3), Flaws::default()), "two of five are no majority");
-        leadership.reached(3, 0, at(2), PATIENCE);
-        assert!(!leadership.is_alone(at(4), Flaws::default()));
-        assert!(leadership.is_alone(at(5), Flaws::default()));
-        assert!(!leads(&[1], 0).is_alone(at(99), Flaws::default()), "the only voter is a majority");
+    fn check_quorum_expires_when_a_majority_stops_fetching() {
+        let mut leader = new_leader(&[1, 2, 3, 4, 5], 0);
+        leader.update_end_offset(2, 0, at(2), TIMEOUT);
+        assert!(leader.is_check_quorum_expired(at(3), Flaws::default()), "two of five are not a majority");
+        leader.update_end_offset(3, 0, at(2), TIMEOUT);
+        assert!(!leader.is_check_quorum_expired(at(4), Flaws::default()));
+        assert!(leader.is_check_quorum_expired(at(5), Flaws::default()));
+        assert!(!new_leader(&[1], 0).is_check_quorum_expired(at(99), Flaws::default()), "the only voter is a majority");
     }
 
     #[test]
-    fn an_epoch_is_announced_to_voters_until_they_follow() {
-        let mut leadership = leads(&[1, 2, 3], 0);
-        assert_eq!(leadership.announce(at(0), at(1)), [2, 3]);
-        assert!(leadership.announce(at(0), at(1)).is_empty(), "not yet again");
-        leadership.reached(2, 0, at(0), PATIENCE);
-        assert_eq!(leadership.announce(at(1), at(1)), [3]);
-        leadership.attach(3);
-        assert!(leadership.announce(at(2), at(1)).is_empty());
+    fn begin_quorum_epoch_is_resent_until_voters_acknowledge() {
+        let mut leader = new_leader(&[1, 2, 3], 0);
+        assert_eq!(leader.poll_begin_quorum_epoch(at(0), at(1)), [2, 3]);
+        assert!(leader.poll_begin_quorum_epoch(at(0), at(1)).is_empty(), "the interval has not passed");
+        leader.update_end_offset(2, 0, at(0), TIMEOUT);
+        assert_eq!(leader.poll_begin_quorum_epoch(at(1), at(1)), [3]);
+        leader.acknowledge(3);
+        assert!(leader.poll_begin_quorum_epoch(at(2), at(1)).is_empty());
     }
 }

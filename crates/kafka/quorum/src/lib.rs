@@ -1,37 +1,43 @@
-//! The consensus behind Kafka's metadata log: who leads, what is committed, and when to stand for election.
+//! The Raft consensus of Kafka's metadata log: elections, leadership and the high watermark.
 //!
-//! [`Replica`] is a plain struct without I/O. Followers fetch from the leader, as in the rest of Kafka, and a leader that a majority does
-//! not fetch from resigns (KIP-595). A replica asks whether it would be elected before it disturbs a working leader (KIP-996).
+//! [`Replica`] is a state machine without I/O. Followers fetch from the leader, as in the rest of Kafka, and a leader
+//! resigns when a majority stops fetching (KIP-595). A replica holds a pre-vote before it raises the epoch, so that it
+//! does not disrupt a working leader (KIP-996).
 
+mod compat;
 mod epoch_election;
 mod leader_state;
 mod replica;
 
 use std::time::Duration;
 
-pub use replica::{Answer, Ballot, LeaderConflict, Now, Replica, Role, Stored};
+#[allow(deprecated)]
+pub use compat::{Answer, Ballot, End, Now, Stored};
+pub use replica::{ElectionState, LeaderConflict, Replica, ReplicaContext, Role, VoteRequest, VoteResponse};
 
-/// Where a log ends. One that ends in a later epoch is ahead, however short it is.
+/// The end of a log. Ordered by epoch, then by offset: a log that ends in a later epoch is more up to date, even if it
+/// is shorter.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub struct End {
+pub struct OffsetAndEpoch {
     /// The epoch of the last record, 0 if there is none.
     pub epoch: i32,
     /// The offset of the next record.
     pub offset: i64,
 }
 
-/// What is wrong with a replica.
+/// Historical bugs that can be switched on in a replica. All are off by default.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Flaws {
-    /// A leader that no majority fetches from goes on leading (KAFKA-15489).
+    /// A leader does not resign when a majority stops fetching (KAFKA-15489).
     pub isolated_leader_stays: bool,
-    /// The only voter resigns as well when no one fetches from it (KAFKA-16144).
+    /// The leader of a single-voter quorum resigns because it receives no fetches (KAFKA-16144).
     pub lone_voter_resigns: bool,
 }
 
-/// How long a replica waits.
+/// A replica's configured timeouts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Timing {
-    /// `controller.quorum.fetch.timeout.ms`: for the leader's answer, before it doubts the leader.
+    /// How long a follower waits for a successful fetch before it starts a pre-vote
+    /// (`controller.quorum.fetch.timeout.ms`).
     pub fetch: Duration,
 }

@@ -1,108 +1,110 @@
-//! One replica of the quorum: its epoch, its vote and its role, and what each input makes of them.
+//! The state machine of one quorum replica: its epoch, vote and role, and the transitions between roles. Corresponds to
+//! Kafka's `QuorumState` and the election logic of `KafkaRaftClient`.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::epoch_election::Tally;
-use crate::leader_state::Leadership;
-use crate::{End, Flaws, Timing};
+use crate::epoch_election::EpochElection;
+use crate::leader_state::LeaderState;
+use crate::{Flaws, OffsetAndEpoch, Timing};
 
-/// The circumstances in which something reaches a replica.
+/// The inputs that the caller supplies with each event, because a replica has no clock, log or random numbers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Now {
-    /// The time, by a clock that only this replica reads.
+pub struct ReplicaContext {
+    /// The current time on the replica's local clock.
     pub time: Duration,
-    /// Where its log ends.
-    pub end: End,
-    /// How long an election that begins now may take: drawn at random, so that two candidates seldom stand together again and again.
+    /// The end of the replica's log.
+    pub end: OffsetAndEpoch,
+    /// The election timeout for an election that starts now. Randomized to make repeated split votes unlikely.
     pub patience: Duration,
 }
 
-/// What a replica must have on its disk before it answers: it may vote once in an epoch.
+/// The state that a replica must persist before it responds, so that it votes at most once per epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Stored {
-    /// The latest epoch that it knows.
+pub struct ElectionState {
+    /// The latest epoch that the replica has seen.
     pub epoch: i32,
-    /// For whom it voted in that epoch.
+    /// The candidate that the replica voted for in that epoch.
     pub voted: Option<i32>,
-    /// Who leads that epoch, if it knows.
+    /// The leader of that epoch, if known.
     pub leader: Option<i32>,
 }
 
-/// A candidate asks for a vote.
+/// A candidate's request for a vote or a pre-vote.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Ballot {
-    /// Who asks.
+pub struct VoteRequest {
+    /// The candidate's node id.
     pub candidate: i32,
-    /// For which epoch. Who only asks whether it would be elected names the epoch that it is in.
+    /// The epoch of the election. A pre-vote carries the sender's current epoch, not the next one.
     pub epoch: i32,
-    /// Where its log ends.
-    pub end: End,
-    /// Whether it only asks (KIP-996).
+    /// The end of the candidate's log.
+    pub end: OffsetAndEpoch,
+    /// Whether this is a pre-vote (KIP-996).
     pub pre: bool,
 }
 
-/// What a replica says to a ballot, and what it knows itself.
+/// The response to a [`VoteRequest`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Answer {
+pub struct VoteResponse {
     /// Whether the vote is granted.
     pub granted: bool,
-    /// The epoch of the replica that answers.
+    /// The responder's epoch.
     pub epoch: i32,
     /// The leader of that epoch, if it is known.
     pub leader: Option<i32>,
 }
 
-/// What a replica does.
+/// A replica's role in its current epoch. Each `until` is a deadline on the replica's local clock.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Role {
-    /// It knows of no leader in its epoch.
+    /// Knows no leader in the current epoch.
     Unattached {
-        /// When it wants to stand for election.
+        /// The election deadline, at which a voter starts a pre-vote.
         until: Duration,
     },
-    /// It fetches from this leader.
+    /// Fetches from the leader.
     Follower {
-        /// The leader.
+        /// The leader's node id.
         leader: i32,
-        /// When it doubts the leader, unless that answers before.
+        /// The fetch deadline, at which a voter starts a pre-vote. Each successful fetch extends it.
         until: Duration,
-        /// Whether the leader has answered in this epoch.
+        /// Whether a fetch has succeeded since the replica became a follower. If so, it rejects pre-votes.
         has_fetched: bool,
     },
-    /// It asks whether it would be elected.
+    /// Collects pre-votes without raising the epoch (KIP-996).
     Prospective {
-        /// What the others said.
-        tally: Tally,
-        /// When it stops to ask.
+        /// The pre-votes received so far.
+        tally: EpochElection,
+        /// The deadline at which the replica abandons the pre-vote.
         until: Duration,
-        /// The leader that it doubts.
+        /// The last known leader, which the replica follows again if the pre-vote fails.
         leader: Option<i32>,
     },
-    /// It stands for election.
+    /// Has raised the epoch and collects votes.
     Candidate {
-        /// What the others said.
-        tally: Tally,
-        /// When it begins again.
+        /// The votes received so far.
+        tally: EpochElection,
+        /// The election deadline, at which the replica starts a new pre-vote.
         until: Duration,
     },
-    /// It leads.
-    Leader(Leadership),
-    /// It led, and does not any more.
+    /// Leads the current epoch.
+    Leader(LeaderState),
+    /// Was the leader of the current epoch, and has stepped down or restarted.
     Resigned {
-        /// When it takes part in the next epoch.
+        /// The deadline at which the replica becomes unattached in the next epoch.
         until: Duration,
     },
 }
 
-/// Two replicas were named as the leader of one epoch. Only a voter that lost its disk, and with it its vote, makes that possible.
+/// Two different leaders were reported for one epoch. This is possible only if a voter lost its disk, and with it its
+/// vote.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LeaderConflict {
-    /// The epoch.
+    /// The epoch with two leaders.
     pub epoch: i32,
     /// The leader that this replica knew.
     pub known: i32,
-    /// The leader that a request or a response named.
+    /// The other leader, named by a request or a response.
     pub named: i32,
 }
 
@@ -116,19 +118,26 @@ pub struct Replica {
     epoch: i32,
     voted: Option<i32>,
     role: Role,
-    /// The preferred successors of its last resignation.
+    /// The preferred successors at the last resignation.
     successors: Vec<i32>,
     conflict: Option<LeaderConflict>,
 }
 
 impl Replica {
-    /// The replica `id` as it starts, with what it stored before. A leader that comes back does not lead any more: it does not know what
-    /// it had promised.
-    pub fn new(id: i32, voters: BTreeSet<i32>, timing: Timing, stored: Stored, now: Now) -> Replica {
-        let epoch = stored.epoch.max(now.end.epoch);
-        let stored = if epoch == stored.epoch { stored } else { Stored { epoch, ..Stored::default() } };
+    /// Starts replica `id` from its persisted election state. A former leader starts as resigned, because it has lost
+    /// its leader state. A single voter elects itself immediately.
+    pub fn new(
+        id: i32,
+        voters: BTreeSet<i32>,
+        timing: Timing,
+        persisted: ElectionState,
+        now: ReplicaContext,
+    ) -> Replica {
+        let epoch = persisted.epoch.max(now.end.epoch);
+        let persisted =
+            if epoch == persisted.epoch { persisted } else { ElectionState { epoch, ..ElectionState::default() } };
         let until = now.time + now.patience;
-        let role = match stored.leader {
+        let role = match persisted.leader {
             Some(leader) if leader == id => Role::Resigned { until },
             Some(leader) => Role::Follower { leader, until: now.time + timing.fetch, has_fetched: false },
             None => Role::Unattached { until },
@@ -139,40 +148,40 @@ impl Replica {
             timing,
             flaws: Flaws::default(),
             epoch,
-            voted: stored.voted,
+            voted: persisted.voted,
             role,
             successors: Vec::new(),
             conflict: None,
         };
         if replica.is_voter() && replica.voters.len() == 1 {
-            replica.stand(now);
+            replica.become_candidate(now);
         }
         replica
     }
 
-    /// Gives it flaws that Kafka once had.
+    /// Switches on historical bugs.
     #[must_use]
     pub fn with_flaws(mut self, flaws: Flaws) -> Replica {
         self.flaws = flaws;
         self
     }
 
-    /// Its latest epoch.
+    /// The latest epoch that this replica has seen.
     pub fn epoch(&self) -> i32 {
         self.epoch
     }
 
-    /// What it does.
+    /// The role in the current epoch.
     pub fn role(&self) -> &Role {
         &self.role
     }
 
-    /// Whether it has a vote.
+    /// Whether this replica is a voter rather than an observer.
     pub fn is_voter(&self) -> bool {
         self.voters.contains(&self.id)
     }
 
-    /// The leader of its epoch, as far as it knows.
+    /// The leader of the current epoch, if known.
     pub fn leader(&self) -> Option<i32> {
         match &self.role {
             Role::Follower { leader, .. } => Some(*leader),
@@ -182,30 +191,32 @@ impl Replica {
         }
     }
 
-    /// Whether its leader has answered lately. Who follows one that has not asks any voter who leads now.
-    pub fn trusts_its_leader(&self, now: Duration) -> bool {
+    /// Whether this replica is a follower whose fetch timeout has not expired. After it expires, the caller looks for
+    /// the current leader at any voter.
+    pub fn follows_live_leader(&self, now: Duration) -> bool {
         matches!(self.role, Role::Follower { until, .. } if now < until)
     }
 
-    /// Whether it leads.
-    pub fn leads(&self) -> bool {
+    /// Whether this replica leads the current epoch.
+    pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// What must be on the disk before it answers.
-    pub fn stored(&self) -> Stored {
+    /// The state that the caller must persist before it sends a response.
+    pub fn election_state(&self) -> ElectionState {
         let leader = match &self.role {
-            // Who comes back must know that it led, lest it votes for another in its own epoch.
+            // A restarted replica must know that it was the leader, or it could vote for another candidate in its own
+            // epoch.
             Role::Resigned { .. } => Some(self.id),
             _ => self.leader(),
         };
-        Stored { epoch: self.epoch, voted: self.voted, leader }
+        ElectionState { epoch: self.epoch, voted: self.voted, leader }
     }
 
-    /// When it does something by itself, if nothing reaches it before.
-    pub fn wakes_at(&self) -> Option<Duration> {
+    /// The time of the next timeout. Call [`Replica::tick`] then.
+    pub fn next_deadline(&self) -> Option<Duration> {
         match &self.role {
-            Role::Leader(leadership) => leadership.wakes_at(self.flaws),
+            Role::Leader(leader_state) => leader_state.next_deadline(self.flaws),
             _ if !self.is_voter() => None,
             Role::Unattached { until }
             | Role::Follower { until, .. }
@@ -215,118 +226,129 @@ impl Replica {
         }
     }
 
-    /// Time has passed.
-    pub fn tick(&mut self, now: Now) {
-        if self.wakes_at().is_none_or(|at| now.time < at) {
+    /// Changes the role if the current role's timeout has expired.
+    pub fn tick(&mut self, now: ReplicaContext) {
+        if self.next_deadline().is_none_or(|at| now.time < at) {
             return;
         }
         match &self.role {
-            Role::Unattached { .. } | Role::Follower { .. } | Role::Candidate { .. } => self.ask(now),
-            Role::Prospective { .. } => self.rest(now),
-            Role::Leader(leadership) if leadership.is_alone(now.time, self.flaws) => self.resign(now),
+            Role::Unattached { .. } | Role::Follower { .. } | Role::Candidate { .. } => self.become_prospective(now),
+            Role::Prospective { .. } => self.abandon_pre_vote(now),
+            Role::Leader(leader_state) if leader_state.is_check_quorum_expired(now.time, self.flaws) => {
+                self.resign(now)
+            }
             Role::Leader(_) => {}
-            Role::Resigned { .. } => self.attach(self.epoch + 1, None, now),
+            Role::Resigned { .. } => self.enter_epoch(self.epoch + 1, None, now),
         }
     }
 
     // ---- elections
 
-    /// What it asks the other voters now, and whom: those that have not answered yet.
-    pub fn ballot(&self, end: End) -> Option<(Ballot, Vec<i32>)> {
+    /// The vote request of the current election and the voters that have not responded yet, or `None` outside an
+    /// election.
+    pub fn pending_vote_request(&self, end: OffsetAndEpoch) -> Option<(VoteRequest, Vec<i32>)> {
         let (tally, pre) = match &self.role {
             Role::Prospective { tally, .. } => (tally, true),
             Role::Candidate { tally, .. } => (tally, false),
             _ => return None,
         };
-        let ballot = Ballot { candidate: self.id, epoch: self.epoch, end, pre };
-        Some((ballot, self.voters.iter().copied().filter(|voter| !tally.has_answered(*voter)).collect()))
+        let request = VoteRequest { candidate: self.id, epoch: self.epoch, end, pre };
+        Some((request, self.voters.iter().copied().filter(|voter| !tally.has_responded(*voter)).collect()))
     }
 
-    /// A candidate asks for its vote.
-    pub fn vote(&mut self, ballot: &Ballot, now: Now) -> Answer {
-        if ballot.epoch > self.epoch {
-            self.attach(ballot.epoch, None, now);
+    /// Grants or rejects a vote or a pre-vote.
+    pub fn handle_vote_request(&mut self, request: &VoteRequest, now: ReplicaContext) -> VoteResponse {
+        if request.epoch > self.epoch {
+            self.enter_epoch(request.epoch, None, now);
         }
-        let eligible = ballot.epoch == self.epoch && ballot.end >= now.end && self.is_voter();
-        let granted = eligible && if ballot.pre { self.would_vote() } else { self.may_vote(ballot.candidate) };
-        if granted && !ballot.pre && self.voted.is_none() {
-            self.voted = Some(ballot.candidate);
+        let eligible = request.epoch == self.epoch && request.end >= now.end && self.is_voter();
+        let granted =
+            eligible && if request.pre { self.can_grant_pre_vote() } else { self.can_grant_vote(request.candidate) };
+        if granted && !request.pre && self.voted.is_none() {
+            self.voted = Some(request.candidate);
             self.role = Role::Unattached { until: now.time + now.patience };
         }
-        Answer { granted, epoch: self.epoch, leader: self.leader() }
+        VoteResponse { granted, epoch: self.epoch, leader: self.leader() }
     }
 
-    fn may_vote(&self, candidate: i32) -> bool {
-        let free = matches!(self.role, Role::Unattached { .. } | Role::Prospective { leader: None, .. });
-        free && self.voted.is_none_or(|voted| voted == candidate)
+    fn can_grant_vote(&self, candidate: i32) -> bool {
+        let has_no_leader = matches!(self.role, Role::Unattached { .. } | Role::Prospective { leader: None, .. });
+        has_no_leader && self.voted.is_none_or(|voted| voted == candidate)
     }
 
-    /// Whether it has no leader that works, as far as it knows.
-    fn would_vote(&self) -> bool {
+    /// A pre-vote is granted only by a replica that knows no working leader.
+    fn can_grant_pre_vote(&self) -> bool {
         !matches!(self.role, Role::Leader(_) | Role::Follower { has_fetched: true, .. })
     }
 
-    /// A voter has answered this ballot.
-    pub fn answered(&mut self, voter: i32, ballot: &Ballot, answer: Answer, now: Now) {
-        self.learn(answer.epoch, answer.leader, now);
-        if ballot.epoch != self.epoch {
+    /// Counts a voter's response to `request`, and changes the role if that decides the election.
+    pub fn handle_vote_response(
+        &mut self,
+        voter: i32,
+        request: &VoteRequest,
+        response: VoteResponse,
+        now: ReplicaContext,
+    ) {
+        self.observe_epoch(response.epoch, response.leader, now);
+        if request.epoch != self.epoch {
             return;
         }
         let voters = self.voters.len();
         match &mut self.role {
-            Role::Prospective { tally, .. } if ballot.pre => {
-                tally.count(voter, answer.granted);
+            Role::Prospective { tally, .. } if request.pre => {
+                tally.record_vote(voter, response.granted);
                 if tally.is_won(voters) {
-                    self.stand(now);
+                    self.become_candidate(now);
                 } else if tally.is_lost(voters) {
-                    self.rest(now);
+                    self.abandon_pre_vote(now);
                 }
             }
-            Role::Candidate { tally, .. } if !ballot.pre => {
-                tally.count(voter, answer.granted);
+            Role::Candidate { tally, .. } if !request.pre => {
+                tally.record_vote(voter, response.granted);
                 if tally.is_won(voters) {
-                    self.lead(now);
+                    self.become_leader(now);
                 }
             }
             _ => {}
         }
     }
 
-    /// Asks whether it would be elected.
-    fn ask(&mut self, now: Now) {
+    /// Starts a pre-vote round without raising the epoch (KIP-996).
+    fn become_prospective(&mut self, now: ReplicaContext) {
         let leader = self.leader();
-        self.role = Role::Prospective { tally: Tally::of(self.id), until: now.time + now.patience, leader };
+        self.role = Role::Prospective { tally: EpochElection::new(self.id), until: now.time + now.patience, leader };
         if self.voters.len() == 1 {
-            self.stand(now);
+            self.become_candidate(now);
         }
     }
 
-    /// It would not be elected: it waits, for the leader that it knew or for another.
-    fn rest(&mut self, now: Now) {
+    /// Ends a failed pre-vote: follows the last known leader again, or becomes unattached.
+    fn abandon_pre_vote(&mut self, now: ReplicaContext) {
         self.role = match self.leader() {
             Some(leader) => Role::Follower { leader, until: now.time + self.timing.fetch, has_fetched: false },
             None => Role::Unattached { until: now.time + now.patience },
         };
     }
 
-    /// Stands for election in the next epoch.
-    fn stand(&mut self, now: Now) {
+    /// Raises the epoch and starts an election.
+    fn become_candidate(&mut self, now: ReplicaContext) {
         self.epoch += 1;
         self.voted = Some(self.id);
-        self.role = Role::Candidate { tally: Tally::of(self.id), until: now.time + now.patience };
+        self.role = Role::Candidate { tally: EpochElection::new(self.id), until: now.time + now.patience };
         if self.voters.len() == 1 {
-            self.lead(now);
+            self.become_leader(now);
         }
     }
 
-    fn lead(&mut self, now: Now) {
-        let patience = self.timing.fetch + self.timing.fetch / 2;
-        self.role = Role::Leader(Leadership::new(self.id, &self.voters, now.end.offset, now.time, patience));
+    fn become_leader(&mut self, now: ReplicaContext) {
+        let check_quorum_timeout = self.timing.fetch + self.timing.fetch / 2;
+        self.role =
+            Role::Leader(LeaderState::new(self.id, &self.voters, now.end.offset, now.time, check_quorum_timeout));
     }
 
-    /// It belongs to this epoch now.
-    fn attach(&mut self, epoch: i32, leader: Option<i32>, now: Now) {
-        assert!(epoch >= self.epoch, "an epoch never goes back: {epoch} after {}", self.epoch);
+    /// Becomes a follower of `leader` in `epoch`, or unattached if the leader is unknown.
+    fn enter_epoch(&mut self, epoch: i32, leader: Option<i32>, now: ReplicaContext) {
+        assert!(epoch >= self.epoch, "the epoch must not decrease: {epoch} after {}", self.epoch);
         if epoch > self.epoch {
             self.voted = None;
         }
@@ -337,19 +359,19 @@ impl Replica {
         };
     }
 
-    /// Another replica says which epoch it is, and who leads it. Returns whether this replica knows of a later one.
+    /// Applies the epoch and leader from another replica's message. Returns whether that epoch is stale.
     /// A second leader of the current epoch is not followed, and is reported by [`Replica::conflict`].
-    pub fn learn(&mut self, epoch: i32, leader: Option<i32>, now: Now) -> bool {
+    pub fn observe_epoch(&mut self, epoch: i32, leader: Option<i32>, now: ReplicaContext) -> bool {
         if epoch < self.epoch {
             return true;
         }
-        // A leader that has resigned is still named by others.
+        // Other replicas may still name this one as the leader after it has resigned.
         let leader = leader.filter(|leader| *leader != self.id);
         if epoch > self.epoch {
-            self.attach(epoch, leader, now);
+            self.enter_epoch(epoch, leader, now);
         } else if let Some(leader) = leader {
             match self.leader() {
-                None => self.attach(epoch, Some(leader), now),
+                None => self.enter_epoch(epoch, Some(leader), now),
                 Some(known) if known != leader => self.conflict = Some(LeaderConflict { epoch, known, named: leader }),
                 Some(_) => {}
             }
@@ -357,74 +379,78 @@ impl Replica {
         false
     }
 
-    /// The conflict that this replica has seen, if any. Kafka's process exits at one.
+    /// The leader conflict that this replica has seen, if any. Kafka treats one as fatal and exits.
     pub fn conflict(&self) -> Option<LeaderConflict> {
         self.conflict
     }
 
     // ---- replication
 
-    /// The leader has answered its fetch.
-    pub fn fetched(&mut self, now: Duration) {
+    /// Resets the follower's fetch timeout after a successful fetch.
+    pub fn handle_fetch_response(&mut self, now: Duration) {
         if let Role::Follower { until, has_fetched, .. } = &mut self.role {
             (*until, *has_fetched) = (now + self.timing.fetch, true);
         }
     }
 
-    /// A leader learns how far a replica's log reaches, its own included: that counts once it is on the disk. Returns whether more is
-    /// committed now.
-    pub fn reached(&mut self, replica: i32, end: i64, now: Duration) -> bool {
-        let patience = self.timing.fetch + self.timing.fetch / 2;
+    /// Records a replica's log end offset on the leader. The leader reports its own offset after a flush. Returns
+    /// whether the high watermark advanced.
+    pub fn update_end_offset(&mut self, replica: i32, end_offset: i64, now: Duration) -> bool {
+        let check_quorum_timeout = self.timing.fetch + self.timing.fetch / 2;
         match &mut self.role {
-            Role::Leader(leadership) => leadership.reached(replica, end, now, patience),
+            Role::Leader(leader_state) => {
+                leader_state.update_end_offset(replica, end_offset, now, check_quorum_timeout)
+            }
             _ => false,
         }
     }
 
-    /// Up to where all is committed, as its leader knows; none if it does not lead, or nothing of its epoch is committed yet.
-    pub fn committed(&self) -> Option<i64> {
+    /// The offset below which all records are committed. `None` unless this replica is the leader and has committed a
+    /// record in its epoch.
+    pub fn high_watermark(&self) -> Option<i64> {
         match &self.role {
-            Role::Leader(leadership) => leadership.committed(),
+            Role::Leader(leader_state) => leader_state.high_watermark(),
             _ => None,
         }
     }
 
-    /// The voters that a leader has to announce its epoch to now.
-    pub fn announce(&mut self, now: Duration) -> Vec<i32> {
+    /// Returns the voters to which the leader must send BeginQuorumEpoch now.
+    pub fn poll_begin_quorum_epoch(&mut self, now: Duration) -> Vec<i32> {
         match &mut self.role {
-            Role::Leader(leadership) => leadership.announce(now, self.timing.fetch / 2),
+            Role::Leader(leader_state) => leader_state.poll_begin_quorum_epoch(now, self.timing.fetch / 2),
             _ => Vec::new(),
         }
     }
 
-    /// A voter has answered the announcement of `epoch`.
-    pub fn acknowledged(&mut self, voter: i32, epoch: i32) {
-        if let Role::Leader(leadership) = &mut self.role
+    /// Records that a voter has acknowledged the leader of `epoch`.
+    pub fn handle_begin_quorum_epoch_response(&mut self, voter: i32, epoch: i32) {
+        if let Role::Leader(leader_state) = &mut self.role
             && epoch == self.epoch
         {
-            leadership.attach(voter);
+            leader_state.acknowledge(voter);
         }
     }
 
-    /// Its leader has resigned: it may stand for election after `wait`.
-    pub fn abandoned(&mut self, epoch: i32, wait: Duration, now: Now) {
+    /// Handles the resignation of the leader of `epoch`: a follower starts a pre-vote after `backoff`.
+    pub fn handle_end_quorum_epoch(&mut self, epoch: i32, backoff: Duration, now: ReplicaContext) {
         if epoch == self.epoch
             && let Role::Follower { until, .. } = &mut self.role
         {
-            *until = now.time + wait;
+            *until = now.time + backoff;
         }
     }
 
-    /// Gives up the leadership, if this replica leads.
-    pub fn resign(&mut self, now: Now) {
-        if let Role::Leader(leadership) = &self.role {
-            self.successors = leadership.successors();
+    /// Steps down if this replica is the leader.
+    pub fn resign(&mut self, now: ReplicaContext) {
+        if let Role::Leader(leader_state) = &self.role {
+            self.successors = leader_state.successors();
             self.role = Role::Resigned { until: now.time + now.patience };
         }
     }
 
-    /// The preferred successors for EndQuorumEpoch, while this replica is resigned. A leader that was restarted prefers none.
-    pub fn resignation(&self) -> Option<&[i32]> {
+    /// The preferred successors for EndQuorumEpoch, or `None` unless this replica has resigned. Empty for a restarted
+    /// leader.
+    pub fn preferred_successors(&self) -> Option<&[i32]> {
         matches!(self.role, Role::Resigned { .. }).then_some(&self.successors)
     }
 }
@@ -433,135 +459,143 @@ impl Replica {
 mod tests {
     use super::*;
 
-    fn at(milliseconds: u64, offset: i64) -> Now {
-        let end = End { epoch: i32::from(offset > 0), offset };
-        Now { time: Duration::from_millis(milliseconds), end, patience: Duration::from_millis(1_500) }
+    fn at(milliseconds: u64, offset: i64) -> ReplicaContext {
+        let end = OffsetAndEpoch { epoch: i32::from(offset > 0), offset };
+        ReplicaContext { time: Duration::from_millis(milliseconds), end, patience: Duration::from_millis(1_500) }
     }
 
-    fn replica(id: i32, stored: Stored) -> Replica {
+    fn replica(id: i32, persisted: ElectionState) -> Replica {
         let timing = Timing { fetch: Duration::from_millis(2_000) };
-        Replica::new(id, BTreeSet::from([1, 2, 3]), timing, stored, at(0, 10))
+        Replica::new(id, BTreeSet::from([1, 2, 3]), timing, persisted, at(0, 10))
     }
 
     fn follower(id: i32, has_fetched: bool) -> Replica {
-        let mut replica = replica(id, Stored { epoch: 4, voted: None, leader: Some(3) });
+        let mut replica = replica(id, ElectionState { epoch: 4, voted: None, leader: Some(3) });
         if has_fetched {
-            replica.fetched(Duration::ZERO);
+            replica.handle_fetch_response(Duration::ZERO);
         }
         replica
     }
 
-    /// Answers of `other` to what `asks` wants now.
-    fn exchange(asks: &mut Replica, other: &mut Replica, now: Now) -> Answer {
-        let (ballot, _) = asks.ballot(now.end).expect("it wants votes");
-        let answer = other.vote(&ballot, now);
-        asks.answered(other.id, &ballot, answer, now);
-        answer
+    /// Delivers the pending vote request of `candidate` to `voter`, and the response back.
+    fn exchange(candidate: &mut Replica, voter: &mut Replica, now: ReplicaContext) -> VoteResponse {
+        let (request, _) = candidate.pending_vote_request(now.end).expect("an election is in progress");
+        let response = voter.handle_vote_request(&request, now);
+        candidate.handle_vote_response(voter.id, &request, response, now);
+        response
     }
 
     #[test]
-    fn a_replica_whose_leader_is_silent_is_elected_by_another_that_hears_nothing_either() {
+    fn election_succeeds_only_after_a_majority_has_lost_the_leader() {
         let (mut one, mut two) = (follower(1, true), follower(2, true));
         one.tick(at(2_000, 10));
-        assert!(!exchange(&mut one, &mut two, at(2_000, 10)).granted, "its leader has answered it");
-        assert_eq!(one.epoch(), 4, "a replica that only asks disturbs nothing");
+        assert!(!exchange(&mut one, &mut two, at(2_000, 10)).granted, "a follower that has fetched rejects pre-votes");
+        assert_eq!(one.epoch(), 4, "a pre-vote does not raise the epoch");
         two.tick(at(2_010, 10));
         assert!(exchange(&mut two, &mut one, at(2_010, 10)).granted);
         assert!(exchange(&mut two, &mut one, at(2_010, 10)).granted);
-        assert!(two.leads());
-        assert_eq!((two.epoch(), one.epoch(), one.stored().voted), (5, 5, Some(2)));
+        assert!(two.is_leader());
+        assert_eq!((two.epoch(), one.epoch(), one.election_state().voted), (5, 5, Some(2)));
     }
 
     #[test]
-    fn two_candidates_of_one_epoch_wait_out_their_patience_and_ask_again() {
+    fn split_vote_is_retried_after_the_election_timeout() {
         let (mut one, mut two) = (follower(1, true), follower(2, true));
         let now = at(2_000, 10);
         one.tick(now);
         two.tick(now);
-        let (first, _) = one.ballot(now.end).unwrap();
-        let (second, _) = two.ballot(now.end).unwrap();
-        let (by_two, by_one) = (two.vote(&first, now), one.vote(&second, now));
-        one.answered(2, &first, by_two, now);
-        two.answered(1, &second, by_one, now);
+        let (first, _) = one.pending_vote_request(now.end).unwrap();
+        let (second, _) = two.pending_vote_request(now.end).unwrap();
+        let (by_two, by_one) = (two.handle_vote_request(&first, now), one.handle_vote_request(&second, now));
+        one.handle_vote_response(2, &first, by_two, now);
+        two.handle_vote_response(1, &second, by_one, now);
         assert!(!exchange(&mut one, &mut two, now).granted && !exchange(&mut two, &mut one, now).granted);
         assert_eq!((one.epoch(), two.epoch()), (5, 5));
         one.tick(at(3_500, 10));
         assert!(exchange(&mut one, &mut two, at(3_500, 10)).granted);
         assert!(exchange(&mut one, &mut two, at(3_500, 10)).granted);
-        assert!(one.leads() && one.epoch() == 6);
+        assert!(one.is_leader() && one.epoch() == 6);
     }
 
     #[test]
-    fn a_vote_goes_to_one_candidate_of_an_epoch_whose_log_is_not_behind() {
-        let mut voter = replica(1, Stored { epoch: 4, voted: None, leader: None });
-        let ballot = |candidate, epoch, offset| Ballot { candidate, epoch, end: End { epoch: 1, offset }, pre: false };
-        assert!(!voter.vote(&ballot(2, 5, 9), at(1, 10)).granted, "its log is shorter");
-        assert!(voter.vote(&ballot(3, 5, 10), at(1, 10)).granted);
-        assert!(voter.vote(&ballot(3, 5, 10), at(1, 10)).granted, "the answer may have been lost");
-        assert!(!voter.vote(&ballot(2, 5, 99), at(1, 10)).granted);
-        let again = Replica::new(1, voter.voters.clone(), voter.timing, voter.stored(), at(0, 10));
-        assert_eq!(again.stored().voted, Some(3), "a restart frees no vote");
-        let refused = voter.vote(&ballot(2, 4, 99), at(1, 10));
-        assert_eq!((refused.granted, refused.epoch), (false, 5));
+    fn vote_is_granted_to_one_up_to_date_candidate_per_epoch() {
+        let mut voter = replica(1, ElectionState { epoch: 4, voted: None, leader: None });
+        let request = |candidate, epoch, offset| VoteRequest {
+            candidate,
+            epoch,
+            end: OffsetAndEpoch { epoch: 1, offset },
+            pre: false,
+        };
+        assert!(!voter.handle_vote_request(&request(2, 5, 9), at(1, 10)).granted, "the candidate's log is shorter");
+        assert!(voter.handle_vote_request(&request(3, 5, 10), at(1, 10)).granted);
+        assert!(voter.handle_vote_request(&request(3, 5, 10), at(1, 10)).granted, "a retried request is granted again");
+        assert!(!voter.handle_vote_request(&request(2, 5, 99), at(1, 10)).granted);
+        let restarted = Replica::new(1, voter.voters.clone(), voter.timing, voter.election_state(), at(0, 10));
+        assert_eq!(restarted.election_state().voted, Some(3), "the vote survives a restart");
+        let rejected = voter.handle_vote_request(&request(2, 4, 99), at(1, 10));
+        assert_eq!((rejected.granted, rejected.epoch), (false, 5));
     }
 
     #[test]
-    fn a_leader_that_comes_back_leads_no_more_and_begins_the_next_epoch() {
-        let mut back = replica(3, Stored { epoch: 4, voted: Some(3), leader: Some(3) });
-        assert_eq!((back.leader(), back.epoch()), (None, 4));
-        back.tick(at(1_500, 10));
-        assert_eq!((back.role(), back.epoch()), (&Role::Unattached { until: Duration::from_millis(3_000) }, 5));
+    fn restarted_leader_resigns_and_moves_to_the_next_epoch() {
+        let mut restarted = replica(3, ElectionState { epoch: 4, voted: Some(3), leader: Some(3) });
+        assert_eq!((restarted.leader(), restarted.epoch()), (None, 4));
+        restarted.tick(at(1_500, 10));
+        assert_eq!(
+            (restarted.role(), restarted.epoch()),
+            (&Role::Unattached { until: Duration::from_millis(3_000) }, 5)
+        );
     }
 
     #[test]
-    fn an_observer_follows_and_never_votes_or_stands() {
-        let mut observer = replica(9, Stored::default());
-        assert_eq!(observer.wakes_at(), None);
-        observer.learn(7, Some(2), at(5, 0));
+    fn observer_follows_but_never_votes_or_starts_an_election() {
+        let mut observer = replica(9, ElectionState::default());
+        assert_eq!(observer.next_deadline(), None);
+        observer.observe_epoch(7, Some(2), at(5, 0));
         assert_eq!((observer.leader(), observer.epoch()), (Some(2), 7));
-        let ballot = Ballot { candidate: 1, epoch: 8, end: End { epoch: 7, offset: 99 }, pre: false };
-        assert!(!observer.vote(&ballot, at(6, 0)).granted);
+        let request = VoteRequest { candidate: 1, epoch: 8, end: OffsetAndEpoch { epoch: 7, offset: 99 }, pre: false };
+        assert!(!observer.handle_vote_request(&request, at(6, 0)).granted);
     }
 
     #[test]
     fn with_flaws_an_isolated_leader_stays_and_the_only_voter_resigns() {
         let timing = Timing { fetch: Duration::from_secs(2) };
-        let lone = Replica::new(1, BTreeSet::from([1]), timing, Stored::default(), at(0, 0));
+        let lone = Replica::new(1, BTreeSet::from([1]), timing, ElectionState::default(), at(0, 0));
         let mut lone = lone.with_flaws(Flaws { lone_voter_resigns: true, ..Flaws::default() });
         lone.tick(at(3_000, 1));
-        assert!(!lone.leads());
+        assert!(!lone.is_leader());
         let mut isolated = follower(1, true).with_flaws(Flaws { isolated_leader_stays: true, ..Flaws::default() });
-        isolated.lead(at(0, 10));
+        isolated.become_leader(at(0, 10));
         isolated.tick(at(60_000, 10));
-        assert!(isolated.leads());
+        assert!(isolated.is_leader());
     }
 
     #[test]
     fn a_leader_that_resigns_prefers_the_voter_with_the_longest_log() {
         let mut leader = follower(1, true);
-        leader.lead(at(0, 10));
-        leader.reached(2, 8, Duration::ZERO);
-        leader.reached(3, 10, Duration::ZERO);
-        assert_eq!(leader.resignation(), None);
+        leader.become_leader(at(0, 10));
+        leader.update_end_offset(2, 8, Duration::ZERO);
+        leader.update_end_offset(3, 10, Duration::ZERO);
+        assert_eq!(leader.preferred_successors(), None);
         leader.tick(at(3_000, 10));
-        assert_eq!(leader.resignation(), Some(&[3, 2][..]));
+        assert_eq!(leader.preferred_successors(), Some(&[3, 2][..]));
     }
 
     #[test]
     fn a_second_leader_of_one_epoch_is_a_conflict() {
         let mut replica = follower(1, true);
-        replica.learn(4, Some(3), at(1, 10));
+        replica.observe_epoch(4, Some(3), at(1, 10));
         assert_eq!(replica.conflict(), None);
-        replica.learn(4, Some(2), at(1, 10));
+        replica.observe_epoch(4, Some(2), at(1, 10));
         assert_eq!(replica.conflict(), Some(LeaderConflict { epoch: 4, known: 3, named: 2 }));
     }
 
     #[test]
-    fn the_only_voter_leads_at_once() {
+    fn single_voter_becomes_leader_immediately() {
         let timing = Timing { fetch: Duration::from_secs(2) };
-        let mut alone = Replica::new(1, BTreeSet::from([1]), timing, Stored::default(), at(0, 0));
-        assert!(alone.leads() && alone.epoch() == 1);
-        assert!(alone.reached(1, 1, Duration::ZERO));
-        assert_eq!(alone.committed(), Some(1));
+        let mut alone = Replica::new(1, BTreeSet::from([1]), timing, ElectionState::default(), at(0, 0));
+        assert!(alone.is_leader() && alone.epoch() == 1);
+        assert!(alone.update_end_offset(1, 1, Duration::ZERO));
+        assert_eq!(alone.high_watermark(), Some(1));
     }
 }
