@@ -4,6 +4,7 @@
 //! bytes and waits. All access to clock, network and entropy goes through a [`host::Host`].
 
 mod admin;
+mod admin_operations;
 mod backoff;
 mod config;
 mod consumer;
@@ -13,7 +14,6 @@ mod hash;
 mod metadata;
 mod network;
 mod offsets;
-mod operate;
 mod origin;
 mod producer;
 mod race;

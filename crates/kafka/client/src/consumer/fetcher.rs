@@ -13,7 +13,7 @@ use wire::kafka::messages::{FetchRequest, FetchResponse, OffsetForLeaderEpochReq
 use wire::kafka::{BrokerId, ErrorCode, Request, Response, StrBytes};
 
 use super::Shared;
-use super::completed::{Aborted, Completed};
+use super::completed_fetch::{Aborted, Completed};
 use super::position::{PartitionState, Question, Remedy, Want, remedy};
 use super::session::{Asking, Coverage};
 use crate::config::{Isolation, OffsetReset};

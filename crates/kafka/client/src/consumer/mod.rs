@@ -1,6 +1,6 @@
 //! The consumer: reads the partitions assigned to it, by hand or by its group.
 
-mod completed;
+mod completed_fetch;
 mod fetcher;
 mod group;
 mod position;
@@ -18,7 +18,7 @@ use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, Partition};
 use wire::batch::RecordView;
 
-use self::completed::Step;
+use self::completed_fetch::Step;
 use self::fetcher::Notice;
 pub use self::group::{CommitOffset, Polled};
 use self::group::{Group, Pattern};

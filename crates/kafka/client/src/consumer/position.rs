@@ -5,7 +5,7 @@ use trace::Partition;
 use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
-use super::completed::Completed;
+use super::completed_fetch::Completed;
 use crate::config::OffsetReset;
 use crate::error::ConsumerError;
 use crate::metadata::Leadership;

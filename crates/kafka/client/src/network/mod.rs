@@ -1,6 +1,6 @@
 //! All of a client's connections, and the task that keeps its metadata fresh.
 
-mod link;
+mod connection;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -14,8 +14,8 @@ use wire::kafka::messages::MetadataRequest;
 use wire::kafka::messages::metadata_request::MetadataRequestTopic;
 use wire::kafka::{Request, Response, StrBytes, TopicName};
 
-pub(crate) use self::link::{Done, Patience, Sent};
-use self::link::{Link, Phase};
+pub(crate) use self::connection::{Done, Patience, Sent};
+use self::connection::{Link, Phase};
 use crate::config::ClientConfig;
 use crate::metadata::{Leadership, Metadata};
 use crate::race::{First, race};

@@ -13,9 +13,9 @@ use sorted::{Map, Set};
 use trace::{EventId, Name, Partition};
 
 use super::batch::{Batch, BatchId, Pending, record_size};
-use super::ratios::Ratios;
+use super::compression_ratio::Ratios;
+use super::incomplete::{ROOM_FOR_PARTS, Unsettled};
 use super::sequences::{ProducerIdentity, Sequences};
-use super::unsettled::{ROOM_FOR_PARTS, Unsettled};
 use super::{Outcome, RecordBody};
 use crate::config::ProducerConfig;
 use crate::network::Sent;

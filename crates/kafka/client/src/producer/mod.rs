@@ -1,18 +1,18 @@
 //! The producer: records in, batches out, one outcome a record.
 
 mod batch;
+mod completion;
+mod compression_ratio;
 mod core;
+mod incomplete;
 #[cfg(test)]
 mod model;
-mod ratios;
 mod sender;
 mod sequences;
-mod settle;
 mod split;
 #[cfg(test)]
 mod tests;
 mod transactions;
-mod unsettled;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};

@@ -13,9 +13,9 @@ use wire::batch::{increment_sequence, records, verify_crc};
 use wire::kafka::ErrorCode;
 
 use super::batch::Pending;
+use super::completion::Answer;
 use super::core::{Cluster, Effects, ProducerCore, RequestId};
 use super::sequences::ProducerIdentity;
-use super::settle::Answer;
 use super::{Outcome, RecordBody};
 use crate::config::{ClientConfig, ProducerConfig};
 

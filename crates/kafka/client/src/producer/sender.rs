@@ -9,9 +9,9 @@ use wire::kafka::messages::{InitProducerIdRequest, ProduceRequest, ProduceRespon
 use wire::kafka::{ErrorCode, ProducerId, Request, Response, StrBytes, TransactionalId};
 
 use super::Shared;
+use super::completion::Answer;
 use super::core::{Cluster, ProduceRequestPlan, RequestId};
 use super::sequences::ProducerIdentity;
-use super::settle::Answer;
 use crate::config::Acks;
 use crate::network::{Failure, Network, Reply, topic_name};
 use crate::race::race;

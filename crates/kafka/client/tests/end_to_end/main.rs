@@ -2,8 +2,8 @@
 
 extern crate odradek_client as client;
 
+mod consumer_groups;
 mod consuming;
 mod coordinator;
 mod fake;
-mod grouping;
 mod producing;

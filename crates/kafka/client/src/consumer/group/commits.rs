@@ -7,8 +7,8 @@ use tokio::sync::oneshot;
 use trace::{EventKind, Name, Partition};
 
 use super::super::Shared;
+use super::coordinator::{About, Commit, Group, Refused};
 use super::offsets::{CommitOffset, commit_request, fetch_request};
-use super::shell::{About, Commit, Group, Refused};
 use crate::error::{ClientError, CommitError, GroupError};
 use crate::network::until;
 

@@ -2,7 +2,7 @@
 //! and each transaction has an epoch of its own (KIP-890).
 
 mod requests;
-mod stage;
+mod state;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use trace::{EventKind, Name, Partition};
 use wire::kafka::{ErrorCode, Request, Response};
 
 use self::requests::{add_offsets, add_partitions, commit_offsets, end, error_of, find_coordinator, init_producer_id};
-pub(crate) use self::stage::Stage;
+pub(crate) use self::state::Stage;
 use super::Shared;
 use super::sequences::ProducerIdentity;
 use crate::consumer::{CommitOffset, GroupMetadata};

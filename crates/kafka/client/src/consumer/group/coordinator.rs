@@ -15,11 +15,11 @@ use wire::kafka::{ErrorCode, Request, Response};
 
 use super::super::position::Question;
 use super::super::{GroupMetadata, Shared};
-use super::handover::{BeforeJoin, Handover};
 use super::membership::{Beat, Membership};
 use super::offsets::{CommitOffset, Fetched, commit_errors, fetch_request, fetched};
 use super::pattern::Pattern;
 use super::protocol::{heartbeat_request, leave_request, text};
+use super::rebalance::{BeforeJoin, Handover};
 use crate::backoff::Backoff;
 use crate::config::GroupConfig;
 use crate::error::{CommitError, GroupError};

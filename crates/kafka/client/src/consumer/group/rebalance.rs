@@ -11,9 +11,9 @@ use trace::{EventKind, Name, Partition};
 use wire::kafka::{ErrorCode, Response};
 
 use super::super::{PolledRecord, Shared};
+use super::coordinator::{About, Group, Refused};
 use super::membership::{Refusal, Step};
 use super::protocol::{assigned, join_request, joined, sync_request};
-use super::shell::{About, Group, Refused};
 use crate::error::GroupError;
 use crate::network::Reply;
 use crate::race::race;
