@@ -1,4 +1,4 @@
-//! Administration: topics, metadata, offsets.
+//! The admin client: creates, deletes and describes topics, and lists offsets.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -17,38 +17,38 @@ use wire::kafka::{ErrorCode, Request, Response, StrBytes};
 
 use crate::config::{ClientConfig, Isolation};
 use crate::error::ClientError;
-use crate::network::{Network, Reply, topic_name, until};
+use crate::network::{Network, Reply, timeout_at, topic_name};
 use crate::offsets::{OffsetSpec, list_offsets};
 
-/// A topic to be created.
+/// A topic to create with [`Admin::create_topics`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewTopic {
-    /// Its name.
+    /// The topic's name.
     pub name: Name,
-    /// How many partitions.
+    /// The number of partitions. Ignored if `assignment` is set.
     pub partitions: i32,
-    /// How many replicas each.
+    /// The replication factor. Ignored if `assignment` is set.
     pub replication: i16,
-    /// The brokers of each partition, preferred leader first, where the caller decides; else the controller places them.
+    /// The replicas of each partition, preferred leader first. With `None` the controller assigns them.
     pub assignment: Option<Vec<Vec<i32>>>,
-    /// Its own settings, by Kafka's names.
+    /// Topic-level configuration, under Kafka's names.
     pub configs: BTreeMap<String, String>,
 }
 
-/// The cluster, as one broker describes it.
+/// The cluster as described by one broker's Metadata response.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Description {
-    /// Brokers and where they listen.
+    /// Broker addresses by broker id.
     pub brokers: BTreeMap<i32, Address>,
-    /// The controller.
+    /// The controller's broker id, if the broker knows one.
     pub controller: Option<i32>,
-    /// The topics asked about that exist, with their partitions by index.
+    /// The requested topics that exist, with their partitions by index.
     pub topics: BTreeMap<Name, BTreeMap<i32, PartitionDescription>>,
-    /// The answer's frame.
+    /// The response's `FrameDelivered` event.
     pub cause: EventId,
 }
 
-/// A partition, as one broker describes it.
+/// A partition as described by one broker's Metadata response.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PartitionDescription {
     /// The leader's broker id.
@@ -61,31 +61,31 @@ pub struct PartitionDescription {
     pub isr: Vec<i32>,
 }
 
-/// What to do after an answer.
-pub(crate) enum Verdict {
+/// The next action after a response from the controller.
+pub(crate) enum RetryDecision {
     Done,
-    Again(Option<ClientError>),
-    GiveUp(ClientError),
+    Retry(Option<ClientError>),
+    Fail(ClientError),
 }
 
-/// A Kafka administration client. Dropping it closes its connections.
+/// A Kafka admin client. Dropping it closes its connections.
 pub struct Admin {
     network: Network,
 }
 
 impl Admin {
-    /// Starts a client; it connects at once.
+    /// Starts an admin client, which connects immediately.
     pub fn new(host: Host, bootstrap: Vec<Address>, config: ClientConfig) -> Admin {
-        // An administrator who asks about a topic does not want it created by asking.
+        // Describing a topic must not create it.
         let config = ClientConfig { allow_auto_create_topics: false, ..config };
         Admin { network: Network::new(host, config, bootstrap, Rc::new(Notify::new())) }
     }
 
-    /// Creates topics; returns the answer's frame. Retries until the controller has settled it; a topic that exists (perhaps by an
-    /// attempt of which no answer came) counts as created. Errors that pass when brokers come up are retried as well.
+    /// Creates topics and returns the response's event. An existing topic counts as created, since an attempt whose
+    /// response was lost may have created it. Also retries errors that disappear once more brokers have registered.
     ///
     /// # Errors
-    /// If the controller refuses for good, or nothing was settled after `timeout`.
+    /// On a non-retriable error, or if no attempt succeeds within `timeout`.
     pub fn create_topics<'a>(
         &'a self,
         cause: EventId,
@@ -95,21 +95,22 @@ impl Admin {
         Box::pin(async move {
             let request: Request = CreateTopicsRequest::default()
                 .with_topics(topics.iter().map(creatable).collect())
-                .with_timeout_ms(self.server_timeout())
+                .with_timeout_ms(self.server_timeout_ms())
                 .into();
-            self.ask_controller(cause, request, timeout, |response, _| {
-                let Response::CreateTopics(response) = response else { return Verdict::Again(None) };
+            self.call_controller(cause, request, timeout, |response, _| {
+                let Response::CreateTopics(response) = response else { return RetryDecision::Retry(None) };
                 let errors = response.topics.iter().map(|topic| (Name::new(topic.name.as_str()), topic.error_code));
-                verdict(errors, |error| error == ErrorCode::TopicAlreadyExists)
+                classify_errors(errors, |error| error == ErrorCode::TopicAlreadyExists)
             })
             .await
         })
     }
 
-    /// Deletes topics; returns the answer's frame. A topic that is gone after an attempt of which no answer came counts as deleted.
+    /// Deletes topics and returns the response's event. A topic that is unknown on a retry counts as deleted, since the
+    /// response to an earlier attempt may have been lost.
     ///
     /// # Errors
-    /// If the controller refuses for good, or nothing was settled after `timeout`.
+    /// On a non-retriable error, or if no attempt succeeds within `timeout`.
     pub fn delete_topics<'a>(
         &'a self,
         cause: EventId,
@@ -120,25 +121,25 @@ impl Admin {
             let state = |topic: &Name| DeleteTopicState::default().with_name(Some(topic_name(*topic)));
             let request: Request = DeleteTopicsRequest::default()
                 .with_topics(topics.iter().map(state).collect())
-                .with_timeout_ms(self.server_timeout())
+                .with_timeout_ms(self.server_timeout_ms())
                 .into();
-            self.ask_controller(cause, request, timeout, |response, attempts| {
-                let Response::DeleteTopics(response) = response else { return Verdict::Again(None) };
+            self.call_controller(cause, request, timeout, |response, attempts| {
+                let Response::DeleteTopics(response) = response else { return RetryDecision::Retry(None) };
                 let errors = response
                     .responses
                     .iter()
                     .filter_map(|topic| Some((Name::new(topic.name.as_ref()?.as_str()), topic.error_code)));
-                verdict(errors, |error| error == ErrorCode::UnknownTopicOrPartition && attempts > 1)
+                classify_errors(errors, |error| error == ErrorCode::UnknownTopicOrPartition && attempts > 1)
             })
             .await
         })
     }
 
-    /// Gives a topic so many partitions; returns the answer's frame. One that has them after an attempt of which no answer came counts as
-    /// enlarged.
+    /// Increases a topic's partition count to `partitions` and returns the response's event. `INVALID_PARTITIONS` on a
+    /// retry counts as success, since the response to an earlier attempt may have been lost.
     ///
     /// # Errors
-    /// If the controller refuses for good, or nothing was settled after `timeout`.
+    /// On a non-retriable error, or if no attempt succeeds within `timeout`.
     pub fn create_partitions(
         &self,
         cause: EventId,
@@ -151,21 +152,21 @@ impl Admin {
             let topic = CreatePartitionsTopic::default().with_name(topic_name(topic)).with_count(count);
             let request: Request = CreatePartitionsRequest::default()
                 .with_topics(vec![topic.with_assignments(None)])
-                .with_timeout_ms(self.server_timeout())
+                .with_timeout_ms(self.server_timeout_ms())
                 .into();
-            self.ask_controller(cause, request, timeout, |response, attempts| {
-                let Response::CreatePartitions(response) = response else { return Verdict::Again(None) };
+            self.call_controller(cause, request, timeout, |response, attempts| {
+                let Response::CreatePartitions(response) = response else { return RetryDecision::Retry(None) };
                 let errors = response.results.iter().map(|topic| (Name::new(topic.name.as_str()), topic.error_code));
-                verdict(errors, |error| error == ErrorCode::InvalidPartitions && attempts > 1)
+                classify_errors(errors, |error| error == ErrorCode::InvalidPartitions && attempts > 1)
             })
             .await
         })
     }
 
-    /// Describes the cluster and these topics, as any one broker sees them.
+    /// Describes the cluster and these topics, as seen by any one broker.
     ///
     /// # Errors
-    /// If no broker has answered after `timeout`.
+    /// If no broker responds within `timeout`.
     pub fn describe<'a>(
         &'a self,
         cause: EventId,
@@ -173,18 +174,18 @@ impl Admin {
         timeout: Duration,
     ) -> Later<'a, Result<Description, ClientError>> {
         let topic = |name: &Name| MetadataRequestTopic::default().with_name(Some(topic_name(*name)));
-        self.ask_for_metadata(cause, Some(topics.iter().map(topic).collect()), timeout)
+        self.fetch_metadata(cause, Some(topics.iter().map(topic).collect()), timeout)
     }
 
-    /// Describes the cluster and all its topics, as any one broker sees them.
+    /// Describes the cluster and all its topics, as seen by any one broker.
     ///
     /// # Errors
-    /// If no broker has answered after `timeout`.
+    /// If no broker responds within `timeout`.
     pub fn describe_all(&self, cause: EventId, timeout: Duration) -> Later<'_, Result<Description, ClientError>> {
-        self.ask_for_metadata(cause, None, timeout)
+        self.fetch_metadata(cause, None, timeout)
     }
 
-    fn ask_for_metadata(
+    fn fetch_metadata(
         &self,
         cause: EventId,
         topics: Option<Vec<MetadataRequestTopic>>,
@@ -193,7 +194,7 @@ impl Admin {
         Box::pin(async move {
             let request: Request =
                 MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(false).into();
-            let asking = async {
+            let retry_loop = async {
                 let mut failures = 0;
                 loop {
                     if let Some(node) = self.network.least_loaded()
@@ -207,14 +208,14 @@ impl Admin {
                 }
             };
             let deadline = self.network.host().now() + timeout;
-            until(self.network.host(), deadline, asking).await.unwrap_or(Err(ClientError::TimedOut))
+            timeout_at(self.network.host(), deadline, retry_loop).await.unwrap_or(Err(ClientError::TimedOut))
         })
     }
 
-    /// The offsets that `spec` asks for.
+    /// Looks up the offset selected by `spec` in each partition.
     ///
     /// # Errors
-    /// If they are not known after `timeout`, or a broker refuses.
+    /// On a non-retriable error, or if not all offsets are known within `timeout`.
     pub fn list_offsets<'a>(
         &'a self,
         cause: EventId,
@@ -228,26 +229,26 @@ impl Admin {
         })
     }
 
-    /// How long a broker may take before it answers.
-    pub(crate) fn server_timeout(&self) -> i32 {
+    /// The broker-side timeout to put into a request: `request.timeout.ms`.
+    pub(crate) fn server_timeout_ms(&self) -> i32 {
         i32::try_from(self.network.config().request_timeout.as_millis()).unwrap_or(i32::MAX)
     }
 
     async fn back_off(&self, failures: u32) {
-        let wait = self.network.config().retry().after(failures, self.network.random());
+        let wait = self.network.config().retry().delay(failures, self.network.random());
         self.network.host().sleep(wait).await;
     }
 
-    /// Asks the controller until `judge`, given an answer and the number of attempts, is content.
-    pub(crate) async fn ask_controller(
+    /// Sends `request` to the controller until `classify`, given the response and the attempt count, stops the retries.
+    pub(crate) async fn call_controller(
         &self,
         cause: EventId,
         request: Request,
         timeout: Duration,
-        judge: impl Fn(&Response, u32) -> Verdict,
+        classify: impl Fn(&Response, u32) -> RetryDecision,
     ) -> Result<EventId, ClientError> {
-        let mut last = ClientError::TimedOut;
-        let asking = async {
+        let mut last_error = ClientError::TimedOut;
+        let retry_loop = async {
             let mut attempts = 0;
             let mut cause = cause;
             loop {
@@ -255,15 +256,15 @@ impl Admin {
                 if let Some(controller) = controller {
                     attempts += 1;
                     match self.network.call(controller, cause, &request).await {
-                        Ok(Reply { response: Some(response), cause: answer }) => {
-                            cause = answer;
-                            match judge(&response, attempts) {
-                                Verdict::Done => return Ok(answer),
-                                Verdict::GiveUp(error) => return Err(error),
-                                Verdict::Again(error) => last = error.unwrap_or(last),
+                        Ok(Reply { response: Some(response), cause: response_cause }) => {
+                            cause = response_cause;
+                            match classify(&response, attempts) {
+                                RetryDecision::Done => return Ok(response_cause),
+                                RetryDecision::Fail(error) => return Err(error),
+                                RetryDecision::Retry(error) => last_error = error.unwrap_or(last_error),
                             }
                         }
-                        Ok(Reply { cause: answer, .. }) => cause = answer,
+                        Ok(Reply { cause: response_cause, .. }) => cause = response_cause,
                         Err(failure) => cause = failure.cause,
                     }
                     self.network.with_metadata(|metadata| metadata.forget_controller());
@@ -273,9 +274,9 @@ impl Admin {
             }
         };
         let deadline = self.network.host().now() + timeout;
-        match until(self.network.host(), deadline, asking).await {
+        match timeout_at(self.network.host(), deadline, retry_loop).await {
             Some(result) => result,
-            None => Err(last),
+            None => Err(last_error),
         }
     }
 }
@@ -286,20 +287,23 @@ impl Drop for Admin {
     }
 }
 
-/// Done if every topic has no error or a welcome one; the first of the others decides.
-pub(crate) fn verdict(errors: impl Iterator<Item = (Name, i16)>, is_welcome: impl Fn(ErrorCode) -> bool) -> Verdict {
+/// Returns `Done` if every error is `NONE` or accepted by `is_success`. Otherwise the first other error decides.
+pub(crate) fn classify_errors(
+    errors: impl Iterator<Item = (Name, i16)>,
+    is_success: impl Fn(ErrorCode) -> bool,
+) -> RetryDecision {
     for (topic, code) in errors {
         let error = ErrorCode::from_code(code);
-        if error.is_none() || is_welcome(error) {
+        if error.is_none() || is_success(error) {
             continue;
         }
-        // Too few brokers are registered yet.
-        let passes =
+        // The last two errors occur while too few brokers are registered.
+        let is_retriable =
             error.retriable() || matches!(error, ErrorCode::InvalidReplicationFactor | ErrorCode::BrokerNotAvailable);
         let error = ClientError::Topic { topic, error };
-        return if passes { Verdict::Again(Some(error)) } else { Verdict::GiveUp(error) };
+        return if is_retriable { RetryDecision::Retry(Some(error)) } else { RetryDecision::Fail(error) };
     }
-    Verdict::Done
+    RetryDecision::Done
 }
 
 fn creatable(topic: &NewTopic) -> CreatableTopic {
@@ -314,7 +318,7 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
     let Some(assignment) = &topic.assignment else {
         return creatable.with_num_partitions(topic.partitions).with_replication_factor(topic.replication);
     };
-    // With a manual assignment Kafka demands -1 for both counts.
+    // With a manual assignment Kafka requires -1 for both counts.
     let assigned = |(index, replicas): (usize, &Vec<i32>)| {
         CreatableReplicaAssignment::default()
             .with_partition_index(index as i32)

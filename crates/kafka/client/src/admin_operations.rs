@@ -1,4 +1,4 @@
-//! What an operator changes in a cluster that runs: settings, leaders, the places of replicas.
+//! Admin operations on a running cluster: changing configuration, electing leaders and reassigning replicas.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,24 +15,24 @@ use wire::kafka::messages::{
 };
 use wire::kafka::{BrokerId, ErrorCode, Request, Response, StrBytes};
 
-use crate::admin::{Admin, Verdict, verdict};
+use crate::admin::{Admin, RetryDecision, classify_errors};
 use crate::error::ClientError;
 use crate::network::topic_name;
 
-/// Kafka's codes for the settings of topics and of brokers, and for what is done to one of them.
+/// Resource types and operations of IncrementalAlterConfigs.
 const TOPIC_RESOURCE: i8 = 2;
 const BROKER_RESOURCE: i8 = 4;
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 
-/// Whose settings change, by Kafka's code and name: each gets a value, or goes back to what it inherits.
-type Change = (i8, &'static str, BTreeMap<String, Option<String>>);
+/// A resource's type, its name and its changed settings. `None` deletes a setting, restoring the inherited value.
+type ConfigChange = (i8, &'static str, BTreeMap<String, Option<String>>);
 
 impl Admin {
-    /// Gives a topic these settings, by Kafka's names, and leaves the others; returns the answer's frame.
+    /// Sets these topic configs, leaves the others unchanged, and returns the response's event.
     ///
     /// # Errors
-    /// If the cluster refuses for good, or nothing was settled after `timeout`.
+    /// On a non-retriable error, or if no attempt succeeds within `timeout`.
     pub fn configure_topic<'a>(
         &'a self,
         cause: EventId,
@@ -44,8 +44,8 @@ impl Admin {
         Box::pin(self.configure(cause, topic, vec![(TOPIC_RESOURCE, topic.as_str(), settings)], timeout))
     }
 
-    /// Limits how fast replicas of the partition copy it that are not in sync, in bytes a second; none takes the limit away. Returns the
-    /// answer's frame.
+    /// Throttles replication to out-of-sync replicas of the partition's topic to `rate` bytes per second, or removes
+    /// the throttle with `None`. Returns the response's event.
     ///
     /// # Errors
     /// As [`Admin::configure_topic`].
@@ -56,22 +56,24 @@ impl Admin {
         rate: Option<u64>,
         timeout: Duration,
     ) -> Later<'_, Result<EventId, ClientError>> {
-        let both = |what: &str, value: Option<String>| {
-            let name = |side: &str| format!("{side}.replication.throttled.{what}");
+        let leader_and_follower = |suffix: &str, value: Option<String>| {
+            let name = |side: &str| format!("{side}.replication.throttled.{suffix}");
             BTreeMap::from([(name("leader"), value.clone()), (name("follower"), value)])
         };
-        let (brokers, topic) =
-            (both("rate", rate.map(|rate| rate.to_string())), both("replicas", rate.map(|_| "*".into())));
+        let (brokers, topic) = (
+            leader_and_follower("rate", rate.map(|rate| rate.to_string())),
+            leader_and_follower("replicas", rate.map(|_| "*".into())),
+        );
         let resources = vec![(BROKER_RESOURCE, "", brokers), (TOPIC_RESOURCE, partition.topic.as_str(), topic)];
         Box::pin(self.configure(cause, partition.topic, resources, timeout))
     }
 
-    /// Changes single settings of several owners.
+    /// Sends one IncrementalAlterConfigs request for several resources. Errors are reported for `topic`.
     async fn configure(
         &self,
         cause: EventId,
         topic: Name,
-        changes: Vec<Change>,
+        changes: Vec<ConfigChange>,
         timeout: Duration,
     ) -> Result<EventId, ClientError> {
         let config = |(name, value): (String, Option<String>)| {
@@ -80,7 +82,7 @@ impl Admin {
                 .with_config_operation(if value.is_some() { SET } else { DELETE })
                 .with_value(value.map(StrBytes::from_string))
         };
-        let resource = |(kind, name, settings): Change| {
+        let resource = |(kind, name, settings): ConfigChange| {
             AlterConfigsResource::default()
                 .with_resource_type(kind)
                 .with_resource_name(StrBytes::from_static_str(name))
@@ -88,17 +90,17 @@ impl Admin {
         };
         let resources = changes.into_iter().map(resource).collect();
         let request = IncrementalAlterConfigsRequest::default().with_resources(resources).into();
-        self.ask_controller(cause, request, timeout, |response, _| {
-            let Response::IncrementalAlterConfigs(response) = response else { return Verdict::Again(None) };
-            verdict(response.responses.iter().map(|it| (topic, it.error_code)), |_| false)
+        self.call_controller(cause, request, timeout, |response, _| {
+            let Response::IncrementalAlterConfigs(response) = response else { return RetryDecision::Retry(None) };
+            classify_errors(response.responses.iter().map(|it| (topic, it.error_code)), |_| false)
         })
         .await
     }
 
-    /// Has the preferred leaders of all of a topic's partitions elected; returns the answer's frame.
+    /// Elects the preferred leader of each of the topic's partitions and returns the response's event.
     ///
     /// # Errors
-    /// If a preferred leader could not be elected in `timeout`, or the cluster refuses for good.
+    /// On a non-retriable error, or if a preferred leader cannot be elected within `timeout`.
     pub fn elect_preferred_leaders(
         &self,
         cause: EventId,
@@ -109,25 +111,25 @@ impl Admin {
             let described = self.describe(cause, &[topic], timeout).await?;
             let unknown = ClientError::Topic { topic, error: ErrorCode::UnknownTopicOrPartition };
             let partitions = described.topics.get(&topic).ok_or(unknown)?.keys().copied().collect();
-            let asked = TopicPartitions::default().with_topic(topic_name(topic)).with_partitions(partitions);
+            let entry = TopicPartitions::default().with_topic(topic_name(topic)).with_partitions(partitions);
             let request: Request = ElectLeadersRequest::default()
-                .with_topic_partitions(Some(vec![asked]))
-                .with_timeout_ms(self.server_timeout())
+                .with_topic_partitions(Some(vec![entry]))
+                .with_timeout_ms(self.server_timeout_ms())
                 .into();
-            self.ask_controller(described.cause, request, timeout, |response, _| {
-                let Response::ElectLeaders(response) = response else { return Verdict::Again(None) };
+            self.call_controller(described.cause, request, timeout, |response, _| {
+                let Response::ElectLeaders(response) = response else { return RetryDecision::Retry(None) };
                 let results = response.replica_election_results.iter().flat_map(|topic| &topic.partition_result);
                 let errors = results.map(|it| it.error_code).chain([response.error_code]);
-                verdict(errors.map(|error| (topic, error)), |error| error == ErrorCode::ElectionNotNeeded)
+                classify_errors(errors.map(|error| (topic, error)), |error| error == ErrorCode::ElectionNotNeeded)
             })
             .await
         })
     }
 
-    /// Begins to move a partition's replicas to these brokers, preferred leader first; returns the answer's frame.
+    /// Starts reassigning a partition to these brokers, preferred leader first, and returns the response's event.
     ///
     /// # Errors
-    /// If the cluster refuses for good, or nothing was settled after `timeout`.
+    /// On a non-retriable error, or if no attempt succeeds within `timeout`.
     pub fn reassign<'a>(
         &'a self,
         cause: EventId,
@@ -136,30 +138,32 @@ impl Admin {
         timeout: Duration,
     ) -> Later<'a, Result<EventId, ClientError>> {
         Box::pin(async move {
-            let asked = ReassignablePartition::default()
+            let entry = ReassignablePartition::default()
                 .with_partition_index(partition.index)
                 .with_replicas(Some(replicas.iter().copied().map(BrokerId).collect()));
-            let asked =
-                ReassignableTopic::default().with_name(topic_name(partition.topic)).with_partitions(vec![asked]);
+            let entry =
+                ReassignableTopic::default().with_name(topic_name(partition.topic)).with_partitions(vec![entry]);
             let request: Request = AlterPartitionReassignmentsRequest::default()
-                .with_timeout_ms(self.server_timeout())
-                .with_topics(vec![asked])
+                .with_timeout_ms(self.server_timeout_ms())
+                .with_topics(vec![entry])
                 .into();
-            self.ask_controller(cause, request, timeout, |response, _| {
-                let Response::AlterPartitionReassignments(response) = response else { return Verdict::Again(None) };
+            self.call_controller(cause, request, timeout, |response, _| {
+                let Response::AlterPartitionReassignments(response) = response else {
+                    return RetryDecision::Retry(None);
+                };
                 let results = response.responses.iter().flat_map(|topic| &topic.partitions);
                 let errors = results.map(|it| it.error_code).chain([response.error_code]);
-                verdict(errors.map(|error| (partition.topic, error)), |_| false)
+                classify_errors(errors.map(|error| (partition.topic, error)), |_| false)
             })
             .await
         })
     }
 
-    /// Waits until no reassignment of the partition is under way; returns the answer's frame.
+    /// Waits until the partition has no reassignment in progress, and returns the response's event.
     ///
     /// # Errors
-    /// `REASSIGNMENT_IN_PROGRESS` if one still is after `timeout`.
-    pub fn reassigned(
+    /// `REASSIGNMENT_IN_PROGRESS` if the reassignment has not finished within `timeout`.
+    pub fn wait_for_reassignment(
         &self,
         cause: EventId,
         partition: Partition,
@@ -167,22 +171,22 @@ impl Admin {
     ) -> Later<'_, Result<EventId, ClientError>> {
         Box::pin(async move {
             let topic = partition.topic;
-            let asked = ListPartitionReassignmentsTopics::default()
+            let entry = ListPartitionReassignmentsTopics::default()
                 .with_name(topic_name(topic))
                 .with_partition_indexes(vec![partition.index]);
             let request: Request = ListPartitionReassignmentsRequest::default()
-                .with_timeout_ms(self.server_timeout())
-                .with_topics(Some(vec![asked]))
+                .with_timeout_ms(self.server_timeout_ms())
+                .with_topics(Some(vec![entry]))
                 .into();
-            self.ask_controller(cause, request, timeout, |response, _| match response {
+            self.call_controller(cause, request, timeout, |response, _| match response {
                 Response::ListPartitionReassignments(response) if response.error_code == 0 => {
                     let error = ErrorCode::ReassignmentInProgress;
                     match response.topics.is_empty() {
-                        true => Verdict::Done,
-                        false => Verdict::Again(Some(ClientError::Topic { topic, error })),
+                        true => RetryDecision::Done,
+                        false => RetryDecision::Retry(Some(ClientError::Topic { topic, error })),
                     }
                 }
-                _ => Verdict::Again(None),
+                _ => RetryDecision::Retry(None),
             })
             .await
         })

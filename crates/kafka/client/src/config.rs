@@ -1,4 +1,4 @@
-//! Settings with Kafka's names and defaults.
+//! Client configuration, with Kafka's names and defaults.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -12,10 +12,10 @@ use crate::error::ConfigError;
 use crate::hash::Partitioner;
 use assignor::Strategy;
 
-/// What every client has.
+/// Settings shared by producers, consumers and admin clients.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ClientConfig {
-    /// `request.timeout.ms`: an unanswered request costs the connection.
+    /// `request.timeout.ms`: the connection is closed when a request times out.
     pub request_timeout: Duration,
     /// `retry.backoff.ms`.
     pub retry_backoff: Duration,
@@ -29,9 +29,10 @@ pub struct ClientConfig {
     pub connection_setup_timeout: Duration,
     /// `metadata.max.age.ms`.
     pub metadata_max_age: Duration,
-    /// `metadata.recovery.strategy`: whether the bootstrap servers are asked again when no broker known can be reached (KIP-899).
+    /// `metadata.recovery.strategy=rebootstrap`: falls back to the bootstrap servers when no known broker is reachable
+    /// (KIP-899).
     pub rebootstraps: bool,
-    /// `allow.auto.create.topics`: whether a broker may create a topic because this client asks about it.
+    /// `allow.auto.create.topics`: whether this client's Metadata requests may create topics.
     pub allow_auto_create_topics: bool,
 }
 
@@ -56,15 +57,16 @@ impl ClientConfig {
             return Err(value_error("metadata.recovery.strategy", &strategy, "none or rebootstrap"));
         }
         let reconnect_backoff = settings.millis("reconnect.backoff.ms", 50)?;
-        // As in Kafka, the first pause given alone is the longest too.
-        let longest = if settings.given("reconnect.backoff.ms") { reconnect_backoff } else { Duration::from_secs(1) };
-        let longest = u64::try_from(longest.as_millis()).unwrap_or(u64::MAX);
+        // As in Kafka, setting only `reconnect.backoff.ms` disables exponential backoff.
+        let default_max =
+            if settings.is_set("reconnect.backoff.ms") { reconnect_backoff } else { Duration::from_secs(1) };
+        let default_max = u64::try_from(default_max.as_millis()).unwrap_or(u64::MAX);
         Ok(Self {
             request_timeout: settings.millis("request.timeout.ms", 30_000)?,
             retry_backoff: settings.millis("retry.backoff.ms", 100)?,
             retry_backoff_max: settings.millis("retry.backoff.max.ms", 1_000)?,
             reconnect_backoff,
-            reconnect_backoff_max: settings.millis("reconnect.backoff.max.ms", longest)?,
+            reconnect_backoff_max: settings.millis("reconnect.backoff.max.ms", default_max)?,
             rebootstraps: strategy == "rebootstrap",
             connection_setup_timeout: settings.millis("socket.connection.setup.timeout.ms", 10_000)?,
             metadata_max_age: settings.millis("metadata.max.age.ms", 300_000)?,
@@ -76,16 +78,16 @@ impl ClientConfig {
 /// `acks`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Acks {
-    /// `0`: the broker does not answer.
+    /// `0`: the broker sends no response.
     None,
-    /// `1`: the leader has appended it.
+    /// `1`: the leader responds after appending the batch.
     Leader,
-    /// `all`: the ISR has it.
+    /// `all`: the leader responds once all in-sync replicas have the batch.
     All,
 }
 
 impl Acks {
-    /// The number on the wire.
+    /// The value on the wire.
     pub(crate) const fn code(self) -> i16 {
         match self {
             Acks::None => 0,
@@ -108,30 +110,30 @@ impl FromStr for Acks {
     }
 }
 
-/// Flaws of producers. All are off by default.
+/// Producer bugs that can be switched on. All are off by default.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ProducerFlaws {
-    /// A batch that a leader refuses as out of order is sent again under the next epoch, although it may be in the log. Java's producer
-    /// still does so (KIP-360), and so do the services of a scenario.
+    /// A batch that the leader rejects as out of order is resent under the next epoch, although it may be in the log.
+    /// Java's producer still does this (KIP-360), and so do the services of a scenario.
     pub resends_in_doubt: bool,
-    /// When an answer about metadata lacks the topic, its partitions' sequence numbers begin at 0 again, without a new epoch
-    /// (librdkafka before 1.9.0).
+    /// When a Metadata response lacks the topic, its sequence numbers restart at 0 without an epoch bump (librdkafka
+    /// before 1.9.0).
     pub metadata_blip_resets_sequences: bool,
-    /// The buffer memory of a batch that was sent again is not returned.
+    /// The buffer memory of a retried batch is never released.
     pub leaks_buffer_memory: bool,
-    /// A broker's answer that it does not lead is no reason to ask who does.
+    /// An error such as `NOT_LEADER_OR_FOLLOWER` does not trigger a metadata refresh.
     pub keeps_former_leader: bool,
-    /// After the end of a transaction the sequence numbers of lost batches are given out again, under the same epoch (before KIP-360).
+    /// After a transaction ends, the sequence numbers of lost batches are reused under the same epoch (before KIP-360).
     pub reuses_lost_sequences: bool,
-    /// A lost batch does not end the transaction: the producer asks for a new epoch instead of the commit, which aborts what it has written, and
-    /// reports that as committed (librdkafka #3575).
+    /// A lost batch does not fail the transaction. Instead of committing, the producer requests a new epoch, which
+    /// aborts its writes, and reports a successful commit (librdkafka #3575).
     pub renews_epoch_within_transaction: bool,
 }
 
-/// A producer's settings. [`ProducerConfig::default`] is Kafka's.
+/// A producer's settings. [`ProducerConfig::default`] has Kafka's defaults.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProducerConfig {
-    /// What every client has.
+    /// Settings shared by all clients.
     pub client: ClientConfig,
     /// `acks`.
     pub acks: Acks,
@@ -155,15 +157,15 @@ pub struct ProducerConfig {
     pub delivery_timeout: Duration,
     /// `max.in.flight.requests.per.connection`.
     pub max_in_flight: usize,
-    /// `transactional.id`: it works in transactions.
+    /// `transactional.id`: makes the producer transactional.
     pub transactional_id: Option<Name>,
     /// `transaction.timeout.ms`.
     pub transaction_timeout: Duration,
-    /// `partitioner`, as librdkafka has it.
+    /// librdkafka's `partitioner`.
     pub partitioner: Partitioner,
-    /// Whether a batch that gets `MESSAGE_TOO_LARGE` is split, as in Java. librdkafka fails it. No setting changes this.
+    /// Whether a batch that gets `MESSAGE_TOO_LARGE` is split, as in Java. librdkafka fails it. Not a Kafka setting.
     pub splits_batches: bool,
-    /// Flaws switched on; no setting of Kafka's.
+    /// The enabled flaws. Not a Kafka setting.
     pub flaws: ProducerFlaws,
 }
 
@@ -174,10 +176,10 @@ impl Default for ProducerConfig {
 }
 
 impl ProducerConfig {
-    /// The settings, by Kafka's names; times in ms. Those not given have Kafka's defaults.
+    /// Parses settings given under Kafka's names, with times in ms. Missing settings get Kafka's defaults.
     ///
     /// # Errors
-    /// On an unknown name, an unusable value, or the contradictions that Kafka refuses too.
+    /// On an unknown name, an invalid value, or a combination that Kafka also rejects.
     pub fn from_settings(settings: &BTreeMap<String, String>) -> Result<Self, ConfigError> {
         let mut settings = Settings::new(settings);
         let client = ClientConfig::read(&mut settings)?;
@@ -205,21 +207,21 @@ impl ProducerConfig {
             flaws: ProducerFlaws::default(),
             client,
         };
-        settle_idempotence(&mut config, &settings)?;
+        resolve_idempotence(&mut config, &settings)?;
         if config.transactional_id.is_some() && !config.enable_idempotence {
             return Err(ConfigError::Conflict("transactional.id needs enable.idempotence, and acks=all"));
         }
-        settle_delivery_timeout(&mut config, &settings)?;
-        settings.finish()?;
+        resolve_delivery_timeout(&mut config, &settings)?;
+        settings.reject_unknown()?;
         Ok(config)
     }
 }
 
-/// KIP-679: idempotence is on unless another setting, given by hand, rules it out; asked for by hand it must be possible.
-fn settle_idempotence(config: &mut ProducerConfig, settings: &Settings) -> Result<(), ConfigError> {
+/// Disables idempotence if another setting rules it out. If it was enabled explicitly, that is an error (KIP-679).
+fn resolve_idempotence(config: &mut ProducerConfig, settings: &Settings) -> Result<(), ConfigError> {
     let possible = config.acks == Acks::All && config.retries > 0 && config.max_in_flight <= 5;
     if config.enable_idempotence && !possible {
-        if settings.given("enable.idempotence") {
+        if settings.is_set("enable.idempotence") {
             return Err(ConfigError::Conflict(
                 "enable.idempotence needs acks=all, retries > 0 and max.in.flight.requests.per.connection <= 5",
             ));
@@ -229,11 +231,12 @@ fn settle_idempotence(config: &mut ProducerConfig, settings: &Settings) -> Resul
     Ok(())
 }
 
-/// A batch needs time to linger and for one request; Kafka raises its default and refuses a shorter value given by hand.
-fn settle_delivery_timeout(config: &mut ProducerConfig, settings: &Settings) -> Result<(), ConfigError> {
+/// The delivery timeout must cover `linger.ms` and one request. As in Kafka, the default is raised to fit, and a
+/// shorter explicit value is an error.
+fn resolve_delivery_timeout(config: &mut ProducerConfig, settings: &Settings) -> Result<(), ConfigError> {
     let needed = config.linger + config.client.request_timeout;
     if config.delivery_timeout < needed {
-        if settings.given("delivery.timeout.ms") {
+        if settings.is_set("delivery.timeout.ms") {
             return Err(ConfigError::Conflict("delivery.timeout.ms must be at least linger.ms + request.timeout.ms"));
         }
         config.delivery_timeout = needed;
@@ -244,11 +247,11 @@ fn settle_delivery_timeout(config: &mut ProducerConfig, settings: &Settings) -> 
 /// `auto.offset.reset`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OffsetReset {
-    /// To the log's start.
+    /// Reset to the log start offset.
     Earliest,
-    /// To the log's end.
+    /// Reset to the end of the log.
     Latest,
-    /// Not at all: the partition stands still with an error.
+    /// Do not reset: the partition stops with an error.
     None,
 }
 
@@ -270,12 +273,12 @@ impl FromStr for OffsetReset {
 pub enum Isolation {
     /// All records below the high watermark.
     ReadUncommitted,
-    /// Records below the last stable offset, without those of aborted transactions.
+    /// Records below the last stable offset, except those of aborted transactions.
     ReadCommitted,
 }
 
 impl Isolation {
-    /// The number on the wire.
+    /// The value on the wire.
     pub(crate) const fn code(self) -> i8 {
         match self {
             Isolation::ReadUncommitted => 0,
@@ -296,25 +299,28 @@ impl FromStr for Isolation {
     }
 }
 
-/// Historical flaws of consumers. All are off by default.
+/// Historical consumer bugs that can be switched on. All are off by default.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ConsumerFlaws {
-    /// The sticky assignors believe a member that missed a generation (KAFKA-12983, KAFKA-12984, KAFKA-13419, KAFKA-14639).
+    /// The sticky assignors accept the owned partitions of a member that missed a generation (KAFKA-12983, KAFKA-12984,
+    /// KAFKA-13419, KAFKA-14639).
     pub sticky_double_ownership: bool,
-    /// While the commit before a revocation is on its way, poll goes on returning records of the partitions to be given up
+    /// While the commit before a revocation is in flight, poll keeps returning records of the partitions being revoked
     /// (KAFKA-14196, KAFKA-14024).
     pub fetch_during_revocation_commit: bool,
-    /// The offset stored when a partition was revoked is committed when the partition comes back (librdkafka before 1.9.0).
+    /// The offset stored when a partition was revoked is committed when the partition is assigned again (librdkafka
+    /// before 1.9.0).
     pub store_offset_after_revoke: bool,
-    /// A lost connection makes the position be reset by `auto.offset.reset` (librdkafka 1.8.0).
+    /// A lost connection resets the position according to `auto.offset.reset` (librdkafka 1.8.0).
     pub reset_on_transient_error: bool,
-    /// The lower leader epochs of a topic that was created anew are ignored (KAFKA-12257).
+    /// The lower leader epochs of a recreated topic are ignored as stale (KAFKA-12257).
     pub topic_recreated_same_name: bool,
-    /// After the abort of a transaction that wrote nothing, later records of its producer are taken for aborted (librdkafka 1.7.0).
+    /// After a transaction that wrote nothing is aborted, its producer's later records are skipped as aborted
+    /// (librdkafka 1.7.0).
     pub aborted_list_misfilter: bool,
 }
 
-/// What a member of a consumer group has beside a consumer's settings.
+/// The additional settings of a consumer that belongs to a group.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupConfig {
     /// `group.id`.
@@ -325,20 +331,20 @@ pub struct GroupConfig {
     pub session_timeout: Duration,
     /// `heartbeat.interval.ms`.
     pub heartbeat_interval: Duration,
-    /// `max.poll.interval.ms`; also how long the coordinator waits for this member in a rebalance.
+    /// `max.poll.interval.ms`; also this member's rebalance timeout.
     pub max_poll_interval: Duration,
-    /// `auto.commit.interval.ms`; none without `enable.auto.commit`.
+    /// `auto.commit.interval.ms`; `None` if `enable.auto.commit` is false.
     pub auto_commit: Option<Duration>,
-    /// `partition.assignment.strategy`, the most wanted first.
+    /// `partition.assignment.strategy`, in order of preference.
     pub strategies: Vec<Strategy>,
 }
 
 impl GroupConfig {
-    /// None without `group.id`.
+    /// Returns `None` without a `group.id`.
     fn read(settings: &mut Settings) -> Result<Option<Self>, ConfigError> {
         let id: String = settings.get("group.id", String::new(), "a group's name")?;
         let instance: String = settings.get("group.instance.id", String::new(), "a member's name")?;
-        let commits = settings.get("enable.auto.commit", true, "true or false")?;
+        let enable_auto_commit = settings.get("enable.auto.commit", true, "true or false")?;
         let interval = settings.millis("auto.commit.interval.ms", 5_000)?;
         let strategies: String =
             settings.get("partition.assignment.strategy", "range,cooperative-sticky".to_owned(), "")?;
@@ -348,7 +354,7 @@ impl GroupConfig {
             session_timeout: settings.millis("session.timeout.ms", 45_000)?,
             heartbeat_interval: settings.millis("heartbeat.interval.ms", 3_000)?,
             max_poll_interval: settings.millis("max.poll.interval.ms", 300_000)?,
-            auto_commit: commits.then_some(interval),
+            auto_commit: enable_auto_commit.then_some(interval),
             strategies: read_strategies(&strategies)?,
         };
         let protocol: String = settings.get("group.protocol", "classic".to_owned(), "")?;
@@ -356,7 +362,7 @@ impl GroupConfig {
             return Err(value_error("group.protocol", &protocol, "only `classic` is built"));
         }
         if id.is_empty() {
-            if commits && settings.given("enable.auto.commit") {
+            if enable_auto_commit && settings.is_set("enable.auto.commit") {
                 return Err(ConfigError::Conflict("enable.auto.commit needs a group.id"));
             }
             return Ok(None);
@@ -388,10 +394,10 @@ fn read_strategies(text: &str) -> Result<Vec<Strategy>, ConfigError> {
     Ok(strategies)
 }
 
-/// A consumer's settings. [`ConsumerConfig::default`] is Kafka's.
+/// A consumer's settings. [`ConsumerConfig::default`] has Kafka's defaults.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConsumerConfig {
-    /// What every client has.
+    /// Settings shared by all clients.
     pub client: ClientConfig,
     /// `auto.offset.reset`.
     pub auto_offset_reset: OffsetReset,
@@ -411,9 +417,9 @@ pub struct ConsumerConfig {
     pub check_crcs: bool,
     /// `client.rack`: sent with every fetch (KIP-392).
     pub rack: Option<Name>,
-    /// With `group.id`: the group.
+    /// The group settings, if `group.id` is set.
     pub group: Option<GroupConfig>,
-    /// Flaws switched on; no setting of Kafka's.
+    /// The enabled flaws. Not a Kafka setting.
     pub flaws: ConsumerFlaws,
 }
 
@@ -424,10 +430,10 @@ impl Default for ConsumerConfig {
 }
 
 impl ConsumerConfig {
-    /// The settings, by Kafka's names; times in ms. Those not given have Kafka's defaults.
+    /// Parses settings given under Kafka's names, with times in ms. Missing settings get Kafka's defaults.
     ///
     /// # Errors
-    /// On an unknown name, an unusable value, or the contradictions that Kafka refuses too.
+    /// On an unknown name, an invalid value, or a combination that Kafka also rejects.
     pub fn from_settings(settings: &BTreeMap<String, String>) -> Result<Self, ConfigError> {
         const INT: std::ops::RangeInclusive<u64> = 0..=i32::MAX as u64;
         let mut settings = Settings::new(settings);
@@ -451,29 +457,29 @@ impl ConsumerConfig {
             flaws: ConsumerFlaws::default(),
         };
         settings.ignore(&["default.api.timeout.ms"]);
-        settings.finish()?;
+        settings.reject_unknown()?;
         Ok(config)
     }
 }
 
-/// Hands out settings and knows which nobody asked for.
+/// Parses settings and tracks which names were read, so that the others can be rejected as unknown.
 struct Settings<'a> {
-    given: &'a BTreeMap<String, String>,
-    asked: Vec<&'static str>,
+    values: &'a BTreeMap<String, String>,
+    known: Vec<&'static str>,
 }
 
 impl<'a> Settings<'a> {
-    fn new(given: &'a BTreeMap<String, String>) -> Self {
-        Self { given, asked: Vec::new() }
+    fn new(values: &'a BTreeMap<String, String>) -> Self {
+        Self { values, known: Vec::new() }
     }
 
-    fn given(&self, name: &str) -> bool {
-        self.given.contains_key(name)
+    fn is_set(&self, name: &str) -> bool {
+        self.values.contains_key(name)
     }
 
     fn get<T: FromStr>(&mut self, name: &'static str, default: T, expected: &'static str) -> Result<T, ConfigError> {
-        self.asked.push(name);
-        match self.given.get(name) {
+        self.known.push(name);
+        match self.values.get(name) {
             None => Ok(default),
             Some(value) => value.parse().map_err(|_| value_error(name, value, expected)),
         }
@@ -490,16 +496,16 @@ impl<'a> Settings<'a> {
     }
 
     fn millis(&mut self, name: &'static str, default: u64) -> Result<Duration, ConfigError> {
-        // Kafka's "for ever" is Long.MAX_VALUE.
+        // Kafka uses `Long.MAX_VALUE` for "forever".
         self.number(name, default, 0..=i64::MAX as u64).map(Duration::from_millis)
     }
 
     fn ignore(&mut self, names: &[&'static str]) {
-        self.asked.extend_from_slice(names);
+        self.known.extend_from_slice(names);
     }
 
-    fn finish(&self) -> Result<(), ConfigError> {
-        match self.given.keys().find(|name| !self.asked.contains(&name.as_str())) {
+    fn reject_unknown(&self) -> Result<(), ConfigError> {
+        match self.values.keys().find(|name| !self.known.contains(&name.as_str())) {
             None => Ok(()),
             Some(name) => Err(ConfigError::Unknown(name.clone())),
         }
@@ -519,7 +525,7 @@ mod tests {
     }
 
     #[test]
-    fn acks_1_by_hand_turns_idempotence_off_but_not_against_an_explicit_wish() {
+    fn acks_1_disables_default_idempotence_but_conflicts_with_explicit_idempotence() {
         let config = ProducerConfig::from_settings(&settings(&[("acks", "1")])).unwrap();
         assert!(!config.enable_idempotence);
         let both = ProducerConfig::from_settings(&settings(&[("acks", "1"), ("enable.idempotence", "true")]));
@@ -536,13 +542,13 @@ mod tests {
     }
 
     #[test]
-    fn unknown_settings_are_refused_by_name() {
+    fn an_unknown_setting_is_rejected_with_its_name() {
         let error = ConsumerConfig::from_settings(&settings(&[("fetch.min.byte", "1")])).unwrap_err();
         assert_eq!(error, ConfigError::Unknown("fetch.min.byte".to_owned()));
     }
 
     #[test]
-    fn what_is_not_built_is_refused_not_ignored() {
+    fn supported_values_are_accepted_and_an_unknown_codec_is_rejected() {
         let compressed = |name| ProducerConfig::from_settings(&settings(&[("compression.type", name)]));
         assert_eq!(compressed("zstd").map(|config| config.compression), Ok(Compression::Zstd));
         assert!(compressed("zip").is_err());
@@ -550,10 +556,13 @@ mod tests {
     }
 
     #[test]
-    fn contradictions_of_a_group_are_refused_as_kafka_refuses_them() {
+    fn invalid_group_settings_are_rejected() {
         let read = |pairs: &[(&str, &str)]| ConsumerConfig::from_settings(&settings(pairs));
         let conflict = |pairs| matches!(read(pairs), Err(ConfigError::Conflict(_)));
-        assert!(conflict(&[("group.id", "mail"), ("session.timeout.ms", "3000")]), "as short as a heartbeat");
+        assert!(
+            conflict(&[("group.id", "mail"), ("session.timeout.ms", "3000")]),
+            "the session timeout equals the heartbeat interval"
+        );
         assert!(conflict(&[("enable.auto.commit", "true")]), "commits need a group");
         for strategies in ["range,range", "", "fair"] {
             assert!(read(&[("group.id", "mail"), ("partition.assignment.strategy", strategies)]).is_err());
@@ -571,7 +580,7 @@ mod tests {
     }
 
     #[test]
-    fn a_delivery_timeout_shorter_than_one_request_is_refused() {
+    fn a_too_short_delivery_timeout_is_rejected_if_explicit_and_raised_if_default() {
         let error = ProducerConfig::from_settings(&settings(&[("delivery.timeout.ms", "10000")])).unwrap_err();
         assert!(matches!(error, ConfigError::Conflict(_)));
         let raised = ProducerConfig::from_settings(&settings(&[("request.timeout.ms", "200000")])).unwrap();

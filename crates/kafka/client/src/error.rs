@@ -1,32 +1,32 @@
-//! What can go wrong, as callers see it.
+//! The errors that the clients return.
 
 use thiserror::Error;
 use trace::{Name, Partition};
 use wire::kafka::ErrorCode;
 
-/// An administrative or offset request did not succeed.
+/// An admin or offset request failed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum ClientError {
-    /// No answer that settles it came in time; whether the request took effect is unknown.
+    /// No conclusive response arrived in time. The request may or may not have taken effect.
     #[error("no answer in time")]
     TimedOut,
-    /// A broker refused for good.
+    /// A broker returned a non-retriable error.
     #[error("{0}")]
     Broker(ErrorCode),
-    /// A broker refused for good what concerns this topic.
+    /// A broker returned an error for a topic: a non-retriable one, or the last one before the timeout.
     #[error("{topic}: {error}")]
     Topic {
-        /// The topic.
+        /// The topic that the error applies to.
         topic: Name,
-        /// The error.
+        /// The broker's error code.
         error: ErrorCode,
     },
-    /// A partition cannot be read on.
+    /// A partition cannot be read any further.
     #[error("{partition}: {error}")]
     Consumer {
-        /// The partition.
+        /// The partition that stopped.
         partition: Partition,
-        /// Why.
+        /// The reason why it stopped.
         error: ConsumerError,
     },
     /// The client was closed.
@@ -34,42 +34,43 @@ pub enum ClientError {
     Closed,
 }
 
-/// Why a record was not taken.
+/// The producer did not accept a record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum SendError {
-    /// The topic's partitions did not get known within `max.block.ms`.
-    #[error("no metadata of {0} within max.block.ms")]
+    /// The topic's metadata did not arrive within `max.block.ms`.
+    #[error("topic {0} not present in metadata after max.block.ms")]
     Metadata(Name),
     /// `buffer.memory` stayed full for `max.block.ms`.
     #[error("buffer.memory stayed full for max.block.ms")]
     BufferExhausted,
-    /// The record is larger than `max.request.size` or `buffer.memory`.
-    #[error("the record takes {0} bytes")]
+    /// The record is larger than `max.request.size` or `buffer.memory`. Holds its estimated size in bytes.
+    #[error("record too large: {0} bytes exceed max.request.size or buffer.memory")]
     TooLarge(usize),
-    /// The partition asked for does not exist.
+    /// The requested partition does not exist.
     #[error("{0} does not exist")]
     NoPartition(Partition),
     /// The producer is closed.
     #[error("the producer is closed")]
     Closed,
-    /// The producer works in transactions, and none takes records now.
+    /// The producer is transactional, and no transaction can accept records now.
     #[error("{0}")]
     Transaction(TransactionError),
 }
 
-/// Why a step of a transaction was not taken.
+/// A transactional operation failed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum TransactionError {
-    /// No answer that settles it came in time. Call again to go on.
+    /// No conclusive response arrived in time. Retry the call.
     #[error("no answer in time")]
     TimedOut,
-    /// Something in the transaction failed: abort it, and do its work again.
+    /// An abortable error occurred: abort the transaction and redo its work.
     #[error("the transaction can only be aborted: {0}")]
     Failed(Name),
-    /// Another producer with this `transactional.id` has taken over, or the cluster refuses for good: close this one.
+    /// A fatal error occurred, such as being fenced by another producer with this `transactional.id`: close the
+    /// producer.
     #[error("this producer is over: {0}")]
     Over(Name),
-    /// This is no time for it.
+    /// The call is not allowed in the transaction's current state.
     #[error("{0}")]
     Misused(&'static str),
     /// The producer is closed.
@@ -82,7 +83,7 @@ impl TransactionError {
     pub(crate) fn name(self) -> Name {
         match self {
             TransactionError::TimedOut => Name::new("TRANSACTION_TIMED_OUT"),
-            TransactionError::Failed(why) | TransactionError::Over(why) => why,
+            TransactionError::Failed(reason) | TransactionError::Over(reason) => reason,
             TransactionError::Misused(_) => Name::new("NO_TRANSACTION"),
             TransactionError::Closed => Name::new("PRODUCER_CLOSED"),
         }
@@ -103,7 +104,7 @@ impl SendError {
     }
 }
 
-/// Why a consumer cannot go on with a partition.
+/// An error that stops a consumer from fetching a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum ConsumerError {
     /// There is no position, and `auto.offset.reset` is `none`.
@@ -112,24 +113,24 @@ pub enum ConsumerError {
     /// The position is outside the log, and `auto.offset.reset` is `none`.
     #[error("offset {0} is out of range and there is no reset policy")]
     OutOfRange(i64),
-    /// The log was cut below the position (KIP-320), and `auto.offset.reset` is `none`.
+    /// The log was truncated below the position (KIP-320), and `auto.offset.reset` is `none`.
     #[error("the log was truncated below position {position}; it diverged at {diverging:?}")]
     LogTruncation {
-        /// The position.
+        /// The consumer's position.
         position: i64,
-        /// Where the log the consumer has read and the leader's part, if the leader knows.
+        /// The offset at which the leader's log diverges from the records consumed, if the leader knows it.
         diverging: Option<i64>,
     },
-    /// A batch does not have the bytes that were written.
+    /// A batch at or after this offset is malformed or fails its CRC check.
     #[error("corrupt batch at or after offset {0}")]
     Corrupt(i64),
-    /// A broker refused for good.
+    /// A broker returned a non-retriable error.
     #[error("{0}")]
     Broker(ErrorCode),
 }
 
 impl ConsumerError {
-    /// The error's name in events, after the exception of Kafka's Java client.
+    /// The error's name in events, modelled on the Java client's exception.
     pub(crate) fn name(self) -> Name {
         Name::new(match self {
             ConsumerError::NoOffset => "NO_OFFSET_FOR_PARTITION",
@@ -141,14 +142,14 @@ impl ConsumerError {
     }
 }
 
-/// Why a member of a group cannot go on at all.
+/// A fatal error of a group member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum GroupError {
     /// Another member has the same `group.instance.id` (KIP-345).
-    #[error("another member has this group.instance.id")]
+    #[error("fenced: another member has this group.instance.id")]
     Fenced,
-    /// The coordinator refuses this member for good.
-    #[error("the coordinator refuses: {0}")]
+    /// The coordinator returned a non-retriable error.
+    #[error("the group coordinator returned a fatal error: {0}")]
     Refused(ErrorCode),
     /// The consumer has no `group.id`.
     #[error("the consumer has no group.id")]
@@ -170,43 +171,43 @@ impl GroupError {
     }
 }
 
-/// Why a commit failed.
+/// An offset commit failed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum CommitError {
-    /// No answer that settles it came in time; the offsets may be stored all the same.
-    #[error("no answer in time")]
+    /// No conclusive response arrived in time. The offsets may still have been committed.
+    #[error("offset commit timed out")]
     TimedOut,
-    /// The consumer is no member of the group any more: its partitions belong to others, or will. Poll again to join.
+    /// The consumer is no longer a member of the group, and its partitions are or will be reassigned. Poll to rejoin.
     #[error("the consumer is not a member of the group")]
     NotAMember,
-    /// A rebalance is under way. Poll until it is over; what is still owned then can be committed.
+    /// A rebalance is in progress. Poll until it ends, then commit the partitions that are still assigned.
     #[error("the group is rebalancing")]
     Rebalancing,
-    /// The coordinator refused for good.
+    /// The coordinator returned a non-retriable error.
     #[error("{0}")]
     Refused(ErrorCode),
-    /// The member cannot go on at all.
+    /// The member has a fatal error.
     #[error("{0}")]
     Group(#[from] GroupError),
 }
 
-/// A setting that cannot be used.
+/// An invalid configuration.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum ConfigError {
-    /// No such setting.
+    /// The client has no setting of this name.
     #[error("`{0}` is no setting of this client")]
     Unknown(String),
     /// The value is of the wrong type or out of range.
     #[error("`{value}` is no value for `{name}`: {expected}")]
     Value {
-        /// The setting.
+        /// The setting's name.
         name: String,
-        /// What was given.
+        /// The rejected value.
         value: String,
-        /// What would do.
+        /// A description of the valid values.
         expected: &'static str,
     },
-    /// Settings contradict each other, as in Kafka.
+    /// Settings contradict each other, by Kafka's rules.
     #[error("{0}")]
     Conflict(&'static str),
 }

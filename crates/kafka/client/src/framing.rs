@@ -1,4 +1,4 @@
-//! Kafka's framing, as the host wants it.
+//! Describes Kafka's frames to the host: their length, size limit and trace labels.
 
 use std::sync::OnceLock;
 
@@ -6,17 +6,16 @@ use host::{BadFrame, Framing, Label};
 use trace::{Name, Protocol};
 use wire::kafka::{MAXIMUM_FRAME, api_name, describe_request, describe_response, frame_length};
 
-/// Highest API key that gets its interned name from the table.
-const NAMED: i16 = 96;
+/// API keys below this have their interned name cached.
+const CACHED_API_NAMES: i16 = 96;
 
-/// The interned name of an API; interning takes a lock, so the names are looked up once.
-pub(crate) fn name_of_api(key: i16) -> Name {
+/// Returns an API's interned name. Interning takes a lock, so the names are cached.
+pub(crate) fn interned_api_name(key: i16) -> Name {
     static NAMES: OnceLock<Vec<Name>> = OnceLock::new();
-    let names = NAMES.get_or_init(|| (0..NAMED).map(|key| Name::new(api_name(key))).collect());
+    let names = NAMES.get_or_init(|| (0..CACHED_API_NAMES).map(|key| Name::new(api_name(key))).collect());
     usize::try_from(key).ok().and_then(|key| names.get(key).copied()).unwrap_or_else(|| Name::new(api_name(key)))
 }
 
-/// Frames of Kafka's protocol.
 pub(crate) fn kafka_framing() -> Framing {
     Framing {
         protocol: Protocol::Kafka,
@@ -28,5 +27,5 @@ pub(crate) fn kafka_framing() -> Framing {
 
 fn describe(frame: &[u8], is_request: bool) -> Label {
     let label = if is_request { describe_request(frame) } else { describe_response(frame) };
-    Label { api: label.api.map(name_of_api), correlation: label.correlation }
+    Label { api: label.api.map(interned_api_name), correlation: label.correlation }
 }

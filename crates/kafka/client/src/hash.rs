@@ -1,4 +1,5 @@
-//! Kafka's key hash. Which partition a key goes to is part of Kafka's contract with every client, so the hash must agree bit for bit.
+//! Maps record keys to partitions. All Kafka clients must agree on a key's partition, so the hash matches Kafka's bit
+//! for bit.
 
 use std::str::FromStr;
 
@@ -17,8 +18,8 @@ pub fn key_hash(key: &[u8]) -> u32 {
         hash = hash.wrapping_mul(MULTIPLIER) ^ mixed.wrapping_mul(MULTIPLIER);
     }
     if !tail.is_empty() {
-        for (place, byte) in tail.iter().enumerate() {
-            hash ^= u32::from(*byte) << (8 * place);
+        for (index, byte) in tail.iter().enumerate() {
+            hash ^= u32::from(*byte) << (8 * index);
         }
         hash = hash.wrapping_mul(MULTIPLIER);
     }
@@ -27,7 +28,7 @@ pub fn key_hash(key: &[u8]) -> u32 {
     hash ^ (hash >> 15)
 }
 
-/// The partition, of `partitions`, that records with this key go to.
+/// Returns the key's partition in a topic with `partitions` partitions, as Java's producer chooses it.
 ///
 /// # Panics
 /// If `partitions` is not positive.
@@ -41,17 +42,17 @@ fn partition_for_hash(hash: u32, partitions: i32) -> i32 {
     (hash & 0x7fff_ffff) as i32 % partitions
 }
 
-/// How a key chooses its partition, by librdkafka's names.
+/// The hash that maps a key to a partition: librdkafka's `partitioner` setting.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Partitioner {
-    /// `murmur2_random`: as Java's client does.
+    /// `murmur2_random`: compatible with Java's producer.
     Murmur2,
     /// `consistent_random`: librdkafka's default.
     Crc32,
 }
 
 impl Partitioner {
-    /// The partition, of `partitions`, that records with this key go to.
+    /// Returns the key's partition in a topic with `partitions` partitions.
     ///
     /// # Panics
     /// If `partitions` is not positive.
@@ -59,7 +60,7 @@ impl Partitioner {
         self.choose_hashed(key, key_hash(key), partitions)
     }
 
-    /// The same for a caller that has the [`key_hash`] already.
+    /// Like [`Partitioner::choose`], for a caller that has already computed the [`key_hash`].
     pub(crate) fn choose_hashed(self, key: &[u8], hash: u32, partitions: i32) -> i32 {
         match self {
             Partitioner::Murmur2 => partition_for_hash(hash, partitions),
@@ -84,9 +85,9 @@ impl FromStr for Partitioner {
 mod tests {
     use super::*;
 
-    /// The vectors of Kafka's own UtilsTest.
+    /// The test vectors of Kafka's `UtilsTest`.
     #[test]
-    fn the_hash_is_kafkas() {
+    fn key_hash_matches_kafkas_test_vectors() {
         let vectors: [(&[u8], i32); 6] = [
             (b"21", -973_932_308),
             (b"foobar", -790_332_482),
@@ -105,9 +106,9 @@ mod tests {
         assert_eq!(partition_for_key(b"21", 3), (-973_932_308_i32 & i32::MAX) % 3);
     }
 
-    /// `rd_crc32(key) % partitions`, by the check value of CRC-32.
+    /// librdkafka computes `rd_crc32(key) % partitions`. The key here is CRC-32's standard check input.
     #[test]
-    fn librdkafka_sends_a_key_elsewhere() {
+    fn crc32_partitioner_matches_librdkafka_and_differs_from_murmur2() {
         assert_eq!(Partitioner::Crc32.choose(b"123456789", 1_000), (0xcbf4_3926_u32 % 1_000) as i32);
         let differ = |key: &i32| {
             let key = format!("key-{key}");

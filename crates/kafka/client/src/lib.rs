@@ -1,11 +1,14 @@
-//! Kafka clients: producer, consumer, administration.
+//! Kafka clients: producer, consumer and admin client.
 //!
-//! Decisions are made by plain structs (batching, sequence numbers, positions, metadata); the async code around them only moves
-//! bytes and waits. All access to clock, network and entropy goes through a [`host::Host`].
+//! Plain structs hold the logic (batching, sequence numbers, positions, metadata); the async code around them only does
+//! I/O and waits. All access to the clock, the network and entropy goes through a [`host::Host`].
+//!
+//! The partition assignors of consumer groups are in the crate [`assignor`], which is re-exported here.
 
 mod admin;
 mod admin_operations;
 mod backoff;
+mod compat;
 mod config;
 mod consumer;
 mod error;
@@ -21,6 +24,8 @@ mod reader;
 
 pub use admin::{Admin, Description, NewTopic, PartitionDescription};
 pub use assignor;
+#[allow(deprecated)]
+pub use compat::{read_far, read_together, read_together_as};
 pub use config::{
     Acks, ClientConfig, ConsumerConfig, ConsumerFlaws, GroupConfig, Isolation, OffsetReset, ProducerConfig,
     ProducerFlaws,
@@ -31,4 +36,4 @@ pub use hash::{Partitioner, key_hash, partition_for_key};
 pub use offsets::OffsetSpec;
 pub use origin::ORIGIN_HEADER;
 pub use producer::{Delivery, Outcome, Producer, Record};
-pub use reader::{read_all, read_far, read_identities, read_together, read_together_as};
+pub use reader::{read_all, read_identities, read_partitions, read_partitions_as, read_until_error};

@@ -1,4 +1,4 @@
-//! What a client knows of the cluster, and when it must ask again.
+//! Caches a client's cluster metadata and decides when to refresh it.
 
 use host::{Address, Time};
 use sorted::{Map, Set};
@@ -11,50 +11,49 @@ use wire::kafka::messages::metadata_response::{MetadataResponsePartition, Metada
 use crate::backoff::Backoff;
 use crate::config::ClientConfig;
 
-/// A partition's leader, as last heard.
+/// A partition's last known leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Leadership {
-    /// Its broker id; none while there is none, or none is known.
+pub(crate) struct LeaderAndEpoch {
+    /// The leader's broker id; `None` if there is no leader or it is unknown.
     pub(crate) leader: Option<i32>,
-    /// Its epoch, or -1.
+    /// The leader epoch, or -1.
     pub(crate) epoch: i32,
 }
 
-/// A coordinator has a connection of its own, as in Kafka's client: a broker answers one connection's requests in order, and would keep a
-/// heartbeat waiting behind a fetch.
+/// The node id under which a coordinator gets a separate connection, as in Java's client. A broker handles one
+/// connection's requests in order, so a heartbeat would otherwise wait behind a fetch.
 fn coordinator_node(broker: i32) -> i32 {
     i32::MAX - broker
 }
 
-const NOBODY: Leadership = Leadership { leader: None, epoch: -1 };
+const NO_LEADER: LeaderAndEpoch = LeaderAndEpoch { leader: None, epoch: -1 };
 
 #[derive(Clone, Debug, Default)]
 struct Topic {
     id: Uuid,
-    partitions: Vec<Leadership>,
-    /// Whether the last answer did not know the topic.
+    partitions: Vec<LeaderAndEpoch>,
+    /// Whether the last Metadata response did not know the topic.
     missing: bool,
 }
 
-/// The cluster as this client knows it. Knowledge never goes back: an answer from a broker that lags is used only for what is
-/// not older than what is known (KIP-320).
+/// A client's view of the cluster. Partition data from a lagging broker is ignored if its leader epoch is older than
+/// the cached one (KIP-320).
 #[derive(Debug)]
 pub(crate) struct Metadata {
     bootstrap: Vec<Address>,
     brokers: Map<i32, Address>,
     controller: Option<i32>,
     topics: Map<Name, Topic>,
-    interest: Set<Name>,
-    /// Whether all topics are asked about.
+    tracked_topics: Set<Name>,
+    /// Whether Metadata requests cover all topics.
     all_topics: bool,
-    /// Where coordinators listen, by their node ids here ([`coordinator_node`]).
+    /// Coordinator addresses by [`coordinator_node`] id.
     coordinators: Map<i32, Address>,
-    /// The flaw `topic-recreated-same-name`: a topic's id is not looked at.
+    /// The flaw `topic-recreated-same-name`.
     pub(crate) ignores_topic_ids: bool,
-    /// Grows with every answer.
     version: u64,
     /// The event that made a refresh necessary.
-    requested: Option<EventId>,
+    refresh_cause: Option<EventId>,
     last_attempt: Option<Time>,
     last_success: Option<Time>,
     failures: u32,
@@ -67,49 +66,49 @@ impl Metadata {
             brokers: Map::new(),
             controller: None,
             topics: Map::new(),
-            interest: Set::new(),
+            tracked_topics: Set::new(),
             all_topics: false,
             coordinators: Map::new(),
             ignores_topic_ids: false,
             version: 0,
-            requested: None,
+            refresh_cause: None,
             last_attempt: None,
             last_success: None,
             failures: 0,
         }
     }
 
-    /// Counts the answers so far.
+    /// A counter that increases with every Metadata response and every leader learned from an error.
     pub(crate) fn version(&self) -> u64 {
         self.version
     }
 
-    /// Where a node listens. Bootstrap servers have the ids -1, -2, ...
+    /// Returns a node's address. Bootstrap servers have the ids -1, -2, ...
     pub(crate) fn address(&self, node: i32) -> Option<Address> {
         if let Some(address) = self.coordinators.get(&node) {
             return Some(*address);
         }
         match usize::try_from(-1 - i64::from(node)) {
-            Ok(place) => self.bootstrap.get(place).copied(),
+            Ok(index) => self.bootstrap.get(index).copied(),
             Err(_) => self.brokers.get(&node).copied(),
         }
     }
 
-    /// Takes over where a coordinator is; returns its node id here.
+    /// Stores a coordinator's address and returns its [`coordinator_node`] id.
     pub(crate) fn set_coordinator(&mut self, broker: i32, address: Address) -> i32 {
         let node = coordinator_node(broker);
         self.coordinators.insert(node, address);
         node
     }
 
-    /// Ids of the brokers known.
+    /// Ids of the known brokers.
     pub(crate) fn brokers(&self) -> impl Iterator<Item = i32> {
         self.brokers.keys().copied()
     }
 
     /// Ids of the bootstrap servers.
     pub(crate) fn bootstrap(&self) -> impl Iterator<Item = i32> + use<> {
-        (0..self.bootstrap.len() as i32).map(|place| -1 - place)
+        (0..self.bootstrap.len() as i32).map(|index| -1 - index)
     }
 
     /// The controller's broker id.
@@ -117,62 +116,61 @@ impl Metadata {
         self.controller
     }
 
-    /// Forgets who is controller: it said it is not.
+    /// Forgets the controller after a failed request to it.
     pub(crate) fn forget_controller(&mut self) {
         self.controller = None;
     }
 
-    /// The topics asked about.
-    pub(crate) fn interest(&self) -> &Set<Name> {
-        &self.interest
+    /// The topics named in Metadata requests.
+    pub(crate) fn tracked_topics(&self) -> &Set<Name> {
+        &self.tracked_topics
     }
 
-    /// Asks about this topic from now on; whether that is new.
-    pub(crate) fn add_interest(&mut self, topic: Name) -> bool {
-        self.interest.insert(topic)
+    /// Adds a topic to future Metadata requests. Returns whether it was new.
+    pub(crate) fn track_topic(&mut self, topic: Name) -> bool {
+        self.tracked_topics.insert(topic)
     }
 
-    /// Asks about all topics from now on.
-    pub(crate) fn want_all_topics(&mut self) {
+    /// Makes future Metadata requests cover all topics.
+    pub(crate) fn track_all_topics(&mut self) {
         self.all_topics = true;
     }
 
-    /// Whether all topics are asked about.
-    pub(crate) fn wants_all_topics(&self) -> bool {
+    pub(crate) fn tracks_all_topics(&self) -> bool {
         self.all_topics
     }
 
-    /// Names of the topics known.
+    /// Names of the known topics.
     pub(crate) fn topics(&self) -> impl Iterator<Item = Name> {
         self.topics.keys().copied()
     }
 
-    /// How many partitions a topic has; none while unknown.
+    /// Returns `None` while the topic's partitions are unknown.
     pub(crate) fn partition_count(&self, topic: Name) -> Option<i32> {
         self.topics.get(&topic).map(|topic| topic.partitions.len() as i32).filter(|count| *count > 0)
     }
 
-    /// Whether a topic was known once, and the last answer did not know it.
+    /// Whether a topic was known earlier but not in the last Metadata response.
     pub(crate) fn is_missing(&self, topic: Name) -> bool {
         self.topics.get(&topic).is_some_and(|topic| topic.missing)
     }
 
-    /// Which topic has this name; nil while that is unknown, or not looked at.
+    /// Returns the nil id if the id is unknown or `ignores_topic_ids` is set.
     pub(crate) fn topic_id(&self, topic: Name) -> Uuid {
         let known = self.topics.get(&topic).filter(|_| !self.ignores_topic_ids);
         known.map_or(Uuid::nil(), |topic| topic.id)
     }
 
     /// A partition's leader and epoch.
-    pub(crate) fn leadership(&self, partition: Partition) -> Leadership {
+    pub(crate) fn current_leader(&self, partition: Partition) -> LeaderAndEpoch {
         let known = self.topics.get(&partition.topic).and_then(|topic| {
             usize::try_from(partition.index).ok().and_then(|index| topic.partitions.get(index)).copied()
         });
-        known.unwrap_or(NOBODY)
+        known.unwrap_or(NO_LEADER)
     }
 
-    /// Takes over a leader that came with an error response (KIP-951), if it is newer than what is known.
-    pub(crate) fn learn_leader(&mut self, partition: Partition, leader: i32, epoch: i32) {
+    /// Applies a leader hint from an error response (KIP-951), if it is newer than the cached leader.
+    pub(crate) fn update_leader(&mut self, partition: Partition, leader: i32, epoch: i32) {
         let is_known = self.brokers.contains_key(&leader);
         let index = usize::try_from(partition.index).unwrap_or(usize::MAX);
         let known = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(index));
@@ -180,53 +178,53 @@ impl Metadata {
             && is_known
             && epoch > known.epoch
         {
-            *known = Leadership { leader: Some(leader), epoch };
+            *known = LeaderAndEpoch { leader: Some(leader), epoch };
             self.version += 1;
         }
     }
 
-    /// Something shows that this metadata is old; `cause` is the event that did.
+    /// Marks the metadata as stale. `cause` is the event that showed this.
     pub(crate) fn request_refresh(&mut self, cause: EventId) {
-        self.requested = Some(self.requested.map_or(cause, |earlier| earlier.max(cause)));
+        self.refresh_cause = Some(self.refresh_cause.map_or(cause, |earlier| earlier.max(cause)));
     }
 
-    /// When to ask next; [`Time::NEVER`] if there is nothing to ask.
+    /// The time at which the next Metadata request is due.
     pub(crate) fn next_refresh(&self, config: &ClientConfig, random: u64) -> Time {
         let backoff: Backoff = config.retry();
         let earliest = match self.last_attempt {
             None => Time::ZERO,
-            Some(at) => at + backoff.after(self.failures.max(1), random),
+            Some(at) => at + backoff.delay(self.failures.max(1), random),
         };
-        match (self.requested, self.last_success) {
+        match (self.refresh_cause, self.last_success) {
             (Some(_), _) | (None, None) => earliest,
             (None, Some(success)) => earliest.max(success + config.metadata_max_age),
         }
     }
 
-    /// A request goes out now; returns its cause.
+    /// Records that a Metadata request is being sent, and returns its cause.
     pub(crate) fn begin_refresh(&mut self, now: Time) -> EventId {
         self.last_attempt = Some(now);
-        self.requested.take().unwrap_or(EventId::ROOT)
+        self.refresh_cause.take().unwrap_or(EventId::ROOT)
     }
 
-    /// Whether something shows that this metadata is old.
-    pub(crate) fn is_doubted(&self) -> bool {
-        self.requested.is_some()
+    pub(crate) fn refresh_requested(&self) -> bool {
+        self.refresh_cause.is_some()
     }
 
-    /// Who leads each partition, as far as is known.
-    pub(crate) fn leaderships(&self) -> Vec<Leadership> {
+    /// The cached leaders of all partitions.
+    pub(crate) fn current_leaders(&self) -> Vec<LeaderAndEpoch> {
         self.topics.values().flat_map(|topic| topic.partitions.iter().copied()).collect()
     }
 
-    /// No answer came; what asked for the refresh is still unsatisfied.
-    pub(crate) fn refresh_failed(&mut self, now: Time, cause: EventId) {
+    /// Records a failed Metadata request and requests another refresh.
+    pub(crate) fn on_refresh_failure(&mut self, now: Time, cause: EventId) {
         self.last_attempt = Some(now);
         self.failures += 1;
         self.request_refresh(cause);
     }
 
-    /// Takes over an answer. Returns whether it leaves something to ask again: a topic of interest without a leader.
+    /// Applies a Metadata response. Returns whether it was incomplete: a topic has an error or a partition without a
+    /// leader.
     pub(crate) fn update(&mut self, response: &MetadataResponse, now: Time) -> bool {
         (self.last_attempt, self.last_success, self.failures) = (Some(now), Some(now), 0);
         self.version += 1;
@@ -238,7 +236,7 @@ impl Metadata {
                 Some((broker.node_id.0, Address::new(broker.host.as_str(), port)))
             })
             .collect();
-        // A broker that has just started knows of none.
+        // A broker that has just started may list no brokers.
         if !brokers.is_empty() {
             self.brokers = brokers;
         }
@@ -248,22 +246,22 @@ impl Metadata {
             let Some(name) = &topic.name else { continue };
             complete &= self.update_topic(Name::new(name.as_str()), topic);
         }
-        // Asked about all topics, a broker leaves out what is gone; one that has just started knows none yet.
+        // A response for all topics omits deleted ones. An empty one may come from a broker that has just started.
         if self.all_topics && !response.topics.is_empty() {
             let names = response.topics.iter().filter_map(|topic| topic.name.as_ref());
-            let told: Set<&str> = names.map(|name| name.as_str()).collect();
-            let gone = self.topics.iter_mut().filter(|(name, _)| !told.contains(name.as_str()));
-            gone.for_each(|(_, topic)| topic.missing = true);
+            let listed: Set<&str> = names.map(|name| name.as_str()).collect();
+            let absent = self.topics.iter_mut().filter(|(name, _)| !listed.contains(name.as_str()));
+            absent.for_each(|(_, topic)| topic.missing = true);
         }
         !complete
     }
 
-    /// Whether the topic is completely known now.
+    /// Returns whether all of the topic's partitions now have a leader.
     fn update_topic(&mut self, name: Name, response: &MetadataResponseTopic) -> bool {
         let error = ErrorCode::from_code(response.error_code);
         if !error.is_none() {
-            // The leaders are gone, the epochs and the number of partitions are still the best we know: a broker that has
-            // just started may not know a topic that exists.
+            // Drop the leaders but keep the epochs and the partition count: a broker that has just started may not know
+            // a topic that exists.
             if let Some(topic) = self.topics.get_mut(&name) {
                 topic.partitions.iter_mut().for_each(|partition| partition.leader = None);
                 topic.missing = error == ErrorCode::UnknownTopicOrPartition;
@@ -277,7 +275,7 @@ impl Metadata {
             && !response.topic_id.is_nil()
             && topic.id != response.topic_id;
         if recreated {
-            // KAFKA-12257: the new incarnation's epochs begin again.
+            // KAFKA-12257: a recreated topic's epochs restart.
             topic.partitions.clear();
         }
         if !response.topic_id.is_nil() {
@@ -291,17 +289,17 @@ impl Metadata {
     }
 }
 
-fn update_partition(partitions: &mut Vec<Leadership>, response: &MetadataResponsePartition) -> bool {
+fn update_partition(partitions: &mut Vec<LeaderAndEpoch>, response: &MetadataResponsePartition) -> bool {
     let Ok(index) = usize::try_from(response.partition_index) else { return true };
     if partitions.len() <= index {
-        partitions.resize(index + 1, NOBODY);
+        partitions.resize(index + 1, NO_LEADER);
     }
     let known = &mut partitions[index];
     let is_older = response.leader_epoch >= 0 && response.leader_epoch < known.epoch;
     if !is_older {
         let has_leader = ErrorCode::from_code(response.error_code).is_none() && response.leader_id.0 >= 0;
         let leader = has_leader.then_some(response.leader_id.0);
-        *known = Leadership { leader, epoch: response.leader_epoch.max(known.epoch) };
+        *known = LeaderAndEpoch { leader, epoch: response.leader_epoch.max(known.epoch) };
     }
     known.leader.is_some()
 }
@@ -331,23 +329,23 @@ mod tests {
             .with_topics(vec![topic])
     }
 
-    fn leader_after(responses: &[(u128, i32, i32)]) -> Leadership {
+    fn leader_after(responses: &[(u128, i32, i32)]) -> LeaderAndEpoch {
         let mut metadata = Metadata::new(vec![Address::new("broker-1", 9092)]);
         for (topic_id, leader, epoch) in responses {
             metadata.update(&response(*topic_id, *leader, *epoch), Time::ZERO);
         }
-        metadata.leadership(Partition::new("t", 0))
+        metadata.current_leader(Partition::new("t", 0))
     }
 
     #[test]
-    fn a_leader_of_an_older_epoch_is_not_believed() {
-        assert_eq!(leader_after(&[(7, 1, 4), (7, 2, 3)]), Leadership { leader: Some(1), epoch: 4 });
-        assert_eq!(leader_after(&[(7, 1, 4), (7, 2, 5)]), Leadership { leader: Some(2), epoch: 5 });
+    fn a_leader_with_an_older_epoch_is_ignored() {
+        assert_eq!(leader_after(&[(7, 1, 4), (7, 2, 3)]), LeaderAndEpoch { leader: Some(1), epoch: 4 });
+        assert_eq!(leader_after(&[(7, 1, 4), (7, 2, 5)]), LeaderAndEpoch { leader: Some(2), epoch: 5 });
     }
 
     #[test]
     fn a_recreated_topic_starts_its_epochs_again() {
-        assert_eq!(leader_after(&[(7, 1, 4), (8, 2, 0)]), Leadership { leader: Some(2), epoch: 0 });
+        assert_eq!(leader_after(&[(7, 1, 4), (8, 2, 0)]), LeaderAndEpoch { leader: Some(2), epoch: 0 });
     }
 
     #[test]
@@ -357,11 +355,11 @@ mod tests {
         for (topic_id, leader, epoch) in [(7, 1, 4), (8, 2, 0)] {
             metadata.update(&response(topic_id, leader, epoch), Time::ZERO);
         }
-        assert_eq!(metadata.leadership(Partition::new("t", 0)), Leadership { leader: Some(1), epoch: 4 });
+        assert_eq!(metadata.current_leader(Partition::new("t", 0)), LeaderAndEpoch { leader: Some(1), epoch: 4 });
     }
 
     #[test]
-    fn a_topic_that_an_answer_about_all_leaves_out_is_missing() {
+    fn a_topic_omitted_from_a_response_for_all_topics_is_missing() {
         let is_missing = |all_topics, next: MetadataResponse| {
             let mut metadata = Metadata { all_topics, ..Metadata::new(Vec::new()) };
             metadata.update(&response(7, 1, 4), Time::ZERO);
@@ -371,7 +369,7 @@ mod tests {
         let mut other = response(8, 1, 0);
         other.topics[0].name = Some(TopicName(StrBytes::from_static_str("other")));
         assert!(is_missing(true, other.clone()));
-        assert!(!is_missing(false, other), "it was not asked about");
+        assert!(!is_missing(false, other), "the request did not cover the topic");
         assert!(!is_missing(true, MetadataResponse::default()), "the broker has just started");
     }
 
@@ -380,22 +378,22 @@ mod tests {
         let mut metadata = Metadata::new(Vec::new());
         metadata.update(&response(7, 1, 4), Time::ZERO);
         let partition = Partition::new("t", 0);
-        metadata.learn_leader(partition, 2, 4);
-        assert_eq!(metadata.leadership(partition).leader, Some(1));
-        metadata.learn_leader(partition, 2, 5);
-        assert_eq!(metadata.leadership(partition).leader, Some(2));
+        metadata.update_leader(partition, 2, 4);
+        assert_eq!(metadata.current_leader(partition).leader, Some(1));
+        metadata.update_leader(partition, 2, 5);
+        assert_eq!(metadata.current_leader(partition).leader, Some(2));
     }
 
     #[test]
-    fn metadata_is_asked_for_at_once_then_by_age_and_after_failures_with_backoff() {
+    fn refresh_is_due_at_start_after_max_age_and_with_backoff_after_failures() {
         let config = ClientConfig::default();
         let mut metadata = Metadata::new(Vec::new());
         assert_eq!(metadata.next_refresh(&config, 200), Time::ZERO);
         metadata.begin_refresh(Time::from_millis(10));
-        metadata.refresh_failed(Time::from_millis(10), EventId::ROOT);
+        metadata.on_refresh_failure(Time::from_millis(10), EventId::ROOT);
         assert_eq!(metadata.next_refresh(&config, 200), Time::from_millis(110));
         metadata.begin_refresh(Time::from_millis(110));
-        metadata.refresh_failed(Time::from_millis(110), EventId::ROOT);
+        metadata.on_refresh_failure(Time::from_millis(110), EventId::ROOT);
         assert_eq!(metadata.next_refresh(&config, 200), Time::from_millis(310));
         metadata.begin_refresh(Time::from_millis(310));
         metadata.update(&response(7, 1, 0), Time::from_millis(320));

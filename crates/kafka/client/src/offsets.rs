@@ -1,4 +1,4 @@
-//! ListOffsets, asked of all the leaders that know.
+//! Builds ListOffsets requests and sends them to the partitions' leaders.
 
 use std::collections::BTreeMap;
 
@@ -10,23 +10,23 @@ use wire::kafka::messages::list_offsets_response::ListOffsetsPartitionResponse;
 use wire::kafka::{BrokerId, ErrorCode, Request, Response};
 
 use crate::config::Isolation;
-use crate::consumer::{Remedy, remedy};
+use crate::consumer::{ErrorAction, error_action};
 use crate::error::ClientError;
-use crate::network::{Network, Reply, topic_name, until};
+use crate::network::{Network, Reply, timeout_at, topic_name};
 
-/// Which offset.
+/// Selects the offset that a ListOffsets request looks up.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum OffsetSpec {
-    /// The log start.
+    /// The log start offset.
     Earliest,
-    /// The end of what this isolation level may read.
+    /// The high watermark or, with `read_committed`, the last stable offset.
     Latest,
-    /// The first record with this timestamp (ms) or a later one; -1 if there is none.
+    /// The offset of the first record with this timestamp (ms) or a later one; -1 if there is none.
     Timestamp(i64),
 }
 
 impl OffsetSpec {
-    /// The number on the wire.
+    /// The value on the wire.
     pub(crate) const fn timestamp(self) -> i64 {
         match self {
             OffsetSpec::Earliest => -2,
@@ -36,10 +36,10 @@ impl OffsetSpec {
     }
 }
 
-/// A request for these partitions, each with the leader epoch believed in.
-pub(crate) fn list_offsets_request(asked: &[(Partition, i32, OffsetSpec)], isolation: Isolation) -> Request {
+/// Builds a request. Each target is a partition, its current leader epoch and the offset to look up.
+pub(crate) fn list_offsets_request(targets: &[(Partition, i32, OffsetSpec)], isolation: Isolation) -> Request {
     let mut topics: Vec<ListOffsetsTopic> = Vec::new();
-    for (partition, leader_epoch, spec) in asked {
+    for (partition, leader_epoch, spec) in targets {
         let entry = ListOffsetsPartition::default()
             .with_partition_index(partition.index)
             .with_current_leader_epoch(*leader_epoch)
@@ -57,8 +57,7 @@ pub(crate) fn list_offsets_request(asked: &[(Partition, i32, OffsetSpec)], isola
         .into()
 }
 
-/// What a response says about each partition.
-pub(crate) fn listed(response: &Response) -> BTreeMap<Partition, &ListOffsetsPartitionResponse> {
+pub(crate) fn offsets_by_partition(response: &Response) -> BTreeMap<Partition, &ListOffsetsPartitionResponse> {
     let Response::ListOffsets(response) = response else { return BTreeMap::new() };
     let mut found = BTreeMap::new();
     for topic in &response.topics {
@@ -70,10 +69,10 @@ pub(crate) fn listed(response: &Response) -> BTreeMap<Partition, &ListOffsetsPar
     found
 }
 
-/// The offset of each partition, retried until all are known.
+/// Looks up the offset of each partition, retrying until all are known.
 ///
 /// # Errors
-/// If that takes longer than `deadline`, or an error will not pass.
+/// On a non-retriable error, or when `deadline` passes.
 pub(crate) async fn list_offsets(
     network: &Network,
     cause: EventId,
@@ -82,22 +81,22 @@ pub(crate) async fn list_offsets(
     isolation: Isolation,
     deadline: Time,
 ) -> Result<BTreeMap<Partition, i64>, ClientError> {
-    partitions.iter().for_each(|partition| network.add_interest(partition.topic, cause));
-    let asking = async {
+    partitions.iter().for_each(|partition| network.track_topic(partition.topic, cause));
+    let retry_loop = async {
         let mut known = BTreeMap::new();
         let mut failures = 0;
         loop {
             let mut by_leader: BTreeMap<i32, Vec<(Partition, i32, OffsetSpec)>> = BTreeMap::new();
             for partition in partitions.iter().filter(|partition| !known.contains_key(*partition)) {
-                let leadership = network.leadership(*partition);
-                if let Some(leader) = leadership.leader {
-                    by_leader.entry(leader).or_default().push((*partition, leadership.epoch, spec));
+                let current_leader = network.current_leader(*partition);
+                if let Some(leader) = current_leader.leader {
+                    by_leader.entry(leader).or_default().push((*partition, current_leader.epoch, spec));
                 }
             }
-            for (leader, asked) in by_leader {
-                let request = list_offsets_request(&asked, isolation);
+            for (leader, targets) in by_leader {
+                let request = list_offsets_request(&targets, isolation);
                 if let Ok(Reply { response: Some(response), .. }) = network.call(leader, cause, &request).await {
-                    take_offsets(&response, &mut known)?;
+                    collect_offsets(&response, &mut known)?;
                 }
             }
             if partitions.iter().all(|partition| known.contains_key(partition)) {
@@ -105,18 +104,18 @@ pub(crate) async fn list_offsets(
             }
             failures += 1;
             network.request_refresh(cause);
-            network.host().sleep(network.config().retry().after(failures, network.random())).await;
+            network.host().sleep(network.config().retry().delay(failures, network.random())).await;
         }
     };
-    until(network.host(), deadline, asking).await.unwrap_or(Err(ClientError::TimedOut))
+    timeout_at(network.host(), deadline, retry_loop).await.unwrap_or(Err(ClientError::TimedOut))
 }
 
-fn take_offsets(response: &Response, known: &mut BTreeMap<Partition, i64>) -> Result<(), ClientError> {
-    for (partition, answer) in listed(response) {
-        let error = ErrorCode::from_code(answer.error_code);
+fn collect_offsets(response: &Response, known: &mut BTreeMap<Partition, i64>) -> Result<(), ClientError> {
+    for (partition, partition_response) in offsets_by_partition(response) {
+        let error = ErrorCode::from_code(partition_response.error_code);
         if error.is_none() {
-            known.insert(partition, answer.offset);
-        } else if remedy(error) == Remedy::Stop {
+            known.insert(partition, partition_response.offset);
+        } else if error_action(error) == ErrorAction::Stop {
             return Err(ClientError::Topic { topic: partition.topic, error });
         }
     }

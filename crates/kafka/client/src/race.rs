@@ -1,26 +1,25 @@
-//! Waiting for whichever of several futures is done first, always polled in the order given.
+//! Waits for the first of two futures. The polling order is fixed, which keeps runs deterministic.
 
 use std::future::{Future, poll_fn};
 use std::pin::pin;
 use std::task::Poll;
 
-/// Which of two futures was first.
+/// The output of the future that finished first.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum First<A, B> {
-    /// The left one (also if both were ready).
+pub(crate) enum Either<A, B> {
+    /// Also returned if both futures were ready.
     Left(A),
-    /// The right one.
     Right(B),
 }
 
-/// Runs both until one is done; the other is dropped.
-pub(crate) async fn race<A: Future, B: Future>(left: A, right: B) -> First<A::Output, B::Output> {
+/// Runs both futures until one finishes, and drops the other.
+pub(crate) async fn race<A: Future, B: Future>(left: A, right: B) -> Either<A::Output, B::Output> {
     let (mut left, mut right) = (pin!(left), pin!(right));
     poll_fn(|cx| {
         if let Poll::Ready(output) = left.as_mut().poll(cx) {
-            return Poll::Ready(First::Left(output));
+            return Poll::Ready(Either::Left(output));
         }
-        right.as_mut().poll(cx).map(First::Right)
+        right.as_mut().poll(cx).map(Either::Right)
     })
     .await
 }

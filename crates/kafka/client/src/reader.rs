@@ -1,4 +1,4 @@
-//! Reading a whole partition, for whoever wants to see what is in the end.
+//! Reads whole partitions, for checks of what they contain at the end of a run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -7,51 +7,53 @@ use host::{Address, Host, Later};
 use trace::{Name, Partition};
 
 use crate::config::{ConsumerConfig, OffsetReset};
-use crate::consumer::{Consumer, Delivered, PolledRecord};
+use crate::consumer::{BorrowedRecord, Consumer, PolledRecord};
 use crate::error::ClientError;
 
-/// Short waits: a log that ends with control records moves the position without a record to return.
-const POLL: Duration = Duration::from_millis(50);
+/// Short, because control records at the end of a log advance the position without making poll return.
+const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 
-/// Memory is reserved for at most so many records of a partition: a compacted one has fewer records than offsets.
-const MOST_EXPECTED: i64 = 1 << 16;
+/// Limits the capacity reserved per partition, since a compacted partition has fewer records than offsets.
+const MAX_RESERVED_RECORDS: i64 = 1 << 16;
 
-/// Reads a partition from its start to what is its end when this is called. Every record is recorded as polled by this host.
+/// Reads a partition from its start to its end offset at the time of the call. Every record is traced as polled by this
+/// host.
 ///
 /// # Errors
-/// If the end is not reached within `timeout`, or the partition cannot be read on.
+/// If the end is not reached within `timeout`, or fetching stops with an error.
 pub async fn read_all(
     host: &Host,
     bootstrap: Vec<Address>,
     partition: Partition,
     timeout: Duration,
 ) -> Result<Vec<PolledRecord>, ClientError> {
-    let (records, error) = read_far(host, bootstrap, partition, timeout).await;
+    let (records, error) = read_until_error(host, bootstrap, partition, timeout).await;
     error.map_or(Ok(records), Err)
 }
 
-/// Reads many partitions at once, each as [`read_far`] does. Those of which nothing new comes within `timeout` are left out.
-pub fn read_together<'a>(
+/// Reads many partitions to their ends with one consumer. Omits the partitions that stop with an error, or are
+/// unfinished after `timeout` without progress.
+pub fn read_partitions<'a>(
     host: &'a Host,
     bootstrap: Vec<Address>,
     partitions: &'a [Partition],
     timeout: Duration,
 ) -> Later<'a, BTreeMap<Partition, Vec<PolledRecord>>> {
-    read_together_as(host, bootstrap, partitions, timeout, PolledRecord::clone)
+    read_partitions_as(host, bootstrap, partitions, timeout, PolledRecord::clone)
 }
 
-/// The same, with what `of` returns of each record in its place.
-pub fn read_together_as<'a, T: 'a>(
+/// Like [`read_partitions`], but returns `convert` of each record.
+pub fn read_partitions_as<'a, T: 'a>(
     host: &'a Host,
     bootstrap: Vec<Address>,
     partitions: &'a [Partition],
     timeout: Duration,
-    of: fn(&PolledRecord) -> T,
+    convert: fn(&PolledRecord) -> T,
 ) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
-    read_with(host, bootstrap, partitions, timeout, move |it| of(&it.to_record()))
+    read_with(host, bootstrap, partitions, timeout, move |it| convert(&it.to_record()))
 }
 
-/// The same, with each record's [`PolledRecord::identity`] in its place.
+/// Like [`read_partitions`], but returns each record's [`PolledRecord::identity`].
 pub fn read_identities<'a>(
     host: &'a Host,
     bootstrap: Vec<Address>,
@@ -61,7 +63,7 @@ pub fn read_identities<'a>(
     read_with(host, bootstrap, partitions, timeout, |it| (it.receipt.offset, it.receipt.producer, it.receipt.sequence))
 }
 
-/// See [`PolledRecord::identity`].
+/// Offset, producer and sequence number, as in [`PolledRecord::identity`].
 type Identity = (i64, Name, u64);
 
 fn read_with<'a, T: 'a>(
@@ -69,7 +71,7 @@ fn read_with<'a, T: 'a>(
     bootstrap: Vec<Address>,
     partitions: &'a [Partition],
     timeout: Duration,
-    of: impl Fn(&Delivered<'_>) -> T + Copy + 'a,
+    convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy + 'a,
 ) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
     Box::pin(async move {
         let config = ConsumerConfig {
@@ -82,39 +84,43 @@ fn read_with<'a, T: 'a>(
         consumer.assign_partitions(partitions);
         let mut read: BTreeMap<Partition, Vec<T>> =
             partitions.iter().map(|partition| (*partition, Vec::new())).collect();
-        let mut open: BTreeSet<Partition> = partitions.iter().copied().collect();
+        let mut unfinished: BTreeSet<Partition> = partitions.iter().copied().collect();
         let mut deadline = host.now() + timeout;
         loop {
-            let before = open.len();
-            open.retain(|partition| consumer.position(*partition).is_none_or(|position| position < ends[partition]));
-            let stuck = consumer.errors();
-            if open.iter().all(|partition| stuck.iter().any(|(other, _)| other == partition)) || host.now() >= deadline
+            let before = unfinished.len();
+            unfinished
+                .retain(|partition| consumer.position(*partition).is_none_or(|position| position < ends[partition]));
+            let failed = consumer.errors();
+            if unfinished.iter().all(|partition| failed.iter().any(|(other, _)| other == partition))
+                || host.now() >= deadline
             {
                 break;
             }
-            let placed = |record: &Delivered<'_>| (record.receipt.partition, record.receipt.offset, of(record));
-            let records = consumer.poll_assigned(deadline.min(host.now() + POLL), placed).await;
-            if !records.is_empty() || open.len() < before {
+            let with_offset =
+                |record: &BorrowedRecord<'_>| (record.receipt.partition, record.receipt.offset, convert(record));
+            let records = consumer.poll_assigned(deadline.min(host.now() + POLL_TIMEOUT), with_offset).await;
+            if !records.is_empty() || unfinished.len() < before {
                 deadline = host.now() + timeout;
             }
-            // Records of one partition come one after the other.
+            // A poll returns each partition's records consecutively.
             let mut records = records.into_iter();
             while let Some(&(partition, first, _)) = records.as_slice().first() {
                 let count = records.as_slice().iter().take_while(|next| next.0 == partition).count();
-                let (own, end) = (read.entry(partition).or_default(), ends[&partition]);
-                if own.is_empty() {
-                    own.reserve(end.saturating_sub(first).clamp(0, MOST_EXPECTED) as usize);
+                let (partition_records, end) = (read.entry(partition).or_default(), ends[&partition]);
+                if partition_records.is_empty() {
+                    partition_records.reserve(end.saturating_sub(first).clamp(0, MAX_RESERVED_RECORDS) as usize);
                 }
-                own.extend(records.by_ref().take(count).filter(|(_, offset, _)| *offset < end).map(|(.., it)| it));
+                partition_records
+                    .extend(records.by_ref().take(count).filter(|(_, offset, _)| *offset < end).map(|(.., it)| it));
             }
         }
-        read.retain(|partition, _| !open.contains(partition));
+        read.retain(|partition, _| !unfinished.contains(partition));
         read
     })
 }
 
-/// The same, as far as the partition can be read: what came, and why there is no more if that is not all.
-pub fn read_far(
+/// Like [`read_all`], but on an error also returns the records read before it.
+pub fn read_until_error(
     host: &Host,
     bootstrap: Vec<Address>,
     partition: Partition,
@@ -138,7 +144,7 @@ pub fn read_far(
             if now >= deadline {
                 return (records, Some(ClientError::TimedOut));
             }
-            records.extend(consumer.poll(POLL.min(deadline - now)).await);
+            records.extend(consumer.poll(POLL_TIMEOUT.min(deadline - now)).await);
         }
         records.retain(|record| record.offset < end);
         (records, None)

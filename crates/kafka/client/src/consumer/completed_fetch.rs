@@ -1,4 +1,4 @@
-//! The records of one partition that one Fetch response brought, taken out one by one.
+//! Iterates over one partition's records in a Fetch response, skipping control batches and aborted transactions.
 
 use bytes::Bytes;
 use sorted::Set;
@@ -8,94 +8,95 @@ use wire::batch::{
     verify_crc,
 };
 
-/// A transaction that was aborted: its producer's records from `first_offset` to the abort marker do not count.
+/// An aborted transaction. Its producer's records from `first_offset` to the abort marker are skipped.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Aborted {
-    /// Where its first record is.
+pub(crate) struct AbortedTransaction {
     pub(crate) first_offset: i64,
-    /// Whose it is.
     pub(crate) producer_id: i64,
 }
 
-/// A record for the application, or the end of what was fetched.
+/// A record for the application, or the end of the fetched data.
 #[derive(Debug)]
-pub(crate) enum Step<T> {
-    /// What the caller made of a record.
+pub(crate) enum FetchStep<T> {
+    /// The visitor's result for a record.
     Record(T),
-    /// No more; the position is now this offset, after a batch of this epoch.
+    /// No records are left.
     End {
-        /// The next offset.
+        /// The next offset to fetch.
         offset: i64,
-        /// The leader epoch of the last batch; none if there was no batch.
+        /// The leader epoch of the last batch; `None` if there was no batch.
         epoch: Option<i32>,
     },
 }
 
-/// See the module.
+/// One partition's fetched data and the progress through it, like Java's `CompletedFetch`.
 #[derive(Debug)]
-pub(crate) struct Completed {
-    /// The response's `FrameDelivered`.
+pub(crate) struct CompletedFetch {
+    /// The response's `FrameDelivered` event.
     pub(crate) cause: EventId,
     batches: Batches,
     records: Option<(Records, i32)>,
-    /// Records below were asked for before: a batch may begin earlier than the offset fetched.
-    from: i64,
-    next: i64,
+    /// Records below this offset are skipped: the first batch may begin before it.
+    fetch_offset: i64,
+    next_offset: i64,
     epoch: Option<i32>,
     check_crcs: bool,
-    aborted: Vec<Aborted>,
-    aborting: Set<i64>,
+    aborted: Vec<AbortedTransaction>,
+    aborted_producer_ids: Set<i64>,
     /// The flaw `aborted-list-misfilter`.
     misfilters: bool,
 }
 
-impl Completed {
-    /// `aborted` is empty unless only committed records are wanted.
+impl CompletedFetch {
+    /// `aborted` is empty unless the isolation level is `read_committed`.
     pub(crate) fn new(
         cause: EventId,
         bytes: Bytes,
-        from: i64,
+        fetch_offset: i64,
         check_crcs: bool,
-        mut aborted: Vec<Aborted>,
-    ) -> Completed {
+        mut aborted: Vec<AbortedTransaction>,
+    ) -> CompletedFetch {
         aborted.sort_unstable_by(|left, right| right.cmp(left));
         let batches = batches(bytes);
-        Completed {
+        CompletedFetch {
             cause,
             batches,
             records: None,
-            from,
-            next: from,
+            fetch_offset,
+            next_offset: fetch_offset,
             epoch: None,
             check_crcs,
             aborted,
-            aborting: Set::new(),
+            aborted_producer_ids: Set::new(),
             misfilters: false,
         }
     }
 
-    /// With the flaw `aborted-list-misfilter`, if it is on.
-    pub(crate) fn misfiltering(self, misfilters: bool) -> Completed {
-        Completed { misfilters, ..self }
+    /// Sets the flaw `aborted-list-misfilter`.
+    pub(crate) fn with_misfilter_flaw(self, misfilters: bool) -> CompletedFetch {
+        CompletedFetch { misfilters, ..self }
     }
 
-    /// About how many records are left, if each takes 100 bytes.
-    pub(crate) fn expected(&self) -> usize {
+    /// Estimates how many records are left, assuming 100 bytes each.
+    pub(crate) fn estimated_records(&self) -> usize {
         self.batches.remainder().len() / 100
     }
 
-    /// Passes the next record to `take`, with the leader epoch of its batch.
+    /// Passes the next record and its batch's leader epoch to `visit`.
     ///
     /// # Errors
-    /// If a batch is malformed, or has another CRC than it says.
-    pub(crate) fn step<T>(&mut self, take: impl FnOnce(RecordView<'_>, i32) -> T) -> Result<Step<T>, BatchError> {
+    /// If a batch is malformed or fails its CRC check.
+    pub(crate) fn next_record<T>(
+        &mut self,
+        visit: impl FnOnce(RecordView<'_>, i32) -> T,
+    ) -> Result<FetchStep<T>, BatchError> {
         loop {
             if let Some((records, epoch)) = &mut self.records {
                 match records.next_view() {
                     Some(record) => {
                         let record = record?;
-                        if record.offset >= self.from {
-                            return Ok(Step::Record(take(record, *epoch)));
+                        if record.offset >= self.fetch_offset {
+                            return Ok(FetchStep::Record(visit(record, *epoch)));
                         }
                         continue;
                     }
@@ -103,41 +104,41 @@ impl Completed {
                 }
             }
             match self.batches.next() {
-                None => return Ok(Step::End { offset: self.next, epoch: self.epoch }),
-                Some(batch) => self.open(batch?)?,
+                None => return Ok(FetchStep::End { offset: self.next_offset, epoch: self.epoch }),
+                Some(batch) => self.open_batch(batch?)?,
             }
         }
     }
 
-    fn open(&mut self, batch: Batch) -> Result<(), BatchError> {
+    fn open_batch(&mut self, batch: Batch) -> Result<(), BatchError> {
         if self.check_crcs {
             verify_crc(&batch.bytes)?;
         }
         let header = batch.header;
-        self.next = self.next.max(header.next_offset());
+        self.next_offset = self.next_offset.max(header.next_offset());
         self.epoch = Some(header.partition_leader_epoch);
-        // First of all: what was fetched may begin behind the records of a transaction, with its marker.
+        // Do this before handling markers: the fetched data may begin with the marker, after the transaction's records.
         while let Some(aborted) = self.aborted.pop_if(|aborted| aborted.first_offset <= header.last_offset()) {
-            self.aborting.insert(aborted.producer_id);
+            self.aborted_producer_ids.insert(aborted.producer_id);
         }
         if header.is_control() {
-            return self.end_transaction(&batch);
+            return self.handle_control_batch(&batch);
         }
-        let is_aborted = header.is_transactional() && self.aborting.contains(&header.producer_id);
+        let is_aborted = header.is_transactional() && self.aborted_producer_ids.contains(&header.producer_id);
         if !is_aborted {
             self.records = Some((record_iterator(&batch.bytes)?, header.partition_leader_epoch));
         }
         Ok(())
     }
 
-    /// An abort marker ends the producer's aborted transaction; what it writes next counts again.
-    fn end_transaction(&mut self, batch: &Batch) -> Result<(), BatchError> {
+    /// An abort marker ends the producer's aborted transaction, so its later records are returned again.
+    fn handle_control_batch(&mut self, batch: &Batch) -> Result<(), BatchError> {
         let Some(record) = record_iterator(&batch.bytes)?.next() else { return Ok(()) };
         let marker = EndTransactionMarker::from_record(&record?)?;
         let producer_id = batch.header.producer_id;
         let aborts = marker.is_some_and(|marker| marker.kind == MarkerKind::Abort);
-        if aborts && !self.aborting.remove(&producer_id) && self.misfilters {
-            self.aborting.insert(producer_id);
+        if aborts && !self.aborted_producer_ids.remove(&producer_id) && self.misfilters {
+            self.aborted_producer_ids.insert(producer_id);
         }
         Ok(())
     }
@@ -163,22 +164,23 @@ mod tests {
         EndTransactionMarker { kind, coordinator_epoch: 0 }.to_batch(base, 4, producer, 0, 0).to_vec()
     }
 
-    /// Offsets and values read, and where reading goes on.
-    fn read(parts: &[Vec<u8>], from: i64, aborted: &[Aborted]) -> (Vec<(i64, String)>, i64) {
-        let mut completed = Completed::new(EventId::ROOT, Bytes::from(parts.concat()), from, true, aborted.to_vec());
+    /// Returns the offsets and values read, and the next offset to fetch.
+    fn read(parts: &[Vec<u8>], from: i64, aborted: &[AbortedTransaction]) -> (Vec<(i64, String)>, i64) {
+        let mut completed =
+            CompletedFetch::new(EventId::ROOT, Bytes::from(parts.concat()), from, true, aborted.to_vec());
         let mut records = Vec::new();
         loop {
-            match completed.step(|view, _| view.to_record()).unwrap() {
-                Step::Record(record) => {
+            match completed.next_record(|view, _| view.to_record()).unwrap() {
+                FetchStep::Record(record) => {
                     records.push((record.offset, String::from_utf8(record.value.unwrap().to_vec()).unwrap()));
                 }
-                Step::End { offset, .. } => return (records, offset),
+                FetchStep::End { offset, .. } => return (records, offset),
             }
         }
     }
 
     #[test]
-    fn records_below_the_offset_asked_for_are_left_out() {
+    fn records_below_the_fetch_offset_are_skipped() {
         let (records, next) = read(&[batch(10, &["a", "b", "c"], None)], 11, &[]);
         assert_eq!(records, [(11, "b".to_owned()), (12, "c".to_owned())]);
         assert_eq!(next, 13);
@@ -191,22 +193,22 @@ mod tests {
     }
 
     #[test]
-    fn an_aborted_transaction_is_left_out_up_to_its_marker() {
+    fn an_aborted_transaction_is_skipped_up_to_its_marker() {
         let parts = [
             batch(0, &["aborted"], Some(1)),
             batch(1, &["other"], Some(2)),
             marker(2, 1, MarkerKind::Abort),
             batch(3, &["committed"], Some(1)),
         ];
-        let (records, next) = read(&parts, 0, &[Aborted { first_offset: 0, producer_id: 1 }]);
+        let (records, next) = read(&parts, 0, &[AbortedTransaction { first_offset: 0, producer_id: 1 }]);
         let values: Vec<&str> = records.iter().map(|(_, value)| value.as_str()).collect();
         assert_eq!((values, next), (vec!["other", "committed"], 4));
     }
 
     #[test]
-    fn an_aborted_transaction_ends_at_its_marker_also_for_who_begins_to_read_there() {
+    fn a_fetch_that_starts_at_an_abort_marker_returns_the_producers_later_records() {
         let parts = [marker(7, 1, MarkerKind::Abort), batch(8, &["committed"], Some(1))];
-        let (records, next) = read(&parts, 7, &[Aborted { first_offset: 5, producer_id: 1 }]);
+        let (records, next) = read(&parts, 7, &[AbortedTransaction { first_offset: 5, producer_id: 1 }]);
         assert_eq!((records, next), (vec![(8, "committed".to_owned())], 9));
     }
 
@@ -219,10 +221,10 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_bit_is_found() {
+    fn a_flipped_bit_fails_the_crc_check() {
         let mut bytes = batch(0, &["a"], None);
         *bytes.last_mut().unwrap() ^= 1;
-        let mut completed = Completed::new(EventId::ROOT, Bytes::from(bytes), 0, true, Vec::new());
-        assert!(matches!(completed.step(|view, _| view.to_record()), Err(BatchError::Crc { .. })));
+        let mut completed = CompletedFetch::new(EventId::ROOT, Bytes::from(bytes), 0, true, Vec::new());
+        assert!(matches!(completed.next_record(|view, _| view.to_record()), Err(BatchError::Crc { .. })));
     }
 }

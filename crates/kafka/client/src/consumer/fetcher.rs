@@ -1,4 +1,4 @@
-//! The consumer's one task: finds positions, checks them, fetches ahead.
+//! The consumer's background task: looks up and validates positions, and prefetches records.
 
 use std::rc::Rc;
 
@@ -13,49 +13,50 @@ use wire::kafka::messages::{FetchRequest, FetchResponse, OffsetForLeaderEpochReq
 use wire::kafka::{BrokerId, ErrorCode, Request, Response, StrBytes};
 
 use super::Shared;
-use super::completed_fetch::{Aborted, Completed};
-use super::position::{PartitionState, Question, Remedy, Want, remedy};
-use super::session::{Asking, Coverage};
+use super::completed_fetch::{AbortedTransaction, CompletedFetch};
+use super::position::{ErrorAction, PartitionQuery, PartitionState, Target, error_action};
+use super::session::{Coverage, FetchRequestData};
 use crate::config::{Isolation, OffsetReset};
 use crate::error::ConsumerError;
 use crate::network::{Failure, Reply, topic_name};
-use crate::offsets::{OffsetSpec, list_offsets_request, listed};
+use crate::offsets::{OffsetSpec, list_offsets_request, offsets_by_partition};
 use crate::race::race;
 
-/// How many retries fail before the flaw `reset-on-transient-error` shows: librdkafka before 1.8.0 had two.
-const RETRIES_OF_THE_FLAW: u32 = 2;
+/// The connection failures tolerated before the flaw `reset-on-transient-error` triggers. librdkafka before 1.8.0
+/// retried twice.
+const RESET_FLAW_RETRIES: u32 = 2;
 
-/// What came of the questions in one request.
-pub(super) struct Notice {
+/// A finished request, with the queries that it carried.
+pub(super) struct Completion {
     broker: i32,
-    questions: Vec<Question>,
+    queries: Vec<PartitionQuery>,
     result: Result<Reply, Failure>,
 }
 
-/// The three kinds of request, by what is wanted.
+/// The kind of request that serves a [`Target`]. Queries are grouped by broker and kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Kind {
+enum RequestKind {
     Committed,
     Offset,
     EpochEnd,
     Records,
 }
 
-fn kind(want: Want) -> Kind {
-    match want {
-        Want::Committed => Kind::Committed,
-        Want::Offset(_) => Kind::Offset,
-        Want::EpochEnd(_) => Kind::EpochEnd,
-        Want::Records(_) => Kind::Records,
+fn kind(target: Target) -> RequestKind {
+    match target {
+        Target::Committed => RequestKind::Committed,
+        Target::Offset(_) => RequestKind::Offset,
+        Target::EpochEnd(_) => RequestKind::EpochEnd,
+        Target::Records(_) => RequestKind::Records,
     }
 }
 
 impl Shared {
     pub(super) async fn run_fetcher(self: Rc<Self>) {
         loop {
-            self.take_notices();
-            self.follow_metadata();
-            let wake_at = self.ask();
+            self.handle_completions();
+            self.apply_metadata();
+            let wake_at = self.send_requests();
             let notified = self.wake.notified();
             if wake_at == Time::NEVER {
                 notified.await;
@@ -65,13 +66,13 @@ impl Shared {
         }
     }
 
-    /// Takes over new partitions and leaders.
-    pub(super) fn follow_metadata(&self) {
+    /// Applies new partitions and leaders from the metadata.
+    pub(super) fn apply_metadata(&self) {
         let version = self.network.with_metadata(|metadata| metadata.version());
-        if self.seen_metadata.replace(version) != version {
+        if self.seen_metadata_version.replace(version) != version {
             if self.group.is_some() {
-                // A poll looks at the topics of the group.
-                self.arrival.notify_waiters();
+                // Wake a waiting poll, which checks the group's topics for changes.
+                self.poll_wakeup.notify_waiters();
             }
             let topics = self.topics.borrow();
             for topic in topics.iter() {
@@ -79,163 +80,171 @@ impl Shared {
                 (0..count).for_each(|index| self.add_partition(Partition { topic: *topic, index }));
             }
         }
-        let changes = (version, self.assignments.get());
-        if self.followed.replace(changes) == changes {
+        let changes = (version, self.assignment_count.get());
+        if self.applied_versions.replace(changes) == changes {
             return;
         }
         for state in self.partitions.borrow_mut().values_mut() {
             let topic = state.partition.topic;
-            state.learn_topic(self.network.with_metadata(|metadata| metadata.topic_id(topic)));
-            state.learn(self.network.leadership(state.partition));
+            state.update_topic_id(self.network.with_metadata(|metadata| metadata.topic_id(topic)));
+            state.update_leader(self.network.current_leader(state.partition));
         }
     }
 
-    /// Asks the leaders what can be asked now; returns when to look again.
-    fn ask(self: &Rc<Self>) -> Time {
+    /// Sends all requests that are due. Returns the next wakeup time.
+    fn send_requests(self: &Rc<Self>) -> Time {
         let now = self.host.now();
         let mut wake_at = Time::NEVER;
         let mut leaderless = false;
-        let mut requests: Map<(i32, Kind), Vec<Question>> = Map::new();
+        let mut requests: Map<(i32, RequestKind), Vec<PartitionQuery>> = Map::new();
         for state in self.partitions.borrow_mut().values_mut() {
-            self.report_error(self.last_notice.get(), state);
-            if state.outruns_metadata() && state.not_before() <= now {
+            self.emit_fetch_stopped(self.last_cause.get(), state);
+            if state.is_ahead_of_metadata() && state.not_before() <= now {
                 let (backoff, random) = (self.network.config().retry(), self.network.random());
-                state.retry(now, |failures| backoff.after(failures, random));
-                self.network.distrust_last();
-                self.network.request_refresh(self.last_notice.get());
+                state.back_off(now, |failures| backoff.delay(failures, random));
+                self.network.avoid_last_node();
+                self.network.request_refresh(self.last_cause.get());
             }
             leaderless |= state.leader().is_none();
             if state.not_before() > now {
                 wake_at = wake_at.min(state.not_before());
             }
-            if let Some(question) = state.question(now)
+            if let Some(query) = state.next_query(now)
                 && let Some(leader) = state.leader()
             {
-                let kind = kind(question.want);
+                let kind = kind(query.target);
                 let is_known = |id: &i32| self.network.with_metadata(|metadata| metadata.address(*id)).is_some();
-                let nearest = state.nearest(now).filter(|id| kind == Kind::Records && is_known(id));
-                requests.entry((nearest.unwrap_or(leader), kind)).or_default().push(question);
+                let read_replica = state.read_replica(now).filter(|id| kind == RequestKind::Records && is_known(id));
+                requests.entry((read_replica.unwrap_or(leader), kind)).or_default().push(query);
             }
         }
-        for ((broker, kind), questions) in requests {
-            if !self.network.ready(broker, self.last_notice.get()) {
-                if self.config.flaws.reset_on_transient_error && self.network.failures(broker) > RETRIES_OF_THE_FLAW {
-                    self.reset_without_reason(&questions);
+        for ((broker, kind), queries) in requests {
+            if !self.network.ready(broker, self.last_cause.get()) {
+                if self.config.flaws.reset_on_transient_error && self.network.failures(broker) > RESET_FLAW_RETRIES {
+                    self.reset_after_transient_error(&queries);
                 }
                 let retry_at = self.network.retry_at(broker).unwrap_or(Time::NEVER);
                 if retry_at != Time::NEVER {
-                    wake_at = wake_at.min(self.leave_follower(broker, &questions));
+                    wake_at = wake_at.min(self.abandon_read_replica(broker, &queries));
                 }
                 wake_at = wake_at.min(retry_at);
-            } else if kind != Kind::Records || self.fetching.borrow_mut().insert(broker) {
-                self.send(broker, kind, questions);
+            } else if kind != RequestKind::Records || self.fetches_in_flight.borrow_mut().insert(broker) {
+                self.send(broker, kind, queries);
             }
         }
         let is_unknown =
             |topic: &Name| self.network.with_metadata(|metadata| metadata.partition_count(*topic)).is_none();
         if leaderless || self.topics.borrow().iter().any(is_unknown) {
-            self.network.request_refresh_once(self.last_notice.get());
+            self.network.request_refresh_once(self.last_cause.get());
         }
         wake_at
     }
 
     /// The flaw `reset-on-transient-error`.
-    fn reset_without_reason(&self, questions: &[Question]) {
+    fn reset_after_transient_error(&self, queries: &[PartitionQuery]) {
         let mut partitions = self.partitions.borrow_mut();
-        for question in questions.iter().filter(|question| kind(question.want) == Kind::Records) {
-            partitions.get_mut(&question.partition).expect("only assigned partitions ask").reset_without_reason();
+        for query in queries.iter().filter(|query| kind(query.target) == RequestKind::Records) {
+            partitions
+                .get_mut(&query.partition)
+                .expect("only assigned partitions have queries")
+                .reset_after_transient_error();
         }
     }
 
-    /// A follower that cannot be reached is left; when to ask the leader.
-    fn leave_follower(&self, broker: i32, questions: &[Question]) -> Time {
+    /// Stops fetching from an unreachable follower. Returns when to retry at the leader.
+    fn abandon_read_replica(&self, broker: i32, queries: &[PartitionQuery]) -> Time {
         let mut partitions = self.partitions.borrow_mut();
-        let mut ask_at = Time::NEVER;
-        for question in questions {
-            let state = partitions.get_mut(&question.partition).expect("only assigned partitions ask");
+        let mut retry_at = Time::NEVER;
+        for query in queries {
+            let state = partitions.get_mut(&query.partition).expect("only assigned partitions have queries");
             if state.leader() != Some(broker) {
-                self.back_to_leader(state);
-                ask_at = ask_at.min(state.not_before());
+                self.fall_back_to_leader(state);
+                retry_at = retry_at.min(state.not_before());
             }
         }
-        ask_at
+        retry_at
     }
 
-    /// The leader is asked again, but not at once: it may send us back to the same follower.
-    fn back_to_leader(&self, state: &mut PartitionState) {
+    /// Fetches from the leader again after a backoff, since it may redirect to the same follower.
+    fn fall_back_to_leader(&self, state: &mut PartitionState) {
         let (backoff, random) = (self.network.config().retry(), self.network.random());
-        state.read_from(None);
-        state.retry(self.host.now(), |failures| backoff.after(failures, random));
+        state.set_read_replica(None);
+        state.back_off(self.host.now(), |failures| backoff.delay(failures, random));
     }
 
-    fn send(self: &Rc<Self>, broker: i32, kind: Kind, questions: Vec<Question>) {
+    fn send(self: &Rc<Self>, broker: i32, kind: RequestKind, queries: Vec<PartitionQuery>) {
         let request = match kind {
-            Kind::Offset => self.offset_request(&questions),
-            Kind::EpochEnd => epoch_end_request(&questions),
-            Kind::Records => self.fetch_request(self.sessions.borrow_mut().entry(broker).or_default().next(&questions)),
-            Kind::Committed => unreachable!("the coordinator is asked elsewhere"),
+            RequestKind::Offset => self.offset_request(&queries),
+            RequestKind::EpochEnd => epoch_end_request(&queries),
+            RequestKind::Records => {
+                self.fetch_request(self.sessions.borrow_mut().entry(broker).or_default().next_request(&queries))
+            }
+            RequestKind::Committed => unreachable!("committed offsets are fetched by the group task"),
         };
-        self.for_each_asked(&questions, |state, _| state.asked());
+        self.for_each_assigned(&queries, |state, _| state.on_query_sent());
         let shared = self.clone();
-        let done = Box::new(move |result| {
-            shared.notices.borrow_mut().push_back(Notice { broker, questions, result });
+        let callback = Box::new(move |result| {
+            shared.completions.borrow_mut().push_back(Completion { broker, queries, result });
             shared.wake.notify_one();
         });
-        self.network.send(broker, self.last_notice.get(), &request, true, done);
+        self.network.send(broker, self.last_cause.get(), &request, true, callback);
     }
 
-    /// Passes each question to `visit` whose partition is still assigned. Both are sorted, so this takes one walk.
-    fn for_each_asked(&self, questions: &[Question], mut visit: impl FnMut(&mut PartitionState, Question)) {
+    /// Calls `visit` for each query whose partition is still assigned. Both lists are sorted, so one pass suffices.
+    fn for_each_assigned(
+        &self,
+        queries: &[PartitionQuery],
+        mut visit: impl FnMut(&mut PartitionState, PartitionQuery),
+    ) {
         let mut partitions = self.partitions.borrow_mut();
         let mut states = partitions.iter_mut().peekable();
-        for question in questions {
-            while states.next_if(|(partition, _)| **partition < question.partition).is_some() {}
-            if let Some((_, state)) = states.next_if(|(partition, _)| **partition == question.partition) {
-                visit(state, *question);
+        for query in queries {
+            while states.next_if(|(partition, _)| **partition < query.partition).is_some() {}
+            if let Some((_, state)) = states.next_if(|(partition, _)| **partition == query.partition) {
+                visit(state, *query);
             }
         }
     }
 
-    fn offset_request(&self, questions: &[Question]) -> Request {
+    fn offset_request(&self, queries: &[PartitionQuery]) -> Request {
         let spec = match self.config.auto_offset_reset {
             OffsetReset::Earliest => OffsetSpec::Earliest,
             OffsetReset::Latest | OffsetReset::None => OffsetSpec::Latest,
         };
-        let asked: Vec<_> =
-            questions.iter().map(|question| (question.partition, question.leader_epoch, spec)).collect();
-        list_offsets_request(&asked, self.config.isolation)
+        let targets: Vec<_> = queries.iter().map(|query| (query.partition, query.leader_epoch, spec)).collect();
+        list_offsets_request(&targets, self.config.isolation)
     }
 
-    fn fetch_request(&self, asking: Asking) -> Request {
+    fn fetch_request(&self, data: FetchRequestData) -> Request {
         let mut topics: Vec<FetchTopic> = Vec::new();
-        for question in asking.named {
-            let Want::Records(offset) = question.want else { unreachable!("grouped by kind") };
+        for query in data.to_send {
+            let Target::Records(offset) = query.target else { unreachable!("queries are grouped by request kind") };
             let entry = FetchPartition::default()
-                .with_partition(question.partition.index)
-                .with_current_leader_epoch(question.leader_epoch)
+                .with_partition(query.partition.index)
+                .with_current_leader_epoch(query.leader_epoch)
                 .with_fetch_offset(offset)
                 .with_log_start_offset(-1)
                 .with_partition_max_bytes(self.config.max_partition_fetch_bytes);
-            let name = question.partition.topic;
+            let name = query.partition.topic;
             match topics.last_mut().filter(|topic| topic.topic.as_str() == name.as_str()) {
                 Some(topic) => topic.partitions.push(entry),
                 None => topics.push(FetchTopic::default().with_topic(topic_name(name)).with_partitions(vec![entry])),
             }
         }
-        let forgotten = asking.forgotten.chunk_by(|one, next| one.topic == next.topic).map(|partitions| {
+        let forgotten = data.to_forget.chunk_by(|one, next| one.topic == next.topic).map(|partitions| {
             let topic = ForgottenTopic::default().with_topic(topic_name(partitions[0].topic));
             topic.with_partitions(partitions.iter().map(|partition| partition.index).collect())
         });
         let max_wait = i32::try_from(self.config.fetch_max_wait.as_millis()).unwrap_or(i32::MAX);
-        let little = self.host.buggify("client/fetches-little", self.last_notice.get());
+        let is_minimal = self.host.buggify("client/fetches-little", self.last_cause.get());
         FetchRequest::default()
             .with_replica_id(BrokerId(-1))
             .with_max_wait_ms(max_wait)
             .with_min_bytes(self.config.fetch_min_bytes)
-            .with_max_bytes(if little { 1 } else { self.config.fetch_max_bytes })
+            .with_max_bytes(if is_minimal { 1 } else { self.config.fetch_max_bytes })
             .with_isolation_level(self.config.isolation.code())
-            .with_session_id(asking.id)
-            .with_session_epoch(asking.epoch)
+            .with_session_id(data.id)
+            .with_session_epoch(data.epoch)
             .with_forgotten_topics_data(forgotten.collect())
             .with_rack_id(
                 self.config.rack.map_or_else(StrBytes::default, |rack| StrBytes::from_static_str(rack.as_str())),
@@ -244,153 +253,169 @@ impl Shared {
             .into()
     }
 
-    fn take_notices(&self) {
+    fn handle_completions(&self) {
         loop {
-            let notice = self.notices.borrow_mut().pop_front();
-            let Some(Notice { broker, questions, result }) = notice else { return };
-            if questions.first().is_some_and(|question| kind(question.want) == Kind::Records) {
-                self.fetching.borrow_mut().remove(&broker);
+            let completion = self.completions.borrow_mut().pop_front();
+            let Some(Completion { broker, queries, result }) = completion else { return };
+            if queries.first().is_some_and(|query| kind(query.target) == RequestKind::Records) {
+                self.fetches_in_flight.borrow_mut().remove(&broker);
                 if result.is_err() {
-                    self.sessions.borrow_mut().entry(broker).or_default().lost();
+                    self.sessions.borrow_mut().entry(broker).or_default().handle_error();
                 }
             }
-            self.last_notice.set(match &result {
+            self.last_cause.set(match &result {
                 Ok(Reply { cause, .. }) | Err(Failure { cause, .. }) => *cause,
             });
             match result {
                 Ok(Reply { response: Some(Response::Fetch(response)), cause }) => {
-                    self.fetched(broker, questions, response, cause)
+                    self.handle_fetch_response(broker, queries, response, cause)
                 }
                 Ok(Reply { response: Some(Response::OffsetForLeaderEpoch(response)), cause }) => {
-                    self.epoch_ends(questions, &response, cause);
+                    self.handle_epoch_end_response(queries, &response, cause);
                 }
-                Ok(Reply { response: Some(response), cause }) => self.offsets_found(questions, &response, cause),
+                Ok(Reply { response: Some(response), cause }) => {
+                    self.handle_list_offsets_response(queries, &response, cause)
+                }
                 Ok(Reply { cause, .. }) | Err(Failure { cause, .. }) => {
-                    questions
+                    queries
                         .into_iter()
-                        .for_each(|question| self.failed(question, ErrorCode::NetworkException, cause));
+                        .for_each(|query| self.handle_query_error(query, ErrorCode::NetworkException, cause));
                 }
             }
         }
     }
 
-    /// The question got no answer, or one that passes or ends it.
-    pub(super) fn failed(&self, question: Question, error: ErrorCode, cause: EventId) {
+    /// Handles a failed query: backs off, or stops the partition if the error is not retriable.
+    pub(super) fn handle_query_error(&self, query: PartitionQuery, error: ErrorCode, cause: EventId) {
         let mut partitions = self.partitions.borrow_mut();
-        let Some(state) = partitions.get_mut(&question.partition) else { return };
-        if !state.answered(question) {
+        let Some(state) = partitions.get_mut(&query.partition) else { return };
+        if !state.finish_query(query) {
             return;
         }
-        let asked_follower = matches!(question.want, Want::Records(_)) && state.nearest(self.host.now()).is_some();
-        match remedy(error) {
-            _ if asked_follower => {
-                self.back_to_leader(state);
+        let sent_to_follower =
+            matches!(query.target, Target::Records(_)) && state.read_replica(self.host.now()).is_some();
+        match error_action(error) {
+            _ if sent_to_follower => {
+                self.fall_back_to_leader(state);
                 self.network.request_refresh(cause);
             }
-            Remedy::Stop => state.stop(ConsumerError::Broker(error)),
-            remedy => {
+            ErrorAction::Stop => state.stop(ConsumerError::Broker(error)),
+            error_action => {
                 let (backoff, random) = (self.network.config().retry(), self.network.random());
-                state.retry(self.host.now(), |failures| backoff.after(failures, random));
-                if remedy == Remedy::Refresh {
+                state.back_off(self.host.now(), |failures| backoff.delay(failures, random));
+                if error_action == ErrorAction::Refresh {
                     self.network.request_refresh(cause);
                 }
             }
         }
     }
 
-    fn offsets_found(&self, questions: Vec<Question>, response: &Response, cause: EventId) {
-        let answers = listed(response);
-        for question in questions {
-            let Some(answer) = answers.get(&question.partition) else {
-                self.failed(question, ErrorCode::UnknownServerError, cause);
+    fn handle_list_offsets_response(&self, queries: Vec<PartitionQuery>, response: &Response, cause: EventId) {
+        let partition_responses = offsets_by_partition(response);
+        for query in queries {
+            let Some(partition_response) = partition_responses.get(&query.partition) else {
+                self.handle_query_error(query, ErrorCode::UnknownServerError, cause);
                 continue;
             };
-            let error = ErrorCode::from_code(answer.error_code);
+            let error = ErrorCode::from_code(partition_response.error_code);
             if !error.is_none() {
-                self.failed(question, error, cause);
+                self.handle_query_error(query, error, cause);
                 continue;
             }
             let mut partitions = self.partitions.borrow_mut();
-            let Some(state) = partitions.get_mut(&question.partition) else { continue };
-            if state.answered(question)
-                && let Some(moved) = state.found(answer.offset, answer.leader_epoch)
+            let Some(state) = partitions.get_mut(&query.partition) else { continue };
+            if state.finish_query(query)
+                && let Some(change) = state.on_listed_offset(partition_response.offset, partition_response.leader_epoch)
             {
-                self.report_move(cause, question.partition, moved);
+                self.emit_position_reset(cause, query.partition, change);
             }
         }
     }
 
-    fn epoch_ends(&self, questions: Vec<Question>, response: &OffsetForLeaderEpochResponse, cause: EventId) {
-        for question in questions {
-            let Some(answer) = epoch_end(response, question.partition) else {
-                self.failed(question, ErrorCode::UnknownServerError, cause);
+    fn handle_epoch_end_response(
+        &self,
+        queries: Vec<PartitionQuery>,
+        response: &OffsetForLeaderEpochResponse,
+        cause: EventId,
+    ) {
+        for query in queries {
+            let Some(partition_response) = epoch_end(response, query.partition) else {
+                self.handle_query_error(query, ErrorCode::UnknownServerError, cause);
                 continue;
             };
-            let error = ErrorCode::from_code(answer.error_code);
+            let error = ErrorCode::from_code(partition_response.error_code);
             if !error.is_none() {
-                self.failed(question, error, cause);
+                self.handle_query_error(query, error, cause);
                 continue;
             }
             let mut partitions = self.partitions.borrow_mut();
-            let Some(state) = partitions.get_mut(&question.partition) else { continue };
-            if state.answered(question)
-                && let Some(moved) = state.validated(answer.leader_epoch, answer.end_offset)
+            let Some(state) = partitions.get_mut(&query.partition) else { continue };
+            if state.finish_query(query)
+                && let Some(change) = state.on_epoch_end(partition_response.leader_epoch, partition_response.end_offset)
             {
-                self.report_move(cause, question.partition, moved);
+                self.emit_position_reset(cause, query.partition, change);
             }
         }
     }
 
-    fn fetched(&self, broker: i32, mut questions: Vec<Question>, mut response: FetchResponse, cause: EventId) {
+    fn handle_fetch_response(
+        &self,
+        broker: i32,
+        mut queries: Vec<PartitionQuery>,
+        mut response: FetchResponse,
+        cause: EventId,
+    ) {
         let error = ErrorCode::from_code(response.error_code);
-        let coverage = self.sessions.borrow_mut().entry(broker).or_default().answered(error, response.session_id);
-        if coverage != Coverage::All {
-            // A partition without news is simply asked for again.
-            self.for_each_asked(&questions, |state, question| _ = state.answered(question));
-            questions = with_news(&questions, &response);
+        let coverage =
+            self.sessions.borrow_mut().entry(broker).or_default().handle_response(error, response.session_id);
+        if coverage != Coverage::Full {
+            // Partitions that the response omits are simply fetched again.
+            self.for_each_assigned(&queries, |state, query| _ = state.finish_query(query));
+            queries = queries_in_response(&queries, &response);
         }
-        for question in questions {
-            match take_data(&mut response, question.partition) {
-                _ if !error.is_none() => self.failed(question, error, cause),
-                None => self.failed(question, ErrorCode::UnknownServerError, cause),
-                Some(data) => self.fetched_partition(broker, question, data, cause),
+        for query in queries {
+            match take_data(&mut response, query.partition) {
+                _ if !error.is_none() => self.handle_query_error(query, error, cause),
+                None => self.handle_query_error(query, ErrorCode::UnknownServerError, cause),
+                Some(data) => self.handle_partition_data(broker, query, data, cause),
             }
         }
-        self.arrival.notify_waiters();
+        self.poll_wakeup.notify_waiters();
     }
 
-    fn fetched_partition(&self, broker: i32, question: Question, data: PartitionData, cause: EventId) {
+    fn handle_partition_data(&self, broker: i32, query: PartitionQuery, data: PartitionData, cause: EventId) {
         let error = ErrorCode::from_code(data.error_code);
         let leader = &data.current_leader;
         if leader.leader_id.0 >= 0 {
             let (id, epoch) = (leader.leader_id.0, leader.leader_epoch);
-            self.network.with_metadata(|metadata| metadata.learn_leader(question.partition, id, epoch));
+            self.network.with_metadata(|metadata| metadata.update_leader(query.partition, id, epoch));
         }
         if !error.is_none() && error != ErrorCode::OffsetOutOfRange {
-            return self.failed(question, error, cause);
+            return self.handle_query_error(query, error, cause);
         }
-        let Want::Records(offset) = question.want else { unreachable!("grouped by kind") };
+        let Target::Records(offset) = query.target else { unreachable!("queries are grouped by request kind") };
         let mut partitions = self.partitions.borrow_mut();
-        let Some(state) = partitions.get_mut(&question.partition) else { return };
-        if !state.answered(question) {
+        let Some(state) = partitions.get_mut(&query.partition) else { return };
+        if !state.finish_query(query) {
             return;
         }
         if error == ErrorCode::OffsetOutOfRange {
-            // A follower may lag: only the leader knows.
-            let is_followers = state.leader() != Some(broker);
-            return if is_followers { self.back_to_leader(state) } else { state.out_of_range(offset) };
+            // A follower may lag, so only the leader's error resets the position.
+            let is_from_follower = state.leader() != Some(broker);
+            return if is_from_follower { self.fall_back_to_leader(state) } else { state.on_out_of_range(offset) };
         }
-        let nearest = data.preferred_read_replica.0;
-        if nearest >= 0 {
-            if self.network.with_metadata(|metadata| metadata.address(nearest)).is_none() {
-                // It has come back since: the leader would name it again and again until our metadata are fresh.
+        let read_replica = data.preferred_read_replica.0;
+        if read_replica >= 0 {
+            if self.network.with_metadata(|metadata| metadata.address(read_replica)).is_none() {
+                // The replica came back after the last refresh. Until the next one, the leader would keep redirecting
+                // to it.
                 self.network.request_refresh(cause);
-                return self.back_to_leader(state);
+                return self.fall_back_to_leader(state);
             }
             let until = self.host.now() + self.network.config().metadata_max_age;
-            return state.read_from(Some((nearest, until)));
+            return state.set_read_replica(Some((read_replica, until)));
         }
-        state.end = Some(match self.config.isolation {
+        state.end_offset = Some(match self.config.isolation {
             Isolation::ReadUncommitted => data.high_watermark,
             Isolation::ReadCommitted => data.last_stable_offset,
         });
@@ -403,25 +428,25 @@ impl Shared {
             Isolation::ReadCommitted => data.aborted_transactions.iter().flatten().map(aborted).collect(),
         };
         let misfilters = self.config.flaws.aborted_list_misfilter && self.config.isolation == Isolation::ReadCommitted;
-        let completed = Completed::new(cause, bytes, offset, self.config.check_crcs, aborted);
-        state.complete(completed.misfiltering(misfilters));
-        self.arrived.borrow_mut().push_back(question.partition);
+        let completed = CompletedFetch::new(cause, bytes, offset, self.config.check_crcs, aborted);
+        state.set_completed_fetch(completed.with_misfilter_flaw(misfilters));
+        self.ready_partitions.borrow_mut().push_back(query.partition);
     }
 }
 
-fn aborted(transaction: &wire::kafka::messages::fetch_response::AbortedTransaction) -> Aborted {
-    Aborted { first_offset: transaction.first_offset, producer_id: transaction.producer_id.0 }
+fn aborted(transaction: &wire::kafka::messages::fetch_response::AbortedTransaction) -> AbortedTransaction {
+    AbortedTransaction { first_offset: transaction.first_offset, producer_id: transaction.producer_id.0 }
 }
 
-fn epoch_end_request(questions: &[Question]) -> Request {
+fn epoch_end_request(queries: &[PartitionQuery]) -> Request {
     let mut topics: Vec<OffsetForLeaderTopic> = Vec::new();
-    for question in questions {
-        let Want::EpochEnd(epoch) = question.want else { unreachable!("grouped by kind") };
+    for query in queries {
+        let Target::EpochEnd(epoch) = query.target else { unreachable!("queries are grouped by request kind") };
         let entry = OffsetForLeaderPartition::default()
-            .with_partition(question.partition.index)
-            .with_current_leader_epoch(question.leader_epoch)
+            .with_partition(query.partition.index)
+            .with_current_leader_epoch(query.leader_epoch)
             .with_leader_epoch(epoch);
-        let name = question.partition.topic;
+        let name = query.partition.topic;
         match topics.iter_mut().find(|topic| topic.topic.as_str() == name.as_str()) {
             Some(topic) => topic.partitions.push(entry),
             None => {
@@ -434,23 +459,23 @@ fn epoch_end_request(questions: &[Question]) -> Request {
 
 fn epoch_end(response: &OffsetForLeaderEpochResponse, partition: Partition) -> Option<&EpochEndOffset> {
     let topic = response.topics.iter().find(|topic| topic.topic.as_str() == partition.topic.as_str())?;
-    topic.partitions.iter().find(|answer| answer.partition == partition.index)
+    topic.partitions.iter().find(|partition_response| partition_response.partition == partition.index)
 }
 
-/// The questions that the response has an answer to.
-fn with_news(questions: &[Question], response: &FetchResponse) -> Vec<Question> {
-    let answered = response
+/// Returns the queries whose partitions appear in the response.
+fn queries_in_response(queries: &[PartitionQuery], response: &FetchResponse) -> Vec<PartitionQuery> {
+    let returned = response
         .responses
         .iter()
         .flat_map(|topic| topic.partitions.iter().map(|data| (topic.topic.as_str(), data.partition_index)));
-    let key = |question: &Question| (question.partition.topic.as_str(), question.partition.index);
-    let places: Set<usize> =
-        answered.filter_map(|wanted| questions.binary_search_by(|it| key(it).cmp(&wanted)).ok()).collect();
-    places.into_iter().map(|place| questions[place]).collect()
+    let key = |query: &PartitionQuery| (query.partition.topic.as_str(), query.partition.index);
+    let indexes: Set<usize> =
+        returned.filter_map(|key_to_find| queries.binary_search_by(|it| key(it).cmp(&key_to_find)).ok()).collect();
+    indexes.into_iter().map(|index| queries[index]).collect()
 }
 
 fn take_data(response: &mut FetchResponse, partition: Partition) -> Option<PartitionData> {
     let topic = response.responses.iter_mut().find(|topic| topic.topic.as_str() == partition.topic.as_str())?;
-    let place = topic.partitions.iter().position(|data| data.partition_index == partition.index)?;
-    Some(topic.partitions.swap_remove(place))
+    let index = topic.partitions.iter().position(|data| data.partition_index == partition.index)?;
+    Some(topic.partitions.swap_remove(index))
 }

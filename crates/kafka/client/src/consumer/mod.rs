@@ -1,4 +1,4 @@
-//! The consumer: reads the partitions assigned to it, by hand or by its group.
+//! The consumer: reads partitions that are assigned manually or by its group.
 
 mod completed_fetch;
 mod fetcher;
@@ -18,43 +18,43 @@ use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, Partition};
 use wire::batch::RecordView;
 
-use self::completed_fetch::Step;
-use self::fetcher::Notice;
+use self::completed_fetch::FetchStep;
+use self::fetcher::Completion;
 pub use self::group::{CommitOffset, Polled};
 use self::group::{Group, Pattern};
-use self::position::{Moved, PartitionState};
-pub(crate) use self::position::{Remedy, remedy};
-pub(crate) use self::record::Delivered;
+pub(crate) use self::position::{ErrorAction, error_action};
+use self::position::{PartitionState, PositionChange};
+pub(crate) use self::record::BorrowedRecord;
 pub use self::record::{PolledRecord, Receipt};
-use self::session::Session;
+use self::session::FetchSessionHandler;
 use crate::config::ConsumerConfig;
 use crate::error::{ClientError, CommitError, ConsumerError, GroupError};
 use crate::hash::key_hash;
-use crate::network::{Network, until};
+use crate::network::{Network, timeout_at};
 use crate::offsets::{OffsetSpec, list_offsets};
 use crate::origin::{ORIGIN_HEADER, OriginReader};
 
-/// Who a consumer is in its group.
+/// A consumer's identity in its group, like Java's `ConsumerGroupMetadata`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct GroupMetadata {
     /// `group.id`.
     pub group: Name,
-    /// The generation, or -1.
+    /// The generation of the last assignment, or -1.
     pub generation: i32,
-    /// The member id.
+    /// The member id at the last assignment.
     pub member: Option<Name>,
     /// `group.instance.id`.
     pub instance: Option<Name>,
 }
 
-/// A Kafka consumer, of partitions assigned by hand ([`Consumer::assign`]) or by its group ([`Consumer::subscribe`]). It fetches ahead by
-/// itself; [`Consumer::poll`] takes what has come.
+/// A Kafka consumer. Partitions are assigned manually ([`Consumer::assign`]) or by its group ([`Consumer::subscribe`]).
+/// A background task prefetches records, and [`Consumer::poll`] returns them.
 ///
-/// Dropping it ends it, without a word to its group; [`Consumer::close`] leaves first.
+/// Dropping the consumer stops it without leaving the group; [`Consumer::close`] leaves first.
 pub struct Consumer {
     shared: Rc<Shared>,
     fetcher: Task,
-    member: Option<Task>,
+    group_task: Option<Task>,
 }
 
 struct Shared {
@@ -62,35 +62,35 @@ struct Shared {
     config: ConsumerConfig,
     network: Network,
     partitions: RefCell<Map<Partition, PartitionState>>,
-    /// Topics of which all partitions are read.
+    /// Manually assigned topics, of which all partitions are read.
     topics: RefCell<Set<Name>>,
-    /// Partitions with fetched records, in the order in which they came.
-    arrived: RefCell<VecDeque<Partition>>,
-    /// Brokers that have a Fetch request of ours.
-    fetching: RefCell<Set<i32>>,
+    /// Partitions with fetched records, in order of arrival.
+    ready_partitions: RefCell<VecDeque<Partition>>,
+    /// Brokers with a Fetch request in flight.
+    fetches_in_flight: RefCell<Set<i32>>,
     /// Fetch sessions, by broker.
-    sessions: RefCell<Map<i32, Session>>,
-    notices: RefCell<VecDeque<Notice>>,
-    seen_metadata: Cell<u64>,
-    /// The version of the metadata and the count of assignments that the partitions have taken over.
-    followed: Cell<(u64, u32)>,
-    /// Partitions ever assigned.
-    assignments: Cell<u32>,
-    /// The last answer that was looked at: the cause of what is asked next.
-    last_notice: Cell<EventId>,
+    sessions: RefCell<Map<i32, FetchSessionHandler>>,
+    completions: RefCell<VecDeque<Completion>>,
+    seen_metadata_version: Cell<u64>,
+    /// The metadata version and `assignment_count` when the partitions' leaders were last updated.
+    applied_versions: Cell<(u64, u32)>,
+    /// The number of partitions ever assigned.
+    assignment_count: Cell<u32>,
+    /// The event of the last response or failure handled; the cause of the next request.
+    last_cause: Cell<EventId>,
     origins: RefCell<OriginReader>,
     /// See [`Consumer::without_values`].
     returns_values: Cell<bool>,
-    /// With `group.id`.
+    /// Present if `group.id` is set.
     group: Option<Group>,
     /// Wakes the fetcher.
     wake: Rc<Notify>,
-    /// Tells that records have arrived.
-    arrival: Notify,
+    /// Wakes a waiting poll when records, metadata or coordinator responses arrive.
+    poll_wakeup: Notify,
 }
 
 impl Consumer {
-    /// Starts a consumer without partitions.
+    /// Starts a consumer with no partitions assigned.
     pub fn new(host: Host, bootstrap: Vec<Address>, config: ConsumerConfig) -> Consumer {
         let wake = Rc::new(Notify::new());
         let network = Network::new(host.clone(), config.client.clone(), bootstrap, wake.clone());
@@ -103,63 +103,64 @@ impl Consumer {
             network,
             partitions: RefCell::default(),
             topics: RefCell::default(),
-            arrived: RefCell::default(),
-            fetching: RefCell::default(),
+            ready_partitions: RefCell::default(),
+            fetches_in_flight: RefCell::default(),
             sessions: RefCell::default(),
-            notices: RefCell::default(),
-            seen_metadata: Cell::new(0),
-            followed: Cell::default(),
-            assignments: Cell::new(0),
-            last_notice: Cell::new(EventId::ROOT),
+            completions: RefCell::default(),
+            seen_metadata_version: Cell::new(0),
+            applied_versions: Cell::default(),
+            assignment_count: Cell::new(0),
+            last_cause: Cell::new(EventId::ROOT),
             origins: RefCell::default(),
             returns_values: Cell::new(true),
             wake,
-            arrival: Notify::new(),
+            poll_wakeup: Notify::new(),
         });
         let running = shared.clone();
         let fetcher = host.spawn("kafka consumer", async move { running.run_fetcher().await });
-        let member = shared.group.is_some().then(|| {
+        let group_task = shared.group.is_some().then(|| {
             let running = shared.clone();
             host.spawn("kafka group member", async move { running.run_group().await })
         });
-        Consumer { shared, fetcher, member }
+        Consumer { shared, fetcher, group_task }
     }
 
-    /// For a reader that only follows where records come from: polls return them without values and headers, which takes less time.
-    /// Records are fetched, checked and recorded as before.
+    /// Makes polls return records without values and headers, which is faster for a reader that only needs their
+    /// origin. Records are still fetched, checked and traced.
     #[must_use]
     pub fn without_values(self) -> Consumer {
         self.shared.returns_values.set(false);
         self
     }
 
-    /// Becomes a member of the group `group.id`, which shares out all partitions of the topics that its members want. Replaces an earlier
-    /// subscription. Joining and every rebalance go on inside [`Consumer::poll_group`]. With no topics at all it stays a member and owns
-    /// nothing; to leave the group, [unsubscribe](Consumer::unsubscribe).
+    /// Subscribes to these topics in the group `group.id`, replacing any earlier subscription. Joining and rebalancing
+    /// happen inside [`Consumer::poll_group`]. With an empty list the consumer stays a member without partitions;
+    /// [`Consumer::unsubscribe`] leaves the group.
     ///
     /// # Errors
     /// If the consumer has no `group.id`.
     pub fn subscribe(&self, topics: &[Name]) -> Result<(), GroupError> {
         let group = self.begin_subscription()?;
         group.set_subscription(None, topics.iter().copied().collect());
-        topics.iter().for_each(|topic| self.shared.network.add_interest(*topic, EventId::ROOT));
+        topics.iter().for_each(|topic| self.shared.network.track_topic(*topic, EventId::ROOT));
         Ok(())
     }
 
-    /// Like [`Consumer::subscribe`], for all topics whose name has this form, also those created later. In a pattern `.*` stands for any
-    /// text, as in `mail.*`; everything else stands for itself.
+    /// Like [`Consumer::subscribe`], for all topics that match `pattern`, including those created later. `.*` matches
+    /// any text, as in `mail.*`; all other characters are literal.
     ///
     /// # Errors
     /// If the consumer has no `group.id`.
     pub fn subscribe_pattern(&self, pattern: &str) -> Result<(), GroupError> {
         let group = self.begin_subscription()?;
         group.set_subscription(Some(Pattern::new(pattern)), Set::new());
-        self.shared.network.with_metadata(|metadata| metadata.want_all_topics());
+        self.shared.network.with_metadata(|metadata| metadata.track_all_topics());
         self.shared.network.request_refresh(EventId::ROOT);
         Ok(())
     }
 
-    /// Leaves the group and reads nothing any more; commits first, if that is automatic. Waits up to `timeout` for the coordinator.
+    /// Leaves the group and clears the subscription. Commits first if auto-commit is enabled. Waits up to `timeout` for
+    /// the coordinator.
     pub fn unsubscribe(&self, timeout: Duration) -> Later<'_, ()> {
         Box::pin(async move {
             self.shared.leave_group(timeout).await;
@@ -169,7 +170,7 @@ impl Consumer {
         })
     }
 
-    /// Partitions that were assigned by hand are not read any more.
+    /// Drops manually assigned partitions and returns the group.
     fn begin_subscription(&self) -> Result<&Group, GroupError> {
         let group = self.shared.group.as_ref().ok_or(GroupError::NoGroup)?;
         self.shared.topics.borrow_mut().clear();
@@ -177,19 +178,19 @@ impl Consumer {
         Ok(group)
     }
 
-    /// Polls as a member of a group: returns records, or what happens to the assignment. The time between two calls counts for
+    /// Polls as a group member, and returns records or a change of assignment. The time between calls counts toward
     /// `max.poll.interval.ms`.
     ///
     /// # Errors
-    /// If this member cannot go on at all: fenced by another with its `group.instance.id`, or refused for good.
+    /// On a fatal error: the member was fenced by another with its `group.instance.id`, or got a non-retriable error.
     pub fn poll_group(&self, max_wait: Duration) -> Later<'_, Result<Polled, GroupError>> {
         Box::pin(self.shared.poll_group(max_wait))
     }
 
-    /// Commits these offsets, or else what polls have returned so far, and waits until that is settled; errors that pass are retried.
+    /// Commits `offsets`, or with `None` the current positions, and waits for the result. Retries retriable errors.
     ///
     /// # Errors
-    /// If it is not settled after `timeout`, or refused, above all because the partitions are not this member's any more.
+    /// If `timeout` passes or the commit is rejected, usually because this member no longer owns the partitions.
     pub fn commit_sync(
         &self,
         offsets: Option<BTreeMap<Partition, CommitOffset>>,
@@ -198,18 +199,18 @@ impl Consumer {
         Box::pin(self.shared.commit_sync(offsets, timeout))
     }
 
-    /// Like [`Consumer::commit_sync`], but does not wait, and tries once. What comes of it is told by events.
+    /// Like [`Consumer::commit_sync`], but does not wait or retry. The result is reported only in events.
     ///
     /// # Errors
-    /// If nothing can be committed now.
+    /// If the consumer cannot commit now, for example during a rebalance.
     pub fn commit_async(&self, offsets: Option<BTreeMap<Partition, CommitOffset>>) -> Result<(), CommitError> {
         self.shared.commit_async(offsets)
     }
 
-    /// The group's committed offsets of these partitions; those that have one.
+    /// Fetches the group's committed offsets. Partitions without one are omitted.
     ///
     /// # Errors
-    /// If they are not known after `timeout`, or the coordinator refuses.
+    /// On a non-retriable error, or if the offsets are not known within `timeout`.
     pub fn committed<'a>(
         &'a self,
         partitions: &'a [Partition],
@@ -218,25 +219,26 @@ impl Consumer {
         Box::pin(self.shared.committed_offsets(partitions, timeout))
     }
 
-    /// Who this consumer is in its group.
+    /// The group identity to pass to [`Producer::send_offsets`](crate::Producer::send_offsets); `None` without a
+    /// `group.id`.
     pub fn group_metadata(&self) -> Option<GroupMetadata> {
         self.shared.group.as_ref().map(Group::metadata)
     }
 
-    /// Why this member cannot go on at all.
+    /// The fatal error that stopped this group member, if any.
     pub fn group_error(&self) -> Option<GroupError> {
         self.shared.group.as_ref().and_then(Group::failure)
     }
 
-    /// How many records there were beyond the position when the partition was fetched last.
+    /// The distance from the position to the end offset in the partition's last Fetch response.
     pub fn lag(&self, partition: Partition) -> Option<i64> {
         let partitions = self.shared.partitions.borrow();
         let state = partitions.get(&partition)?;
-        Some((state.end? - state.position()?.offset).max(0))
+        Some((state.end_offset? - state.position()?.offset).max(0))
     }
 
-    /// Reads all partitions of these topics, also those added later. Replaces what was assigned; positions of partitions that
-    /// stay are kept.
+    /// Assigns all partitions of these topics, including those added later. Replaces the previous assignment;
+    /// partitions that stay assigned keep their positions.
     ///
     /// # Panics
     /// If the consumer is subscribed.
@@ -244,14 +246,15 @@ impl Consumer {
         self.assert_not_subscribed();
         let shared = &self.shared;
         *shared.topics.borrow_mut() = topics.iter().copied().collect();
-        shared.seen_metadata.set(0);
+        shared.seen_metadata_version.set(0);
         shared.partitions.borrow_mut().retain(|partition, _| topics.contains(&partition.topic));
-        topics.iter().for_each(|topic| shared.network.add_interest(*topic, EventId::ROOT));
-        shared.follow_metadata();
+        topics.iter().for_each(|topic| shared.network.track_topic(*topic, EventId::ROOT));
+        shared.apply_metadata();
         shared.wake.notify_one();
     }
 
-    /// Reads exactly these partitions. Replaces what was assigned; positions of partitions that stay are kept.
+    /// Assigns exactly these partitions. Replaces the previous assignment; partitions that stay assigned keep their
+    /// positions.
     ///
     /// # Panics
     /// If the consumer is subscribed.
@@ -261,31 +264,33 @@ impl Consumer {
         shared.topics.borrow_mut().clear();
         shared.partitions.borrow_mut().retain(|partition, _| partitions.contains(partition));
         for partition in partitions {
-            shared.network.add_interest(partition.topic, EventId::ROOT);
+            shared.network.track_topic(partition.topic, EventId::ROOT);
             shared.add_partition(*partition);
         }
-        shared.follow_metadata();
+        shared.apply_metadata();
         shared.wake.notify_one();
     }
 
-    /// As in Kafka, what a group assigns and what is assigned by hand exclude each other.
+    /// As in Kafka, subscription and manual assignment are mutually exclusive.
     fn assert_not_subscribed(&self) {
         let is_subscribed = self.shared.group.as_ref().is_some_and(Group::is_subscribed);
         assert!(!is_subscribed, "a subscribed consumer is assigned partitions by its group");
     }
 
-    /// The partitions read.
+    /// The currently assigned partitions.
     pub fn assignment(&self) -> Vec<Partition> {
         self.shared.partitions.borrow().keys().copied().collect()
     }
 
-    /// Up to `max.poll.records` records; waits up to `max_wait` for the first. A member of a group that does not want to hear of its
-    /// assignment may use this too: it gives partitions up at once, and [`Consumer::group_error`] tells why nothing comes any more.
+    /// Returns up to `max.poll.records` records, waiting up to `max_wait` for the first. A group member that needs no
+    /// rebalance notifications may use this too: partitions are then revoked immediately, and [`Consumer::group_error`]
+    /// reports fatal errors.
     pub fn poll(&self, max_wait: Duration) -> Later<'_, Vec<PolledRecord>> {
         Box::pin(self.poll_as(max_wait, std::convert::identity, |it| it.to_record()))
     }
 
-    /// As [`Consumer::poll`], for a reader that only follows where records come from. Records are fetched, checked and recorded alike.
+    /// Like [`Consumer::poll`], but returns only each record's [`Receipt`]. Records are still fetched, checked and
+    /// traced.
     pub fn poll_receipts(&self, max_wait: Duration) -> Later<'_, Vec<Receipt>> {
         Box::pin(self.poll_as(max_wait, |record| record.receipt(), |it| it.receipt))
     }
@@ -293,32 +298,36 @@ impl Consumer {
     async fn poll_as<T>(
         &self,
         max_wait: Duration,
-        of_group: fn(PolledRecord) -> T,
-        of: impl Fn(&Delivered<'_>) -> T + Copy,
+        convert_owned: fn(PolledRecord) -> T,
+        convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy,
     ) -> Vec<T> {
         let deadline = self.shared.host.now() + max_wait;
         if self.shared.group.as_ref().is_some_and(Group::is_subscribed) {
-            return self.poll_for_records(deadline).await.into_iter().map(of_group).collect();
+            return self.poll_for_records(deadline).await.into_iter().map(convert_owned).collect();
         }
         if let Some(group) = &self.shared.group {
-            self.shared.commit_automatically(group);
+            self.shared.maybe_auto_commit(group);
         }
-        self.poll_assigned(deadline, of).await
+        self.poll_assigned(deadline, convert).await
     }
 
-    /// Polls partitions that are assigned by hand; returns what `of` makes of each record.
-    pub(crate) async fn poll_assigned<T>(&self, deadline: Time, of: impl Fn(&Delivered<'_>) -> T + Copy) -> Vec<T> {
+    /// Polls manually assigned partitions and returns `convert` of each record.
+    pub(crate) async fn poll_assigned<T>(
+        &self,
+        deadline: Time,
+        convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy,
+    ) -> Vec<T> {
         let waiting = pin!(async {
             loop {
-                let arrival = self.shared.arrival.notified();
-                let records = self.shared.take_records(of);
+                let poll_wakeup = self.shared.poll_wakeup.notified();
+                let records = self.shared.collect_records(convert);
                 if !records.is_empty() {
                     return records;
                 }
-                arrival.await;
+                poll_wakeup.await;
             }
         });
-        until(&self.shared.host, deadline, waiting).await.unwrap_or_default()
+        timeout_at(&self.shared.host, deadline, waiting).await.unwrap_or_default()
     }
 
     async fn poll_for_records(&self, deadline: Time) -> Vec<PolledRecord> {
@@ -335,12 +344,12 @@ impl Consumer {
         }
     }
 
-    /// Records that the service has done its work for this record.
+    /// Emits a `RecordProcessed` event: the service has finished its work for this record.
     pub fn processed(&self, record: &PolledRecord) -> EventId {
         self.processed_by_receipt(&record.receipt())
     }
 
-    /// As [`Consumer::processed`].
+    /// Like [`Consumer::processed`], for a record from [`Consumer::poll_receipts`].
     pub fn processed_by_receipt(&self, receipt: &Receipt) -> EventId {
         let Receipt { partition, offset, sequence, producer, key, cause } = *receipt;
         self.shared.host.emit_with(cause, || EventKind::RecordProcessed { partition, offset, sequence, producer, key })
@@ -351,16 +360,16 @@ impl Consumer {
         self.shared.partitions.borrow().get(&partition)?.position().map(|position| position.offset)
     }
 
-    /// Goes on from `offset`. Without effect on a partition that is not assigned.
+    /// Moves the position to `offset`. Has no effect on a partition that is not assigned.
     pub fn seek(&self, cause: EventId, partition: Partition, offset: i64) {
-        let moved = self.shared.partitions.borrow_mut().get_mut(&partition).map(|state| state.seek(offset));
-        if let Some(moved) = moved {
-            self.shared.report_move(cause, partition, moved);
+        let change = self.shared.partitions.borrow_mut().get_mut(&partition).map(|state| state.seek(offset));
+        if let Some(change) = change {
+            self.shared.emit_position_reset(cause, partition, change);
             self.shared.wake.notify_one();
         }
     }
 
-    /// Returns no records of these partitions until [`Consumer::resume`].
+    /// Stops fetching and returning records of these partitions until [`Consumer::resume`].
     pub fn pause(&self, partitions: &[Partition]) {
         self.set_paused(partitions, true);
     }
@@ -368,7 +377,7 @@ impl Consumer {
     /// Undoes [`Consumer::pause`].
     pub fn resume(&self, partitions: &[Partition]) {
         self.set_paused(partitions, false);
-        self.shared.arrival.notify_waiters();
+        self.shared.poll_wakeup.notify_waiters();
     }
 
     fn set_paused(&self, partitions: &[Partition], paused: bool) {
@@ -381,16 +390,16 @@ impl Consumer {
         self.shared.wake.notify_one();
     }
 
-    /// Partitions that cannot go on by themselves, and why. A seek makes them go on.
+    /// The partitions that have stopped with an error. A seek restarts them.
     pub fn errors(&self) -> Vec<(Partition, ConsumerError)> {
         let partitions = self.shared.partitions.borrow();
         partitions.iter().filter_map(|(partition, state)| Some((*partition, state.error()?))).collect()
     }
 
-    /// The end of what may be read of these partitions.
+    /// Looks up the end offsets of these partitions under the consumer's `isolation.level`.
     ///
     /// # Errors
-    /// If it is not known after `timeout`, or a broker refuses.
+    /// On a non-retriable error, or if not all offsets are known within `timeout`.
     pub async fn end_offsets(
         &self,
         partitions: &[Partition],
@@ -399,10 +408,10 @@ impl Consumer {
         self.offsets(partitions, OffsetSpec::Latest, timeout).await
     }
 
-    /// The offsets that `spec` asks for.
+    /// Looks up the offset selected by `spec` in each partition.
     ///
     /// # Errors
-    /// If they are not known after `timeout`, or a broker refuses.
+    /// On a non-retriable error, or if not all offsets are known within `timeout`.
     pub fn offsets<'a>(
         &'a self,
         partitions: &'a [Partition],
@@ -416,8 +425,8 @@ impl Consumer {
         })
     }
 
-    /// Ends the consumer: commits what polls have returned, if that is automatic, and leaves the group (a static member stays in it until
-    /// its session ends). Waits up to `timeout` for the coordinator.
+    /// Closes the consumer: commits if auto-commit is enabled, and leaves the group. A static member stays in the group
+    /// until its session expires. Waits up to `timeout` for the coordinator.
     pub fn close(self, timeout: Duration) -> LocalBoxFuture<()> {
         Box::pin(async move {
             self.shared.leave_group(timeout).await;
@@ -428,8 +437,8 @@ impl Consumer {
 impl Drop for Consumer {
     fn drop(&mut self) {
         self.fetcher.cancel();
-        if let Some(member) = &self.member {
-            member.cancel();
+        if let Some(task) = &self.group_task {
+            task.cancel();
         }
         self.shared.network.close();
     }
@@ -439,60 +448,65 @@ impl Shared {
     fn add_partition(&self, partition: Partition) {
         let policy = self.config.auto_offset_reset;
         self.partitions.borrow_mut().entry(partition).or_insert_with(|| {
-            self.assignments.set(self.assignments.get() + 1);
+            self.assignment_count.set(self.assignment_count.get() + 1);
             match &self.group {
-                None => PartitionState::new(partition, policy, self.assignments.get()),
+                None => PartitionState::new(partition, policy, self.assignment_count.get()),
                 Some(group) => {
                     group.wake.notify_one();
-                    PartitionState::of_group(partition, policy, self.assignments.get())
+                    PartitionState::for_group(partition, policy, self.assignment_count.get())
                 }
             }
         });
     }
 
-    fn report_move(&self, cause: EventId, partition: Partition, moved: Moved) {
-        let Moved { from, to, reason } = moved;
+    fn emit_position_reset(&self, cause: EventId, partition: Partition, change: PositionChange) {
+        let PositionChange { from, to, reason } = change;
         self.host.emit(cause, EventKind::PositionReset { partition, from, to, reason: Name::new(reason) });
     }
 
-    /// Records the error that has stopped a partition, if there is a new one.
+    /// Emits `FetchStopped` if the partition has an error that was not reported yet.
     #[inline]
-    fn report_error(&self, cause: EventId, state: &mut PartitionState) {
+    fn emit_fetch_stopped(&self, cause: EventId, state: &mut PartitionState) {
         if let Some(error) = state.take_unreported_error() {
             let offset = state.position().map_or(-1, |position| position.offset);
             self.host.emit(cause, EventKind::FetchStopped { partition: state.partition, offset, error: error.name() });
         }
     }
 
-    /// What has arrived, up to `max.poll.records`.
-    fn take_records<T>(&self, of: impl Fn(&Delivered<'_>) -> T + Copy) -> Vec<T> {
-        let mut records = Vec::with_capacity(self.expected().min(self.config.max_poll_records));
-        let mut kept = VecDeque::new();
+    /// Takes up to `max.poll.records` fetched records.
+    fn collect_records<T>(&self, convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy) -> Vec<T> {
+        let mut records = Vec::with_capacity(self.estimated_records().min(self.config.max_poll_records));
+        let mut unfinished = VecDeque::new();
         while records.len() < self.config.max_poll_records {
-            let Some(partition) = self.arrived.borrow_mut().pop_front() else { break };
-            if self.take_from(partition, &mut records, of) {
-                kept.push_back(partition);
+            let Some(partition) = self.ready_partitions.borrow_mut().pop_front() else { break };
+            if self.collect_partition(partition, &mut records, convert) {
+                unfinished.push_back(partition);
             }
         }
-        // What was not used up stays first in line.
-        let mut arrived = self.arrived.borrow_mut();
-        kept.into_iter().rev().for_each(|partition| arrived.push_front(partition));
+        // Partitions with records left stay at the front of the queue.
+        let mut ready_partitions = self.ready_partitions.borrow_mut();
+        unfinished.into_iter().rev().for_each(|partition| ready_partitions.push_front(partition));
         records
     }
 
-    /// About how many records have arrived.
-    fn expected(&self) -> usize {
-        let (arrived, partitions) = (self.arrived.borrow(), self.partitions.borrow());
-        let of = |partition| Some(partitions.get(partition)?.completed.as_ref()?.expected());
-        // A poll seldom gets further, and a thousand partitions may wait.
-        arrived.iter().take(16).filter_map(of).sum()
+    /// Estimates how many fetched records are waiting.
+    fn estimated_records(&self) -> usize {
+        let (ready_partitions, partitions) = (self.ready_partitions.borrow(), self.partitions.borrow());
+        let estimate = |partition| Some(partitions.get(partition)?.completed.as_ref()?.estimated_records());
+        // A thousand partitions may be waiting, but a poll rarely gets beyond the first few.
+        ready_partitions.iter().take(16).filter_map(estimate).sum()
     }
 
-    /// Takes records of one partition; whether there may be more of them.
-    fn take_from<T>(&self, partition: Partition, records: &mut Vec<T>, of: impl Fn(&Delivered<'_>) -> T) -> bool {
+    /// Takes fetched records of one partition. Returns whether more may remain.
+    fn collect_partition<T>(
+        &self,
+        partition: Partition,
+        records: &mut Vec<T>,
+        convert: impl Fn(&BorrowedRecord<'_>) -> T,
+    ) -> bool {
         let mut partitions = self.partitions.borrow_mut();
         let Some(state) = partitions.get_mut(&partition) else { return false };
-        if !state.delivers() {
+        if !state.is_fetchable() {
             return state.completed.is_some();
         }
         let Some(mut completed) = state.completed.take() else { return false };
@@ -500,11 +514,11 @@ impl Shared {
             let cause = completed.cause;
             let take = |record: RecordView<'_>, epoch| {
                 state.advance(record.offset + 1, epoch);
-                records.push(of(&self.delivered(partition, record, epoch, cause)));
+                records.push(convert(&self.emit_polled(partition, record, epoch, cause)));
             };
-            match completed.step(take) {
-                Ok(Step::Record(())) => {}
-                Ok(Step::End { offset, epoch }) => {
+            match completed.next_record(take) {
+                Ok(FetchStep::Record(())) => {}
+                Ok(FetchStep::End { offset, epoch }) => {
                     if let Some(epoch) = epoch {
                         state.advance(offset, epoch);
                     }
@@ -514,7 +528,7 @@ impl Shared {
                 Err(_) => {
                     let offset = state.position().map_or(-1, |position| position.offset);
                     state.stop(ConsumerError::Corrupt(offset));
-                    self.report_error(cause, state);
+                    self.emit_fetch_stopped(cause, state);
                     return false;
                 }
             }
@@ -524,13 +538,13 @@ impl Shared {
     }
 
     #[inline(always)]
-    fn delivered<'a>(
+    fn emit_polled<'a>(
         &self,
         partition: Partition,
         view: RecordView<'a>,
         leader_epoch: i32,
         cause: EventId,
-    ) -> Delivered<'a> {
+    ) -> BorrowedRecord<'a> {
         let origin = view.last_header(ORIGIN_HEADER).and_then(|value| self.origins.borrow_mut().read(value));
         let (producer, sequence) = origin.unwrap_or_else(|| (Name::new("unknown"), 0));
         let (offset, key) = (view.offset, view.borrowed_key().map_or(0, key_hash));
@@ -540,6 +554,6 @@ impl Shared {
             group.last_record.set(cause);
         }
         let receipt = Receipt { partition, offset, producer, sequence, key, cause };
-        Delivered { receipt, view, leader_epoch, has_values: self.returns_values.get() }
+        BorrowedRecord { receipt, view, leader_epoch, has_values: self.returns_values.get() }
     }
 }

@@ -1,128 +1,125 @@
-//! Where a consumer stands in one partition, and what may move it: delivery, seek, or a declared reset (never a passing error).
+//! Tracks a consumer's position in one partition. Only returned records, a seek or a reported reset move it; a
+//! retriable error never does.
 
 use host::Time;
 use trace::Partition;
 use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
-use super::completed_fetch::Completed;
+use super::completed_fetch::CompletedFetch;
 use crate::config::OffsetReset;
 use crate::error::ConsumerError;
-use crate::metadata::Leadership;
+use crate::metadata::LeaderAndEpoch;
 
-/// The next record's offset, and the leader epoch of the one before it.
+/// The next record's offset and the leader epoch of the record before it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Position {
-    /// The next record's offset.
     pub(crate) offset: i64,
-    /// The leader epoch of what was read last; none if nothing was read, so that there is nothing to validate.
+    /// `None` if nothing was read, in which case there is nothing to validate.
     pub(crate) epoch: Option<i32>,
 }
 
-/// A position moved without delivery.
+/// A seek or reset of the position.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Moved {
-    /// The offset before, or -1.
+pub(crate) struct PositionChange {
+    /// The previous offset, or -1.
     pub(crate) from: i64,
-    /// The offset now.
     pub(crate) to: i64,
     /// `initial`, `committed`, `out-of-range`, `log-truncation` or `seek`.
     pub(crate) reason: &'static str,
 }
 
-/// What a partition needs next.
+/// The data that a partition needs next.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Want {
-    /// Its first or last offset.
+pub(crate) enum Target {
+    /// The earliest or latest offset (ListOffsets).
     Offset(OffsetReset),
-    /// Where the leader's log leaves this epoch.
+    /// The end offset of this epoch in the leader's log (OffsetForLeaderEpoch).
     EpochEnd(i32),
-    /// Records from this offset.
+    /// Records from this offset (Fetch).
     Records(i64),
-    /// The group's committed offset: a question to its coordinator.
+    /// The group's committed offset (OffsetFetch, sent to the coordinator).
     Committed,
 }
 
-/// A question on its way to the leader, to tell whether its answer is still of use.
+/// One partition's part of a request. Kept until the response arrives, to detect whether the response is stale.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Question {
-    /// The partition.
+pub(crate) struct PartitionQuery {
     pub(crate) partition: Partition,
-    /// What was asked for.
-    pub(crate) want: Want,
-    /// The leader epoch we believe in.
+    pub(crate) target: Target,
+    /// The current leader epoch according to the metadata.
     pub(crate) leader_epoch: i32,
     generation: u64,
 }
 
-impl Question {
-    /// Whether nothing except delivery has moved the partition since `earlier` was asked.
-    pub(crate) fn continues(&self, earlier: &Question) -> bool {
+impl PartitionQuery {
+    /// Whether the partition has had no state change or seek since `earlier` was created.
+    pub(crate) fn same_generation(&self, earlier: &PartitionQuery) -> bool {
         self.generation == earlier.generation
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Stage {
+enum FetchState {
     /// The position must come from the group's committed offset.
-    Committed,
-    /// The position must come from the log's start or end.
-    Reset { reason: &'static str },
-    /// The leader changed: is what we have read still in the log?
-    Validate,
-    /// All is well.
-    Fetch,
-    /// It cannot go on by itself.
-    Stuck(ConsumerError),
+    Initializing,
+    /// The position must be reset to the log's start or end.
+    AwaitReset { reason: &'static str },
+    /// The position must be checked for log truncation, for example after a leader change.
+    AwaitValidation,
+    /// The position is valid.
+    Fetching,
+    /// An error has stopped the partition until the next seek.
+    Failed(ConsumerError),
 }
 
-/// See the module.
+/// The state of one assigned partition, like Java's `SubscriptionState.TopicPartitionState`.
 pub(crate) struct PartitionState {
-    /// The partition.
     pub(crate) partition: Partition,
-    /// Whether the application does not want its records for now.
+    /// Whether the application has paused the partition.
     pub(crate) paused: bool,
-    /// Whether the partition is about to be given up: nothing more of it is returned, so that what is committed is all that was.
+    /// Whether the partition is about to be revoked. No more records are returned, so the final commit covers all that
+    /// were.
     pub(crate) revoking: bool,
-    /// How far the leader lets read, as last heard.
-    pub(crate) end: Option<i64>,
-    /// Fetched and not polled yet.
-    pub(crate) completed: Option<Completed>,
+    /// The high watermark or last stable offset in the last Fetch response.
+    pub(crate) end_offset: Option<i64>,
+    /// Records fetched but not yet polled.
+    pub(crate) completed: Option<CompletedFetch>,
     policy: OffsetReset,
-    stage: Stage,
-    /// The error of [`Stage::Stuck`], until an event has recorded it.
+    fetch_state: FetchState,
+    /// The error of [`FetchState::Failed`], until it is reported in an event.
     unreported: Option<ConsumerError>,
     position: Option<Position>,
-    leadership: Leadership,
-    /// The follower that the leader sent us to, and until when we go there (KIP-392).
-    nearest: Option<(i32, Time)>,
-    /// The topic that is read; nil while unknown.
-    topic: Uuid,
-    asking: bool,
+    current_leader: LeaderAndEpoch,
+    /// The leader's preferred read replica and the time at which that choice expires (KIP-392).
+    read_replica: Option<(i32, Time)>,
+    /// Nil while unknown.
+    topic_id: Uuid,
+    in_flight: bool,
     not_before: Time,
     failures: u32,
-    /// Grows whenever the answers under way are about something past.
+    /// Incremented to invalidate the queries in flight.
     generation: u64,
 }
 
 impl PartitionState {
-    /// A partition just assigned. `assignment` differs from assignment to assignment, so that no answer to a question of an
-    /// earlier one is taken for an answer to this one's.
+    /// Creates the state of a newly assigned partition. `assignment` is unique to each assignment, so responses to the
+    /// queries of an earlier one are recognized as stale.
     pub(crate) fn new(partition: Partition, policy: OffsetReset, assignment: u32) -> PartitionState {
         let mut state = PartitionState {
             partition,
             paused: false,
             revoking: false,
-            end: None,
+            end_offset: None,
             completed: None,
             policy,
-            stage: Stage::Fetch,
+            fetch_state: FetchState::Fetching,
             unreported: None,
             position: None,
-            leadership: Leadership { leader: None, epoch: -1 },
-            nearest: None,
-            topic: Uuid::nil(),
-            asking: false,
+            current_leader: LeaderAndEpoch { leader: None, epoch: -1 },
+            read_replica: None,
+            topic_id: Uuid::nil(),
+            in_flight: false,
             not_before: Time::ZERO,
             failures: 0,
             generation: u64::from(assignment) << 32,
@@ -131,42 +128,41 @@ impl PartitionState {
         state
     }
 
-    /// A partition of a member of a group: it begins at the group's committed offset, and by policy only if there is none.
-    pub(crate) fn of_group(partition: Partition, policy: OffsetReset, assignment: u32) -> PartitionState {
+    /// Creates the state for a consumer with a `group.id`. The position starts at the committed offset, or follows
+    /// `policy` if there is none.
+    pub(crate) fn for_group(partition: Partition, policy: OffsetReset, assignment: u32) -> PartitionState {
         let mut state = PartitionState::new(partition, policy, assignment);
-        state.enter(Stage::Committed);
+        state.transition_to(FetchState::Initializing);
         state
     }
 
-    /// The next record's offset.
     pub(crate) fn position(&self) -> Option<Position> {
         self.position
     }
 
-    /// The position to commit: none while it is to be found anew.
+    /// The position to commit; `None` while it is being initialized or reset.
     pub(crate) fn consumed(&self) -> Option<Position> {
-        self.position.filter(|_| !matches!(self.stage, Stage::Reset { .. } | Stage::Committed))
+        self.position.filter(|_| !matches!(self.fetch_state, FetchState::AwaitReset { .. } | FetchState::Initializing))
     }
 
-    /// The leader to ask.
     pub(crate) fn leader(&self) -> Option<i32> {
-        self.leadership.leader
+        self.current_leader.leader
     }
 
-    /// The follower to read from instead.
-    pub(crate) fn nearest(&self, now: Time) -> Option<i32> {
-        self.nearest.filter(|(_, until)| now < *until).map(|(replica, _)| replica)
+    /// The follower to fetch from instead of the leader, unless that choice has expired.
+    pub(crate) fn read_replica(&self, now: Time) -> Option<i32> {
+        self.read_replica.filter(|(_, until)| now < *until).map(|(replica, _)| replica)
     }
 
-    /// The leader sends us to a follower, for so long; none: back to the leader.
-    pub(crate) fn read_from(&mut self, nearest: Option<(i32, Time)>) {
-        self.nearest = nearest;
+    /// Fetches from a follower until the given time, or with `None` from the leader.
+    pub(crate) fn set_read_replica(&mut self, read_replica: Option<(i32, Time)>) {
+        self.read_replica = read_replica;
     }
 
-    /// Why it cannot go on.
+    /// The error that stopped the partition.
     pub(crate) fn error(&self) -> Option<ConsumerError> {
-        match self.stage {
-            Stage::Stuck(error) => Some(error),
+        match self.fetch_state {
+            FetchState::Failed(error) => Some(error),
             _ => None,
         }
     }
@@ -176,79 +172,85 @@ impl PartitionState {
         self.unreported.take()
     }
 
-    /// Whether fetched records may be delivered.
-    pub(crate) fn delivers(&self) -> bool {
-        self.stage == Stage::Fetch && !self.paused && !self.revoking
+    /// Whether fetched records may be returned.
+    pub(crate) fn is_fetchable(&self) -> bool {
+        self.fetch_state == FetchState::Fetching && !self.paused && !self.revoking
     }
 
-    /// Whether the position is of a leader epoch that our metadata do not know yet: the leader they name may lag behind it, and must not
-    /// be asked to validate it. Not for ever, since a topic created anew begins its epochs again.
-    pub(crate) fn outruns_metadata(&self) -> bool {
-        const REFRESHES: u32 = 8;
+    /// Whether the position has a leader epoch that the metadata does not know yet. The cached leader may then be stale
+    /// and must not validate it. The wait is bounded, since a recreated topic's epochs restart.
+    pub(crate) fn is_ahead_of_metadata(&self) -> bool {
+        const MAX_REFRESHES: u32 = 8;
         let epoch = self.position.and_then(|position| position.epoch);
-        self.stage == Stage::Validate && epoch > Some(self.leadership.epoch) && self.failures < REFRESHES
+        self.fetch_state == FetchState::AwaitValidation
+            && epoch > Some(self.current_leader.epoch)
+            && self.failures < MAX_REFRESHES
     }
 
-    /// The metadata say who leads. A new epoch makes what was read before doubtful (KIP-320).
-    pub(crate) fn learn(&mut self, leadership: Leadership) {
-        let is_new_epoch = leadership.epoch != self.leadership.epoch;
-        self.leadership = leadership;
+    /// Applies the leader from the metadata. A new epoch requires validating the position (KIP-320).
+    pub(crate) fn update_leader(&mut self, current_leader: LeaderAndEpoch) {
+        let is_new_epoch = current_leader.epoch != self.current_leader.epoch;
+        self.current_leader = current_leader;
         if !is_new_epoch {
             return;
         }
-        self.nearest = None;
+        self.read_replica = None;
         let was_read = self.position.is_some_and(|position| position.epoch.is_some());
-        let next = match self.stage {
-            Stage::Fetch if was_read && leadership.epoch >= 0 => Stage::Validate,
-            stage => stage,
+        let next = match self.fetch_state {
+            FetchState::Fetching if was_read && current_leader.epoch >= 0 => FetchState::AwaitValidation,
+            fetch_state => fetch_state,
         };
-        // Questions under way carry the old epoch; their answers count for nothing (KAFKA-7786).
-        self.enter(next);
+        // Queries in flight carry the old epoch, so their responses must be ignored (KAFKA-7786).
+        self.transition_to(next);
     }
 
-    /// The metadata say which topic has the name. A topic that was created again is only another leader to Kafka's consumer, which asks
-    /// it where the epoch of the last record ends: so it may skip the first records of the new log.
-    pub(crate) fn learn_topic(&mut self, id: Uuid) {
+    /// Applies the topic id from the metadata. Java's consumer treats a recreated topic like a leader change and
+    /// validates its position against the new log, so it may skip that log's first records.
+    pub(crate) fn update_topic_id(&mut self, id: Uuid) {
         if id.is_nil() {
             return;
         }
-        let former = std::mem::replace(&mut self.topic, id);
+        let previous = std::mem::replace(&mut self.topic_id, id);
         let was_read = self.position.is_some_and(|position| position.epoch.is_some());
-        if was_read && self.stage == Stage::Fetch && !former.is_nil() && former != id {
-            self.enter(Stage::Validate);
+        if was_read && self.fetch_state == FetchState::Fetching && !previous.is_nil() && previous != id {
+            self.transition_to(FetchState::AwaitValidation);
         }
     }
 
-    /// What to ask the leader now, if anything.
-    pub(crate) fn question(&self, now: Time) -> Option<Question> {
-        if self.asking || self.not_before > now || self.leadership.leader.is_none() || self.outruns_metadata() {
+    /// The query to send to the leader now, if any.
+    pub(crate) fn next_query(&self, now: Time) -> Option<PartitionQuery> {
+        if self.in_flight
+            || self.not_before > now
+            || self.current_leader.leader.is_none()
+            || self.is_ahead_of_metadata()
+        {
             return None;
         }
-        let want = match (self.stage, self.position) {
-            (Stage::Reset { .. }, _) => Want::Offset(self.policy),
-            (Stage::Validate, Some(Position { epoch: Some(epoch), .. })) => Want::EpochEnd(epoch),
-            (Stage::Fetch, Some(position)) if !self.paused && !self.revoking && self.completed.is_none() => {
-                Want::Records(position.offset)
+        let target = match (self.fetch_state, self.position) {
+            (FetchState::AwaitReset { .. }, _) => Target::Offset(self.policy),
+            (FetchState::AwaitValidation, Some(Position { epoch: Some(epoch), .. })) => Target::EpochEnd(epoch),
+            (FetchState::Fetching, Some(position)) if !self.paused && !self.revoking && self.completed.is_none() => {
+                Target::Records(position.offset)
             }
             _ => return None,
         };
-        Some(self.ask(want))
+        Some(self.new_query(target))
     }
 
-    /// What to ask the group's coordinator now, if anything.
-    pub(crate) fn group_question(&self, now: Time) -> Option<Question> {
-        let asks = self.stage == Stage::Committed && !self.asking && self.not_before <= now;
-        asks.then(|| self.ask(Want::Committed))
+    /// The query to send to the group coordinator now, if any.
+    pub(crate) fn next_coordinator_query(&self, now: Time) -> Option<PartitionQuery> {
+        let is_due = self.fetch_state == FetchState::Initializing && !self.in_flight && self.not_before <= now;
+        is_due.then(|| self.new_query(Target::Committed))
     }
 
-    fn ask(&self, want: Want) -> Question {
+    fn new_query(&self, target: Target) -> PartitionQuery {
         let Self { partition, generation, .. } = *self;
-        Question { partition, want, leader_epoch: self.leadership.epoch, generation }
+        PartitionQuery { partition, target, leader_epoch: self.current_leader.epoch, generation }
     }
 
-    /// The coordinator said what is committed: an offset and the epoch of the record before it, or nothing.
-    pub(crate) fn committed(&mut self, committed: Option<(i64, i32)>) -> Option<Moved> {
-        if self.stage != Stage::Committed {
+    /// Applies an OffsetFetch result: the committed offset and its leader epoch, if there is one.
+    pub(crate) fn on_committed_offset(&mut self, committed: Option<(i64, i32)>) -> Option<PositionChange> {
+        if self.fetch_state != FetchState::Initializing {
             return None;
         }
         self.failures = 0;
@@ -257,61 +259,60 @@ impl PartitionState {
             return None;
         };
         let epoch = (epoch >= 0).then_some(epoch);
-        let moved = self.move_to(Position { offset, epoch }, "committed");
+        let change = self.move_to(Position { offset, epoch }, "committed");
         if epoch.is_some() {
-            // KIP-320: the log may have been cut since.
-            self.enter(Stage::Validate);
+            // KIP-320: the log may have been truncated since the commit.
+            self.transition_to(FetchState::AwaitValidation);
         }
-        Some(moved)
+        Some(change)
     }
 
     /// The flaw `reset-on-transient-error`.
-    pub(crate) fn reset_without_reason(&mut self) {
+    pub(crate) fn reset_after_transient_error(&mut self) {
         self.reset("out-of-range", ConsumerError::NoOffset);
     }
 
-    /// The question was sent.
-    pub(crate) fn asked(&mut self) {
-        self.asking = true;
+    pub(crate) fn on_query_sent(&mut self) {
+        self.in_flight = true;
     }
 
-    /// When it may ask again after a failure.
+    /// The end of the retry backoff.
     pub(crate) fn not_before(&self) -> Time {
         self.not_before
     }
 
-    /// An answer, or its lack, came; whether it is still of use.
-    pub(crate) fn answered(&mut self, question: Question) -> bool {
-        let is_current = question.generation == self.generation;
+    /// Marks a query as finished. Returns false if it is stale, in which case its result must be ignored.
+    pub(crate) fn finish_query(&mut self, query: PartitionQuery) -> bool {
+        let is_current = query.generation == self.generation;
         if is_current {
-            self.asking = false;
+            self.in_flight = false;
         }
         is_current
     }
 
-    /// The answer was an error that passes: ask again after `wait`.
-    pub(crate) fn retry(&mut self, now: Time, wait: impl FnOnce(u32) -> std::time::Duration) {
+    /// Delays the next query after a retriable error. `wait` maps the failure count to the delay.
+    pub(crate) fn back_off(&mut self, now: Time, wait: impl FnOnce(u32) -> std::time::Duration) {
         self.failures += 1;
         self.not_before = now + wait(self.failures);
     }
 
-    /// The leader said where its log starts or ends.
-    pub(crate) fn found(&mut self, offset: i64, epoch: i32) -> Option<Moved> {
-        let Stage::Reset { reason } = self.stage else { return None };
+    /// Applies a ListOffsets result.
+    pub(crate) fn on_listed_offset(&mut self, offset: i64, epoch: i32) -> Option<PositionChange> {
+        let FetchState::AwaitReset { reason } = self.fetch_state else { return None };
         self.failures = 0;
         Some(self.move_to(Position { offset, epoch: (epoch >= 0).then_some(epoch) }, reason))
     }
 
-    /// The leader said where its log leaves the epoch of what we have read last: `end` is (largest epoch not above it, its end).
-    pub(crate) fn validated(&mut self, end_epoch: i32, end_offset: i64) -> Option<Moved> {
+    /// Applies an OffsetForLeaderEpoch result: the largest epoch not above the position's, and its end offset.
+    pub(crate) fn on_epoch_end(&mut self, end_epoch: i32, end_offset: i64) -> Option<PositionChange> {
         let position = self.position?;
-        if self.stage != Stage::Validate {
+        if self.fetch_state != FetchState::AwaitValidation {
             return None;
         }
         self.failures = 0;
         let is_known = end_epoch >= 0 && end_offset >= 0;
         if is_known && end_offset >= position.offset {
-            self.enter(Stage::Fetch);
+            self.transition_to(FetchState::Fetching);
             return None;
         }
         let diverging = is_known.then_some(end_offset);
@@ -324,69 +325,70 @@ impl PartitionState {
         None
     }
 
-    /// The leader's log does not have the offset fetched.
-    pub(crate) fn out_of_range(&mut self, offset: i64) {
+    /// Handles `OFFSET_OUT_OF_RANGE` from the leader.
+    pub(crate) fn on_out_of_range(&mut self, offset: i64) {
         self.reset("out-of-range", ConsumerError::OutOfRange(offset));
     }
 
-    /// It cannot go on.
+    /// Stops the partition until the next seek.
     pub(crate) fn stop(&mut self, error: ConsumerError) {
-        self.enter(Stage::Stuck(error));
+        self.transition_to(FetchState::Failed(error));
     }
 
-    /// Records arrived.
-    pub(crate) fn complete(&mut self, completed: Completed) {
+    pub(crate) fn set_completed_fetch(&mut self, completed: CompletedFetch) {
         self.failures = 0;
         self.completed = Some(completed);
     }
 
-    /// Everything below `offset` was delivered or need not be; `epoch` is that of the last batch.
+    /// Advances the position: everything below `offset` was returned or skipped. `epoch` is the last batch's leader
+    /// epoch.
     pub(crate) fn advance(&mut self, offset: i64, epoch: i32) {
         self.position = Some(Position { offset, epoch: (epoch >= 0).then_some(epoch) });
     }
 
-    /// The application wants to go on from here.
-    pub(crate) fn seek(&mut self, offset: i64) -> Moved {
+    pub(crate) fn seek(&mut self, offset: i64) -> PositionChange {
         self.move_to(Position { offset, epoch: None }, "seek")
     }
 
-    fn move_to(&mut self, position: Position, reason: &'static str) -> Moved {
+    fn move_to(&mut self, position: Position, reason: &'static str) -> PositionChange {
         let from = self.position.map_or(-1, |position| position.offset);
         self.position = Some(position);
         self.completed = None;
-        self.enter(Stage::Fetch);
-        Moved { from, to: position.offset, reason }
+        self.transition_to(FetchState::Fetching);
+        PositionChange { from, to: position.offset, reason }
     }
 
     fn reset(&mut self, reason: &'static str, error: ConsumerError) {
-        let stage = if self.policy == OffsetReset::None { Stage::Stuck(error) } else { Stage::Reset { reason } };
-        self.enter(stage);
+        let fetch_state = if self.policy == OffsetReset::None {
+            FetchState::Failed(error)
+        } else {
+            FetchState::AwaitReset { reason }
+        };
+        self.transition_to(fetch_state);
     }
 
-    fn enter(&mut self, stage: Stage) {
-        if stage != Stage::Fetch {
+    fn transition_to(&mut self, fetch_state: FetchState) {
+        if fetch_state != FetchState::Fetching {
             self.completed = None;
         }
-        self.stage = stage;
+        self.fetch_state = fetch_state;
         self.unreported = self.error();
         self.generation += 1;
-        (self.asking, self.not_before) = (false, Time::ZERO);
+        (self.in_flight, self.not_before) = (false, Time::ZERO);
     }
 }
 
-/// What an error of a Fetch, ListOffsets or OffsetForLeaderEpoch answer calls for.
+/// The reaction to an error in a Fetch, ListOffsets or OffsetForLeaderEpoch response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Remedy {
-    /// Ask again, with fresh metadata.
+pub(crate) enum ErrorAction {
+    /// Refresh the metadata and retry.
     Refresh,
-    /// Ask again.
     Retry,
-    /// Give up.
     Stop,
 }
 
-/// After Kafka's `FetchCollector.handleInitializeErrors` and `OffsetsForLeaderEpochUtils`.
-pub(crate) fn remedy(error: ErrorCode) -> Remedy {
+/// Follows Java's `FetchCollector.handleInitializeErrors` and `OffsetsForLeaderEpochUtils`.
+pub(crate) fn error_action(error: ErrorCode) -> ErrorAction {
     use ErrorCode as E;
     match error {
         E::NotLeaderOrFollower
@@ -397,10 +399,10 @@ pub(crate) fn remedy(error: ErrorCode) -> Remedy {
         | E::LeaderNotAvailable
         | E::UnknownTopicOrPartition
         | E::UnknownTopicId
-        | E::InconsistentTopicId => Remedy::Refresh,
-        E::UnknownLeaderEpoch | E::UnknownServerError => Remedy::Retry,
-        error if error.retriable() => Remedy::Retry,
-        _ => Remedy::Stop,
+        | E::InconsistentTopicId => ErrorAction::Refresh,
+        E::UnknownLeaderEpoch | E::UnknownServerError => ErrorAction::Retry,
+        error if error.retriable() => ErrorAction::Retry,
+        _ => ErrorAction::Stop,
     }
 }
 
@@ -408,159 +410,162 @@ pub(crate) fn remedy(error: ErrorCode) -> Remedy {
 mod tests {
     use super::*;
 
-    const LEADER_1: Leadership = Leadership { leader: Some(1), epoch: 1 };
+    const LEADER_1: LeaderAndEpoch = LeaderAndEpoch { leader: Some(1), epoch: 1 };
 
-    /// Read up to offset 10, the last batch under epoch 1.
-    fn reading(policy: OffsetReset) -> PartitionState {
+    /// A partition read up to offset 10, with the last batch in epoch 1.
+    fn state_at_offset_10(policy: OffsetReset) -> PartitionState {
         let mut state = PartitionState::new(Partition::new("t", 0), policy, 0);
-        state.learn(LEADER_1);
+        state.update_leader(LEADER_1);
         state.seek(0);
         state.advance(10, 1);
         state
     }
 
-    fn want(state: &PartitionState) -> Option<Want> {
-        state.question(Time::ZERO).map(|question| question.want)
+    fn target(state: &PartitionState) -> Option<Target> {
+        state.next_query(Time::ZERO).map(|query| query.target)
     }
 
     #[test]
-    fn a_new_partition_asks_for_its_first_position() {
+    fn a_new_partition_looks_up_its_initial_offset() {
         let mut state = PartitionState::new(Partition::new("t", 0), OffsetReset::Earliest, 0);
-        assert_eq!(want(&state), None, "nobody leads yet");
-        state.learn(LEADER_1);
-        assert_eq!(want(&state), Some(Want::Offset(OffsetReset::Earliest)));
-        assert_eq!(state.found(5, 0), Some(Moved { from: -1, to: 5, reason: "initial" }));
-        assert_eq!(want(&state), Some(Want::Records(5)));
+        assert_eq!(target(&state), None, "the partition has no leader yet");
+        state.update_leader(LEADER_1);
+        assert_eq!(target(&state), Some(Target::Offset(OffsetReset::Earliest)));
+        assert_eq!(state.on_listed_offset(5, 0), Some(PositionChange { from: -1, to: 5, reason: "initial" }));
+        assert_eq!(target(&state), Some(Target::Records(5)));
     }
 
     #[test]
     fn without_a_reset_policy_a_partition_without_position_is_stuck_until_a_seek() {
         let mut state = PartitionState::new(Partition::new("t", 0), OffsetReset::None, 0);
-        state.learn(LEADER_1);
-        assert_eq!((want(&state), state.error()), (None, Some(ConsumerError::NoOffset)));
+        state.update_leader(LEADER_1);
+        assert_eq!((target(&state), state.error()), (None, Some(ConsumerError::NoOffset)));
         state.seek(3);
-        assert_eq!((want(&state), state.error()), (Some(Want::Records(3)), None));
+        assert_eq!((target(&state), state.error()), (Some(Target::Records(3)), None));
     }
 
     #[test]
-    fn a_topic_created_again_is_asked_where_the_last_epoch_ends_and_its_first_records_are_skipped() {
-        let mut state = reading(OffsetReset::Earliest);
-        state.learn_topic(Uuid::from_u128(7));
-        assert_eq!(want(&state), Some(Want::Records(10)));
-        let old = state.question(Time::ZERO).unwrap();
-        state.asked();
-        state.learn_topic(Uuid::from_u128(8));
-        assert!(!state.answered(old), "it was asked about the former one");
-        assert_eq!(want(&state), Some(Want::EpochEnd(1)));
-        let skipped = Moved { from: 10, to: 4, reason: "log-truncation" };
-        assert_eq!(state.validated(1, 4), Some(skipped), "what the new log has so far is not read");
-        state.learn_topic(Uuid::nil());
-        assert_eq!(want(&state), Some(Want::Records(4)));
+    fn a_recreated_topic_is_validated_and_its_first_records_are_skipped() {
+        let mut state = state_at_offset_10(OffsetReset::Earliest);
+        state.update_topic_id(Uuid::from_u128(7));
+        assert_eq!(target(&state), Some(Target::Records(10)));
+        let old = state.next_query(Time::ZERO).unwrap();
+        state.on_query_sent();
+        state.update_topic_id(Uuid::from_u128(8));
+        assert!(!state.finish_query(old), "the query was for the previous topic id");
+        assert_eq!(target(&state), Some(Target::EpochEnd(1)));
+        let skipped = PositionChange { from: 10, to: 4, reason: "log-truncation" };
+        assert_eq!(state.on_epoch_end(1, 4), Some(skipped), "the new log's existing records are skipped");
+        state.update_topic_id(Uuid::nil());
+        assert_eq!(target(&state), Some(Target::Records(4)));
     }
 
     #[test]
-    fn a_new_leader_epoch_makes_the_position_doubtful_and_answers_under_way_void() {
-        let mut state = reading(OffsetReset::Latest);
-        let old = state.question(Time::ZERO).unwrap();
-        state.asked();
-        state.learn(Leadership { leader: Some(2), epoch: 2 });
-        assert!(!state.answered(old), "it was asked under epoch 1");
-        assert_eq!(want(&state), Some(Want::EpochEnd(1)));
-        assert_eq!(state.validated(1, 10), None);
-        assert_eq!(want(&state), Some(Want::Records(10)));
+    fn a_new_leader_epoch_triggers_validation_and_invalidates_queries_in_flight() {
+        let mut state = state_at_offset_10(OffsetReset::Latest);
+        let old = state.next_query(Time::ZERO).unwrap();
+        state.on_query_sent();
+        state.update_leader(LeaderAndEpoch { leader: Some(2), epoch: 2 });
+        assert!(!state.finish_query(old), "the query was sent under epoch 1");
+        assert_eq!(target(&state), Some(Target::EpochEnd(1)));
+        assert_eq!(state.on_epoch_end(1, 10), None);
+        assert_eq!(target(&state), Some(Target::Records(10)));
     }
 
     #[test]
     fn a_position_beyond_the_end_of_its_epoch_moves_to_where_the_logs_diverge() {
-        let mut state = reading(OffsetReset::Latest);
-        state.learn(Leadership { leader: Some(2), epoch: 2 });
-        assert_eq!(state.validated(1, 7), Some(Moved { from: 10, to: 7, reason: "log-truncation" }));
+        let mut state = state_at_offset_10(OffsetReset::Latest);
+        state.update_leader(LeaderAndEpoch { leader: Some(2), epoch: 2 });
+        assert_eq!(state.on_epoch_end(1, 7), Some(PositionChange { from: 10, to: 7, reason: "log-truncation" }));
         assert_eq!(state.position(), Some(Position { offset: 7, epoch: Some(1) }));
     }
 
     #[test]
     fn truncation_without_a_reset_policy_is_an_error() {
-        let mut state = reading(OffsetReset::None);
-        state.learn(Leadership { leader: Some(2), epoch: 2 });
-        assert_eq!(state.validated(1, 7), None);
+        let mut state = state_at_offset_10(OffsetReset::None);
+        state.update_leader(LeaderAndEpoch { leader: Some(2), epoch: 2 });
+        assert_eq!(state.on_epoch_end(1, 7), None);
         assert_eq!(state.error(), Some(ConsumerError::LogTruncation { position: 10, diverging: Some(7) }));
     }
 
     #[test]
     fn an_epoch_the_leader_does_not_know_resets_by_policy() {
-        let mut state = reading(OffsetReset::Earliest);
-        state.learn(Leadership { leader: Some(2), epoch: 2 });
-        assert_eq!(state.validated(-1, -1), None);
-        assert_eq!(want(&state), Some(Want::Offset(OffsetReset::Earliest)));
-        assert_eq!(state.found(0, -1), Some(Moved { from: 10, to: 0, reason: "log-truncation" }));
+        let mut state = state_at_offset_10(OffsetReset::Earliest);
+        state.update_leader(LeaderAndEpoch { leader: Some(2), epoch: 2 });
+        assert_eq!(state.on_epoch_end(-1, -1), None);
+        assert_eq!(target(&state), Some(Target::Offset(OffsetReset::Earliest)));
+        assert_eq!(state.on_listed_offset(0, -1), Some(PositionChange { from: 10, to: 0, reason: "log-truncation" }));
     }
 
     #[test]
-    fn a_passing_error_moves_no_position() {
-        let mut state = reading(OffsetReset::Latest);
-        state.retry(Time::ZERO, |failures| std::time::Duration::from_millis(100 * u64::from(failures)));
-        assert_eq!(want(&state), None);
-        assert_eq!(state.question(Time::from_millis(100)).unwrap().want, Want::Records(10));
+    fn a_retriable_error_does_not_move_the_position() {
+        let mut state = state_at_offset_10(OffsetReset::Latest);
+        state.back_off(Time::ZERO, |failures| std::time::Duration::from_millis(100 * u64::from(failures)));
+        assert_eq!(target(&state), None);
+        assert_eq!(state.next_query(Time::from_millis(100)).unwrap().target, Target::Records(10));
         for code in ErrorCode::ALL.iter().filter(|code| code.retriable()) {
-            assert_ne!(remedy(*code), Remedy::Stop, "{code}");
+            assert_ne!(error_action(*code), ErrorAction::Stop, "{code}");
         }
     }
 
     #[test]
     fn out_of_range_resets_only_with_a_policy() {
-        let mut state = reading(OffsetReset::Latest);
-        state.out_of_range(10);
-        assert_eq!(want(&state), Some(Want::Offset(OffsetReset::Latest)));
-        assert_eq!(state.found(90, 3), Some(Moved { from: 10, to: 90, reason: "out-of-range" }));
-        let mut state = reading(OffsetReset::None);
-        state.out_of_range(10);
+        let mut state = state_at_offset_10(OffsetReset::Latest);
+        state.on_out_of_range(10);
+        assert_eq!(target(&state), Some(Target::Offset(OffsetReset::Latest)));
+        assert_eq!(state.on_listed_offset(90, 3), Some(PositionChange { from: 10, to: 90, reason: "out-of-range" }));
+        let mut state = state_at_offset_10(OffsetReset::None);
+        state.on_out_of_range(10);
         assert_eq!(state.error(), Some(ConsumerError::OutOfRange(10)));
     }
 
     #[test]
     fn a_groups_partition_begins_at_the_committed_offset_and_validates_its_epoch() {
-        let mut state = PartitionState::of_group(Partition::new("t", 0), OffsetReset::Latest, 0);
-        state.learn(LEADER_1);
-        assert_eq!(want(&state), None, "the leader is not asked");
-        assert_eq!(state.group_question(Time::ZERO).unwrap().want, Want::Committed);
-        assert_eq!(state.committed(Some((7, 1))), Some(Moved { from: -1, to: 7, reason: "committed" }));
-        assert_eq!(want(&state), Some(Want::EpochEnd(1)));
-        assert_eq!(state.validated(1, 9), None);
-        assert_eq!(want(&state), Some(Want::Records(7)));
+        let mut state = PartitionState::for_group(Partition::new("t", 0), OffsetReset::Latest, 0);
+        state.update_leader(LEADER_1);
+        assert_eq!(target(&state), None, "no query goes to the leader");
+        assert_eq!(state.next_coordinator_query(Time::ZERO).unwrap().target, Target::Committed);
+        assert_eq!(
+            state.on_committed_offset(Some((7, 1))),
+            Some(PositionChange { from: -1, to: 7, reason: "committed" })
+        );
+        assert_eq!(target(&state), Some(Target::EpochEnd(1)));
+        assert_eq!(state.on_epoch_end(1, 9), None);
+        assert_eq!(target(&state), Some(Target::Records(7)));
     }
 
     #[test]
-    fn without_a_committed_offset_the_policy_decides() {
-        let mut state = PartitionState::of_group(Partition::new("t", 0), OffsetReset::Earliest, 0);
-        state.learn(LEADER_1);
-        assert_eq!(state.committed(None), None);
-        assert_eq!(want(&state), Some(Want::Offset(OffsetReset::Earliest)));
-        let mut state = PartitionState::of_group(Partition::new("t", 0), OffsetReset::None, 0);
-        state.committed(None);
+    fn without_a_committed_offset_the_reset_policy_applies() {
+        let mut state = PartitionState::for_group(Partition::new("t", 0), OffsetReset::Earliest, 0);
+        state.update_leader(LEADER_1);
+        assert_eq!(state.on_committed_offset(None), None);
+        assert_eq!(target(&state), Some(Target::Offset(OffsetReset::Earliest)));
+        let mut state = PartitionState::for_group(Partition::new("t", 0), OffsetReset::None, 0);
+        state.on_committed_offset(None);
         assert_eq!(state.error(), Some(ConsumerError::NoOffset));
     }
 
     #[test]
     fn a_committed_epoch_above_that_of_the_metadata_waits_for_newer_metadata() {
-        let mut state = PartitionState::of_group(Partition::new("t", 0), OffsetReset::Latest, 0);
-        state.learn(LEADER_1);
-        state.committed(Some((7, 3)));
-        assert_eq!((want(&state), state.outruns_metadata()), (None, true));
-        state.learn(Leadership { leader: Some(2), epoch: 3 });
-        assert_eq!(want(&state), Some(Want::EpochEnd(3)));
+        let mut state = PartitionState::for_group(Partition::new("t", 0), OffsetReset::Latest, 0);
+        state.update_leader(LEADER_1);
+        state.on_committed_offset(Some((7, 3)));
+        assert_eq!((target(&state), state.is_ahead_of_metadata()), (None, true));
+        state.update_leader(LeaderAndEpoch { leader: Some(2), epoch: 3 });
+        assert_eq!(target(&state), Some(Target::EpochEnd(3)));
     }
 
     #[test]
-    fn a_partition_about_to_be_given_up_is_neither_fetched_nor_delivered() {
-        let mut state = reading(OffsetReset::Latest);
+    fn a_partition_being_revoked_is_neither_fetched_nor_returned() {
+        let mut state = state_at_offset_10(OffsetReset::Latest);
         state.revoking = true;
-        assert_eq!((want(&state), state.delivers()), (None, false));
+        assert_eq!((target(&state), state.is_fetchable()), (None, false));
     }
 
     #[test]
     fn a_paused_partition_is_not_fetched() {
-        let mut state = reading(OffsetReset::Latest);
+        let mut state = state_at_offset_10(OffsetReset::Latest);
         state.paused = true;
-        assert_eq!(want(&state), None);
+        assert_eq!(target(&state), None);
     }
 }

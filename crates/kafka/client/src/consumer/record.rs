@@ -1,4 +1,4 @@
-//! What a poll returns of a record.
+//! The record types that a poll returns.
 
 use bytes::Bytes;
 use trace::{EventId, Name, Partition};
@@ -7,68 +7,68 @@ use wire::batch::RecordView;
 use super::CommitOffset;
 use crate::hash::key_hash;
 
-/// A record that a poll returned.
+/// A record returned by a poll, like Java's `ConsumerRecord`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PolledRecord {
-    /// Its partition.
+    /// The partition that the record was read from.
     pub partition: Partition,
-    /// Its offset.
+    /// The record's offset in the partition.
     pub offset: i64,
-    /// The leader epoch of its batch.
+    /// The leader epoch of the record's batch.
     pub leader_epoch: i32,
-    /// Its timestamp in ms.
+    /// The record's timestamp in ms.
     pub timestamp: i64,
-    /// Its key.
+    /// The key; `None` for a null key.
     pub key: Option<Bytes>,
-    /// Its value.
+    /// The value; `None` for a null value or with [`Consumer::without_values`](crate::Consumer::without_values).
     pub value: Option<Bytes>,
-    /// Its headers, in order.
+    /// The headers, in order.
     pub headers: Vec<wire::batch::Header>,
-    /// The client that sent it; `unknown` if the record does not say.
+    /// The sending client, from the origin header; `unknown` without that header.
     pub producer: Name,
-    /// Its number at that client; 0 if the record does not say.
+    /// The sending client's number for the record, from the origin header; 0 without that header.
     pub sequence: u64,
-    /// Its `RecordPolled` event: the cause of what is done with it.
+    /// The record's `RecordPolled` event; the cause of any work done for it.
     pub cause: EventId,
 }
 
 impl PolledRecord {
-    /// Its offset, its producer and the producer's number of it.
+    /// The record's offset, producer and sequence number.
     pub fn identity(&self) -> (i64, Name, u64) {
         (self.offset, self.producer, self.sequence)
     }
 
-    /// All that events say of it.
+    /// The fields of the record that appear in events.
     pub fn receipt(&self) -> Receipt {
         let PolledRecord { partition, offset, producer, sequence, cause, .. } = *self;
         Receipt { partition, offset, producer, sequence, key: self.key.as_deref().map_or(0, key_hash), cause }
     }
 
-    /// What to commit when this record and all before it are done with.
+    /// The offset to commit once this record and all before it are processed.
     pub fn next(&self) -> (Partition, CommitOffset) {
         (self.partition, CommitOffset { offset: self.offset + 1, leader_epoch: self.leader_epoch })
     }
 }
 
-/// Which record a poll returned, without its bytes.
+/// Identifies a polled record without holding its bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Receipt {
-    /// Its partition.
+    /// The partition that the record was read from.
     pub partition: Partition,
-    /// Its offset.
+    /// The record's offset in the partition.
     pub offset: i64,
-    /// See [`PolledRecord::producer`].
+    /// The sending client, as in [`PolledRecord::producer`].
     pub producer: Name,
-    /// See [`PolledRecord::sequence`].
+    /// The sending client's number for the record, as in [`PolledRecord::sequence`].
     pub sequence: u64,
-    /// Its key's hash; 0 without a key.
+    /// The key's hash; 0 without a key.
     pub key: u32,
-    /// Its `RecordPolled` event.
+    /// The record's `RecordPolled` event.
     pub cause: EventId,
 }
 
-/// A record that is polled, and still in its batch.
-pub(crate) struct Delivered<'a> {
+/// A polled record that still borrows from its batch.
+pub(crate) struct BorrowedRecord<'a> {
     pub(crate) receipt: Receipt,
     pub(super) view: RecordView<'a>,
     pub(super) leader_epoch: i32,
@@ -76,9 +76,9 @@ pub(crate) struct Delivered<'a> {
     pub(super) has_values: bool,
 }
 
-impl Delivered<'_> {
+impl BorrowedRecord<'_> {
     pub(crate) fn to_record(&self) -> PolledRecord {
-        let Delivered { receipt, ref view, leader_epoch, has_values } = *self;
+        let BorrowedRecord { receipt, ref view, leader_epoch, has_values } = *self;
         let Receipt { partition, offset, producer, sequence, cause, .. } = receipt;
         let (timestamp, key) = (view.timestamp, view.key());
         let (value, headers) = if has_values { (view.value(), view.headers()) } else { (None, Vec::new()) };

@@ -1,101 +1,102 @@
-//! A consumer's side of a fetch session with one broker (KIP-227): a request names what differs from the last one, and the answer
-//! leaves out partitions without news.
+//! Maintains a consumer's fetch session with one broker (KIP-227). An incremental request lists only the partitions
+//! that changed, and its response omits partitions with nothing new.
 
 use trace::Partition;
 use wire::kafka::ErrorCode;
 
-use super::position::Question;
+use super::position::PartitionQuery;
 
-/// A request for at most so many partitions begins no session: it would cost more than it saves.
-const FEW: usize = 16;
-/// The epoch of a request that wants no session, and ends the one that it names.
-const FINAL: i32 = -1;
+/// A request for at most this many partitions creates no session, which would cost more than it saves.
+const MAX_SESSIONLESS_PARTITIONS: usize = 16;
+/// The epoch of a request that creates no session and closes the one it names.
+const FINAL_EPOCH: i32 = -1;
 
-/// What a request says.
+/// The session-dependent fields of a Fetch request.
 #[derive(PartialEq, Eq, Debug)]
-pub(super) struct Asking {
+pub(super) struct FetchRequestData {
     pub id: i32,
     pub epoch: i32,
-    pub named: Vec<Question>,
-    pub forgotten: Vec<Partition>,
+    pub to_send: Vec<PartitionQuery>,
+    pub to_forget: Vec<Partition>,
 }
 
-/// What an answer covers.
+/// The partitions that a Fetch response covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Coverage {
-    /// Every partition that was asked for.
-    All,
-    /// Only partitions with news.
-    News,
-    /// None: the broker does not know the session, and the next request begins another.
+    /// Every requested partition.
+    Full,
+    /// Only partitions with something new.
+    Incremental,
+    /// No partitions: the broker rejected the session, and the next request creates another.
     Nothing,
 }
 
-/// See the module.
+/// The client side of one fetch session, like Java's `FetchSessionHandler`.
 #[derive(Default)]
-pub(super) struct Session {
-    /// As the broker gave it; 0 is none.
+pub(super) struct FetchSessionHandler {
+    /// The id assigned by the broker; 0 without a session.
     id: i32,
-    /// The next request's number; 0 names all.
+    /// The next request's epoch; 0 for a full request.
     epoch: i32,
-    /// What the broker keeps, sorted by partition.
-    asked: Vec<Question>,
+    /// The queries that the broker has cached, sorted by partition.
+    cached: Vec<PartitionQuery>,
 }
 
-impl Session {
-    /// The next request, for these questions. They are sorted by partition.
-    pub fn next(&mut self, questions: &[Question]) -> Asking {
-        let changes = if self.epoch > 0 { self.changes(questions) } else { None };
-        questions.clone_into(&mut self.asked);
-        changes.unwrap_or_else(|| {
+impl FetchSessionHandler {
+    /// Builds the next request. `queries` must be sorted by partition.
+    pub fn next_request(&mut self, queries: &[PartitionQuery]) -> FetchRequestData {
+        let incremental = if self.epoch > 0 { self.incremental_request(queries) } else { None };
+        queries.clone_into(&mut self.cached);
+        incremental.unwrap_or_else(|| {
             self.epoch = 0;
-            let epoch = if questions.len() > FEW { 0 } else { FINAL };
-            Asking { id: self.id, epoch, named: questions.to_vec(), forgotten: Vec::new() }
+            let epoch = if queries.len() > MAX_SESSIONLESS_PARTITIONS { 0 } else { FINAL_EPOCH };
+            FetchRequestData { id: self.id, epoch, to_send: queries.to_vec(), to_forget: Vec::new() }
         })
     }
 
-    /// None if the consumer has dropped what it knew of a partition in the session: the broker would not repeat its high watermark.
-    fn changes(&self, questions: &[Question]) -> Option<Asking> {
-        let (mut named, mut forgotten) = (Vec::new(), Vec::new());
-        let mut before = self.asked.iter().peekable();
-        for question in questions {
-            while let Some(gone) = before.next_if(|old| old.partition < question.partition) {
-                forgotten.push(gone.partition);
+    /// Returns `None` if the state of a partition in the session was reset. That needs a full request, because the
+    /// broker would not resend the high watermark.
+    fn incremental_request(&self, queries: &[PartitionQuery]) -> Option<FetchRequestData> {
+        let (mut to_send, mut to_forget) = (Vec::new(), Vec::new());
+        let mut before = self.cached.iter().peekable();
+        for query in queries {
+            while let Some(removed) = before.next_if(|old| old.partition < query.partition) {
+                to_forget.push(removed.partition);
             }
-            match before.next_if(|old| old.partition == question.partition) {
-                Some(old) if old == question => {}
-                Some(old) if !question.continues(old) => return None,
-                _ => named.push(*question),
+            match before.next_if(|old| old.partition == query.partition) {
+                Some(old) if old == query => {}
+                Some(old) if !query.same_generation(old) => return None,
+                _ => to_send.push(*query),
             }
         }
-        forgotten.extend(before.map(|gone| gone.partition));
-        Some(Asking { id: self.id, epoch: self.epoch, named, forgotten })
+        to_forget.extend(before.map(|removed| removed.partition));
+        Some(FetchRequestData { id: self.id, epoch: self.epoch, to_send, to_forget })
     }
 
-    /// The broker answered with this error and session id.
-    pub fn answered(&mut self, error: ErrorCode, id: i32) -> Coverage {
+    /// Applies a response's top-level error and session id.
+    pub fn handle_response(&mut self, error: ErrorCode, id: i32) -> Coverage {
         let epoch = std::mem::take(&mut self.epoch);
         match error {
             ErrorCode::None if epoch > 0 => {
-                // Without an id the broker has ended the session.
+                // An id of 0 means that the broker closed the session.
                 self.epoch = if id == 0 { 0 } else { epoch.checked_add(1).unwrap_or(1) };
-                Coverage::News
+                Coverage::Incremental
             }
             ErrorCode::None => {
                 (self.id, self.epoch) = (id, i32::from(id != 0));
-                Coverage::All
+                Coverage::Full
             }
             ErrorCode::FetchSessionIdNotFound if epoch > 0 => {
                 self.id = 0;
                 Coverage::Nothing
             }
             ErrorCode::InvalidFetchSessionEpoch if epoch > 0 => Coverage::Nothing,
-            _ => Coverage::All,
+            _ => Coverage::Full,
         }
     }
 
-    /// No answer came: the next request names all, and ends this session.
-    pub fn lost(&mut self) {
+    /// Handles a request that got no response: the next request is a full one and closes this session.
+    pub fn handle_error(&mut self) {
         self.epoch = 0;
     }
 }
@@ -106,66 +107,73 @@ mod tests {
 
     use super::*;
     use crate::config::OffsetReset;
-    use crate::consumer::position::{PartitionState, Want};
-    use crate::metadata::Leadership;
+    use crate::consumer::position::{PartitionState, Target};
+    use crate::metadata::LeaderAndEpoch;
 
-    fn question(index: i32, assignment: u32) -> Question {
+    fn query(index: i32, assignment: u32) -> PartitionQuery {
         let mut state = PartitionState::new(Partition::new("a", index), OffsetReset::Earliest, assignment);
-        state.learn(Leadership { leader: Some(1), epoch: 0 });
+        state.update_leader(LeaderAndEpoch { leader: Some(1), epoch: 0 });
         state.seek(0);
-        state.question(Time::ZERO).unwrap()
+        state.next_query(Time::ZERO).unwrap()
     }
 
-    /// A session with the id 7, and what it asks for.
-    fn begun() -> (Session, Vec<Question>) {
-        let (mut session, all) = (Session::default(), (0..20).map(|index| question(index, 1)).collect::<Vec<_>>());
-        assert_eq!(session.next(&all), whole(0, &all));
-        assert_eq!(session.answered(ErrorCode::None, 7), Coverage::All);
+    /// Returns a session with id 7, and its queries.
+    fn established_session() -> (FetchSessionHandler, Vec<PartitionQuery>) {
+        let (mut session, all) =
+            (FetchSessionHandler::default(), (0..20).map(|index| query(index, 1)).collect::<Vec<_>>());
+        assert_eq!(session.next_request(&all), full_request(0, &all));
+        assert_eq!(session.handle_response(ErrorCode::None, 7), Coverage::Full);
         (session, all)
     }
 
-    fn whole(id: i32, all: &[Question]) -> Asking {
-        Asking { id, epoch: 0, named: all.to_vec(), forgotten: Vec::new() }
+    fn full_request(id: i32, all: &[PartitionQuery]) -> FetchRequestData {
+        FetchRequestData { id, epoch: 0, to_send: all.to_vec(), to_forget: Vec::new() }
     }
 
     #[test]
-    fn a_request_names_what_has_changed_and_forgets_what_is_not_wanted() {
-        let (mut session, mut all) = begun();
-        all[5].want = Want::Records(9);
-        let forgotten = vec![all[0].partition, all[19].partition];
-        assert_eq!(session.next(&all[1..19]), Asking { id: 7, epoch: 1, named: vec![all[5]], forgotten });
-        assert_eq!(session.answered(ErrorCode::None, 7), Coverage::News);
-        assert_eq!(session.next(&all), Asking { id: 7, epoch: 2, named: vec![all[0], all[19]], forgotten: Vec::new() });
+    fn an_incremental_request_lists_changed_partitions_and_forgets_removed_ones() {
+        let (mut session, mut all) = established_session();
+        all[5].target = Target::Records(9);
+        let to_forget = vec![all[0].partition, all[19].partition];
+        assert_eq!(
+            session.next_request(&all[1..19]),
+            FetchRequestData { id: 7, epoch: 1, to_send: vec![all[5]], to_forget }
+        );
+        assert_eq!(session.handle_response(ErrorCode::None, 7), Coverage::Incremental);
+        assert_eq!(
+            session.next_request(&all),
+            FetchRequestData { id: 7, epoch: 2, to_send: vec![all[0], all[19]], to_forget: Vec::new() }
+        );
     }
 
     #[test]
-    fn all_is_named_again_when_the_session_is_over() {
+    fn a_full_request_follows_the_end_of_a_session() {
         for (error, coverage, id) in [
             (ErrorCode::FetchSessionIdNotFound, Coverage::Nothing, 0),
             (ErrorCode::InvalidFetchSessionEpoch, Coverage::Nothing, 7),
-            (ErrorCode::UnknownServerError, Coverage::All, 7),
-            (ErrorCode::None, Coverage::News, 7),
+            (ErrorCode::UnknownServerError, Coverage::Full, 7),
+            (ErrorCode::None, Coverage::Incremental, 7),
         ] {
-            let (mut session, all) = begun();
-            session.next(&all);
-            assert_eq!(session.answered(error, 0), coverage);
-            assert_eq!(session.next(&all), whole(id, &all));
+            let (mut session, all) = established_session();
+            session.next_request(&all);
+            assert_eq!(session.handle_response(error, 0), coverage);
+            assert_eq!(session.next_request(&all), full_request(id, &all));
         }
     }
 
     #[test]
-    fn all_is_named_again_after_a_lost_answer_or_a_new_assignment() {
-        let (mut session, mut all) = begun();
-        session.lost();
-        assert_eq!(session.next(&all), whole(7, &all));
-        session.answered(ErrorCode::None, 8);
-        all[3] = question(3, 2);
-        assert_eq!(session.next(&all), whole(8, &all));
-        assert_eq!(session.answered(ErrorCode::None, 9), Coverage::All);
+    fn a_full_request_follows_a_lost_response_or_a_new_assignment() {
+        let (mut session, mut all) = established_session();
+        session.handle_error();
+        assert_eq!(session.next_request(&all), full_request(7, &all));
+        session.handle_response(ErrorCode::None, 8);
+        all[3] = query(3, 2);
+        assert_eq!(session.next_request(&all), full_request(8, &all));
+        assert_eq!(session.handle_response(ErrorCode::None, 9), Coverage::Full);
     }
 
     #[test]
     fn a_few_partitions_need_no_session() {
-        assert_eq!(Session::default().next(&[question(0, 1)]).epoch, FINAL);
+        assert_eq!(FetchSessionHandler::default().next_request(&[query(0, 1)]).epoch, FINAL_EPOCH);
     }
 }

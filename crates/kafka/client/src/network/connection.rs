@@ -1,4 +1,4 @@
-//! The connection to one broker: handshake, pipelining, correlation, timeouts, reconnects.
+//! Manages the connection to one broker: handshake, pipelining, correlation ids, timeouts and reconnects.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -18,31 +18,32 @@ use wire::kafka::{
 
 use super::{Failure, FailureReason, Reply, Signal};
 use crate::config::ClientConfig;
-use crate::framing::{kafka_framing, name_of_api};
+use crate::framing::{interned_api_name, kafka_framing};
 use crate::race::race;
 
-/// The `FrameSent` event of a request, once the kernel has it.
-pub(crate) type Sent = Rc<Cell<Option<EventId>>>;
+/// A request's `FrameSent` event, set once the request is written to the socket.
+pub(crate) type SentEvent = Rc<Cell<Option<EventId>>>;
 
-/// Called once with the answer or the lack of it.
-pub(crate) type Done = Box<dyn FnOnce(Result<Reply, Failure>)>;
+/// Called once with the response or the failure.
+pub(crate) type Callback = Box<dyn FnOnce(Result<Reply, Failure>)>;
 
 /// The correlation id of ApiVersions; other requests count from 0.
-const HANDSHAKE: i32 = -1;
+const HANDSHAKE_CORRELATION_ID: i32 = -1;
 
-/// What a request waits for.
+/// How long a request waits for its response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Patience {
-    /// No answer: acks=0.
-    NoAnswer,
-    /// An answer within `request.timeout.ms`.
-    Usual,
-    /// An answer within this time, or the usual one if that is longer: the broker may keep a JoinGroup for long.
-    Within(Duration),
+pub(crate) enum ResponseTimeout {
+    /// No response is expected (acks=0).
+    NoResponse,
+    /// `request.timeout.ms`.
+    Default,
+    /// This time or `request.timeout.ms`, whichever is longer. For JoinGroup, which the broker may hold for a long
+    /// time.
+    AtLeast(Duration),
 }
 
-/// See the module.
-pub(super) struct Link {
+/// The connection to one node and its in-flight requests. Persists across reconnects.
+pub(super) struct NodeConnection {
     host: Host,
     config: Rc<ClientConfig>,
     pub(super) address: Address,
@@ -50,14 +51,14 @@ pub(super) struct Link {
     signal: Signal,
     state: RefCell<State>,
     to_send: Notify,
-    deadlines: Notify,
-    /// Tells that a deadline was added that is earlier than all others.
-    sooner: Notify,
+    first_deadline: Notify,
+    /// Notified when a new request has an earlier deadline than all others.
+    earlier_deadline: Notify,
 }
 
 struct State {
-    phase: Phase,
-    peer: Peer,
+    status: ConnectionStatus,
+    peer: NodeApiVersions,
     correlation: i32,
     in_flight: VecDeque<InFlight>,
     unsent: VecDeque<Unsent>,
@@ -65,22 +66,21 @@ struct State {
     task: Option<Task>,
 }
 
-/// What the broker says that it understands.
+/// The contents of a broker's ApiVersions response.
 #[derive(Default)]
-struct Peer {
+struct NodeApiVersions {
     versions: Vec<ApiVersion>,
-    /// Whether its cluster has transactions version 2 (KIP-890).
+    /// Whether the cluster has transactions version 2 (KIP-890).
     has_transactions_v2: bool,
 }
 
-/// How far the connection is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Phase {
-    /// Not connected, and not before this time.
-    Idle(Time),
-    /// Connecting, or shaking hands.
+pub(super) enum ConnectionStatus {
+    /// Not connected. Holds the end of the reconnect backoff.
+    Disconnected(Time),
+    /// Connecting, or waiting for ApiVersions.
     Connecting,
-    /// Requests can go out.
+    /// Requests can be sent.
     Ready,
 }
 
@@ -88,32 +88,32 @@ struct InFlight {
     correlation: i32,
     api: Api,
     version: i16,
-    answered: bool,
+    expects_response: bool,
     deadline: Time,
     cause: EventId,
-    sent: Sent,
-    done: Done,
+    sent: SentEvent,
+    callback: Callback,
 }
 
 struct Unsent {
     frame: Bytes,
     cause: EventId,
     correlation: i32,
-    sent: Sent,
+    sent: SentEvent,
 }
 
 impl InFlight {
     fn fail(self, reason: FailureReason) {
         let sent = self.sent.get();
-        (self.done)(Err(Failure { reason, sent, cause: sent.unwrap_or(self.cause) }));
+        (self.callback)(Err(Failure { reason, sent, cause: sent.unwrap_or(self.cause) }));
     }
 }
 
-impl Link {
-    pub(super) fn new(host: Host, config: Rc<ClientConfig>, address: Address, signal: Signal) -> Rc<Link> {
+impl NodeConnection {
+    pub(super) fn new(host: Host, config: Rc<ClientConfig>, address: Address, signal: Signal) -> Rc<NodeConnection> {
         let state = State {
-            phase: Phase::Idle(Time::ZERO),
-            peer: Peer::default(),
+            status: ConnectionStatus::Disconnected(Time::ZERO),
+            peer: NodeApiVersions::default(),
             correlation: 0,
             in_flight: VecDeque::new(),
             unsent: VecDeque::new(),
@@ -121,7 +121,7 @@ impl Link {
             task: None,
         };
         let client_id = StrBytes::from_static_str(host.name().as_str());
-        Rc::new(Link {
+        Rc::new(NodeConnection {
             host,
             config,
             address,
@@ -129,105 +129,132 @@ impl Link {
             signal,
             state: RefCell::new(state),
             to_send: Notify::new(),
-            deadlines: Notify::new(),
-            sooner: Notify::new(),
+            first_deadline: Notify::new(),
+            earlier_deadline: Notify::new(),
         })
     }
 
-    pub(super) fn phase(&self) -> Phase {
-        self.state.borrow().phase
+    pub(super) fn status(&self) -> ConnectionStatus {
+        self.state.borrow().status
     }
 
-    /// Requests handed over and not answered yet.
+    /// The number of queued or sent requests that have not completed.
     pub(super) fn in_flight(&self) -> usize {
         self.state.borrow().in_flight.len()
     }
 
-    /// Connects if that is allowed by now.
-    pub(super) fn connect(self: &Rc<Link>, cause: EventId) {
+    /// Starts connecting, if disconnected and past the reconnect backoff.
+    pub(super) fn connect(self: &Rc<NodeConnection>, cause: EventId) {
         let mut state = self.state.borrow_mut();
-        let Phase::Idle(at) = state.phase else { return };
+        let ConnectionStatus::Disconnected(at) = state.status else { return };
         if at > self.host.now() {
             return;
         }
-        state.phase = Phase::Connecting;
-        let link = self.clone();
+        state.status = ConnectionStatus::Connecting;
+        let connection = self.clone();
         state.task = Some(self.host.spawn("kafka connection", async move {
-            link.run(cause).await;
-            link.disconnected();
+            connection.run(cause).await;
+            connection.disconnected();
         }));
     }
 
-    /// Sends a request; `done` is called exactly once, unless the link is closed. Without an expected answer it is called when
-    /// the kernel has the frame, with no response.
-    pub(super) fn send(&self, cause: EventId, request: &Request, patience: Patience, done: Done) -> Sent {
-        let sent: Sent = Rc::default();
+    /// Sends a request. `callback` is called exactly once, unless [`NodeConnection::close`] comes first. If no response
+    /// is expected, it is called once the request is written to the socket.
+    pub(super) fn send(
+        &self,
+        cause: EventId,
+        request: &Request,
+        response_timeout: ResponseTimeout,
+        callback: Callback,
+    ) -> SentEvent {
+        let sent: SentEvent = Rc::default();
         let version = self.version(request.api());
-        let reason = match (self.phase(), version) {
-            (Phase::Ready, Some(version)) => {
-                self.enqueue(cause, request, version, patience, sent.clone(), done);
+        let reason = match (self.status(), version) {
+            (ConnectionStatus::Ready, Some(version)) => {
+                self.enqueue(cause, request, version, response_timeout, sent.clone(), callback);
                 return sent;
             }
-            (Phase::Ready, None) => FailureReason::UnsupportedVersion,
+            (ConnectionStatus::Ready, None) => FailureReason::UnsupportedVersion,
             _ => FailureReason::NotConnected,
         };
-        done(Err(Failure { reason, sent: None, cause }));
+        callback(Err(Failure { reason, sent: None, cause }));
         sent
     }
 
     fn version(&self, api: Api) -> Option<i16> {
         let peer = &self.state.borrow().peer;
-        let of_v2 = versions::transactions_v2(api).filter(|_| peer.has_transactions_v2);
-        of_v2.or_else(|| versions::highest_common(api, &peer.versions))
+        let v2_version = versions::transactions_v2(api).filter(|_| peer.has_transactions_v2);
+        v2_version.or_else(|| versions::highest_common(api, &peer.versions))
     }
 
-    /// Whether the broker said that its cluster has transactions version 2.
+    /// Whether the broker reported transactions version 2.
     pub(super) fn has_transactions_v2(&self) -> bool {
         self.state.borrow().peer.has_transactions_v2
     }
 
-    fn enqueue(&self, cause: EventId, request: &Request, version: i16, patience: Patience, sent: Sent, done: Done) {
+    fn enqueue(
+        &self,
+        cause: EventId,
+        request: &Request,
+        version: i16,
+        response_timeout: ResponseTimeout,
+        sent: SentEvent,
+        callback: Callback,
+    ) {
         let mut state = self.state.borrow_mut();
         let correlation = state.correlation;
         state.correlation = correlation.wrapping_add(1) & i32::MAX;
         let api = request.api();
         let header = RequestHeader::new(api, version, correlation, Some(self.client_id.clone()));
-        // Requests of groups are built for versions that brokers have had since Kafka 3.0.
+        // Group requests are built for the versions that brokers have supported since Kafka 3.0.
         let Ok(frame) = encode_request(&header, request) else {
             drop(state);
-            return done(Err(Failure { reason: FailureReason::UnsupportedVersion, sent: None, cause }));
+            return callback(Err(Failure { reason: FailureReason::UnsupportedVersion, sent: None, cause }));
         };
-        let usual = self.config.request_timeout;
-        let timeout = if let Patience::Within(timeout) = patience { timeout.max(usual) } else { usual };
+        let default_timeout = self.config.request_timeout;
+        let timeout = if let ResponseTimeout::AtLeast(timeout) = response_timeout {
+            timeout.max(default_timeout)
+        } else {
+            default_timeout
+        };
         let deadline = self.host.now() + timeout;
-        let answered = patience != Patience::NoAnswer;
+        let expects_response = response_timeout != ResponseTimeout::NoResponse;
         if state.in_flight.is_empty() {
-            self.deadlines.notify_one();
+            self.first_deadline.notify_one();
         } else if state.in_flight.iter().all(|request| request.deadline > deadline) {
-            self.sooner.notify_one();
+            self.earlier_deadline.notify_one();
         }
         state.unsent.push_back(Unsent { frame, cause, correlation, sent: sent.clone() });
-        state.in_flight.push_back(InFlight { correlation, api, version, answered, deadline, cause, sent, done });
+        state.in_flight.push_back(InFlight {
+            correlation,
+            api,
+            version,
+            expects_response,
+            deadline,
+            cause,
+            sent,
+            callback,
+        });
         self.to_send.notify_one();
     }
 
-    /// How often it broke or could not be made since it last stood.
+    /// The number of disconnects and failed attempts since the last successful connection.
     pub(super) fn failures(&self) -> u32 {
         self.state.borrow().failures
     }
 
-    /// Ends the connection, if there is one: its requests fail.
+    /// Closes the connection, if there is one, and fails its requests.
     pub(super) fn disconnect(&self) {
         let task = self.state.borrow_mut().task.take();
         if let Some(task) = task
-            && !matches!(self.phase(), Phase::Idle(_))
+            && !matches!(self.status(), ConnectionStatus::Disconnected(_))
         {
             task.cancel();
             self.disconnected();
         }
     }
 
-    /// Drops connection and requests; nobody is told.
+    /// Drops the connection and its requests without calling their callbacks.
     pub(super) fn close(&self) {
         let task = self.state.borrow_mut().task.take();
         if let Some(task) = task {
@@ -247,8 +274,8 @@ impl Link {
         {
             let mut state = self.state.borrow_mut();
             state.failures += 1;
-            let wait = self.config.reconnect().after(state.failures, random);
-            state.phase = Phase::Idle(self.host.now() + wait);
+            let wait = self.config.reconnect().delay(state.failures, random);
+            state.status = ConnectionStatus::Disconnected(self.host.now() + wait);
         }
         let now = self.host.now();
         for request in self.take_requests().0 {
@@ -262,48 +289,56 @@ impl Link {
         let connecting = self.host.connect(self.address, kafka_framing(), cause);
         let connected = self.host.timeout(self.config.connection_setup_timeout, connecting).await;
         let Ok(Ok(Connection { sender, mut receiver, .. })) = connected else { return };
-        let asked = Cell::new(None);
-        let shaking = self.shake_hands(&sender, &mut receiver, cause, &asked);
-        let peer = match self.host.timeout(self.config.request_timeout, shaking).await {
+        let request_event = Cell::new(None);
+        let handshaking = self.handshake(&sender, &mut receiver, cause, &request_event);
+        let peer = match self.host.timeout(self.config.request_timeout, handshaking).await {
             Ok(Some(peer)) => peer,
             Ok(None) => return,
-            Err(_) => return self.report_timeout(asked.get().unwrap_or(cause), Api::ApiVersions, HANDSHAKE),
+            Err(_) => {
+                return self.report_timeout(
+                    request_event.get().unwrap_or(cause),
+                    Api::ApiVersions,
+                    HANDSHAKE_CORRELATION_ID,
+                );
+            }
         };
         {
             let mut state = self.state.borrow_mut();
-            (state.peer, state.phase, state.failures) = (peer, Phase::Ready, 0);
+            (state.peer, state.status, state.failures) = (peer, ConnectionStatus::Ready, 0);
         }
         self.signal.changed();
-        let talking = pin!(race(self.receive(&mut receiver), self.transmit(&sender)));
-        race(talking, self.watch_deadlines()).await;
+        let io = pin!(race(self.receive(&mut receiver), self.transmit(&sender)));
+        race(io, self.watch_deadlines()).await;
     }
 
-    /// ApiVersions; a broker that does not know our version of it tells which it knows, and is asked again (KIP-511).
-    async fn shake_hands(
+    /// Sends ApiVersions. A broker that does not support the request's version returns its own range, and the request
+    /// is repeated with a common version (KIP-511).
+    async fn handshake(
         &self,
         sender: &FrameSender,
         receiver: &mut FrameReceiver,
         mut cause: EventId,
-        asked: &Cell<Option<EventId>>,
-    ) -> Option<Peer> {
+        request_event: &Cell<Option<EventId>>,
+    ) -> Option<NodeApiVersions> {
         let request: Request = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("odradek"))
             .with_client_software_version(StrBytes::from_static_str(env!("CARGO_PKG_VERSION")))
             .into();
         let mut version = Api::ApiVersions.range().maximum;
         for _ in 0..2 {
-            let header = RequestHeader::new(Api::ApiVersions, version, HANDSHAKE, Some(self.client_id.clone()));
+            let header =
+                RequestHeader::new(Api::ApiVersions, version, HANDSHAKE_CORRELATION_ID, Some(self.client_id.clone()));
             let frame = encode_request(&header, &request).ok()?;
-            asked.set(Some(sender.send(cause, frame).await.ok()?));
-            let answer = receiver.next().await.ok()?;
-            cause = answer.cause;
-            let (_, response) = decode_response(Api::ApiVersions.key(), version, answer.bytes).ok()?;
+            request_event.set(Some(sender.send(cause, frame).await.ok()?));
+            let response_frame = receiver.next().await.ok()?;
+            cause = response_frame.cause;
+            let (_, response) = decode_response(Api::ApiVersions.key(), version, response_frame.bytes).ok()?;
             let Response::ApiVersions(response) = response else { return None };
             match ErrorCode::from_code(response.error_code) {
                 ErrorCode::None => {
                     let level = response.finalized_features.iter().find(|it| it.name.as_str() == "transaction.version");
                     let has_transactions_v2 = level.is_some_and(|level| level.max_version_level >= 2);
-                    return Some(Peer { versions: response.api_keys, has_transactions_v2 });
+                    return Some(NodeApiVersions { versions: response.api_keys, has_transactions_v2 });
                 }
                 ErrorCode::UnsupportedVersion => {
                     version = versions::highest_common(Api::ApiVersions, &response.api_keys)?;
@@ -323,39 +358,40 @@ impl Link {
             };
             let Ok(event) = sender.send(cause, frame).await else { return };
             sent.set(Some(event));
-            self.finish_unanswered(correlation, event);
+            self.complete_without_response(correlation, event);
         }
     }
 
-    fn finish_unanswered(&self, correlation: i32, event: EventId) {
+    fn complete_without_response(&self, correlation: i32, event: EventId) {
         let Some(request) = self.take_in_flight(correlation, false) else { return };
-        (request.done)(Ok(Reply { response: None, cause: event }));
+        (request.callback)(Ok(Reply { response: None, cause: event }));
         self.signal.changed();
     }
 
-    fn take_in_flight(&self, correlation: i32, answered: bool) -> Option<InFlight> {
+    fn take_in_flight(&self, correlation: i32, expects_response: bool) -> Option<InFlight> {
         let mut state = self.state.borrow_mut();
-        let wanted = |request: &InFlight| request.correlation == correlation && request.answered == answered;
-        let place = state.in_flight.iter().position(wanted)?;
-        state.in_flight.remove(place)
+        let is_match =
+            |request: &InFlight| request.correlation == correlation && request.expects_response == expects_response;
+        let index = state.in_flight.iter().position(is_match)?;
+        state.in_flight.remove(index)
     }
 
     async fn receive(&self, receiver: &mut FrameReceiver) {
         while let Ok(frame) = receiver.next().await {
-            if !self.answer(frame) {
+            if !self.handle_response(frame) {
                 return;
             }
             self.signal.changed();
         }
     }
 
-    /// Whether the frame answered a request of ours.
-    fn answer(&self, frame: Frame) -> bool {
+    /// Completes the matching request. Returns false if there is none or the response is malformed.
+    fn handle_response(&self, frame: Frame) -> bool {
         let correlation = describe_response(&frame.bytes).correlation;
         let Some(request) = self.take_in_flight(correlation, true) else { return false };
         match decode_response(request.api.key(), request.version, frame.bytes) {
             Ok((_, response)) => {
-                (request.done)(Ok(Reply { response: Some(response), cause: frame.cause }));
+                (request.callback)(Ok(Reply { response: Some(response), cause: frame.cause }));
                 true
             }
             Err(_) => {
@@ -365,15 +401,15 @@ impl Link {
         }
     }
 
-    /// Returns when a request has waited too long.
+    /// Returns when a request has timed out.
     async fn watch_deadlines(&self) {
         loop {
             let earliest = self.state.borrow().in_flight.iter().map(|request| request.deadline).min();
             match earliest {
-                None => self.deadlines.notified().await,
+                None => self.first_deadline.notified().await,
                 Some(at) if at <= self.host.now() => return self.report_timeouts(),
                 Some(at) => {
-                    race(self.sooner.notified(), self.host.sleep_until(at)).await;
+                    race(self.earlier_deadline.notified(), self.host.sleep_until(at)).await;
                 }
             }
         }
@@ -387,7 +423,7 @@ impl Link {
     }
 
     fn report_timeout(&self, cause: EventId, api: Api, correlation: i32) {
-        let (peer, api) = (self.address.host, name_of_api(api.key()));
+        let (peer, api) = (self.address.host, interned_api_name(api.key()));
         self.host.emit(cause, EventKind::RequestTimedOut { peer, api, correlation });
     }
 }

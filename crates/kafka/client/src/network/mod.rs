@@ -1,4 +1,4 @@
-//! All of a client's connections, and the task that keeps its metadata fresh.
+//! Manages a client's connections and runs the task that refreshes its metadata.
 
 mod connection;
 
@@ -14,65 +14,66 @@ use wire::kafka::messages::MetadataRequest;
 use wire::kafka::messages::metadata_request::MetadataRequestTopic;
 use wire::kafka::{Request, Response, StrBytes, TopicName};
 
-pub(crate) use self::connection::{Done, Patience, Sent};
-use self::connection::{Link, Phase};
+pub(crate) use self::connection::{Callback, ResponseTimeout, SentEvent};
+use self::connection::{ConnectionStatus, NodeConnection};
 use crate::config::ClientConfig;
-use crate::metadata::{Leadership, Metadata};
-use crate::race::{First, race};
+use crate::metadata::{LeaderAndEpoch, Metadata};
+use crate::race::{Either, race};
 
-/// ZooKeeper sessions last 18 s by default: until then a broker may know no other leader because there is none.
-const LONGER_THAN_A_FAILOVER: Duration = Duration::from_secs(20);
+/// Another broker is preferred once requested refreshes have changed nothing for this long. Longer than a failover:
+/// ZooKeeper sessions last 18 s by default, and until then there may be no new leader to report.
+const STALE_METADATA_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The answer to a request.
+/// The result of a successful request.
 #[derive(Debug)]
 pub(crate) struct Reply {
-    /// None if no answer was expected (acks=0).
+    /// `None` if no response was expected (acks=0).
     pub(crate) response: Option<Response>,
-    /// Its `FrameDelivered`; without a response the request's `FrameSent`.
+    /// The response's `FrameDelivered` event or, without a response, the request's `FrameSent`.
     pub(crate) cause: EventId,
 }
 
-/// Why there is no answer.
+/// The reason why a request got no response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FailureReason {
     /// There was no connection.
     NotConnected,
-    /// The broker speaks no version of the API that we speak.
+    /// The client and the broker have no version of the API in common.
     UnsupportedVersion,
-    /// The connection ended.
+    /// The connection closed before the response arrived.
     Disconnected,
     /// `request.timeout.ms` passed.
     TimedOut,
-    /// The answer made no sense.
+    /// The response could not be decoded.
     Malformed,
     /// The client was closed.
     Closed,
 }
 
-/// A request without an answer.
+/// A request that got no response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Failure {
-    /// Why.
     pub(crate) reason: FailureReason,
-    /// The request's `FrameSent`; none if the broker surely never gets it.
+    /// The request's `FrameSent` event; `None` if the broker certainly did not receive it.
     pub(crate) sent: Option<EventId>,
-    /// That event, or the request's own cause.
+    /// `sent` if there is one, otherwise the request's cause.
     pub(crate) cause: EventId,
 }
 
-/// How links tell the rest of the client that something changed.
+/// Lets connections notify the rest of the client of changes.
 #[derive(Clone)]
 struct Signal(Rc<Signals>);
 
 struct Signals {
-    /// Wakes whoever waits inside an async call.
+    /// Wakes the callers of [`Network::wait_for`].
     changed: Notify,
-    /// Wakes the client's own task.
+    /// Wakes the producer's sender or the consumer's fetcher.
     client: Rc<Notify>,
     /// Wakes the metadata task.
     refresh: Notify,
-    /// A connection was lost since the metadata task last looked: its broker may have died, and others lead now.
-    lost: Cell<bool>,
+    /// Whether a connection was lost since the metadata task last ran. Its broker may have died, so leaders may have
+    /// moved.
+    connection_lost: Cell<bool>,
     entropy: RefCell<Entropy>,
 }
 
@@ -83,7 +84,7 @@ impl Signal {
     }
 
     fn disconnected(&self) {
-        self.0.lost.set(true);
+        self.0.connection_lost.set(true);
         self.0.refresh.notify_one();
         self.changed();
     }
@@ -93,7 +94,7 @@ impl Signal {
     }
 }
 
-/// Connections and metadata of one client. Clones share them.
+/// One client's connections and metadata, like Java's `NetworkClient`. Clones share them.
 #[derive(Clone)]
 pub(crate) struct Network(Rc<Inner>);
 
@@ -101,164 +102,177 @@ struct Inner {
     host: Host,
     config: Rc<ClientConfig>,
     metadata: RefCell<Metadata>,
-    links: RefCell<Map<i32, Rc<Link>>>,
+    connections: RefCell<Map<i32, Rc<NodeConnection>>>,
     signal: Signal,
     task: RefCell<Option<Task>>,
     closed: Cell<bool>,
-    /// The metadata's version when a refresh was last asked for.
-    refreshed_at: Cell<Option<u64>>,
-    /// The node chosen last as the least loaded, and one that is chosen only if there is no other.
+    /// The metadata version at the last call of [`Network::request_refresh_once`].
+    requested_at_version: Cell<Option<u64>>,
+    /// The node last returned by [`Network::least_loaded`], and a node that it returns only if no other is available.
     chosen: Cell<Option<i32>>,
-    distrusted: Cell<Option<i32>>,
-    /// Since when answers have brought nothing new, although the metadata is doubted.
-    barren: Cell<Option<Time>>,
+    avoided: Cell<Option<i32>>,
+    /// The time since which requested refreshes have changed no leader.
+    unchanged_since: Cell<Option<Time>>,
 }
 
 impl Network {
-    /// Starts the metadata task. `client` is notified whenever a connection, an answer or the metadata changes.
+    /// Starts the metadata task. `client` is notified of every response and every change of a connection or the
+    /// metadata.
     pub(crate) fn new(host: Host, config: ClientConfig, bootstrap: Vec<Address>, client: Rc<Notify>) -> Network {
         let entropy = RefCell::new(host.entropy("client network"));
-        let signals =
-            Signals { changed: Notify::new(), client, refresh: Notify::new(), lost: Cell::new(false), entropy };
+        let signals = Signals {
+            changed: Notify::new(),
+            client,
+            refresh: Notify::new(),
+            connection_lost: Cell::new(false),
+            entropy,
+        };
         let network = Network(Rc::new(Inner {
             config: Rc::new(config),
             metadata: RefCell::new(Metadata::new(bootstrap)),
-            links: RefCell::default(),
+            connections: RefCell::default(),
             signal: Signal(Rc::new(signals)),
             task: RefCell::default(),
             closed: Cell::new(false),
-            refreshed_at: Cell::new(None),
+            requested_at_version: Cell::new(None),
             chosen: Cell::default(),
-            distrusted: Cell::default(),
-            barren: Cell::default(),
+            avoided: Cell::default(),
+            unchanged_since: Cell::default(),
             host: host.clone(),
         }));
-        let keeper = network.clone();
-        let task = host.spawn("kafka metadata", async move { keeper.keep_metadata().await });
+        let updater = network.clone();
+        let task = host.spawn("kafka metadata", async move { updater.run_metadata_updater().await });
         *network.0.task.borrow_mut() = Some(task);
         network
     }
 
-    /// The host.
     pub(crate) fn host(&self) -> &Host {
         &self.0.host
     }
 
-    /// The settings.
     pub(crate) fn config(&self) -> &ClientConfig {
         &self.0.config
     }
 
-    /// A random number.
+    /// Draws from the client's random stream.
     pub(crate) fn random(&self) -> u64 {
         self.0.signal.random()
     }
 
-    /// Looks at (or changes) the metadata.
-    pub(crate) fn with_metadata<T>(&self, look: impl FnOnce(&mut Metadata) -> T) -> T {
-        look(&mut self.0.metadata.borrow_mut())
+    /// Gives `access` mutable access to the metadata.
+    pub(crate) fn with_metadata<T>(&self, access: impl FnOnce(&mut Metadata) -> T) -> T {
+        access(&mut self.0.metadata.borrow_mut())
     }
 
     /// A partition's leader and epoch.
-    pub(crate) fn leadership(&self, partition: Partition) -> Leadership {
-        self.0.metadata.borrow().leadership(partition)
+    pub(crate) fn current_leader(&self, partition: Partition) -> LeaderAndEpoch {
+        self.0.metadata.borrow().current_leader(partition)
     }
 
-    /// Asks about a topic from now on.
-    pub(crate) fn add_interest(&self, topic: Name, cause: EventId) {
-        if self.with_metadata(|metadata| metadata.add_interest(topic)) {
+    /// Adds a topic to future Metadata requests, and requests a refresh if it is new.
+    pub(crate) fn track_topic(&self, topic: Name, cause: EventId) {
+        if self.with_metadata(|metadata| metadata.track_topic(topic)) {
             self.request_refresh(cause);
         }
     }
 
-    /// Something shows that the metadata is old.
+    /// Marks the metadata as stale and wakes the metadata task.
     pub(crate) fn request_refresh(&self, cause: EventId) {
         self.with_metadata(|metadata| metadata.request_refresh(cause));
         self.0.signal.0.refresh.notify_one();
     }
 
-    /// Like [`Network::request_refresh`], but once for each answer: for those who look again and again.
+    /// Like [`Network::request_refresh`], but at most once per metadata version. For callers in a loop.
     pub(crate) fn request_refresh_once(&self, cause: EventId) {
         let version = self.with_metadata(|metadata| metadata.version());
-        if self.0.refreshed_at.replace(Some(version)) != Some(version) {
+        if self.0.requested_at_version.replace(Some(version)) != Some(version) {
             self.request_refresh(cause);
         }
     }
 
-    /// Whether requests can go to this node now; if not, connects as soon as that is allowed.
+    /// Returns whether requests can be sent to this node now. If not, starts connecting unless the node is in its
+    /// reconnect backoff.
     pub(crate) fn ready(&self, node: i32, cause: EventId) -> bool {
-        let Some(link) = self.link(node) else { return false };
-        link.connect(cause);
-        link.phase() == Phase::Ready
+        let Some(connection) = self.connection(node) else { return false };
+        connection.connect(cause);
+        connection.status() == ConnectionStatus::Ready
     }
 
-    /// Whether requests can go to this node now; if not, nothing is done about it.
+    /// Like [`Network::ready`], but does not connect.
     pub(crate) fn is_ready(&self, node: i32) -> bool {
-        self.0.links.borrow().get(&node).is_some_and(|link| link.phase() == Phase::Ready)
+        self.0.connections.borrow().get(&node).is_some_and(|connection| connection.status() == ConnectionStatus::Ready)
     }
 
-    /// When a node that is not connected may be tried again.
+    /// The end of a disconnected node's reconnect backoff.
     pub(crate) fn retry_at(&self, node: i32) -> Option<Time> {
-        match self.link(node)?.phase() {
-            Phase::Idle(at) => Some(at),
+        match self.connection(node)?.status() {
+            ConnectionStatus::Disconnected(at) => Some(at),
             _ => None,
         }
     }
 
-    /// How often a connection to this node broke or failed since the last one was made.
+    /// The number of disconnects and failed attempts since the last successful connection to this node.
     pub(crate) fn failures(&self, node: i32) -> u32 {
-        self.0.links.borrow().get(&node).map_or(0, |link| link.failures())
+        self.0.connections.borrow().get(&node).map_or(0, |connection| connection.failures())
     }
 
-    /// Gives up the connection to a node: requests without an answer fail now.
+    /// Closes the connection to a node and fails its in-flight requests.
     pub(crate) fn disconnect(&self, node: i32) {
-        let link = self.0.links.borrow().get(&node).cloned();
-        if let Some(link) = link {
-            link.disconnect();
+        let connection = self.0.connections.borrow().get(&node).cloned();
+        if let Some(connection) = connection {
+            connection.disconnect();
         }
     }
 
-    /// Requests to a node without an answer yet.
+    /// The number of in-flight requests to a node.
     pub(crate) fn in_flight(&self, node: i32) -> usize {
-        self.0.links.borrow().get(&node).map_or(0, |link| link.in_flight())
+        self.0.connections.borrow().get(&node).map_or(0, |connection| connection.in_flight())
     }
 
-    /// Sends to a node; `done` is called once with what comes of it, unless the client is closed.
-    pub(crate) fn send(&self, node: i32, cause: EventId, request: &Request, expects_answer: bool, done: Done) -> Sent {
-        let patience = if expects_answer { Patience::Usual } else { Patience::NoAnswer };
-        self.send_patiently(node, cause, request, patience, done)
-    }
-
-    /// Like [`Network::send`], for requests that may take longer than others.
-    pub(crate) fn send_patiently(
+    /// Sends a request. `callback` is called once with the result, unless the client is closed.
+    pub(crate) fn send(
         &self,
         node: i32,
         cause: EventId,
         request: &Request,
-        patience: Patience,
-        done: Done,
-    ) -> Sent {
-        match self.link(node) {
-            Some(link) => link.send(cause, request, patience, done),
+        expects_response: bool,
+        callback: Callback,
+    ) -> SentEvent {
+        let response_timeout = if expects_response { ResponseTimeout::Default } else { ResponseTimeout::NoResponse };
+        self.send_with_timeout(node, cause, request, response_timeout, callback)
+    }
+
+    /// Like [`Network::send`], with an explicit response timeout.
+    pub(crate) fn send_with_timeout(
+        &self,
+        node: i32,
+        cause: EventId,
+        request: &Request,
+        response_timeout: ResponseTimeout,
+        callback: Callback,
+    ) -> SentEvent {
+        match self.connection(node) {
+            Some(connection) => connection.send(cause, request, response_timeout, callback),
             None => {
-                done(Err(Failure { reason: FailureReason::NotConnected, sent: None, cause }));
-                Sent::default()
+                callback(Err(Failure { reason: FailureReason::NotConnected, sent: None, cause }));
+                SentEvent::default()
             }
         }
     }
 
-    /// Sends to a node and waits for the answer; connects first, but does not try a second time.
+    /// Connects if necessary, sends a request and waits for the response. Does not retry.
     pub(crate) async fn call(&self, node: i32, cause: EventId, request: &Request) -> Result<Reply, Failure> {
-        if !self.connected(node, cause).await {
+        if !self.ensure_connected(node, cause).await {
             return Err(Failure { reason: FailureReason::NotConnected, sent: None, cause });
         }
         let (sender, receiver) = oneshot::channel();
-        // The receiver is gone only if the caller was cancelled, and then nobody cares.
+        // The receiver is gone only if the caller was cancelled.
         self.send(node, cause, request, true, Box::new(move |result| drop(sender.send(result))));
         receiver.await.unwrap_or(Err(Failure { reason: FailureReason::Closed, sent: None, cause }))
     }
 
-    /// Waits until `check` gives something; it is asked again whenever a connection, an answer or the metadata changes.
+    /// Waits until `check` returns `Some`. Calls it again after every response and every change of a connection or the
+    /// metadata.
     pub(crate) async fn wait_for<T>(&self, mut check: impl FnMut() -> Option<T>) -> T {
         loop {
             let changed = self.0.signal.0.changed.notified();
@@ -269,22 +283,23 @@ impl Network {
         }
     }
 
-    /// The node that is the least busy: connected with the fewest requests in flight, else one being connected, else one that
-    /// may be tried now. Bootstrap servers only while no broker is known, or as the last resort if the settings say so.
+    /// Returns the least loaded node: the connected one with the fewest requests in flight, else one that is
+    /// connecting, else one whose reconnect backoff has ended. Bootstrap servers are used only while no broker is known
+    /// or, with `rebootstraps`, as a last resort.
     pub(crate) fn least_loaded(&self) -> Option<i32> {
         let (brokers, bootstrap): (Vec<i32>, Vec<i32>) =
             self.with_metadata(|metadata| (metadata.brokers().collect(), metadata.bootstrap().collect()));
-        let may_begin_again = brokers.is_empty() || self.0.config.rebootstraps;
-        let bootstrap = if may_begin_again { bootstrap } else { Vec::new() };
+        let may_bootstrap = brokers.is_empty() || self.0.config.rebootstraps;
+        let bootstrap = if may_bootstrap { bootstrap } else { Vec::new() };
         let chosen = self.least_loaded_of(brokers).or_else(|| self.least_loaded_of(bootstrap));
         self.0.chosen.set(chosen);
         chosen
     }
 
-    /// Who was asked last told old things: another is asked next. A broker that is cut off from its peers has the least to do, and would be
-    /// asked for ever.
-    pub(crate) fn distrust_last(&self) {
-        self.0.distrusted.set(self.0.chosen.get());
+    /// Avoids the node chosen last, because its metadata was stale. A broker that is cut off from its peers has the
+    /// least load and would otherwise be chosen forever.
+    pub(crate) fn avoid_last_node(&self) {
+        self.0.avoided.set(self.0.chosen.get());
     }
 
     fn least_loaded_of(&self, mut nodes: Vec<i32>) -> Option<i32> {
@@ -295,13 +310,13 @@ impl Network {
         nodes.rotate_left(start);
         let now = self.0.host.now();
         let rank = |node: &i32| {
-            let link = self.link(*node)?;
-            let distrusted = self.0.distrusted.get() == Some(*node);
-            match link.phase() {
-                Phase::Ready => Some((distrusted, 0, link.in_flight())),
-                Phase::Connecting => Some((distrusted, 1, 0)),
-                Phase::Idle(at) if at <= now => Some((distrusted, 2, 0)),
-                Phase::Idle(_) => None,
+            let connection = self.connection(*node)?;
+            let avoided = self.0.avoided.get() == Some(*node);
+            match connection.status() {
+                ConnectionStatus::Ready => Some((avoided, 0, connection.in_flight())),
+                ConnectionStatus::Connecting => Some((avoided, 1, 0)),
+                ConnectionStatus::Disconnected(at) if at <= now => Some((avoided, 2, 0)),
+                ConnectionStatus::Disconnected(_) => None,
             }
         };
         nodes
@@ -311,56 +326,57 @@ impl Network {
             .map(|(_, node)| node)
     }
 
-    /// Whether the cluster has transactions version 2 (KIP-890), as far as a broker has said.
+    /// Whether any broker has reported transactions version 2 (KIP-890).
     pub(crate) fn has_transactions_v2(&self) -> bool {
-        self.0.links.borrow().values().any(|link| link.has_transactions_v2())
+        self.0.connections.borrow().values().any(|connection| connection.has_transactions_v2())
     }
 
-    /// Ends all tasks and connections; calls that wait fail.
+    /// Stops all tasks and connections. Pending calls fail.
     pub(crate) fn close(&self) {
         self.0.closed.set(true);
         if let Some(task) = self.0.task.borrow_mut().take() {
             task.cancel();
         }
-        let links = std::mem::take(&mut *self.0.links.borrow_mut());
-        links.values().for_each(|link| link.close());
+        let connections = std::mem::take(&mut *self.0.connections.borrow_mut());
+        connections.values().for_each(|connection| connection.close());
         self.0.signal.changed();
     }
 
-    /// The link to a node at the address known now; none if the node is unknown or the client closed.
-    fn link(&self, node: i32) -> Option<Rc<Link>> {
+    /// Returns the connection to a node's current address; `None` if the node is unknown or the client is closed.
+    fn connection(&self, node: i32) -> Option<Rc<NodeConnection>> {
         if self.0.closed.get() {
             return None;
         }
         let address = self.0.metadata.borrow().address(node);
-        let mut links = self.0.links.borrow_mut();
-        if let Some(link) = links.get(&node) {
-            // A broker that left the metadata is still reached where it was: it may come back.
-            if address.is_none_or(|address| address == link.address) {
-                return Some(link.clone());
+        let mut connections = self.0.connections.borrow_mut();
+        if let Some(connection) = connections.get(&node) {
+            // A broker that is missing from the metadata keeps its last address, since it may come back.
+            if address.is_none_or(|address| address == connection.address) {
+                return Some(connection.clone());
             }
-            // Requests on their way to the old address fail by their timeout or the end of that connection.
-            links.remove(&node);
+            // Requests in flight to the old address fail when they time out or that connection closes.
+            connections.remove(&node);
         }
-        let link = Link::new(self.0.host.clone(), self.0.config.clone(), address?, self.0.signal.clone());
-        links.insert(node, link.clone());
-        Some(link)
+        let connection =
+            NodeConnection::new(self.0.host.clone(), self.0.config.clone(), address?, self.0.signal.clone());
+        connections.insert(node, connection.clone());
+        Some(connection)
     }
 
-    /// Connects if need be; false if that attempt fails or is not allowed yet.
-    async fn connected(&self, node: i32, cause: EventId) -> bool {
+    /// Connects if necessary. Returns false if the attempt fails or the node is in its reconnect backoff.
+    async fn ensure_connected(&self, node: i32, cause: EventId) -> bool {
         self.ready(node, cause);
-        self.wait_for(|| match self.link(node).map(|link| link.phase()) {
-            Some(Phase::Ready) => Some(true),
-            Some(Phase::Connecting) => None,
-            Some(Phase::Idle(_)) | None => Some(false),
+        self.wait_for(|| match self.connection(node).map(|connection| connection.status()) {
+            Some(ConnectionStatus::Ready) => Some(true),
+            Some(ConnectionStatus::Connecting) => None,
+            Some(ConnectionStatus::Disconnected(_)) | None => Some(false),
         })
         .await
     }
 
-    async fn keep_metadata(&self) {
+    async fn run_metadata_updater(&self) {
         loop {
-            if self.0.signal.0.lost.take() {
+            if self.0.signal.0.connection_lost.take() {
                 self.with_metadata(|metadata| metadata.request_refresh(EventId::ROOT));
             }
             let due = {
@@ -381,32 +397,33 @@ impl Network {
             let wait = self.0.config.reconnect_backoff.max(Duration::from_millis(1));
             return self.0.host.sleep(wait).await;
         };
-        let (doubted, cause) =
-            self.with_metadata(|metadata| (metadata.is_doubted(), metadata.begin_refresh(self.0.host.now())));
+        let (was_requested, cause) =
+            self.with_metadata(|metadata| (metadata.refresh_requested(), metadata.begin_refresh(self.0.host.now())));
         let request = self.metadata_request();
         let result = self.call(node, cause, &request).await;
         let now = self.0.host.now();
         match result {
             Ok(Reply { response: Some(Response::Metadata(response)), .. }) => {
-                let brings_nothing = self.with_metadata(|metadata| {
-                    let before = metadata.leaderships();
+                let is_unchanged = self.with_metadata(|metadata| {
+                    let before = metadata.current_leaders();
                     metadata.update(&response, now);
-                    metadata.leaderships() == before
+                    metadata.current_leaders() == before
                 });
-                // A broker that is cut off from the controller answers with what it knew last, for ever.
-                let barren = if doubted && brings_nothing { self.0.barren.get().or(Some(now)) } else { None };
-                let long = barren.is_some_and(|since| now - since >= LONGER_THAN_A_FAILOVER);
-                self.0.barren.set(barren.filter(|_| !long));
-                if long {
-                    self.0.distrusted.set(Some(node));
+                // A broker that is cut off from the controller returns stale metadata indefinitely.
+                let unchanged_since =
+                    if was_requested && is_unchanged { self.0.unchanged_since.get().or(Some(now)) } else { None };
+                let is_stale = unchanged_since.is_some_and(|since| now - since >= STALE_METADATA_TIMEOUT);
+                self.0.unchanged_since.set(unchanged_since.filter(|_| !is_stale));
+                if is_stale {
+                    self.0.avoided.set(Some(node));
                 }
             }
-            Ok(reply) => self.with_metadata(|metadata| metadata.refresh_failed(now, reply.cause)),
+            Ok(reply) => self.with_metadata(|metadata| metadata.on_refresh_failure(now, reply.cause)),
             Err(failure) => {
-                // Another is asked next, also one that told old things: a broker that is tried again and again would be
-                // asked for ever.
-                self.0.distrusted.set(Some(node));
-                self.with_metadata(|metadata| metadata.refresh_failed(now, failure.cause));
+                // Try another node next, even one that was avoided for stale metadata. Otherwise the failing broker
+                // would be retried forever.
+                self.0.avoided.set(Some(node));
+                self.with_metadata(|metadata| metadata.on_refresh_failure(now, failure.cause));
             }
         }
         self.0.signal.changed();
@@ -414,8 +431,8 @@ impl Network {
 
     fn metadata_request(&self) -> Request {
         let topic = |name: &Name| MetadataRequestTopic::default().with_name(Some(topic_name(*name)));
-        let all = self.with_metadata(|metadata| metadata.wants_all_topics());
-        let topics = self.with_metadata(|metadata| metadata.interest().iter().map(topic).collect());
+        let all = self.with_metadata(|metadata| metadata.tracks_all_topics());
+        let topics = self.with_metadata(|metadata| metadata.tracked_topics().iter().map(topic).collect());
         MetadataRequest::default()
             .with_topics(if all { None } else { Some(topics) })
             .with_allow_auto_topic_creation(self.0.config.allow_auto_create_topics)
@@ -423,15 +440,15 @@ impl Network {
     }
 }
 
-/// Waits for `future`, at most until `deadline`.
-pub(crate) async fn until<T>(host: &Host, deadline: Time, future: impl Future<Output = T>) -> Option<T> {
+/// Waits for `future`; returns `None` if `deadline` passes first.
+pub(crate) async fn timeout_at<T>(host: &Host, deadline: Time, future: impl Future<Output = T>) -> Option<T> {
     match race(future, host.sleep_until(deadline)).await {
-        First::Left(output) => Some(output),
-        First::Right(()) => None,
+        Either::Left(output) => Some(output),
+        Either::Right(()) => None,
     }
 }
 
-/// A topic's name on the wire, without allocating.
+/// Converts a name to its wire type without allocating.
 pub(crate) fn topic_name(name: Name) -> TopicName {
     TopicName(StrBytes::from_static_str(name.as_str()))
 }

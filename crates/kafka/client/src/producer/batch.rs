@@ -1,4 +1,4 @@
-//! A batch on its way: records of one partition that share one fate.
+//! Builds a batch: records of one partition that are sent together and share one outcome.
 
 use bytes::{Bytes, BytesMut};
 use host::Time;
@@ -6,27 +6,27 @@ use tokio::sync::oneshot;
 use trace::EventId;
 use wire::batch::{BatchBuilder, BatchHeader, Compression, HEADER_LENGTH, recompressed};
 
-use super::sequences::Place;
+use super::sequences::SequenceRange;
 use super::{Delivery, RecordBody};
-use crate::network::Sent;
+use crate::network::SentEvent;
 use crate::origin::{ORIGIN_HEADER, OriginWriter};
 
-/// Bytes that a record takes at most beside key, value and headers (Kafka's estimate).
+/// The maximum size of a record in bytes apart from its key, value and headers (Kafka's estimate).
 const RECORD_OVERHEAD: usize = 21;
-/// What a new batch has memory for; it takes more as it grows.
-const FIRST_BYTES: usize = 2048;
-const FIRST_RECORDS: usize = 16;
-/// Where the CRC is, and where the bytes it covers begin.
+/// The initial capacity of a batch, which grows as needed.
+const INITIAL_BYTES: usize = 2048;
+const INITIAL_RECORDS: usize = 16;
+/// The position of the CRC in a batch. The CRC covers all bytes after it.
 const CRC: std::ops::Range<usize> = 17..21;
 
-/// A batch's number, in the order of creation over all partitions.
+/// A batch's id. Ids increase in order of creation across all partitions.
 pub(crate) type BatchId = u64;
 
-/// One record of a batch, while its fate is open.
-pub(crate) struct Pending {
-    /// The client's own number.
+/// A record that has no outcome yet.
+pub(crate) struct PendingRecord {
+    /// The client's own number for the record.
     pub(crate) sequence: u64,
-    /// Who wants to be told.
+    /// Receives the delivery report, if the caller requested one.
     pub(crate) report: Option<oneshot::Sender<Delivery>>,
 }
 
@@ -35,37 +35,35 @@ enum Body {
     Closed(Bytes),
 }
 
-/// See the module.
+/// A batch and its retry state, like Java's `ProducerBatch`.
 pub(crate) struct Batch {
-    /// Which queue it belongs to.
+    /// The index of the partition's queue.
     pub(crate) queue: usize,
-    /// Its records in order.
-    pub(crate) records: Vec<Pending>,
-    /// Bytes of `buffer.memory` it holds.
+    pub(crate) records: Vec<PendingRecord>,
+    /// The bytes of `buffer.memory` that the batch holds.
     pub(crate) reserved: usize,
-    /// When its first record came.
+    /// The time at which the first record was appended.
     pub(crate) created: Time,
-    /// Retries so far.
     pub(crate) retries: u32,
-    /// Not to be sent before.
+    /// The end of the retry backoff.
     pub(crate) not_before: Time,
-    /// Its sequence numbers, once it has some.
-    pub(crate) place: Option<Place>,
-    /// Whether the kernel has the request that it is in now, if it is in one.
-    pub(crate) attempt: Option<Sent>,
-    /// An attempt that may have put it into the log without our knowing.
-    pub(crate) doubt: Option<EventId>,
-    /// The last event that made it go out.
+    /// The batch's sequence numbers, once assigned.
+    pub(crate) sequence_range: Option<SequenceRange>,
+    /// The `FrameSent` event of the current request, while the batch is in flight.
+    pub(crate) attempt: Option<SentEvent>,
+    /// The event of an earlier attempt that may have appended the batch without an acknowledgement.
+    pub(crate) in_doubt: Option<EventId>,
+    /// The latest event that caused the batch to be sent.
     pub(crate) cause: EventId,
-    /// Whether this is a part of a batch that was too large.
+    /// Whether the batch results from splitting one that was too large.
     pub(crate) is_split: bool,
     compression: Compression,
-    /// What its bytes are multiplied with to expect its compressed size.
+    /// The estimated ratio of compressed to uncompressed size.
     factor: f32,
     body: Body,
 }
 
-/// How many bytes a record takes at most in a batch.
+/// An upper bound of the record's size in a batch, in bytes.
 #[inline]
 pub(crate) fn record_size(record: &RecordBody, origins: &OriginWriter) -> usize {
     let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
@@ -76,27 +74,28 @@ pub(crate) fn record_size(record: &RecordBody, origins: &OriginWriter) -> usize 
 }
 
 impl Batch {
-    /// An empty batch; `reserved` bytes of memory belong to it. With compression its records are expected to take `factor` times their size.
+    /// Creates an empty batch that holds `reserved` bytes of buffer memory. `factor` is the estimated compression
+    /// ratio.
     pub(crate) fn new(queue: usize, reserved: usize, now: Time, compression: Compression, factor: f32) -> Batch {
         Batch {
             queue,
-            records: Vec::with_capacity(FIRST_RECORDS),
+            records: Vec::with_capacity(INITIAL_RECORDS),
             reserved,
             created: now,
             retries: 0,
             not_before: Time::ZERO,
-            place: None,
+            sequence_range: None,
             attempt: None,
-            doubt: None,
+            in_doubt: None,
             cause: EventId::ROOT,
             is_split: false,
             compression,
             factor,
-            body: Body::Open(BatchBuilder::with_capacity(reserved.min(FIRST_BYTES))),
+            body: Body::Open(BatchBuilder::with_capacity(reserved.min(INITIAL_BYTES))),
         }
     }
 
-    /// Whether a record of this size fits; the first always does.
+    /// Whether a record of this size fits. The first record always does.
     #[inline]
     pub(crate) fn has_room(&self, size: usize) -> bool {
         match &self.body {
@@ -105,7 +104,6 @@ impl Batch {
         }
     }
 
-    /// Whether it is as full as it can get.
     #[inline]
     pub(crate) fn is_full(&self) -> bool {
         match &self.body {
@@ -114,7 +112,7 @@ impl Batch {
         }
     }
 
-    /// Its size in bytes; while it is open, what it will probably be.
+    /// The size in bytes; an estimate while a compressed batch is open.
     #[inline]
     pub(crate) fn size(&self) -> usize {
         match &self.body {
@@ -128,7 +126,13 @@ impl Batch {
     ///
     /// # Panics
     /// If the batch is closed.
-    pub(crate) fn append(&mut self, record: &RecordBody, pending: Pending, wall: i64, origins: &mut OriginWriter) {
+    pub(crate) fn append(
+        &mut self,
+        record: &RecordBody,
+        pending: PendingRecord,
+        wall: i64,
+        origins: &mut OriginWriter,
+    ) {
         let Body::Open(builder) = &mut self.body else { panic!("appended to a closed batch") };
         let origin = (ORIGIN_HEADER, Some(origins.write(pending.sequence)));
         let (key, value) = (record.key, record.value);
@@ -143,20 +147,24 @@ impl Batch {
         self.records.push(pending);
     }
 
-    /// How many records it has.
+    /// The number of records.
     pub(crate) fn count(&self) -> i32 {
         i32::try_from(self.records.len()).expect("a batch has fewer than 2^31 records")
     }
 
-    /// Its bytes, with its sequence numbers; nothing can be appended from now on. If its records were compressed now, also to which share of
-    /// their size.
+    /// Closes the batch for appends and returns its bytes, including its sequence numbers. Also returns the compression
+    /// ratio if this call compressed the records.
     pub(crate) fn close(&mut self, is_transactional: bool) -> (Bytes, Option<f32>) {
         let mut ratio = None;
         let bytes = match std::mem::replace(&mut self.body, Body::Closed(Bytes::new())) {
             Body::Closed(bytes) => bytes,
             Body::Open(mut builder) => {
-                if let Some(place) = self.place {
-                    builder.producer(place.identity.id, place.identity.epoch, place.base);
+                if let Some(sequence_range) = self.sequence_range {
+                    builder.producer(
+                        sequence_range.id_and_epoch.id,
+                        sequence_range.id_and_epoch.epoch,
+                        sequence_range.base,
+                    );
                     if is_transactional {
                         builder.transactional();
                     }
@@ -165,9 +173,10 @@ impl Batch {
                 if self.compression == Compression::None {
                     plain
                 } else {
-                    let bytes = recompressed(&plain, self.compression).expect("we built it");
-                    let of_records = |batch: &Bytes| (batch.len() - HEADER_LENGTH) as f32;
-                    ratio = Some(of_records(&bytes) / of_records(&plain));
+                    let bytes =
+                        recompressed(&plain, self.compression).expect("a batch built by this producer is valid");
+                    let records_size = |batch: &Bytes| (batch.len() - HEADER_LENGTH) as f32;
+                    ratio = Some(records_size(&bytes) / records_size(&plain));
                     bytes
                 }
             }
@@ -176,26 +185,26 @@ impl Batch {
         (bytes, ratio)
     }
 
-    /// Gives it other sequence numbers.
-    pub(crate) fn renumber(&mut self, place: Place) {
-        self.place = Some(place);
+    /// Replaces the batch's producer id, epoch and sequence numbers.
+    pub(crate) fn renumber(&mut self, sequence_range: SequenceRange) {
+        self.sequence_range = Some(sequence_range);
         if let Body::Closed(bytes) = &self.body {
-            self.body = Body::Closed(renumbered(bytes, place));
+            self.body = Body::Closed(renumbered(bytes, sequence_range));
         }
     }
 
-    /// The attempt that may have put it into the log: an earlier one in doubt, or one still under way.
-    pub(crate) fn doubt(&self) -> Option<EventId> {
-        let under_way = self.attempt.as_ref().map(|attempt| attempt.get().unwrap_or(self.cause));
-        under_way.or(self.doubt)
+    /// The event of an attempt that may have appended the batch: the one in flight, or else an earlier one.
+    pub(crate) fn in_doubt(&self) -> Option<EventId> {
+        let in_flight = self.attempt.as_ref().map(|attempt| attempt.get().unwrap_or(self.cause));
+        in_flight.or(self.in_doubt)
     }
 }
 
-/// A copy of a whole batch under another producer identity and sequence; the CRC covers both.
-fn renumbered(batch: &[u8], place: Place) -> Bytes {
-    let mut header = BatchHeader::parse(batch).expect("we built it");
-    (header.producer_id, header.producer_epoch) = (place.identity.id, place.identity.epoch);
-    header.base_sequence = place.base;
+/// Copies a batch with another producer id, epoch and base sequence, and recomputes the CRC that covers them.
+fn renumbered(batch: &[u8], sequence_range: SequenceRange) -> Bytes {
+    let mut header = BatchHeader::parse(batch).expect("a batch built by this producer is valid");
+    (header.producer_id, header.producer_epoch) = (sequence_range.id_and_epoch.id, sequence_range.id_and_epoch.epoch);
+    header.base_sequence = sequence_range.base;
     let mut copy = BytesMut::from(batch);
     copy[..HEADER_LENGTH].copy_from_slice(&header.to_bytes());
     let crc = crc32c::crc32c(&copy[CRC.end..]);
@@ -205,7 +214,7 @@ fn renumbered(batch: &[u8], place: Place) -> Bytes {
 
 #[cfg(test)]
 mod tests {
-    use super::super::sequences::ProducerIdentity;
+    use super::super::sequences::ProducerIdAndEpoch;
     use super::*;
     use trace::Name;
     use wire::batch::{records, verify_crc};
@@ -214,7 +223,7 @@ mod tests {
         let mut batch = Batch::new(0, 16_384, Time::ZERO, Compression::None, 1.0);
         let body = RecordBody { key: Some(b"k"), value: None, headers: &[] };
         for sequence in 0..count {
-            let pending = Pending { sequence, report: None };
+            let pending = PendingRecord { sequence, report: None };
             batch.append(&body, pending, 5, &mut OriginWriter::new(Name::new("p-0")));
         }
         batch
@@ -223,10 +232,11 @@ mod tests {
     #[test]
     fn a_renumbered_batch_has_a_valid_crc_and_the_same_records() {
         let mut batch = batch(3);
-        let place = |epoch, base| Place { identity: ProducerIdentity { id: 9, epoch }, base, records: 3 };
-        batch.place = Some(place(0, 40));
+        let sequence_range =
+            |epoch, base| SequenceRange { id_and_epoch: ProducerIdAndEpoch { id: 9, epoch }, base, records: 3 };
+        batch.sequence_range = Some(sequence_range(0, 40));
         let (before, _) = batch.close(false);
-        batch.renumber(place(1, 0));
+        batch.renumber(sequence_range(1, 0));
         let (after, _) = batch.close(false);
         let header = verify_crc(&after).unwrap();
         assert_eq!((header.producer_id, header.producer_epoch, header.base_sequence), (9, 1, 0));
@@ -235,11 +245,11 @@ mod tests {
     }
 
     #[test]
-    fn a_records_own_headers_come_before_its_only_origin() {
+    fn the_origin_header_comes_last_and_replaces_one_from_the_caller() {
         let mut batch = Batch::new(0, 16_384, Time::ZERO, Compression::None, 1.0);
         let header = |name: &str| (name.to_owned(), Some(Bytes::from_static(b"x")));
         let body = RecordBody { key: None, value: None, headers: &[header(ORIGIN_HEADER), header("own")] };
-        let pending = Pending { sequence: 4, report: None };
+        let pending = PendingRecord { sequence: 4, report: None };
         batch.append(&body, pending, 5, &mut OriginWriter::new(Name::new("p-0")));
         let records = records(&batch.close(false).0).unwrap();
         let headers: Vec<_> =

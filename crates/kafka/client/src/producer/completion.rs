@@ -1,4 +1,4 @@
-//! What answers, lost connections and the passing of time mean for batches.
+//! Completes or retries batches after responses, disconnects and delivery timeouts.
 
 use host::Time;
 use trace::{EventId, Name, Partition};
@@ -6,67 +6,66 @@ use wire::kafka::ErrorCode;
 
 use super::Outcome;
 use super::batch::{Batch, BatchId};
-use super::core::{Effects, InDoubt, ProducerCore, RequestId};
+use super::core::{Effects, InDoubtPolicy, ProducerCore, RequestId};
 
-/// A broker's answer for one partition.
+/// One partition's part of a Produce response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Answer {
-    /// The partition.
+pub(crate) struct PartitionResponse {
     pub(crate) partition: Partition,
-    /// The error.
     pub(crate) error: ErrorCode,
-    /// Where the batch is, or -1.
+    /// The offset of the batch's first record, or -1.
     pub(crate) base_offset: i64,
     /// The log start offset, or -1.
     pub(crate) log_start: i64,
 }
 
-/// How a batch's attempt ended without success.
+/// The error of one attempt to send a batch.
 #[derive(Clone, Copy)]
-struct Failed {
+struct AttemptError {
     error: ErrorCode,
     log_start: i64,
     cause: EventId,
 }
 
 impl ProducerCore {
-    /// A request was answered; `cause` is the answer's frame. Partitions missing in it count as without an answer.
-    pub(crate) fn answered(
+    /// Handles a Produce response, whose event is `cause`. Partitions that it omits count as having no response.
+    pub(crate) fn handle_response(
         &mut self,
         now: Time,
         request: RequestId,
-        answers: &[Answer],
+        responses: &[PartitionResponse],
         cause: EventId,
         random: u64,
     ) -> Effects {
         let mut effects = Effects::default();
         for (queue, id) in self.requests.remove(&request).unwrap_or_default() {
             let partition = self.queues[queue].partition;
-            self.queues[queue].on_the_wire -= 1;
-            let answer = answers.iter().find(|answer| answer.partition == partition).copied();
-            match answer {
-                Some(answer) if is_success(answer.error) => self.acknowledge(id, answer, cause, &mut effects),
-                Some(answer) => self.refuse(now, id, answer, cause, random, &mut effects),
-                None => self.lose(now, id, None, cause, random, &mut effects),
+            self.queues[queue].in_flight -= 1;
+            let response = responses.iter().find(|response| response.partition == partition).copied();
+            match response {
+                Some(response) if is_success(response.error) => self.acknowledge(id, response, cause, &mut effects),
+                Some(response) => self.on_error_response(now, id, response, cause, random, &mut effects),
+                None => self.on_missing_response(now, id, None, cause, random, &mut effects),
             }
         }
         effects
     }
 
-    /// A request without an answer was handed to the kernel: with acks=0 that is success.
-    pub(crate) fn sent_without_answer(&mut self, request: RequestId, cause: EventId) -> Effects {
+    /// Handles a request with acks=0, which succeeds once it is written to the socket.
+    pub(crate) fn handle_sent_without_response(&mut self, request: RequestId, cause: EventId) -> Effects {
         let mut effects = Effects::default();
         for (queue, id) in self.requests.remove(&request).unwrap_or_default() {
-            self.queues[queue].on_the_wire -= 1;
+            self.queues[queue].in_flight -= 1;
             if self.batches.contains_key(&id) {
-                self.decide(id, Outcome::Acked { offset: -1 }, cause, &mut effects);
+                self.complete_batch(id, Outcome::Acked { offset: -1 }, cause, &mut effects);
             }
         }
         effects
     }
 
-    /// A request will not be answered. `sent` is its `FrameSent`; without one, the broker surely never gets it.
-    pub(crate) fn lost(
+    /// Handles a request that will get no response. `sent` is its `FrameSent` event; `None` if the broker certainly did
+    /// not receive it.
+    pub(crate) fn handle_request_failure(
         &mut self,
         now: Time,
         request: RequestId,
@@ -76,57 +75,57 @@ impl ProducerCore {
     ) -> Effects {
         let mut effects = Effects { stale_metadata: Some(cause), ..Effects::default() };
         for (queue, id) in self.requests.remove(&request).unwrap_or_default() {
-            self.queues[queue].on_the_wire -= 1;
-            self.lose(now, id, sent, cause, random, &mut effects);
+            self.queues[queue].in_flight -= 1;
+            self.on_missing_response(now, id, sent, cause, random, &mut effects);
         }
         effects
     }
 
-    /// Gives up the batches whose `delivery.timeout.ms` has passed.
+    /// Fails the batches whose `delivery.timeout.ms` has passed.
     pub(crate) fn expire(&mut self, now: Time) -> Effects {
         let mut effects = Effects::default();
         while let Some((id, batch)) = self.batches.oldest()
             && batch.created + self.config.delivery_timeout <= now
         {
             let cause = batch.cause;
-            self.give_up(id, Name::new("DELIVERY_TIMEOUT"), cause, &mut effects);
+            self.fail_batch(id, Name::new("DELIVERY_TIMEOUT"), cause, &mut effects);
         }
         effects
     }
 
-    /// Gives up everything: the producer closes.
+    /// Fails all batches, because the producer is closing.
     pub(crate) fn abort(&mut self, error: Name) -> Effects {
         let mut effects = Effects::default();
         while let Some((id, batch)) = self.batches.oldest() {
             let cause = batch.cause;
-            self.give_up(id, error, cause, &mut effects);
+            self.fail_batch(id, error, cause, &mut effects);
         }
         effects
     }
 
-    /// Gives up what was never sent.
+    /// Fails the batches that were never sent.
     pub(crate) fn drop_unsent(&mut self, error: Name) -> Effects {
         let mut effects = Effects::default();
         for id in self.batches.ids() {
-            if let Batch { place: None, cause, .. } = self.batches[&id] {
-                self.decide(id, Outcome::Failed { error }, cause, &mut effects);
+            if let Batch { sequence_range: None, cause, .. } = self.batches[&id] {
+                self.complete_batch(id, Outcome::Failed { error }, cause, &mut effects);
             }
         }
         effects
     }
 
-    fn acknowledge(&mut self, id: BatchId, answer: Answer, cause: EventId, effects: &mut Effects) {
-        // A batch that was given up meanwhile has its outcome.
+    fn acknowledge(&mut self, id: BatchId, response: PartitionResponse, cause: EventId, effects: &mut Effects) {
+        // A batch that has expired meanwhile already has its outcome.
         let Some(batch) = self.batches.get_mut(&id) else { return };
         batch.attempt = None;
-        if let Some(place) = batch.place {
-            self.queues[batch.queue].sequences.acknowledge(place);
+        if let Some(sequence_range) = batch.sequence_range {
+            self.queues[batch.queue].sequences.acknowledge(sequence_range);
         }
-        self.decide(id, Outcome::Acked { offset: answer.base_offset.max(-1) }, cause, effects);
+        self.complete_batch(id, Outcome::Acked { offset: response.base_offset.max(-1) }, cause, effects);
     }
 
-    /// The connection ended before the answer.
-    fn lose(
+    /// Handles a batch without a response, usually because the connection closed.
+    fn on_missing_response(
         &mut self,
         now: Time,
         id: BatchId,
@@ -137,66 +136,75 @@ impl ProducerCore {
     ) {
         let Some(batch) = self.batches.get_mut(&id) else { return };
         batch.attempt = None;
-        batch.doubt = sent.or(batch.doubt);
-        let failed = Failed { error: ErrorCode::NetworkException, log_start: -1, cause };
-        self.retry_or_fail(now, id, failed, random, effects);
+        batch.in_doubt = sent.or(batch.in_doubt);
+        let failure = AttemptError { error: ErrorCode::NetworkException, log_start: -1, cause };
+        self.retry_or_fail(now, id, failure, random, effects);
     }
 
-    fn refuse(&mut self, now: Time, id: BatchId, answer: Answer, cause: EventId, random: u64, effects: &mut Effects) {
-        if shows_stale_metadata(answer.error) && !self.config.flaws.keeps_former_leader {
+    fn on_error_response(
+        &mut self,
+        now: Time,
+        id: BatchId,
+        response: PartitionResponse,
+        cause: EventId,
+        random: u64,
+        effects: &mut Effects,
+    ) {
+        if is_invalid_metadata_error(response.error) && !self.config.flaws.keeps_former_leader {
             effects.stale_metadata = Some(cause);
         }
         let Some(batch) = self.batches.get_mut(&id) else { return };
         let attempt = batch.attempt.take();
-        if !surely_not_appended(answer.error) {
-            batch.doubt = attempt.and_then(|sent| sent.get()).or(Some(cause));
+        if !rules_out_append(response.error) {
+            batch.in_doubt = attempt.and_then(|sent| sent.get()).or(Some(cause));
         }
-        let failed = Failed { error: answer.error, log_start: answer.log_start, cause };
-        self.retry_or_fail(now, id, failed, random, effects);
+        let failure = AttemptError { error: response.error, log_start: response.log_start, cause };
+        self.retry_or_fail(now, id, failure, random, effects);
     }
 
-    fn retry_or_fail(&mut self, now: Time, id: BatchId, failed: Failed, random: u64, effects: &mut Effects) {
+    fn retry_or_fail(&mut self, now: Time, id: BatchId, failure: AttemptError, random: u64, effects: &mut Effects) {
         let batch = &self.batches[&id];
         // A split does not count against `retries`.
-        if failed.error == ErrorCode::MessageTooLarge && batch.records.len() > 1 && self.config.splits_batches {
-            return self.split(id, failed.cause);
+        if failure.error == ErrorCode::MessageTooLarge && batch.records.len() > 1 && self.config.splits_batches {
+            return self.split(id, failure.cause);
         }
         let in_time = now < batch.created + self.config.delivery_timeout;
-        if in_time && batch.retries < self.config.retries && self.may_retry(id, failed) {
-            self.retry(now, id, failed.cause, random);
+        if in_time && batch.retries < self.config.retries && self.can_retry(id, failure) {
+            self.retry(now, id, failure.cause, random);
         } else {
-            self.give_up(id, Name::new(failed.error.name()), failed.cause, effects);
+            self.fail_batch(id, Name::new(failure.error.name()), failure.cause, effects);
         }
     }
 
-    /// Whether sending again may help; asks for another epoch where that is what helps. After Kafka's `TransactionManager.canRetry`.
-    fn may_retry(&mut self, id: BatchId, failed: Failed) -> bool {
+    /// Returns whether a retry may succeed, and requests an epoch bump if it needs one. Follows Java's
+    /// `TransactionManager.canRetry`.
+    fn can_retry(&mut self, id: BatchId, failure: AttemptError) -> bool {
         let batch = &self.batches[&id];
-        let Some(place) = batch.place else { return failed.error.retriable() };
+        let Some(sequence_range) = batch.sequence_range else { return failure.error.retriable() };
         let sequences = &self.queues[batch.queue].sequences;
-        // Within a transaction no number can change: it is aborted instead.
-        let may_renumber = self.enlisted.is_none();
-        match failed.error {
-            // Without the log start one cannot tell why the broker forgot us: ask again (KIP-360).
-            ErrorCode::UnknownProducerId if failed.log_start == -1 => true,
+        // A transaction never renumbers; it is aborted instead.
+        let may_renumber = self.txn_partitions.is_none();
+        match failure.error {
+            // Without the log start offset it is unclear why the broker lost the producer's state, so retry (KIP-360).
+            ErrorCode::UnknownProducerId if failure.log_start == -1 => true,
             ErrorCode::UnknownProducerId if may_renumber => {
-                self.to_renumber.insert(batch.queue, InDoubt::SentAgain);
+                self.to_renumber.insert(batch.queue, InDoubtPolicy::Resend);
                 true
             }
-            // The one before it was given up, and this transaction can only be aborted.
+            // An earlier batch failed, so the transaction can only be aborted.
             ErrorCode::OutOfOrderSequenceNumber if !may_renumber && self.to_renumber.contains_key(&batch.queue) => {
                 false
             }
             ErrorCode::OutOfOrderSequenceNumber => {
-                let there_is_a_gap = match sequences.unresolved() {
-                    // Something before it is under way and will come first.
-                    None => sequences.is_next(place.base),
-                    Some(next) => next == place.base,
+                let has_gap = match sequences.unresolved() {
+                    // There is no gap if an earlier batch is still pending and will be sent first.
+                    None => sequences.is_next(sequence_range.base),
+                    Some(next) => next == sequence_range.base,
                 };
-                if there_is_a_gap && may_renumber {
-                    self.to_renumber.insert(batch.queue, InDoubt::SentAgain);
+                if has_gap && may_renumber {
+                    self.to_renumber.insert(batch.queue, InDoubtPolicy::Resend);
                 }
-                !there_is_a_gap || may_renumber
+                !has_gap || may_renumber
             }
             // The previous transaction is still ending (KIP-890).
             ErrorCode::ConcurrentTransactions => true,
@@ -208,51 +216,52 @@ impl ProducerCore {
         let backoff = self.config.client.retry();
         let batch = self.batches.get_mut(&id).expect("retried batches exist");
         batch.retries += 1;
-        batch.not_before = now + backoff.after(batch.retries, random);
+        batch.not_before = now + backoff.delay(batch.retries, random);
         batch.cause = batch.cause.max(cause);
-        self.put_back(id);
+        self.reenqueue(id);
     }
 
-    /// Puts a batch that was sent before those that come after it.
-    pub(super) fn put_back(&mut self, id: BatchId) {
+    /// Returns a sent batch to `waiting`, ahead of the batches with later sequence numbers.
+    pub(super) fn reenqueue(&mut self, id: BatchId) {
         let batch = &self.batches[&id];
         let queue = &mut self.queues[batch.queue];
-        if batch.place.is_none() {
-            // Without sequence numbers a retry overtakes nothing but may have been overtaken (hazard H5).
+        if batch.sequence_range.is_none() {
+            // Without sequence numbers a retry goes to the front, but later batches may already have overtaken it.
             return queue.waiting.push_front(id);
         }
-        let order = |id: &BatchId| queue.undecided.iter().position(|undecided| undecided == id).unwrap_or(usize::MAX);
+        let order = |id: &BatchId| queue.sequenced.iter().position(|sequenced| sequenced == id).unwrap_or(usize::MAX);
         let own = order(&id);
-        let place = queue.waiting.iter().position(|waiting| order(waiting) > own).unwrap_or(queue.waiting.len());
-        queue.waiting.insert(place, id);
+        let index = queue.waiting.iter().position(|waiting| order(waiting) > own).unwrap_or(queue.waiting.len());
+        queue.waiting.insert(index, id);
     }
 
-    /// Ends a batch without success: failed if it surely is in no log, else unknown.
-    fn give_up(&mut self, id: BatchId, error: Name, cause: EventId, effects: &mut Effects) {
+    /// Completes a batch without success: as failed if it is certainly in no log, otherwise as unknown.
+    fn fail_batch(&mut self, id: BatchId, error: Name, cause: EventId, effects: &mut Effects) {
         let batch = &self.batches[&id];
-        let (doubt, place, queue) = (batch.doubt(), batch.place, batch.queue);
-        match (place, doubt) {
+        let (in_doubt, sequence_range, queue) = (batch.in_doubt(), batch.sequence_range, batch.queue);
+        match (sequence_range, in_doubt) {
             (None, _) => {}
-            // Its number will never be in the log: what comes after it needs others.
-            (Some(_), None) => drop(self.to_renumber.entry(queue).or_insert(InDoubt::GivenUp)),
-            // It may be in the log. Renumbering now could put its successors in twice (KAFKA-14034): wait and see.
-            (Some(place), Some(_)) => self.queues[queue].sequences.leave_unresolved(place),
+            // These sequence numbers will never reach the log, so later batches need new ones.
+            (Some(_), None) => drop(self.to_renumber.entry(queue).or_insert(InDoubtPolicy::ReportUnknown)),
+            // The batch may be in the log. Renumbering now could duplicate later batches (KAFKA-14034), so wait for
+            // their responses.
+            (Some(sequence_range), Some(_)) => self.queues[queue].sequences.mark_unresolved(sequence_range),
         }
-        match doubt {
-            None => self.decide(id, Outcome::Failed { error }, cause, effects),
-            Some(doubt) => self.decide(id, Outcome::Unknown { error }, doubt.max(cause), effects),
+        match in_doubt {
+            None => self.complete_batch(id, Outcome::Failed { error }, cause, effects),
+            Some(in_doubt) => self.complete_batch(id, Outcome::Unknown { error }, in_doubt.max(cause), effects),
         }
     }
 }
 
-/// DUPLICATE_SEQUENCE_NUMBER: the batch is in the log, only the broker no longer knows where.
+/// `DUPLICATE_SEQUENCE_NUMBER` means that the batch is in the log, but the broker no longer knows its offset.
 fn is_success(error: ErrorCode) -> bool {
     matches!(error, ErrorCode::None | ErrorCode::DuplicateSequenceNumber)
 }
 
-/// Whether a broker that answers this has surely not appended the batch. NOT_LEADER_OR_FOLLOWER is not among them: a leader that
-/// has appended and then lost its leadership answers it, too.
-fn surely_not_appended(error: ErrorCode) -> bool {
+/// Whether this error proves that the batch was not appended. `NOT_LEADER_OR_FOLLOWER` does not: a leader that appended
+/// the batch and then lost leadership also returns it.
+fn rules_out_append(error: ErrorCode) -> bool {
     use ErrorCode as E;
     matches!(
         error,
@@ -285,8 +294,8 @@ fn surely_not_appended(error: ErrorCode) -> bool {
     )
 }
 
-/// Whether an error says that the metadata used was old.
-fn shows_stale_metadata(error: ErrorCode) -> bool {
+/// Whether this error calls for a metadata refresh.
+fn is_invalid_metadata_error(error: ErrorCode) -> bool {
     use ErrorCode as E;
     matches!(
         error,

@@ -1,8 +1,9 @@
-//! The producer's decisions: which batch a record joins, which batches go out, and what their answers mean.
+//! The producer's logic, without I/O: appends records to batches, assigns sequence numbers and chooses the batches to
+//! send.
 //!
-//! Two lists per partition carry the order. `waiting` holds the batches to be sent; `undecided` those that have sequence numbers
-//! but no outcome, in sequence order, whether they are on the wire or wait for a retry. A batch that must be retried returns to
-//! `waiting` before everything that comes after it in sequence.
+//! Two lists per partition preserve order. `waiting` holds the batches to be sent. `sequenced` holds, in sequence
+//! order, those that have sequence numbers but no outcome, whether in flight or waiting for a retry. A retried batch
+//! returns to `waiting` ahead of all batches with later sequence numbers.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -12,60 +13,55 @@ use host::Time;
 use sorted::{Map, Set};
 use trace::{EventId, Name, Partition};
 
-use super::batch::{Batch, BatchId, Pending, record_size};
-use super::compression_ratio::Ratios;
-use super::incomplete::{ROOM_FOR_PARTS, Unsettled};
-use super::sequences::{ProducerIdentity, Sequences};
+use super::batch::{Batch, BatchId, PendingRecord, record_size};
+use super::compression_ratio::CompressionRatioEstimator;
+use super::incomplete::{BATCH_ID_STRIDE, IncompleteBatches};
+use super::sequences::{ProducerIdAndEpoch, Sequences};
 use super::{Outcome, RecordBody};
 use crate::config::ProducerConfig;
-use crate::network::Sent;
+use crate::network::SentEvent;
 use crate::origin::OriginWriter;
 
-/// How many batches a broker remembers per producer and partition (KAFKA-5494). With more undecided, spread over an old and a new
-/// leader, a retry of the first could look like a gap.
-const REMEMBERED_BATCHES: usize = 5;
+/// How many batches a broker remembers per producer and partition (KAFKA-5494). With more in flight, spread over an old
+/// and a new leader, a retry of the first could look like a gap.
+const NUM_BATCHES_TO_RETAIN: usize = 5;
 
-/// A request's number.
+/// Identifies a Produce request within the producer.
 pub(crate) type RequestId = u64;
 
-/// What the cluster looks like to the producer.
+/// The producer's view of the cluster.
 pub(crate) trait Cluster {
-    /// The broker that leads the partition, if one is known.
+    /// The partition's leader, if known.
     fn leader(&self, partition: Partition) -> Option<i32>;
-    /// Whether the last answer about the topic did not know it.
+    /// Whether the topic was missing from the last Metadata response.
     fn is_missing(&self, topic: Name) -> bool;
-    /// Whether a request can go to the broker now.
+    /// Whether a request can be sent to the broker now.
     fn can_send(&self, broker: i32) -> bool;
 }
 
-/// A request to be sent. Whoever sends it says how its `sent` cells are filled: see [`ProducerCore::on_the_wire`].
+/// A Produce request to send. The sender must then call [`ProducerCore::on_request_sent`].
 pub(crate) struct ProduceRequestPlan {
-    /// Its number.
     pub(crate) id: RequestId,
-    /// To whom.
     pub(crate) broker: i32,
-    /// Partitions and batches.
     pub(crate) batches: Vec<(Partition, Bytes)>,
-    /// The last event that made it go out.
+    /// The latest event that caused one of the batches to be sent.
     pub(crate) cause: EventId,
 }
 
-/// The fate of a batch's records, for the shell to report.
-pub(crate) struct Decided {
-    /// Their partition.
+/// A batch with its outcome, ready to be reported.
+pub(crate) struct CompletedBatch {
     pub(crate) partition: Partition,
-    /// The records, in order.
-    pub(crate) records: Vec<Pending>,
-    /// What became of the first. The others have the next offsets, if it has one.
+    pub(crate) records: Vec<PendingRecord>,
+    /// The first record's outcome. If it has an offset, the other records follow consecutively.
     pub(crate) outcome: Outcome,
-    /// The event that decided it.
+    /// The event that determined the outcome.
     pub(crate) cause: EventId,
 }
 
-impl Decided {
-    /// Each record with its own outcome.
+impl CompletedBatch {
+    /// Pairs each record with its own outcome.
     #[inline]
-    pub(crate) fn into_outcomes(self) -> impl Iterator<Item = (Pending, Outcome)> {
+    pub(crate) fn into_outcomes(self) -> impl Iterator<Item = (PendingRecord, Outcome)> {
         self.records.into_iter().zip(0..).map(move |(record, delta)| match self.outcome {
             Outcome::Acked { offset: first @ 0.. } => (record, Outcome::Acked { offset: first + delta }),
             outcome => (record, outcome),
@@ -73,162 +69,165 @@ impl Decided {
     }
 }
 
-/// What came of an answer or its lack.
+/// The follow-up work after a response, a failure or a timeout.
 #[derive(Default)]
 pub(crate) struct Effects {
-    /// Batches decided.
-    pub(crate) decided: Vec<Decided>,
-    /// The event that shows the metadata to be old.
+    pub(crate) completed: Vec<CompletedBatch>,
+    /// An event that showed the metadata to be stale.
     pub(crate) stale_metadata: Option<EventId>,
 }
 
-/// What the sender must know before it sends.
-pub(crate) struct Outlook {
-    /// Brokers that lead a partition with a batch due: connections to have.
-    pub(crate) wanted: Map<i32, EventId>,
+/// The result of [`ProducerCore::ready_check`], like Java's `ReadyCheckResult`.
+pub(crate) struct ReadyCheck {
+    /// The leaders of partitions with a batch due, which the sender must connect to, each with the cause.
+    pub(crate) ready_nodes: Map<i32, EventId>,
     /// Whether a batch is due in a partition without a known leader.
-    pub(crate) waits_for_leader: bool,
-    /// When something becomes due by itself: a linger or backoff ends, a delivery times out.
+    pub(crate) has_unknown_leader: bool,
+    /// The next time at which a linger or backoff ends, or a delivery times out.
     pub(crate) next_wakeup: Time,
 }
 
-/// A record was taken.
+/// The result of a successful append.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Taken {
-    /// The batch that it is in.
+pub(crate) struct AppendResult {
+    /// The batch that holds the record.
     pub(crate) batch: BatchId,
-    /// Whether the sender should look: a batch was begun or filled.
+    /// True if the append created or filled the batch.
     pub(crate) wake_sender: bool,
-    /// Bytes that it added.
+    /// The record's estimated size in bytes.
     pub(crate) size: usize,
 }
 
-/// A record was not taken.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum NotTaken {
-    /// `buffer.memory` is used up for now.
-    NoRoom,
-    /// It takes this many bytes and can never be sent.
+pub(crate) enum AppendError {
+    /// `buffer.memory` is exhausted for now.
+    BufferFull,
+    /// The record has this many bytes and can never be sent.
     TooLarge(usize),
 }
 
-pub(super) struct Queue {
+pub(super) struct PartitionQueue {
     pub(super) partition: Partition,
     pub(super) waiting: VecDeque<BatchId>,
-    pub(super) undecided: Vec<BatchId>,
-    /// Batches in requests without an answer, also those given up meanwhile.
-    pub(super) on_the_wire: usize,
+    pub(super) sequenced: Vec<BatchId>,
+    /// The number of batches in in-flight requests, including those that have since expired.
+    pub(super) in_flight: usize,
     pub(super) sequences: Sequences,
-    /// The last batch, until it is full or sent, and the end of its `linger.ms`. The sender looks at every queue whenever it wakes up.
+    /// The last batch, until it is full or sent, and the end of its `linger.ms`. Cached because the sender checks every
+    /// queue on each wakeup.
     lingering: Option<(BatchId, Time)>,
 }
 
-impl Queue {
-    /// Whether its first batch still takes records.
-    fn lingers_alone(&self) -> bool {
+impl PartitionQueue {
+    /// Whether the first waiting batch still accepts records.
+    fn first_is_lingering(&self) -> bool {
         self.lingering.is_some() && self.waiting.len() == 1
     }
 
-    /// The batch takes no more records.
+    /// Stops appending to this batch.
     fn close(&mut self, id: BatchId) {
         self.lingering.take_if(|(lingering, _)| *lingering == id);
     }
 }
 
-/// What becomes of the batches that may be in the log when their partition gets new sequence numbers.
+/// The treatment of batches that may already be in the log when their partition gets new sequence numbers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum InDoubt {
-    /// They are reported as unknown.
-    GivenUp,
-    /// The leader refused a sequence number, which Java's producer takes for proof that the batch is not there (KIP-360, KAFKA-14034).
-    SentAgain,
+pub(super) enum InDoubtPolicy {
+    /// Report their outcome as unknown.
+    ReportUnknown,
+    /// Resend them, with the flaw `resends_in_doubt`. The leader rejected a sequence number, which Java's producer
+    /// takes as proof that the batch is not in the log (KIP-360, KAFKA-14034).
+    Resend,
 }
 
-/// See the module.
+/// The producer's batches and sequence numbers: Java's `RecordAccumulator` and the idempotence part of its
+/// `TransactionManager`.
 pub(crate) struct ProducerCore {
     pub(super) config: Rc<ProducerConfig>,
-    pub(super) queues: Vec<Queue>,
-    /// Their places, by topic and index.
-    places: Map<Name, Vec<Option<usize>>>,
+    pub(super) queues: Vec<PartitionQueue>,
+    /// Indexes into `queues`, by topic and partition index.
+    queue_indexes: Map<Name, Vec<Option<usize>>>,
     /// Every batch without an outcome. Ids grow with time, so the first is the oldest.
-    pub(super) batches: Unsettled<Batch>,
+    pub(super) batches: IncompleteBatches<Batch>,
     next_batch: BatchId,
-    pub(super) ratios: Ratios,
+    pub(super) ratios: CompressionRatioEstimator,
     pub(super) requests: Map<RequestId, Vec<(usize, BatchId)>>,
     next_request: RequestId,
     pub(super) free_memory: usize,
     records: usize,
-    pub(super) identity: Option<ProducerIdentity>,
-    /// Partitions whose undecided batches get new numbers under the next epoch.
-    pub(super) to_renumber: Map<usize, InDoubt>,
-    /// Where the next drain begins, so that no partition starves behind others (as in Kafka).
+    pub(super) id_and_epoch: Option<ProducerIdAndEpoch>,
+    /// The queues whose sequenced batches get new sequence numbers under the next epoch.
+    pub(super) to_renumber: Map<usize, InDoubtPolicy>,
+    /// The queue at which the next drain starts, so that no partition starves (as in Java's producer).
     next_queue: usize,
-    /// The partitions that are in the open transaction; none without a `transactional.id`.
-    pub(super) enlisted: Option<Set<Partition>>,
-    /// Everything goes out at once: somebody flushes, waits for room or closes.
-    pub(crate) in_a_hurry: bool,
+    /// The partitions added to the open transaction; `None` without a `transactional.id`.
+    pub(super) txn_partitions: Option<Set<Partition>>,
+    /// Disables lingering, during a flush or close and while a send waits for buffer memory.
+    pub(crate) flushing: bool,
     pub(super) origins: OriginWriter,
-    /// The attempt of a batch until [`ProducerCore::on_the_wire`] gives it its own.
-    unsent: Sent,
+    /// The placeholder for a drained batch's `attempt` until [`ProducerCore::on_request_sent`] is called.
+    unsent: SentEvent,
 }
 
 impl ProducerCore {
     pub(crate) fn new(config: Rc<ProducerConfig>, client: Name) -> ProducerCore {
         ProducerCore {
             free_memory: config.buffer_memory,
-            enlisted: config.transactional_id.map(|_| Set::new()),
+            txn_partitions: config.transactional_id.map(|_| Set::new()),
             config,
             queues: Vec::new(),
-            places: Map::new(),
-            batches: Unsettled::new(),
+            queue_indexes: Map::new(),
+            batches: IncompleteBatches::new(),
             next_batch: 0,
-            ratios: Ratios::default(),
+            ratios: CompressionRatioEstimator::default(),
             requests: Map::new(),
             next_request: 0,
             records: 0,
-            identity: None,
+            id_and_epoch: None,
             to_renumber: Map::new(),
             next_queue: 0,
-            in_a_hurry: false,
+            flushing: false,
             origins: OriginWriter::new(client),
-            unsent: Sent::default(),
+            unsent: SentEvent::default(),
         }
     }
 
-    /// Records without an outcome.
+    /// The number of records without an outcome.
     pub(crate) fn records(&self) -> usize {
         self.records
     }
 
-    /// The number that the next batch will have: all batches so far are below it.
+    /// The id of the next batch. All existing batches have lower ids.
     pub(crate) fn next_batch(&self) -> BatchId {
         self.next_batch
     }
 
-    /// Whether all batches below this number have their outcome.
-    pub(crate) fn all_decided_below(&self, batch: BatchId) -> bool {
+    /// Whether all batches with a lower id have their outcome.
+    pub(crate) fn all_complete_below(&self, batch: BatchId) -> bool {
         self.batches.oldest().is_none_or(|(oldest, _)| oldest >= batch)
     }
 
-    /// Puts a record into its partition's last batch, or a new one.
+    /// Appends a record to its partition's last batch, or to a new one.
     ///
     /// # Errors
-    /// See [`NotTaken`]; nothing has changed then, and `pending` comes back.
+    /// If the buffer is full or the record too large. The record is not appended, and `pending` is returned.
     pub(crate) fn append(
         &mut self,
         now: Time,
         wall: i64,
         partition: Partition,
         record: &RecordBody,
-        pending: Pending,
-    ) -> Result<Taken, (NotTaken, Pending)> {
+        pending: PendingRecord,
+    ) -> Result<AppendResult, (AppendError, PendingRecord)> {
         let size = record_size(record, &self.origins);
-        let place = self.queue(partition);
-        let last = self.queues[place].lingering.map(|(id, _)| (id, self.batches.get_mut(&id).expect("it is open")));
+        let queue_index = self.queue(partition);
+        let last = self.queues[queue_index]
+            .lingering
+            .map(|(id, _)| (id, self.batches.get_mut(&id).expect("the lingering batch exists")));
         let (id, batch) = match last.filter(|(_, batch)| batch.has_room(size)) {
             Some(last) => last,
-            None => match self.begin_batch(place, size, now) {
-                Ok(id) => (id, self.batches.get_mut(&id).expect("it was begun")),
+            None => match self.begin_batch(queue_index, size, now) {
+                Ok(id) => (id, self.batches.get_mut(&id).expect("the new batch exists")),
                 Err(error) => return Err((error, pending)),
             },
         };
@@ -237,52 +236,56 @@ impl ProducerCore {
         self.records += 1;
         let is_full = batch.is_full();
         if is_full {
-            self.queues[place].close(id);
+            self.queues[queue_index].close(id);
         }
-        Ok(Taken { batch: id, wake_sender: is_full || is_first, size })
+        Ok(AppendResult { batch: id, wake_sender: is_full || is_first, size })
     }
 
-    /// The event of a record just appended: why its batch goes out.
-    pub(crate) fn appended_because(&mut self, batch: BatchId, cause: EventId) {
+    /// Makes the event of a record just appended the cause of sending its batch.
+    pub(crate) fn update_batch_cause(&mut self, batch: BatchId, cause: EventId) {
         if let Some(batch) = self.batches.get_mut(&batch) {
             batch.cause = batch.cause.max(cause);
         }
     }
 
     fn queue(&mut self, partition: Partition) -> usize {
-        let known = self.places.get(&partition.topic).and_then(|places| *places.get(partition.index as usize)?);
+        let known = self
+            .queue_indexes
+            .get(&partition.topic)
+            .and_then(|queue_indexes| *queue_indexes.get(partition.index as usize)?);
         known.unwrap_or_else(|| self.add_queue(partition))
     }
 
     #[cold]
     fn add_queue(&mut self, partition: Partition) -> usize {
-        let (place, index) = (self.queues.len(), usize::try_from(partition.index).expect("a partition was chosen"));
-        let places = self.places.entry(partition.topic).or_default();
-        places.resize(places.len().max(index + 1), None);
-        places[index] = Some(place);
-        self.queues.push(Queue {
+        let (queue_index, index) =
+            (self.queues.len(), usize::try_from(partition.index).expect("the partition index is not negative"));
+        let queue_indexes = self.queue_indexes.entry(partition.topic).or_default();
+        queue_indexes.resize(queue_indexes.len().max(index + 1), None);
+        queue_indexes[index] = Some(queue_index);
+        self.queues.push(PartitionQueue {
             partition,
             waiting: VecDeque::new(),
-            undecided: Vec::new(),
-            on_the_wire: 0,
+            sequenced: Vec::new(),
+            in_flight: 0,
             sequences: Sequences::NEW,
             lingering: None,
         });
-        place
+        queue_index
     }
 
     #[inline(never)]
-    fn begin_batch(&mut self, queue: usize, size: usize, now: Time) -> Result<BatchId, NotTaken> {
+    fn begin_batch(&mut self, queue: usize, size: usize, now: Time) -> Result<BatchId, AppendError> {
         let reserved = self.config.batch_size.max(size + wire::batch::HEADER_LENGTH);
         if size > self.config.max_request_size || reserved > self.config.buffer_memory {
-            return Err(NotTaken::TooLarge(size));
+            return Err(AppendError::TooLarge(size));
         }
         if reserved > self.free_memory {
-            return Err(NotTaken::NoRoom);
+            return Err(AppendError::BufferFull);
         }
         self.free_memory -= reserved;
         let id = self.next_batch;
-        self.next_batch += ROOM_FOR_PARTS;
+        self.next_batch += BATCH_ID_STRIDE;
         let factor = self.ratios.factor(self.queues[queue].partition.topic);
         self.batches.insert(id, Batch::new(queue, reserved, now, self.config.compression, factor));
         self.queues[queue].waiting.push_back(id);
@@ -290,77 +293,80 @@ impl ProducerCore {
         Ok(id)
     }
 
-    /// Whether a producer id must be asked for.
-    pub(crate) fn needs_identity(&self) -> bool {
-        self.config.enable_idempotence && self.identity.is_none()
+    /// Whether InitProducerId must be sent.
+    pub(crate) fn needs_producer_id(&self) -> bool {
+        self.config.enable_idempotence && self.id_and_epoch.is_none()
     }
 
-    /// A producer id was given.
-    pub(crate) fn identify(&mut self, identity: ProducerIdentity) -> Effects {
-        self.identity = Some(identity);
-        self.renumber(identity)
+    /// Applies the result of InitProducerId.
+    pub(crate) fn set_producer_id(&mut self, id_and_epoch: ProducerIdAndEpoch) -> Effects {
+        self.id_and_epoch = Some(id_and_epoch);
+        self.renumber(id_and_epoch)
     }
 
-    /// Settles sequence gaps before anything is sent. Returns the new identity if the epoch was bumped.
+    /// Resolves sequence gaps before anything is sent. Returns the new id and epoch if the epoch was bumped.
     ///
-    /// An idempotent producer without a transactional id bumps by itself, as Kafka's does: nobody else has its id (KIP-360).
-    pub(crate) fn bump_epoch_if_needed(&mut self) -> Option<(ProducerIdentity, Effects)> {
-        // Only the coordinator may give a transactional producer another epoch.
-        let current = self.identity.filter(|_| self.enlisted.is_none())?;
-        for (place, queue) in self.queues.iter_mut().enumerate() {
-            if queue.undecided.is_empty() && !queue.sequences.settle() {
-                self.to_renumber.entry(place).or_insert(InDoubt::GivenUp);
+    /// As in Java, a producer without a `transactional.id` bumps its epoch locally, since no other producer has its id
+    /// (KIP-360).
+    pub(crate) fn bump_epoch_if_needed(&mut self) -> Option<(ProducerIdAndEpoch, Effects)> {
+        // Only the coordinator may bump a transactional producer's epoch.
+        let current = self.id_and_epoch.filter(|_| self.txn_partitions.is_none())?;
+        for (queue_index, queue) in self.queues.iter_mut().enumerate() {
+            if queue.sequenced.is_empty() && !queue.sequences.try_resolve() {
+                self.to_renumber.entry(queue_index).or_insert(InDoubtPolicy::ReportUnknown);
             }
         }
-        if !self.to_renumber.keys().any(|place| self.queues[*place].on_the_wire == 0) {
+        if !self.to_renumber.keys().any(|queue_index| self.queues[*queue_index].in_flight == 0) {
             return None;
         }
         let Some(epoch) = current.epoch.checked_add(1) else {
-            // Epochs are used up: another id, and `identify` renumbers.
-            self.identity = None;
+            // The epochs are exhausted. Request a new producer id; `set_producer_id` then renumbers.
+            self.id_and_epoch = None;
             return None;
         };
-        let bumped = ProducerIdentity { epoch, ..current };
-        self.identity = Some(bumped);
+        let bumped = ProducerIdAndEpoch { epoch, ..current };
+        self.id_and_epoch = Some(bumped);
         Some((bumped, self.renumber(bumped)))
     }
 
-    /// Numbers the undecided batches of the partitions that asked for it from 0 again, once all their answers are in.
+    /// Renumbers the sequenced batches of each queue in `to_renumber` from 0, once the queue has nothing in flight.
     ///
-    /// A batch in doubt may be in the log already. Sent again under a new number, it is there twice: no broker could tell.
-    fn renumber(&mut self, identity: ProducerIdentity) -> Effects {
+    /// A batch in doubt may already be in the log. Resending it with a new number would write a duplicate that no
+    /// broker could detect.
+    fn renumber(&mut self, id_and_epoch: ProducerIdAndEpoch) -> Effects {
         let mut effects = Effects::default();
-        for (place, in_doubt) in std::mem::take(&mut self.to_renumber) {
-            if self.queues[place].on_the_wire > 0 {
-                self.to_renumber.insert(place, in_doubt);
+        for (queue_index, policy) in std::mem::take(&mut self.to_renumber) {
+            if self.queues[queue_index].in_flight > 0 {
+                self.to_renumber.insert(queue_index, policy);
                 continue;
             }
-            let sent_again = in_doubt == InDoubt::SentAgain && self.config.flaws.resends_in_doubt;
-            for id in self.queues[place].undecided.clone() {
-                let (doubt, cause) = (self.batches[&id].doubt, self.batches[&id].cause);
-                if let Some(doubt) = doubt.filter(|_| !sent_again) {
+            let resend = policy == InDoubtPolicy::Resend && self.config.flaws.resends_in_doubt;
+            for id in self.queues[queue_index].sequenced.clone() {
+                let (in_doubt, cause) = (self.batches[&id].in_doubt, self.batches[&id].cause);
+                if let Some(in_doubt) = in_doubt.filter(|_| !resend) {
                     let error = Name::new("IN_DOUBT_AT_EPOCH_BUMP");
-                    self.decide(id, Outcome::Unknown { error }, doubt.max(cause), &mut effects);
+                    self.complete_batch(id, Outcome::Unknown { error }, in_doubt.max(cause), &mut effects);
                 }
             }
-            let queue = &mut self.queues[place];
-            queue.sequences.start_over(identity);
-            for id in &queue.undecided {
-                let batch = self.batches.get_mut(id).expect("undecided batches exist");
-                let numbers = queue.sequences.assign(batch.count());
-                batch.renumber(numbers);
+            let queue = &mut self.queues[queue_index];
+            queue.sequences.restart(id_and_epoch);
+            for id in &queue.sequenced {
+                let batch = self.batches.get_mut(id).expect("sequenced batches exist");
+                let range = queue.sequences.assign(batch.count());
+                batch.renumber(range);
             }
         }
         effects
     }
 
-    /// A transactional producer has this identity from here on, and nothing is undecided: all sequence numbers begin again.
-    pub(crate) fn begin_as(&mut self, identity: ProducerIdentity) {
-        self.identity = Some(identity);
+    /// Gives a transactional producer a new id and epoch, and restarts all sequence numbers. No sequenced batch may
+    /// remain.
+    pub(crate) fn start_epoch(&mut self, id_and_epoch: ProducerIdAndEpoch) {
+        self.id_and_epoch = Some(id_and_epoch);
         self.to_renumber.clear();
         for queue in &mut self.queues {
-            assert!(queue.undecided.is_empty(), "an epoch begins after all of the last one is decided");
-            queue.sequences.start_over(identity);
+            assert!(queue.sequenced.is_empty(), "a new epoch began while sequenced batches were incomplete");
+            queue.sequences.restart(id_and_epoch);
         }
     }
 
@@ -370,46 +376,45 @@ impl ProducerCore {
         self.queues.iter_mut().for_each(|queue| queue.sequences.reuse_lost());
     }
 
-    /// Whether some partition may lack sequence numbers that were given out.
+    /// Whether some assigned sequence numbers may be missing from a partition's log.
     pub(crate) fn has_gaps(&self) -> bool {
         !self.to_renumber.is_empty() || self.queues.iter().any(|queue| queue.sequences.unresolved().is_some())
     }
 
-    /// The partitions with something to send that are not in the transaction yet.
-    pub(crate) fn unlisted(&self) -> Set<Partition> {
-        let Some(enlisted) = &self.enlisted else { return Set::new() };
+    /// The partitions that have batches waiting but are not in the transaction yet.
+    pub(crate) fn new_txn_partitions(&self) -> Set<Partition> {
+        let Some(txn_partitions) = &self.txn_partitions else { return Set::new() };
         let waiting = self.queues.iter().filter(|queue| !queue.waiting.is_empty()).map(|queue| queue.partition);
-        waiting.filter(|partition| !enlisted.contains(partition)).collect()
+        waiting.filter(|partition| !txn_partitions.contains(partition)).collect()
     }
 
-    /// The transaction has these partitions.
-    pub(crate) fn enlist(&mut self, partitions: Set<Partition>) {
-        self.enlisted.get_or_insert_default().extend(partitions);
+    pub(crate) fn add_txn_partitions(&mut self, partitions: Set<Partition>) {
+        self.txn_partitions.get_or_insert_default().extend(partitions);
     }
 
-    /// The transaction has ended.
-    pub(crate) fn forget_partitions(&mut self) {
-        self.enlisted.get_or_insert_default().clear();
+    /// Called when the transaction ends.
+    pub(crate) fn clear_txn_partitions(&mut self) {
+        self.txn_partitions.get_or_insert_default().clear();
     }
 
-    /// The flaw `metadata_blip_resets_sequences`: with the topic, its partitions' sequence numbers are forgotten.
-    pub(crate) fn forget_missing(&mut self, cluster: &dyn Cluster) {
-        let idle = self.queues.iter_mut().filter(|queue| queue.undecided.is_empty());
+    /// The flaw `metadata_blip_resets_sequences`.
+    pub(crate) fn reset_sequences_of_missing_topics(&mut self, cluster: &dyn Cluster) {
+        let idle = self.queues.iter_mut().filter(|queue| queue.sequenced.is_empty());
         for queue in idle.filter(|queue| cluster.is_missing(queue.partition.topic)) {
             queue.sequences = Sequences::NEW;
         }
     }
 
-    /// The next request that can go out, if any. Call it until there is none.
+    /// Returns the next request that can be sent. Call it until it returns `None`.
     pub(crate) fn drain(&mut self, now: Time, cluster: &dyn Cluster) -> Option<ProduceRequestPlan> {
         let mut chosen: Option<i32> = None;
         let (mut picked, mut bytes, mut cause, mut size) = (Vec::new(), Vec::new(), EventId::ROOT, 0);
         let count = self.queues.len();
         for step in 0..count {
-            let place = (self.next_queue + step) % count;
-            let Some((id, batch)) = self.sendable(place, now) else { continue };
+            let queue_index = (self.next_queue + step) % count;
+            let Some((id, batch)) = self.sendable(queue_index, now) else { continue };
             let batch_size = batch.size();
-            let Some(broker) = cluster.leader(self.queues[place].partition) else { continue };
+            let Some(broker) = cluster.leader(self.queues[queue_index].partition) else { continue };
             if chosen.is_some_and(|chosen| chosen != broker) || (chosen.is_none() && !cluster.can_send(broker)) {
                 continue;
             }
@@ -418,15 +423,15 @@ impl ProducerCore {
             }
             chosen = Some(broker);
             size += batch_size;
-            let batch = self.take(place, id);
+            let batch = self.take(queue_index, id);
             cause = cause.max(batch.cause);
-            let (partition, is_transactional) = (self.queues[place].partition, self.enlisted.is_some());
-            let (closed, ratio) = self.batches.get_mut(&id).expect("taken").close(is_transactional);
+            let (partition, is_transactional) = (self.queues[queue_index].partition, self.txn_partitions.is_some());
+            let (closed, ratio) = self.batches.get_mut(&id).expect("the drained batch exists").close(is_transactional);
             if let Some(ratio) = ratio {
-                self.ratios.learn(partition.topic, ratio);
+                self.ratios.update(partition.topic, ratio);
             }
             bytes.push((partition, closed));
-            picked.push((place, id));
+            picked.push((queue_index, id));
         }
         let broker = chosen?;
         self.next_queue = (picked[0].0 + 1) % count;
@@ -436,8 +441,8 @@ impl ProducerCore {
         Some(ProduceRequestPlan { id, broker, batches: bytes, cause })
     }
 
-    /// A request was handed to the network; `sent` tells whether the kernel has it.
-    pub(crate) fn on_the_wire(&mut self, request: RequestId, sent: &Sent) {
+    /// Records that a request was passed to the network. `sent` is set once it is written to the socket.
+    pub(crate) fn on_request_sent(&mut self, request: RequestId, sent: &SentEvent) {
         for (_, id) in self.requests.get(&request).into_iter().flatten() {
             if let Some(batch) = self.batches.get_mut(id) {
                 batch.attempt = Some(sent.clone());
@@ -445,116 +450,122 @@ impl ProducerCore {
         }
     }
 
-    /// Takes a batch out of `waiting`, with sequence numbers.
-    fn take(&mut self, place: usize, id: BatchId) -> &Batch {
-        let queue = &mut self.queues[place];
+    /// Removes a batch from `waiting` and, with idempotence, assigns its sequence numbers if it has none.
+    fn take(&mut self, queue_index: usize, id: BatchId) -> &Batch {
+        let queue = &mut self.queues[queue_index];
         let first = queue.waiting.pop_front();
         assert_eq!(first, Some(id), "only the first batch of a partition is sent");
         queue.close(id);
-        queue.on_the_wire += 1;
+        queue.in_flight += 1;
         let batch = self.batches.get_mut(&id).expect("waiting batches exist");
-        if let Some(identity) = self.identity
-            && batch.place.is_none()
+        if let Some(id_and_epoch) = self.id_and_epoch
+            && batch.sequence_range.is_none()
         {
-            if queue.sequences.is_stale(identity) {
-                assert!(queue.undecided.is_empty(), "an epoch begins after all of the last one is decided");
-                queue.sequences.start_over(identity);
+            if queue.sequences.is_stale(id_and_epoch) {
+                assert!(queue.sequenced.is_empty(), "a new epoch began while sequenced batches were incomplete");
+                queue.sequences.restart(id_and_epoch);
             }
-            batch.place = Some(queue.sequences.assign(batch.count()));
-            queue.undecided.push(id);
+            batch.sequence_range = Some(queue.sequences.assign(batch.count()));
+            queue.sequenced.push(id);
         }
         batch.attempt = Some(self.unsent.clone());
         batch
     }
 
-    /// The partition's first batch, if it may go out now.
-    fn sendable(&self, place: usize, now: Time) -> Option<(BatchId, &Batch)> {
-        self.due(place).filter(|due| *due <= now).and_then(|_| self.first_unblocked(place))
+    /// The partition's first batch, if it may be sent now.
+    fn sendable(&self, queue_index: usize, now: Time) -> Option<(BatchId, &Batch)> {
+        self.due(queue_index).filter(|due| *due <= now).and_then(|_| self.first_unblocked(queue_index))
     }
 
-    fn first_unblocked(&self, place: usize) -> Option<(BatchId, &Batch)> {
-        let id = *self.queues[place].waiting.front()?;
+    fn first_unblocked(&self, queue_index: usize) -> Option<(BatchId, &Batch)> {
+        let id = *self.queues[queue_index].waiting.front()?;
         let batch = &self.batches[&id];
-        self.is_unblocked(place, batch.place.map(|_| id)).then_some((id, batch))
+        self.is_unblocked(queue_index, batch.sequence_range.map(|_| id)).then_some((id, batch))
     }
 
-    /// Whether order and sequence numbers allow to send a partition's first batch. `numbered` is that batch, if it has sequence numbers.
-    fn is_unblocked(&self, place: usize, numbered: Option<BatchId>) -> bool {
-        let queue = &self.queues[place];
-        let is_muted = self.config.max_in_flight == 1 && queue.on_the_wire > 0;
-        // Within a transaction nothing is numbered again. What has a number is sent, so that a broker decides it.
-        let awaits_numbers = self.to_renumber.contains_key(&place) && (self.enlisted.is_none() || numbered.is_none());
-        if is_muted || self.needs_identity() || awaits_numbers {
+    /// Whether ordering and sequence numbers allow sending a partition's first batch. `numbered` is that batch, if it
+    /// has sequence numbers.
+    fn is_unblocked(&self, queue_index: usize, numbered: Option<BatchId>) -> bool {
+        let queue = &self.queues[queue_index];
+        let is_muted = self.config.max_in_flight == 1 && queue.in_flight > 0;
+        // A transaction never renumbers. Batches that have sequence numbers are still sent, so that the broker
+        // determines their outcome.
+        let awaits_numbers =
+            self.to_renumber.contains_key(&queue_index) && (self.txn_partitions.is_none() || numbered.is_none());
+        if is_muted || self.needs_producer_id() || awaits_numbers {
             return false;
         }
-        if self.enlisted.as_ref().is_some_and(|enlisted| !enlisted.contains(&queue.partition)) {
+        if self.txn_partitions.as_ref().is_some_and(|txn_partitions| !txn_partitions.contains(&queue.partition)) {
             return false;
         }
-        let Some(identity) = self.identity else { return true };
+        let Some(id_and_epoch) = self.id_and_epoch else { return true };
         if let Some(id) = numbered {
-            // A retry goes when everything before it in sequence is decided: one at a time.
-            queue.undecided.first() == Some(&id)
+            // Retries are sent one at a time, each after all earlier sequence numbers have completed.
+            queue.sequenced.first() == Some(&id)
         } else {
-            // Nothing new while numbers of another epoch are undecided, or the fate of earlier numbers is unknown.
-            let is_stale = queue.sequences.is_stale(identity) && !queue.undecided.is_empty();
-            // A broker that knows nothing of a producer takes any first number, so that a second batch could overtake a first
-            // one that was refused: the first of all goes alone.
-            let window = if queue.sequences.has_begun() { REMEMBERED_BATCHES } else { 1 };
-            let fits_window = queue.undecided.len() < window;
+            // Send no new batch while batches of another epoch are incomplete, or earlier sequence numbers are
+            // unresolved.
+            let is_stale = queue.sequences.is_stale(id_and_epoch) && !queue.sequenced.is_empty();
+            // A broker accepts any first sequence number from an unknown producer, so a second batch could overtake a
+            // rejected first one. The very first batch is therefore sent alone.
+            let window = if queue.sequences.has_acked() { NUM_BATCHES_TO_RETAIN } else { 1 };
+            let fits_window = queue.sequenced.len() < window;
             !is_stale && fits_window && queue.sequences.unresolved().is_none()
         }
     }
 
-    /// When a partition's first batch goes out, if the cluster lets it.
+    /// The time at which a partition's first batch is due, regardless of leaders and connections.
     #[inline(always)]
-    fn due(&self, place: usize) -> Option<Time> {
-        let queue = &self.queues[place];
-        if let Some((_, until)) = queue.lingering.filter(|_| queue.lingers_alone()) {
-            return Some(if self.in_a_hurry { Time::ZERO } else { until });
+    fn due(&self, queue_index: usize) -> Option<Time> {
+        let queue = &self.queues[queue_index];
+        if let Some((_, until)) = queue.lingering.filter(|_| queue.first_is_lingering()) {
+            return Some(if self.flushing { Time::ZERO } else { until });
         }
         let first = &self.batches[queue.waiting.front()?];
         Some(if first.retries > 0 { first.not_before } else { Time::ZERO })
     }
 
-    /// Looks at every partition's first batch.
-    pub(crate) fn outlook(&self, now: Time, cluster: &dyn Cluster) -> Outlook {
+    /// Finds the brokers for which a batch is due, and the next wakeup time.
+    pub(crate) fn ready_check(&self, now: Time, cluster: &dyn Cluster) -> ReadyCheck {
         let expiry = self.batches.oldest().map(|(_, batch)| batch.created + self.config.delivery_timeout);
         let next_wakeup = expiry.unwrap_or(Time::NEVER);
-        let mut outlook = Outlook { wanted: Map::new(), waits_for_leader: false, next_wakeup };
-        for (place, queue) in self.queues.iter().enumerate() {
-            let Some(due) = self.due(place).filter(|due| *due <= now || *due < outlook.next_wakeup) else { continue };
-            // Most batches linger, and there is no need to look at those.
-            if due > now && queue.lingers_alone() {
-                if self.is_unblocked(place, None) {
-                    outlook.next_wakeup = due;
+        let mut ready_check = ReadyCheck { ready_nodes: Map::new(), has_unknown_leader: false, next_wakeup };
+        for (queue_index, queue) in self.queues.iter().enumerate() {
+            let Some(due) = self.due(queue_index).filter(|due| *due <= now || *due < ready_check.next_wakeup) else {
+                continue;
+            };
+            // Most batches are lingering, and need not be looked up.
+            if due > now && queue.first_is_lingering() {
+                if self.is_unblocked(queue_index, None) {
+                    ready_check.next_wakeup = due;
                 }
                 continue;
             }
-            let Some((_, batch)) = self.first_unblocked(place) else { continue };
+            let Some((_, batch)) = self.first_unblocked(queue_index) else { continue };
             if due > now {
-                outlook.next_wakeup = due;
+                ready_check.next_wakeup = due;
             } else if let Some(broker) = cluster.leader(queue.partition) {
-                let cause = outlook.wanted.entry(broker).or_insert(EventId::ROOT);
+                let cause = ready_check.ready_nodes.entry(broker).or_insert(EventId::ROOT);
                 *cause = batch.cause.max(*cause);
             } else {
-                outlook.waits_for_leader = true;
+                ready_check.has_unknown_leader = true;
             }
         }
-        outlook
+        ready_check
     }
 
-    /// Takes a batch out of everything and decides its records.
-    pub(super) fn decide(&mut self, id: BatchId, outcome: Outcome, cause: EventId, effects: &mut Effects) {
-        let batch = self.batches.remove(&id).expect("a batch is decided once");
+    /// Removes a batch, releases its memory and adds its outcome to `effects`.
+    pub(super) fn complete_batch(&mut self, id: BatchId, outcome: Outcome, cause: EventId, effects: &mut Effects) {
+        let batch = self.batches.remove(&id).expect("a batch is completed only once");
         let queue = &mut self.queues[batch.queue];
         queue.close(id);
         queue.waiting.retain(|waiting| *waiting != id);
-        queue.undecided.retain(|undecided| *undecided != id);
+        queue.sequenced.retain(|sequenced| *sequenced != id);
         if batch.retries == 0 || !self.config.flaws.leaks_buffer_memory {
             self.free_memory += batch.reserved;
         }
-        assert!(self.free_memory <= self.config.buffer_memory, "more memory returned than taken");
+        assert!(self.free_memory <= self.config.buffer_memory, "more buffer memory released than reserved");
         self.records -= batch.records.len();
-        effects.decided.push(Decided { partition: queue.partition, records: batch.records, outcome, cause });
+        effects.completed.push(CompletedBatch { partition: queue.partition, records: batch.records, outcome, cause });
     }
 }

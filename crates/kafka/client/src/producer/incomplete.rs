@@ -1,30 +1,31 @@
-//! A producer's batches without an outcome, oldest first. Each record and each look at a partition finds one, so that takes constant time.
+//! Stores a producer's batches that have no outcome yet, oldest first. Every append and every check of a partition
+//! looks one up, so lookups take constant time.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Index;
 
 use super::batch::BatchId;
 
-/// Batches are numbered with room between them: where one is split, its parts take its place.
-pub(super) const ROOM_FOR_PARTS: BatchId = 1 << 32;
+/// The distance between the ids of consecutive batches. The parts of a split batch take the ids in between.
+pub(super) const BATCH_ID_STRIDE: BatchId = 1 << 32;
 
-/// See the module.
-pub(super) struct Unsettled<T> {
-    /// Batches by their number, from `first` on. The front is never empty.
+/// A map from [`BatchId`] to batch, ordered by id.
+pub(super) struct IncompleteBatches<T> {
+    /// Batches by [`number`], starting at `first`. The front is never `None`.
     whole: VecDeque<Option<Box<T>>>,
     first: u64,
     /// The parts of split batches, except the first of each.
     parts: BTreeMap<BatchId, T>,
 }
 
-/// How many batches were begun before this one; none for a part.
+/// How many batches were created before this one; `None` for the later parts of a split batch.
 fn number(id: BatchId) -> Option<u64> {
-    id.is_multiple_of(ROOM_FOR_PARTS).then_some(id / ROOM_FOR_PARTS)
+    id.is_multiple_of(BATCH_ID_STRIDE).then_some(id / BATCH_ID_STRIDE)
 }
 
-impl<T> Unsettled<T> {
-    pub fn new() -> Unsettled<T> {
-        Unsettled { whole: VecDeque::new(), first: 0, parts: BTreeMap::new() }
+impl<T> IncompleteBatches<T> {
+    pub fn new() -> IncompleteBatches<T> {
+        IncompleteBatches { whole: VecDeque::new(), first: 0, parts: BTreeMap::new() }
     }
 
     #[inline]
@@ -52,11 +53,11 @@ impl<T> Unsettled<T> {
             self.whole.push_front(None);
             self.first -= 1;
         }
-        let place = (number - self.first) as usize;
-        while self.whole.len() <= place {
+        let index = (number - self.first) as usize;
+        while self.whole.len() <= index {
             self.whole.push_back(None);
         }
-        self.whole[place] = Some(Box::new(batch));
+        self.whole[index] = Some(Box::new(batch));
     }
 
     pub fn remove(&mut self, id: &BatchId) -> Option<T> {
@@ -69,22 +70,22 @@ impl<T> Unsettled<T> {
     }
 
     pub fn oldest(&self) -> Option<(BatchId, &T)> {
-        let whole = self.whole.front().and_then(|batch| Some((self.first * ROOM_FOR_PARTS, batch.as_deref()?)));
+        let whole = self.whole.front().and_then(|batch| Some((self.first * BATCH_ID_STRIDE, batch.as_deref()?)));
         let part = self.parts.first_key_value().map(|(id, part)| (*id, part));
         whole.into_iter().chain(part).min_by_key(|(id, _)| *id)
     }
 
-    /// All numbers, oldest first.
+    /// All ids, oldest first.
     pub fn ids(&self) -> Vec<BatchId> {
         let whole = (self.first..).zip(&self.whole).filter(|(_, batch)| batch.is_some());
-        let mut ids: Vec<BatchId> = whole.map(|(number, _)| number * ROOM_FOR_PARTS).collect();
+        let mut ids: Vec<BatchId> = whole.map(|(number, _)| number * BATCH_ID_STRIDE).collect();
         ids.extend(self.parts.keys());
         ids.sort_unstable();
         ids
     }
 }
 
-impl<T> Index<&BatchId> for Unsettled<T> {
+impl<T> Index<&BatchId> for IncompleteBatches<T> {
     type Output = T;
 
     #[inline]
@@ -102,9 +103,9 @@ mod tests {
     proptest! {
         #[test]
         fn batches_and_parts_are_kept_as_in_a_sorted_map(steps in prop::collection::vec((any::<bool>(), 0..6u64, 0..2u64), 0..60)) {
-            let (mut batches, mut model) = (Unsettled::new(), BTreeMap::new());
+            let (mut batches, mut model) = (IncompleteBatches::new(), BTreeMap::new());
             for (step, (inserts, number, part)) in steps.into_iter().enumerate() {
-                let id = number * ROOM_FOR_PARTS + part;
+                let id = number * BATCH_ID_STRIDE + part;
                 prop_assert_eq!(batches.get(&id), model.get(&id));
                 if inserts {
                     batches.insert(id, step);

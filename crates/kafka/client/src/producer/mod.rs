@@ -1,4 +1,4 @@
-//! The producer: records in, batches out, one outcome a record.
+//! The producer: collects records into batches, sends them, and reports one outcome per record.
 
 mod batch;
 mod completion;
@@ -25,64 +25,64 @@ use sorted::Map;
 use tokio::sync::{Mutex, mpsc, oneshot};
 use trace::{EventId, EventKind, Name, Partition, RecordText, Text};
 
-use self::batch::Pending;
-use self::core::{Decided, Effects, NotTaken, ProducerCore};
-use self::sender::{Identifying, Notice};
-use self::transactions::Transactions;
+use self::batch::PendingRecord;
+use self::core::{AppendError, CompletedBatch, Effects, ProducerCore};
+use self::sender::{Completion, ProducerIdRequest};
+use self::transactions::TransactionManager;
 use crate::config::ProducerConfig;
 use crate::consumer::{CommitOffset, GroupMetadata};
 use crate::error::{SendError, TransactionError};
 use crate::hash::key_hash;
-use crate::network::{Network, until};
+use crate::network::{Network, timeout_at};
 
-/// A record to be sent.
+/// A record to send, like Java's `ProducerRecord`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Record {
-    /// Where to.
+    /// The destination topic.
     pub topic: Name,
-    /// A partition of one's own choice; without one the key decides, and without a key the producer.
+    /// An explicit partition. With `None` the key's hash decides or, without a key, the sticky partitioner.
     pub partition: Option<i32>,
-    /// Its key.
+    /// The key; `None` for a null key.
     pub key: Option<Bytes>,
-    /// Its value.
+    /// The value; `None` for a null value.
     pub value: Option<Bytes>,
-    /// Its headers; the origin header is added, and replaces one of that name.
+    /// The headers. The producer appends the origin header, replacing any header of that name.
     pub headers: Vec<(String, Option<Bytes>)>,
-    /// The client's own number for it, from 0.
+    /// The client's own number for the record, from 0. Not Kafka's idempotence sequence number.
     pub sequence: u64,
-    /// The event that made the client send it.
+    /// The event that made the client send the record.
     pub cause: EventId,
 }
 
 impl Record {
-    /// An empty record.
+    /// Creates a record without a key, value or headers.
     pub fn new(topic: impl Into<Name>, sequence: u64) -> Record {
         let topic = topic.into();
         Record { topic, partition: None, key: None, value: None, headers: Vec::new(), sequence, cause: EventId::ROOT }
     }
 
-    /// With this key.
+    /// Sets the key.
     #[must_use]
     pub fn key(mut self, key: impl Into<Bytes>) -> Record {
         self.key = Some(key.into());
         self
     }
 
-    /// With this value.
+    /// Sets the value.
     #[must_use]
     pub fn value(mut self, value: impl Into<Bytes>) -> Record {
         self.value = Some(value.into());
         self
     }
 
-    /// To this partition.
+    /// Sets an explicit partition.
     #[must_use]
     pub fn partition(mut self, partition: i32) -> Record {
         self.partition = Some(partition);
         self
     }
 
-    /// Because of this event.
+    /// Sets the event that caused the send.
     #[must_use]
     pub fn cause(mut self, cause: EventId) -> Record {
         self.cause = cause;
@@ -90,49 +90,49 @@ impl Record {
     }
 }
 
-/// What a batch is built from.
+/// The borrowed contents of a record being appended to a batch.
 pub(crate) struct RecordBody<'a> {
     pub(crate) key: Option<&'a [u8]>,
     pub(crate) value: Option<&'a [u8]>,
     pub(crate) headers: &'a [(String, Option<Bytes>)],
 }
 
-/// What became of a record.
+/// The final result of sending a record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome {
-    /// It is in the log at this offset; -1 with acks=0, and when the broker remembers that it has it but not where.
+    /// The record was acknowledged.
     Acked {
-        /// The offset.
+        /// The record's offset; -1 with acks=0, or if the broker recognized a duplicate but no longer knows its offset.
         offset: i64,
     },
-    /// It surely is not in the log.
+    /// The record is certainly not in the log.
     Failed {
-        /// Why.
+        /// The error's name.
         error: Name,
     },
-    /// Nobody knows whether it is.
+    /// The record may or may not be in the log.
     Unknown {
-        /// Why.
+        /// The error's name.
         error: Name,
     },
 }
 
-/// The report on a record.
+/// The delivery report for one record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Delivery {
-    /// Its partition.
+    /// The partition that the record was sent to.
     pub partition: Partition,
-    /// The client's own number.
+    /// The record's [`Record::sequence`].
     pub sequence: u64,
-    /// What became of it.
+    /// Whether the record was written.
     pub outcome: Outcome,
-    /// The event that says so (RecordAcked, RecordFailed or RecordUnknown).
+    /// The `RecordAcked`, `RecordFailed` or `RecordUnknown` event.
     pub cause: EventId,
 }
 
-/// A Kafka producer. Every record given to it gets exactly one outcome, as an event and, where asked for, as a [`Delivery`].
+/// A Kafka producer. Every record gets exactly one outcome, as an event and, on request, as a [`Delivery`].
 ///
-/// Dropping it ends it at once, without further outcomes; [`Producer::close`] waits.
+/// Dropping the producer stops it immediately, without further outcomes; [`Producer::close`] waits for them.
 pub struct Producer {
     shared: Rc<Shared>,
     sender: Task,
@@ -143,53 +143,53 @@ struct Shared {
     config: Rc<ProducerConfig>,
     network: Network,
     core: RefCell<ProducerCore>,
-    notices: RefCell<VecDeque<Notice>>,
-    identifying: Cell<Identifying>,
+    completions: RefCell<VecDeque<Completion>>,
+    producer_id_request: Cell<ProducerIdRequest>,
     /// Wakes the sender.
     wake: Rc<Notify>,
-    /// Tells that records were decided and memory is free.
+    /// Notified when batches complete and free their memory, and when AddPartitionsToTxn finishes.
     progress: Notify,
-    /// Whoever waits for room waits in line.
-    line: Mutex<()>,
-    in_line: Cell<u32>,
-    hurries: Cell<u32>,
-    sticky: RefCell<Map<Name, Sticky>>,
+    /// Serves the sends that wait for buffer memory in FIFO order.
+    waiter_queue: Mutex<()>,
+    waiters: Cell<u32>,
+    flushes_in_progress: Cell<u32>,
+    sticky: RefCell<Map<Name, StickyPartition>>,
     listeners: RefCell<Vec<mpsc::UnboundedSender<Delivery>>>,
-    /// The last answer or failure that was looked at.
-    last_notice: Cell<EventId>,
-    /// With a `transactional.id`.
-    transactions: Option<Transactions>,
+    /// The event of the last response or failure handled.
+    last_cause: Cell<EventId>,
+    /// Present if `transactional.id` is set.
+    transactions: Option<TransactionManager>,
     closed: Cell<bool>,
 }
 
-/// Where records without a key go for now (KIP-480, KIP-794).
+/// The current partition for records without a key (KIP-480, KIP-794).
 #[derive(Clone, Copy)]
-struct Sticky {
+struct StickyPartition {
     partition: i32,
     bytes: usize,
 }
 
 impl Producer {
-    /// Starts a producer. It connects when the first record is sent (or, if idempotent, at once, for its producer id).
+    /// Starts a producer. If idempotent and not transactional, it requests its producer id immediately.
     pub fn new(host: Host, bootstrap: Vec<Address>, config: ProducerConfig) -> Producer {
         let wake = Rc::new(Notify::new());
         let network = Network::new(host.clone(), config.client.clone(), bootstrap, wake.clone());
         let config = Rc::new(config);
         let shared = Rc::new(Shared {
-            transactions: config.transactional_id.map(|id| Transactions::new(id, config.transaction_timeout)),
+            transactions: config.transactional_id.map(|id| TransactionManager::new(id, config.transaction_timeout)),
             core: RefCell::new(ProducerCore::new(config.clone(), host.name())),
             config,
             network,
-            notices: RefCell::default(),
-            identifying: Cell::new(Identifying::Idle { not_before: Time::ZERO, failures: 0 }),
+            completions: RefCell::default(),
+            producer_id_request: Cell::new(ProducerIdRequest::Idle { not_before: Time::ZERO, failures: 0 }),
             wake,
             progress: Notify::new(),
-            line: Mutex::new(()),
-            in_line: Cell::new(0),
-            hurries: Cell::new(0),
+            waiter_queue: Mutex::new(()),
+            waiters: Cell::new(0),
+            flushes_in_progress: Cell::new(0),
             sticky: RefCell::default(),
             listeners: RefCell::default(),
-            last_notice: Cell::new(EventId::ROOT),
+            last_cause: Cell::new(EventId::ROOT),
             closed: Cell::new(false),
             host: host.clone(),
         });
@@ -198,29 +198,29 @@ impl Producer {
         Producer { shared, sender }
     }
 
-    /// Hands a record over. Waits for the topic's metadata and for room, for `max.block.ms` in all.
+    /// Appends a record to a batch. Waits up to `max.block.ms` in total for the topic's metadata and for buffer memory.
     ///
     /// # Errors
-    /// If the record was not taken: it is recorded as sent and failed then (with partition -1 if none was chosen).
+    /// If the record is not accepted. It is then traced as sent and failed, with partition -1 if none was chosen.
     pub async fn send(&self, record: Record) -> Result<(), SendError> {
         self.shared.send(record, None).await
     }
 
-    /// Hands over a record that the caller does not own, if that needs no waiting. Otherwise nothing is recorded, and
-    /// [`Producer::send`] waits or returns the reason.
+    /// Appends a borrowed record if that needs no waiting. Otherwise returns false and traces nothing;
+    /// [`Producer::send`] then waits or returns the error.
     #[must_use]
     pub fn try_send(&self, topic: Name, sequence: u64, key: &[u8], value: &[u8]) -> bool {
         let shared = &self.shared;
         let count = shared.network.with_metadata(|metadata| metadata.partition_count(topic));
-        let Some(count) = count.filter(|_| shared.in_line.get() == 0) else { return false };
+        let Some(count) = count.filter(|_| shared.waiters.get() == 0) else { return false };
         let hash = key_hash(key);
         let partition = Partition { topic, index: shared.config.partitioner.choose_hashed(key, hash, count) };
         let body = RecordBody { key: Some(key), value: Some(value), headers: &[] };
-        let mut pending = Pending { sequence, report: None };
+        let mut pending = PendingRecord { sequence, report: None };
         matches!(shared.try_append(partition, &body, hash, EventId::ROOT, &mut pending), Some(Ok(())))
     }
 
-    /// Like [`Producer::send`]; the receiver gets the record's outcome.
+    /// Like [`Producer::send`], but returns a receiver for the record's delivery report.
     ///
     /// # Errors
     /// As [`Producer::send`].
@@ -230,34 +230,35 @@ impl Producer {
         Ok(receiver)
     }
 
-    /// A channel that gets every outcome from now on.
+    /// Returns a channel that receives every later delivery report.
     pub fn deliveries(&self) -> mpsc::UnboundedReceiver<Delivery> {
         let (sender, receiver) = mpsc::unbounded_channel();
         self.shared.listeners.borrow_mut().push(sender);
         receiver
     }
 
-    /// Begins to work in transactions, as the only producer with its `transactional.id`: a former one is fenced, and what it has left open is
-    /// aborted.
+    /// Initializes transactions: fences any earlier producer with this `transactional.id` and aborts its open
+    /// transaction.
     ///
     /// # Errors
-    /// If it is not settled after `timeout`, or refused.
+    /// If `timeout` passes or the coordinator rejects the request.
     pub fn init_transactions(&self, timeout: Duration) -> Later<'_, Result<(), TransactionError>> {
         Box::pin(self.shared.init_transactions(timeout))
     }
 
-    /// Begins a transaction: what is sent from here on is read by those who read committed records once it is committed, or never.
+    /// Begins a transaction. `read_committed` consumers see its records only once it commits.
     ///
     /// # Errors
-    /// If this is no time for it.
+    /// If transactions are not initialized, the previous one has not ended, or the producer has a fatal error.
     pub fn begin_transaction(&self) -> Result<(), TransactionError> {
         self.shared.begin_transaction()
     }
 
-    /// Commits a group's offsets with the transaction: so what was read and what is written count together.
+    /// Adds a group's offsets to the transaction, so that they commit atomically with its records. Java's
+    /// `sendOffsetsToTransaction`.
     ///
     /// # Errors
-    /// If it is not settled after `timeout`, or refused, above all because the partitions are not this member's any more.
+    /// If `timeout` passes or the request is rejected, usually because the member no longer owns the partitions.
     pub fn send_offsets<'a>(
         &'a self,
         offsets: &'a BTreeMap<Partition, CommitOffset>,
@@ -267,10 +268,11 @@ impl Producer {
         Box::pin(self.shared.send_offsets(offsets, group, timeout))
     }
 
-    /// Waits until every record has its outcome, and commits the transaction. After [`TransactionError::TimedOut`], call it again.
+    /// Waits until every record has its outcome, and commits the transaction. After [`TransactionError::TimedOut`],
+    /// call it again.
     ///
     /// # Errors
-    /// If it is not settled after `timeout`; if something in the transaction failed, so that it can only be aborted; or if it is refused.
+    /// If `timeout` passes, the transaction has an abortable error, or the coordinator rejects the request.
     pub fn commit_transaction(&self, timeout: Duration) -> Later<'_, Result<(), TransactionError>> {
         Box::pin(self.shared.end_transaction(true, timeout))
     }
@@ -278,7 +280,7 @@ impl Producer {
     /// Aborts the transaction. After [`TransactionError::TimedOut`], call it again.
     ///
     /// # Errors
-    /// If it is not settled after `timeout`, or refused.
+    /// If `timeout` passes or the coordinator rejects the request.
     pub fn abort_transaction(&self, timeout: Duration) -> Later<'_, Result<(), TransactionError>> {
         Box::pin(self.shared.end_transaction(false, timeout))
     }
@@ -288,21 +290,22 @@ impl Producer {
         self.shared.core.borrow().records()
     }
 
-    /// Sends what lingers, and waits until every record handed over before has its outcome.
+    /// Sends lingering batches immediately, and waits until every record sent so far has its outcome.
     pub fn flush(&self) -> Later<'_, ()> {
         Box::pin(async move {
             self.shared.flush().await;
         })
     }
 
-    /// Takes no more records and waits for the outcomes; what is open after `timeout` is given up as failed or unknown.
+    /// Stops accepting records and waits for their outcomes. Records still pending after `timeout` are reported as
+    /// failed or unknown.
     pub fn close(self, timeout: Duration) -> LocalBoxFuture<()> {
         Box::pin(async move {
             self.shared.closed.set(true);
             let deadline = self.shared.host.now() + timeout;
-            if until(&self.shared.host, deadline, self.shared.flush()).await.is_none() {
-                let given_up = self.shared.core.borrow_mut().abort(Name::new("PRODUCER_CLOSED"));
-                self.shared.apply(given_up);
+            if timeout_at(&self.shared.host, deadline, self.shared.flush()).await.is_none() {
+                let effects = self.shared.core.borrow_mut().abort(Name::new("PRODUCER_CLOSED"));
+                self.shared.apply(effects);
             }
         })
     }
@@ -312,41 +315,41 @@ impl Drop for Producer {
     fn drop(&mut self) {
         self.sender.cancel();
         self.shared.closed.set(true);
-        // Requests on their way hold the producer: let them go.
+        // The callbacks of in-flight requests hold references to the producer. Drop them.
         self.shared.network.close();
     }
 }
 
-/// While one lives, batches do not linger.
-struct Hurry<'a>(&'a Shared);
+/// Disables lingering until dropped.
+struct FlushGuard<'a>(&'a Shared);
 
-impl Hurry<'_> {
-    fn begin(shared: &Shared) -> Hurry<'_> {
-        shared.hurries.set(shared.hurries.get() + 1);
-        shared.core.borrow_mut().in_a_hurry = true;
+impl FlushGuard<'_> {
+    fn begin(shared: &Shared) -> FlushGuard<'_> {
+        shared.flushes_in_progress.set(shared.flushes_in_progress.get() + 1);
+        shared.core.borrow_mut().flushing = true;
         shared.wake.notify_one();
-        Hurry(shared)
+        FlushGuard(shared)
     }
 }
 
-impl Drop for Hurry<'_> {
+impl Drop for FlushGuard<'_> {
     fn drop(&mut self) {
-        self.0.hurries.set(self.0.hurries.get() - 1);
-        self.0.core.borrow_mut().in_a_hurry = self.0.hurries.get() > 0;
+        self.0.flushes_in_progress.set(self.0.flushes_in_progress.get() - 1);
+        self.0.core.borrow_mut().flushing = self.0.flushes_in_progress.get() > 0;
     }
 }
 
-/// A place in the line of those that wait for room.
-struct InLine<'a>(&'a Cell<u32>);
+/// Counts a send as waiting for buffer memory until dropped.
+struct WaiterGuard<'a>(&'a Cell<u32>);
 
-impl InLine<'_> {
-    fn join(count: &Cell<u32>) -> InLine<'_> {
+impl WaiterGuard<'_> {
+    fn join(count: &Cell<u32>) -> WaiterGuard<'_> {
         count.set(count.get() + 1);
-        InLine(count)
+        WaiterGuard(count)
     }
 }
 
-impl Drop for InLine<'_> {
+impl Drop for WaiterGuard<'_> {
     fn drop(&mut self) {
         self.0.set(self.0.get() - 1);
     }
@@ -358,9 +361,9 @@ impl Shared {
         let Record { topic, partition, key, value, headers, sequence, cause } = record;
         let key_hash = key.as_deref().map_or(0, key_hash);
         let body = RecordBody { key: key.as_deref(), value: value.as_deref(), headers: &headers };
-        let mut pending = Pending { sequence, report };
+        let mut pending = PendingRecord { sequence, report };
         let mut target = Partition { topic, index: partition.unwrap_or(-1) };
-        let refused = match self.choose(&mut target, &body, cause, deadline).await {
+        let failure = match self.choose_partition(&mut target, &body, cause, deadline).await {
             Err(error) => error,
             Ok(()) => match self.append(target, &body, key_hash, cause, &mut pending, deadline).await {
                 Ok(()) => return Ok(()),
@@ -368,13 +371,13 @@ impl Shared {
             },
         };
         let sent = self.emit_sent(cause, target, sequence, key_hash, &body);
-        let outcome = Outcome::Failed { error: refused.name() };
-        self.tell(Decided { partition: target, records: vec![pending], outcome, cause: sent });
-        Err(refused)
+        let outcome = Outcome::Failed { error: failure.name() };
+        self.report_outcomes(CompletedBatch { partition: target, records: vec![pending], outcome, cause: sent });
+        Err(failure)
     }
 
-    /// Fills in the partition.
-    async fn choose(
+    /// Waits for the topic's metadata and, if `target` has no partition index, fills one in.
+    async fn choose_partition(
         &self,
         target: &mut Partition,
         body: &RecordBody<'_>,
@@ -391,20 +394,20 @@ impl Shared {
         Ok(())
     }
 
-    /// The topic's number of partitions, more than `wanted`.
+    /// Waits until the topic is known to have more than `requested` partitions, and returns the count.
     async fn partition_count(
         &self,
         topic: Name,
-        wanted: i32,
+        requested: i32,
         cause: EventId,
         deadline: Time,
     ) -> Result<i32, SendError> {
         let known = || self.network.with_metadata(|metadata| metadata.partition_count(topic));
-        let enough = || known().filter(|count| *count > wanted);
+        let enough = || known().filter(|count| *count > requested);
         if let Some(count) = enough() {
             return Ok(count);
         }
-        self.network.add_interest(topic, cause);
+        self.network.track_topic(topic, cause);
         let wait = self.network.wait_for(|| {
             let found = enough();
             if found.is_none() {
@@ -412,14 +415,15 @@ impl Shared {
             }
             found
         });
-        match until(&self.host, deadline, wait).await {
+        match timeout_at(&self.host, deadline, wait).await {
             Some(count) => Ok(count),
-            None if known().is_some() => Err(SendError::NoPartition(Partition { topic, index: wanted })),
+            None if known().is_some() => Err(SendError::NoPartition(Partition { topic, index: requested })),
             None => Err(SendError::Metadata(topic)),
         }
     }
 
-    /// One partition until a batch is full, then another: preferably one that has a leader.
+    /// Keeps one partition until `batch.size` bytes have gone to it, then picks one at random, preferring those with a
+    /// leader.
     fn sticky_partition(&self, topic: Name, count: i32) -> i32 {
         let current = self.sticky.borrow().get(&topic).copied();
         if let Some(sticky) = current
@@ -428,14 +432,14 @@ impl Shared {
         {
             return sticky.partition;
         }
-        let has_leader = |index: &i32| self.network.leadership(Partition { topic, index: *index }).leader.is_some();
+        let has_leader = |index: &i32| self.network.current_leader(Partition { topic, index: *index }).leader.is_some();
         let available: Vec<i32> = (0..count).filter(has_leader).collect();
         let random = self.network.random();
         let partition = match available.len() {
             0 => (random % count as u64) as i32,
             some => available[(random % some as u64) as usize],
         };
-        self.sticky.borrow_mut().insert(topic, Sticky { partition, bytes: 0 });
+        self.sticky.borrow_mut().insert(topic, StickyPartition { partition, bytes: 0 });
         partition
     }
 
@@ -445,21 +449,21 @@ impl Shared {
         body: &RecordBody<'_>,
         key: u32,
         cause: EventId,
-        pending: &mut Pending,
+        pending: &mut PendingRecord,
         deadline: Time,
     ) -> Result<(), SendError> {
-        if self.in_line.get() == 0
+        if self.waiters.get() == 0
             && let Some(result) = self.try_append(partition, body, key, cause, pending)
         {
             return result;
         }
-        let _hurry = Hurry::begin(self);
-        if self.in_line.get() == 0 {
+        let _flush = FlushGuard::begin(self);
+        if self.waiters.get() == 0 {
             self.host.emit(cause, EventKind::ProducerFull { partition });
         }
-        let place = InLine::join(&self.in_line);
+        let waiter = WaiterGuard::join(&self.waiters);
         let waiting = async {
-            let _turn = self.line.lock().await;
+            let _lock = self.waiter_queue.lock().await;
             loop {
                 let progress = self.progress.notified();
                 if let Some(result) = self.try_append(partition, body, key, cause, pending) {
@@ -468,51 +472,51 @@ impl Shared {
                 progress.await;
             }
         };
-        let result = until(&self.host, deadline, waiting).await.unwrap_or(Err(SendError::BufferExhausted));
-        drop(place);
-        if self.in_line.get() == 0 {
-            self.host.emit(self.last_notice.get(), EventKind::ProducerFreed { partition });
+        let result = timeout_at(&self.host, deadline, waiting).await.unwrap_or(Err(SendError::BufferExhausted));
+        drop(waiter);
+        if self.waiters.get() == 0 {
+            self.host.emit(self.last_cause.get(), EventKind::ProducerFreed { partition });
         }
         result
     }
 
-    /// None if there is no room now.
+    /// Returns `None` if the buffer is full.
     fn try_append(
         &self,
         partition: Partition,
         body: &RecordBody<'_>,
         key: u32,
         cause: EventId,
-        pending: &mut Pending,
+        pending: &mut PendingRecord,
     ) -> Option<Result<(), SendError>> {
         if self.closed.get() {
             return Some(Err(SendError::Closed));
         }
-        if let Some(Err(error)) = self.transactions.as_ref().map(Transactions::may_send) {
+        if let Some(Err(error)) = self.transactions.as_ref().map(TransactionManager::may_send) {
             return Some(Err(SendError::Transaction(error)));
         }
         let sequence = pending.sequence;
-        let taken = Pending { sequence, report: pending.report.take() };
+        let record = PendingRecord { sequence, report: pending.report.take() };
         let mut core = self.core.borrow_mut();
-        let result = core.append(self.host.now(), self.host.wall(), partition, body, taken);
-        let taken = match result {
-            Ok(taken) => taken,
-            Err((error, back)) => {
-                *pending = back;
+        let result = core.append(self.host.now(), self.host.wall(), partition, body, record);
+        let appended = match result {
+            Ok(appended) => appended,
+            Err((error, returned)) => {
+                *pending = returned;
                 return match error {
-                    NotTaken::NoRoom => None,
-                    NotTaken::TooLarge(size) => Some(Err(SendError::TooLarge(size))),
+                    AppendError::BufferFull => None,
+                    AppendError::TooLarge(size) => Some(Err(SendError::TooLarge(size))),
                 };
             }
         };
         let sent = self.emit_sent(cause, partition, sequence, key, body);
-        core.appended_because(taken.batch, sent);
+        core.update_batch_cause(appended.batch, sent);
         if body.key.is_none()
             && let Some(sticky) = self.sticky.borrow_mut().get_mut(&partition.topic)
         {
-            sticky.bytes += taken.size;
+            sticky.bytes += appended.size;
         }
-        if taken.wake_sender {
+        if appended.wake_sender {
             self.wake.notify_one();
         }
         Some(Ok(()))
@@ -536,41 +540,41 @@ impl Shared {
     }
 
     async fn flush(&self) {
-        let _hurry = Hurry::begin(self);
+        let _flush = FlushGuard::begin(self);
         let bound = self.core.borrow().next_batch();
         loop {
             let progress = self.progress.notified();
-            if self.core.borrow().all_decided_below(bound) {
+            if self.core.borrow().all_complete_below(bound) {
                 return;
             }
             progress.await;
         }
     }
 
-    /// Tells what was decided.
+    /// Reports completed batches, fails the transaction if one was not acknowledged, and refreshes stale metadata.
     fn apply(&self, effects: Effects) {
         if let Some(cause) = effects.stale_metadata {
             self.network.request_refresh(cause);
         }
-        if effects.decided.is_empty() {
+        if effects.completed.is_empty() {
             return;
         }
-        let is_lost = |decided: &Decided| match decided.outcome {
+        let is_lost = |completed: &CompletedBatch| match completed.outcome {
             Outcome::Acked { .. } => None,
             Outcome::Failed { error } | Outcome::Unknown { error } => Some(error),
         };
-        let lost = effects.decided.iter().find_map(is_lost);
-        effects.decided.into_iter().for_each(|decided| self.tell(decided));
+        let lost = effects.completed.iter().find_map(is_lost);
+        effects.completed.into_iter().for_each(|completed| self.report_outcomes(completed));
         if let Some(error) = lost {
             self.fail_transaction(error);
         }
         self.progress.notify_waiters();
     }
 
-    fn tell(&self, decided: Decided) {
-        let Decided { partition, cause, .. } = decided;
+    fn report_outcomes(&self, completed: CompletedBatch) {
+        let CompletedBatch { partition, cause, .. } = completed;
         let mut listeners = self.listeners.borrow_mut();
-        for (Pending { sequence, report }, outcome) in decided.into_outcomes() {
+        for (PendingRecord { sequence, report }, outcome) in completed.into_outcomes() {
             let event = match outcome {
                 Outcome::Acked { offset } => {
                     self.host.emit_with(cause, || EventKind::RecordAcked { partition, offset, sequence })
@@ -584,7 +588,7 @@ impl Shared {
             };
             let delivery = Delivery { partition, sequence, outcome, cause: event };
             if let Some(report) = report {
-                // No one has to listen.
+                // The caller may have dropped the receiver.
                 let _ = report.send(delivery);
             }
             listeners.retain(|listener| listener.send(delivery).is_ok());

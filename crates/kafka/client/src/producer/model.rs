@@ -1,5 +1,5 @@
-//! A model of brokers for the producer's core: a replicated log that keeps producer state as Kafka does, connections that break at
-//! any time, and requests that are processed long after their connection broke.
+//! A model of brokers for testing [`ProducerCore`]: a replicated log that keeps producer state as Kafka does,
+//! connections that break at any time, and requests that are processed long after their connection broke.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
@@ -12,32 +12,32 @@ use trace::{EventId, Name, Partition};
 use wire::batch::{increment_sequence, records, verify_crc};
 use wire::kafka::ErrorCode;
 
-use super::batch::Pending;
-use super::completion::Answer;
+use super::batch::PendingRecord;
+use super::completion::PartitionResponse;
 use super::core::{Cluster, Effects, ProducerCore, RequestId};
-use super::sequences::ProducerIdentity;
+use super::sequences::ProducerIdAndEpoch;
 use super::{Outcome, RecordBody};
 use crate::config::{ClientConfig, ProducerConfig};
 
-/// Several, since an epoch bump must leave other partitions alone.
+/// More than one, since an epoch bump must not disturb other partitions.
 const PARTITIONS: i32 = 2;
 const BROKERS: i32 = 2;
 
-/// An error that a broker answers with, and whether it has appended before.
+/// An error for the broker to return, and whether it appends the batch first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Injected {
+pub(super) struct InjectedError {
     pub(super) error: ErrorCode,
     pub(super) appends: bool,
 }
 
-/// What a broker knows of a producer in one partition.
+/// A broker's state for one producer in one partition.
 #[derive(Clone, Default)]
 struct ProducerState {
     epoch: i16,
     batches: VecDeque<(i32, i32, i64)>,
 }
 
-/// A partition's log: the records' numbers at the client, and producer states.
+/// A partition's log: the client's number of each record, and the producer states.
 #[derive(Default)]
 struct Log {
     records: Vec<u64>,
@@ -46,7 +46,7 @@ struct Log {
 
 impl Log {
     fn append(&mut self, bytes: &Bytes) -> Result<i64, ErrorCode> {
-        let header = verify_crc(bytes).expect("a producer sends whole batches");
+        let header = verify_crc(bytes).expect("the producer sends valid batches");
         let state = self.producers.get(&header.producer_id).cloned().unwrap_or_default();
         let mut state = if header.producer_epoch > state.epoch {
             ProducerState { epoch: header.producer_epoch, batches: VecDeque::new() }
@@ -61,7 +61,7 @@ impl Log {
             if let Some((_, _, offset)) = state.batches.iter().find(known) {
                 return Ok(*offset);
             }
-            // A broker that knows nothing of a producer takes any first number, as Kafka's does.
+            // As in Kafka, an unknown producer may start at any sequence number.
             let is_unknown = !self.producers.contains_key(&header.producer_id);
             let expected = state.batches.back().map_or(0, |(_, last, _)| increment_sequence(*last, 1));
             if header.base_sequence != expected && !is_unknown {
@@ -69,9 +69,10 @@ impl Log {
             }
         }
         let offset = self.records.len() as i64;
-        for record in records(bytes).expect("a producer sends whole batches") {
-            let (_, sequence) =
-                crate::origin::OriginReader::default().read(record.headers[0].1.as_ref().expect("an origin")).unwrap();
+        for record in records(bytes).expect("the producer sends valid batches") {
+            let (_, sequence) = crate::origin::OriginReader::default()
+                .read(record.headers[0].1.as_ref().expect("the origin header has a value"))
+                .unwrap();
             self.records.push(sequence);
         }
         state.batches.push_back((header.base_sequence, header.last_sequence(), offset));
@@ -83,48 +84,47 @@ impl Log {
     }
 }
 
-struct Sent {
+struct InFlightRequest {
     broker: i32,
     request: RequestId,
     batches: Vec<(Partition, Bytes)>,
 }
 
 #[derive(Default)]
-struct Link {
-    to_broker: VecDeque<Sent>,
-    to_client: VecDeque<(RequestId, Vec<Answer>)>,
+struct Connection {
+    to_broker: VecDeque<InFlightRequest>,
+    to_client: VecDeque<(RequestId, Vec<PartitionResponse>)>,
 }
 
-/// The whole: a producer's core, two brokers that share perfectly replicated logs, and what is between them.
+/// A producer core, two brokers that share perfectly replicated logs, and the connections between them.
 pub(super) struct Model {
     pub(super) core: ProducerCore,
     pub(super) now: Time,
-    /// Who leads all partitions.
+    /// The leader of all partitions.
     pub(super) leader: i32,
-    /// Whether the broker asked last knew no topic.
+    /// Whether the last Metadata response lacked the topic.
     pub(super) topic_is_missing: bool,
     logs: BTreeMap<Partition, Log>,
-    links: BTreeMap<i32, Link>,
-    zombies: VecDeque<Sent>,
+    connections: BTreeMap<i32, Connection>,
+    zombies: VecDeque<InFlightRequest>,
     outcomes: BTreeMap<u64, Vec<(Partition, Outcome)>>,
     sent: BTreeMap<u64, Partition>,
     next_sequence: u64,
-    /// The largest batch that brokers take, in bytes.
-    pub(super) largest: usize,
-    /// How many batches were larger.
+    pub(super) max_batch_bytes: usize,
+    /// How many batches exceeded `max_batch_bytes`.
     pub(super) too_large: usize,
     events: u64,
-    ids_given: i64,
+    last_producer_id: i64,
 }
 
-struct View<'a> {
+struct ClusterView<'a> {
     leader: i32,
     topic_is_missing: bool,
-    links: &'a BTreeMap<i32, Link>,
+    connections: &'a BTreeMap<i32, Connection>,
     max_in_flight: usize,
 }
 
-impl Cluster for View<'_> {
+impl Cluster for ClusterView<'_> {
     fn leader(&self, _: Partition) -> Option<i32> {
         (!self.topic_is_missing).then_some(self.leader)
     }
@@ -134,8 +134,8 @@ impl Cluster for View<'_> {
     }
 
     fn can_send(&self, broker: i32) -> bool {
-        let link = &self.links[&broker];
-        link.to_broker.len() + link.to_client.len() < self.max_in_flight
+        let connection = &self.connections[&broker];
+        connection.to_broker.len() + connection.to_client.len() < self.max_in_flight
     }
 }
 
@@ -158,15 +158,15 @@ impl Model {
             leader: 0,
             topic_is_missing: false,
             logs: (0..PARTITIONS).map(|index| (Partition::new("t", index), Log::default())).collect(),
-            links: (0..BROKERS).map(|broker| (broker, Link::default())).collect(),
+            connections: (0..BROKERS).map(|broker| (broker, Connection::default())).collect(),
             zombies: VecDeque::new(),
             outcomes: BTreeMap::new(),
             sent: BTreeMap::new(),
             next_sequence: 0,
-            largest: usize::MAX,
+            max_batch_bytes: usize::MAX,
             too_large: 0,
             events: 0,
-            ids_given: 0,
+            last_producer_id: 0,
         };
         model.run_sender();
         model
@@ -177,132 +177,134 @@ impl Model {
         EventId(self.events)
     }
 
-    /// Hands over a record, unless there is no room.
+    /// Appends a record, unless the buffer is full.
     pub(super) fn send(&mut self, index: i32) {
         let partition = Partition::new("t", index % PARTITIONS);
         let body = RecordBody { key: None, value: Some(b"value"), headers: &[] };
-        let pending = Pending { sequence: self.next_sequence, report: None };
-        if let Ok(taken) = self.core.append(self.now, 0, partition, &body, pending) {
+        let pending = PendingRecord { sequence: self.next_sequence, report: None };
+        if let Ok(appended) = self.core.append(self.now, 0, partition, &body, pending) {
             let event = self.event();
-            self.core.appended_because(taken.batch, event);
+            self.core.update_batch_cause(appended.batch, event);
             self.sent.insert(self.next_sequence, partition);
             self.next_sequence += 1;
         }
     }
 
-    /// What the producer's task does whenever it wakes.
+    /// Does what the sender task does on each wakeup.
     pub(super) fn run_sender(&mut self) {
         let expired = self.core.expire(self.now);
-        self.tell(expired);
+        self.report_outcomes(expired);
         if let Some((_, effects)) = self.core.bump_epoch_if_needed() {
-            self.tell(effects);
+            self.report_outcomes(effects);
         }
-        if self.core.needs_identity() {
-            self.ids_given += 1;
-            let effects = self.core.identify(ProducerIdentity { id: self.ids_given, epoch: 0 });
-            self.tell(effects);
+        if self.core.needs_producer_id() {
+            self.last_producer_id += 1;
+            let effects = self.core.set_producer_id(ProducerIdAndEpoch { id: self.last_producer_id, epoch: 0 });
+            self.report_outcomes(effects);
         }
         loop {
             let (leader, topic_is_missing) = (self.leader, self.topic_is_missing);
             let max_in_flight = self.core.config.max_in_flight;
-            let view = View { leader, topic_is_missing, links: &self.links, max_in_flight };
+            let view = ClusterView { leader, topic_is_missing, connections: &self.connections, max_in_flight };
             if self.core.config.flaws.metadata_blip_resets_sequences {
-                self.core.forget_missing(&view);
+                self.core.reset_sequences_of_missing_topics(&view);
             }
             let Some(plan) = self.core.drain(self.now, &view) else { return };
             let event = self.event();
-            self.core.on_the_wire(plan.id, &Rc::new(Cell::new(Some(event))));
-            let sent = Sent { broker: plan.broker, request: plan.id, batches: plan.batches };
-            self.links.get_mut(&plan.broker).unwrap().to_broker.push_back(sent);
+            self.core.on_request_sent(plan.id, &Rc::new(Cell::new(Some(event))));
+            let sent = InFlightRequest { broker: plan.broker, request: plan.id, batches: plan.batches };
+            self.connections.get_mut(&plan.broker).unwrap().to_broker.push_back(sent);
         }
     }
 
-    fn tell(&mut self, effects: Effects) {
-        for decided in effects.decided {
-            let partition = decided.partition;
-            for (record, outcome) in decided.into_outcomes() {
+    fn report_outcomes(&mut self, effects: Effects) {
+        for completed in effects.completed {
+            let partition = completed.partition;
+            for (record, outcome) in completed.into_outcomes() {
                 self.outcomes.entry(record.sequence).or_default().push((partition, outcome));
             }
         }
     }
 
-    /// How many requests are on their way to a broker.
+    /// How many requests a broker has yet to process.
     pub(super) fn requests(&self, broker: i32) -> usize {
-        self.links[&broker].to_broker.len()
+        self.connections[&broker].to_broker.len()
     }
 
     /// A broker processes the first request on its connection.
-    pub(super) fn process(&mut self, broker: i32, injected: Option<Injected>) {
-        let Some(sent) = self.links.get_mut(&broker).unwrap().to_broker.pop_front() else { return };
-        let answers = self.answer(&sent, injected);
-        self.links.get_mut(&broker).unwrap().to_client.push_back((sent.request, answers));
+    pub(super) fn process(&mut self, broker: i32, injected: Option<InjectedError>) {
+        let Some(sent) = self.connections.get_mut(&broker).unwrap().to_broker.pop_front() else { return };
+        let responses = self.handle_produce(&sent, injected);
+        self.connections.get_mut(&broker).unwrap().to_client.push_back((sent.request, responses));
     }
 
     /// A broker processes a request whose connection is gone.
     pub(super) fn process_zombie(&mut self) {
         if let Some(sent) = self.zombies.pop_front() {
-            self.answer(&sent, None);
+            self.handle_produce(&sent, None);
         }
     }
 
-    fn answer(&mut self, sent: &Sent, injected: Option<Injected>) -> Vec<Answer> {
-        let mut answers = Vec::new();
+    fn handle_produce(&mut self, sent: &InFlightRequest, injected: Option<InjectedError>) -> Vec<PartitionResponse> {
+        let mut responses = Vec::new();
         for (partition, bytes) in &sent.batches {
-            let refused = Injected { error: ErrorCode::NotLeaderOrFollower, appends: false };
-            let injected = if sent.broker == self.leader { injected } else { Some(refused) };
+            let rejected = InjectedError { error: ErrorCode::NotLeaderOrFollower, appends: false };
+            let injected = if sent.broker == self.leader { injected } else { Some(rejected) };
             let appended = match injected {
-                Some(Injected { error, appends: false }) => Err(error),
-                _ if bytes.len() > self.largest => {
+                Some(InjectedError { error, appends: false }) => Err(error),
+                _ if bytes.len() > self.max_batch_bytes => {
                     self.too_large += 1;
                     Err(ErrorCode::MessageTooLarge)
                 }
                 _ => self.logs.get_mut(partition).unwrap().append(bytes),
             };
             let (error, base_offset) = match (injected, appended) {
-                (Some(Injected { error, .. }), Ok(_)) | (_, Err(error)) => (error, -1),
+                (Some(InjectedError { error, .. }), Ok(_)) | (_, Err(error)) => (error, -1),
                 (None, Ok(offset)) => (ErrorCode::None, offset),
             };
-            answers.push(Answer { partition: *partition, error, base_offset, log_start: 0 });
+            responses.push(PartitionResponse { partition: *partition, error, base_offset, log_start: 0 });
         }
-        answers
+        responses
     }
 
-    /// The producer receives the next answer.
+    /// The producer receives the next response.
     pub(super) fn receive(&mut self, broker: i32, random: u64) {
-        let Some((request, answers)) = self.links.get_mut(&broker).unwrap().to_client.pop_front() else { return };
+        let Some((request, responses)) = self.connections.get_mut(&broker).unwrap().to_client.pop_front() else {
+            return;
+        };
         let cause = self.event();
-        let effects = self.core.answered(self.now, request, &answers, cause, random);
-        self.tell(effects);
+        let effects = self.core.handle_response(self.now, request, &responses, cause, random);
+        self.report_outcomes(effects);
     }
 
-    /// A connection breaks. What the broker has not processed yet it may process later.
-    pub(super) fn break_link(&mut self, broker: i32, requests_survive: bool, random: u64) {
-        let link = std::mem::take(self.links.get_mut(&broker).unwrap());
+    /// Breaks a connection. With `requests_survive`, the broker may still process its pending requests later.
+    pub(super) fn disconnect(&mut self, broker: i32, requests_survive: bool, random: u64) {
+        let connection = std::mem::take(self.connections.get_mut(&broker).unwrap());
         let cause = self.event();
-        let answered = link.to_client.into_iter().map(|(request, _)| request);
-        let requests: Vec<RequestId> = answered.chain(link.to_broker.iter().map(|sent| sent.request)).collect();
+        let responded = connection.to_client.into_iter().map(|(request, _)| request);
+        let requests: Vec<RequestId> = responded.chain(connection.to_broker.iter().map(|sent| sent.request)).collect();
         for request in requests {
-            let effects = self.core.lost(self.now, request, Some(cause), cause, random);
-            self.tell(effects);
+            let effects = self.core.handle_request_failure(self.now, request, Some(cause), cause, random);
+            self.report_outcomes(effects);
         }
         if requests_survive {
-            self.zombies.extend(link.to_broker);
+            self.zombies.extend(connection.to_broker);
         }
     }
 
-    /// Time passes.
+    /// Advances the clock.
     pub(super) fn advance(&mut self, millis: u64) {
         self.now += Duration::from_millis(millis);
     }
 
-    /// A first record is acknowledged in every partition, so that several requests may be in flight.
+    /// Gets a first record acknowledged in every partition, so that several requests may be in flight.
     pub(super) fn warm_up(&mut self) {
         (0..PARTITIONS).for_each(|index| self.send(index));
-        self.settle();
+        self.run_to_completion();
     }
 
-    /// Everything works from now on, until every record has its outcome.
-    pub(super) fn settle(&mut self) {
+    /// Runs without faults until every record has its outcome.
+    pub(super) fn run_to_completion(&mut self) {
         for _ in 0..2_000 {
             self.run_sender();
             for broker in 0..BROKERS {
@@ -315,7 +317,7 @@ impl Model {
                 return;
             }
         }
-        panic!("{} records are undecided after 40 s of peace", self.core.records());
+        panic!("{} records have no outcome after 40 s without faults", self.core.records());
     }
 
     /// A partition's log.
@@ -323,7 +325,7 @@ impl Model {
         &self.logs[&Partition::new("t", index)].records
     }
 
-    /// Loses a partition's last `records`, as an unclean election does.
+    /// Drops a partition's last `records` records, as an unclean election does.
     pub(super) fn truncate(&mut self, index: i32, records: usize) {
         let log = self.logs.get_mut(&Partition::new("t", index)).unwrap();
         log.records.truncate(log.records.len() - records);
@@ -344,8 +346,9 @@ impl Model {
         outcomes[0].1
     }
 
-    /// Checks what a producer promises: `no_duplicates` and order hold with idempotence only.
-    pub(super) fn check(&self, idempotent: bool) {
+    /// Asserts that all memory is released and every outcome matches the log. With idempotence, also asserts order and
+    /// no duplicates.
+    pub(super) fn assert_invariants(&self, idempotent: bool) {
         assert_eq!(self.core.free_memory, self.core.config.buffer_memory, "all memory is returned");
         let mut stored: BTreeMap<_, usize> = BTreeMap::new();
         for (partition, log) in &self.logs {
@@ -359,10 +362,12 @@ impl Model {
                     assert!(copies >= 1, "record {sequence} was acked and is lost");
                     assert!(offset < 0 || log[offset as usize] == *sequence, "record {sequence} is at its offset");
                 }
-                Outcome::Failed { error } => assert_eq!(copies, 0, "record {sequence} failed ({error}) and is there"),
+                Outcome::Failed { error } => {
+                    assert_eq!(copies, 0, "record {sequence} failed ({error}) but is in the log")
+                }
                 Outcome::Unknown { .. } => {}
             }
-            assert!(!idempotent || copies <= 1, "record {sequence} is there {copies} times");
+            assert!(!idempotent || copies <= 1, "record {sequence} is in the log {copies} times");
         }
         for index in 0..PARTITIONS {
             assert!(

@@ -1,4 +1,4 @@
-//! The producer's one task: moves answers into the core and requests out of it.
+//! The producer's background task: passes responses to the core and sends the requests that it drains.
 
 use std::rc::Rc;
 
@@ -9,46 +9,43 @@ use wire::kafka::messages::{InitProducerIdRequest, ProduceRequest, ProduceRespon
 use wire::kafka::{ErrorCode, ProducerId, Request, Response, StrBytes, TransactionalId};
 
 use super::Shared;
-use super::completion::Answer;
+use super::completion::PartitionResponse;
 use super::core::{Cluster, ProduceRequestPlan, RequestId};
-use super::sequences::ProducerIdentity;
+use super::sequences::ProducerIdAndEpoch;
 use crate::config::Acks;
 use crate::network::{Failure, Network, Reply, topic_name};
 use crate::race::race;
 
-/// What the network has to say.
-pub(super) enum Notice {
-    /// About a produce request.
+/// A finished request.
+pub(super) enum Completion {
     Produce(RequestId, Result<Reply, Failure>),
-    /// About an InitProducerId request.
-    Identity(Result<Reply, Failure>),
+    InitProducerId(Result<Reply, Failure>),
 }
 
-/// How far the search for a producer id is.
+/// The state of the InitProducerId request.
 #[derive(Clone, Copy)]
-pub(super) enum Identifying {
-    /// Nobody was asked, or the answer was no good.
+pub(super) enum ProducerIdRequest {
+    /// No request is in flight.
     Idle {
-        /// Not to be asked before.
+        /// The end of the retry backoff.
         not_before: Time,
-        /// Attempts that failed.
+        /// The number of failed attempts.
         failures: u32,
     },
-    /// A broker was asked.
-    Asked {
-        /// Attempts that failed before.
+    InFlight {
+        /// The number of earlier failed attempts.
         failures: u32,
     },
 }
 
-struct View<'a> {
+struct ClusterView<'a> {
     network: &'a Network,
     max_in_flight: usize,
 }
 
-impl Cluster for View<'_> {
+impl Cluster for ClusterView<'_> {
     fn leader(&self, partition: Partition) -> Option<i32> {
-        self.network.leadership(partition).leader
+        self.network.current_leader(partition).leader
     }
 
     fn is_missing(&self, topic: Name) -> bool {
@@ -63,8 +60,8 @@ impl Cluster for View<'_> {
 impl Shared {
     pub(super) async fn run_sender(self: Rc<Self>) {
         loop {
-            self.take_notices();
-            let wake_at = self.send_what_is_due();
+            self.handle_completions();
+            let wake_at = self.send_ready_batches();
             let notified = self.wake.notified();
             if wake_at == Time::NEVER {
                 notified.await;
@@ -74,96 +71,100 @@ impl Shared {
         }
     }
 
-    fn take_notices(&self) {
+    fn handle_completions(&self) {
         loop {
-            let notice = self.notices.borrow_mut().pop_front();
-            match notice {
+            let completion = self.completions.borrow_mut().pop_front();
+            match completion {
                 None => return,
-                Some(Notice::Produce(request, result)) => self.settle(request, result),
-                Some(Notice::Identity(result)) => self.identify(result),
+                Some(Completion::Produce(request, result)) => self.handle_produce_response(request, result),
+                Some(Completion::InitProducerId(result)) => self.handle_init_producer_id(result),
             }
         }
     }
 
-    fn settle(&self, request: RequestId, result: Result<Reply, Failure>) {
+    fn handle_produce_response(&self, request: RequestId, result: Result<Reply, Failure>) {
         let (now, random) = (self.host.now(), self.network.random());
         let mut core = self.core.borrow_mut();
         let (cause, effects) = match result {
             Ok(Reply { response: Some(Response::Produce(response)), cause }) => {
-                self.learn_leaders(&response);
-                (cause, core.answered(now, request, &answers(&response), cause, random))
+                self.update_leaders(&response);
+                (cause, core.handle_response(now, request, &partition_responses(&response), cause, random))
             }
-            Ok(Reply { cause, .. }) => (cause, core.sent_without_answer(request, cause)),
-            Err(Failure { sent, cause, .. }) => (cause, core.lost(now, request, sent, cause, random)),
+            Ok(Reply { cause, .. }) => (cause, core.handle_sent_without_response(request, cause)),
+            Err(Failure { sent, cause, .. }) => (cause, core.handle_request_failure(now, request, sent, cause, random)),
         };
         drop(core);
-        self.last_notice.set(cause);
+        self.last_cause.set(cause);
         self.apply(effects);
     }
 
-    /// KIP-951: an error says who leads now.
-    fn learn_leaders(&self, response: &ProduceResponse) {
+    /// Applies the leader hints in error responses (KIP-951).
+    fn update_leaders(&self, response: &ProduceResponse) {
         for topic in &response.responses {
             for partition in
                 topic.partition_responses.iter().filter(|partition| partition.current_leader.leader_id.0 >= 0)
             {
                 let leader = &partition.current_leader;
-                let named = Partition::new(topic.name.as_str(), partition.index);
-                self.network
-                    .with_metadata(|metadata| metadata.learn_leader(named, leader.leader_id.0, leader.leader_epoch));
+                let topic_partition = Partition::new(topic.name.as_str(), partition.index);
+                self.network.with_metadata(|metadata| {
+                    metadata.update_leader(topic_partition, leader.leader_id.0, leader.leader_epoch)
+                });
             }
         }
     }
 
-    fn identify(&self, result: Result<Reply, Failure>) {
+    fn handle_init_producer_id(&self, result: Result<Reply, Failure>) {
         let cause = match &result {
             Ok(reply) => reply.cause,
             Err(failure) => failure.cause,
         };
-        self.last_notice.set(cause);
+        self.last_cause.set(cause);
         if let Ok(Reply { response: Some(Response::InitProducerId(response)), .. }) = result
             && ErrorCode::from_code(response.error_code).is_none()
         {
-            let identity = ProducerIdentity { id: response.producer_id.0, epoch: response.producer_epoch };
-            let given_up = self.core.borrow_mut().identify(identity);
-            self.identifying.set(Identifying::Idle { not_before: Time::ZERO, failures: 0 });
-            self.emit_identity(cause, identity);
-            return self.apply(given_up);
+            let id_and_epoch = ProducerIdAndEpoch { id: response.producer_id.0, epoch: response.producer_epoch };
+            let effects = self.core.borrow_mut().set_producer_id(id_and_epoch);
+            self.producer_id_request.set(ProducerIdRequest::Idle { not_before: Time::ZERO, failures: 0 });
+            self.emit_producer_initialized(cause, id_and_epoch);
+            return self.apply(effects);
         }
-        let Identifying::Asked { failures } = self.identifying.get() else { panic!("an answer to no question") };
-        let wait = self.network.config().retry().after(failures + 1, self.network.random());
+        let ProducerIdRequest::InFlight { failures } = self.producer_id_request.get() else {
+            panic!("InitProducerId response without a request in flight")
+        };
+        let wait = self.network.config().retry().delay(failures + 1, self.network.random());
         let not_before = self.host.now() + wait;
-        self.identifying.set(Identifying::Idle { not_before, failures: failures + 1 });
+        self.producer_id_request.set(ProducerIdRequest::Idle { not_before, failures: failures + 1 });
     }
 
-    pub(super) fn emit_identity(&self, cause: EventId, identity: ProducerIdentity) {
-        let ProducerIdentity { id: producer_id, epoch: producer_epoch } = identity;
+    pub(super) fn emit_producer_initialized(&self, cause: EventId, id_and_epoch: ProducerIdAndEpoch) {
+        let ProducerIdAndEpoch { id: producer_id, epoch: producer_epoch } = id_and_epoch;
         self.host.emit(cause, EventKind::ProducerInitialized { producer_id, producer_epoch });
     }
 
-    /// Returns when to look again, if nothing happens before.
-    fn send_what_is_due(self: &Rc<Self>) -> Time {
+    /// Expires batches, obtains a producer id or epoch if needed, and sends the batches that are due. Returns the next
+    /// wakeup time.
+    fn send_ready_batches(self: &Rc<Self>) -> Time {
         let now = self.host.now();
-        if self.host.buggify("client/asks-for-metadata", self.last_notice.get()) {
-            self.network.request_refresh_once(self.last_notice.get());
+        if self.host.buggify("client/asks-for-metadata", self.last_cause.get()) {
+            self.network.request_refresh_once(self.last_cause.get());
         }
         let expired = self.core.borrow_mut().expire(now);
         self.apply(expired);
         let bumped = self.core.borrow_mut().bump_epoch_if_needed();
-        if let Some((identity, given_up)) = bumped {
-            self.emit_identity(self.last_notice.get(), identity);
-            self.apply(given_up);
+        if let Some((id_and_epoch, effects)) = bumped {
+            self.emit_producer_initialized(self.last_cause.get(), id_and_epoch);
+            self.apply(effects);
         }
-        let identity_due = self.ask_for_identity(now);
-        self.enlist();
-        let view = View { network: &self.network, max_in_flight: self.config.max_in_flight };
+        let producer_id_retry_at = self.maybe_request_producer_id(now);
+        self.maybe_add_partitions();
+        let view = ClusterView { network: &self.network, max_in_flight: self.config.max_in_flight };
         if self.config.flaws.metadata_blip_resets_sequences {
-            self.core.borrow_mut().forget_missing(&view);
+            self.core.borrow_mut().reset_sequences_of_missing_topics(&view);
         }
-        let mut outlook = self.core.borrow().outlook(now, &view);
-        let mut wake_at = identity_due;
+        let mut ready_check = self.core.borrow().ready_check(now, &view);
+        let mut wake_at = producer_id_retry_at;
         let mut has_work = false;
-        for (broker, cause) in std::mem::take(&mut outlook.wanted) {
+        for (broker, cause) in std::mem::take(&mut ready_check.ready_nodes) {
             if !self.network.ready(broker, cause)
                 && let Some(at) = self.network.retry_at(broker)
             {
@@ -179,27 +180,29 @@ impl Shared {
                 has_sent = true;
             }
             if has_sent {
-                // Other batches are their partitions' first ones now.
-                outlook = self.core.borrow().outlook(now, &view);
+                // Other batches are now first in their queues.
+                ready_check = self.core.borrow().ready_check(now, &view);
             }
         }
-        if outlook.waits_for_leader {
-            self.network.request_refresh_once(self.last_notice.get());
+        if ready_check.has_unknown_leader {
+            self.network.request_refresh_once(self.last_cause.get());
         }
-        wake_at.min(outlook.next_wakeup)
+        wake_at.min(ready_check.next_wakeup)
     }
 
-    /// Returns when to try again.
-    fn ask_for_identity(self: &Rc<Self>, now: Time) -> Time {
-        let Identifying::Idle { not_before, failures } = self.identifying.get() else { return Time::NEVER };
-        // One with transactions gets its id from their coordinator, when it is told to.
-        if !self.core.borrow().needs_identity() || self.transactions.is_some() {
+    /// Sends InitProducerId if it is needed and due. Returns the next wakeup time.
+    fn maybe_request_producer_id(self: &Rc<Self>, now: Time) -> Time {
+        let ProducerIdRequest::Idle { not_before, failures } = self.producer_id_request.get() else {
+            return Time::NEVER;
+        };
+        // A transactional producer gets its id from the coordinator, in `init_transactions`.
+        if !self.core.borrow().needs_producer_id() || self.transactions.is_some() {
             return Time::NEVER;
         }
         if not_before > now {
             return not_before;
         }
-        let cause = self.last_notice.get();
+        let cause = self.last_cause.get();
         let Some(node) = self.network.least_loaded() else {
             // All nodes are in their reconnect backoff.
             return now + self.network.config().reconnect_backoff;
@@ -207,20 +210,20 @@ impl Shared {
         if !self.network.ready(node, cause) {
             return Time::NEVER;
         }
-        self.identifying.set(Identifying::Asked { failures });
+        self.producer_id_request.set(ProducerIdRequest::InFlight { failures });
         let request = InitProducerIdRequest::default()
             .with_transactional_id(None)
             .with_transaction_timeout_ms(i32::MAX)
             .with_producer_id(ProducerId(-1))
             .with_producer_epoch(-1);
         let shared = self.clone();
-        let done = Box::new(move |result| shared.notice(Notice::Identity(result)));
-        self.network.send(node, cause, &request.into(), true, done);
+        let callback = Box::new(move |result| shared.push_completion(Completion::InitProducerId(result)));
+        self.network.send(node, cause, &request.into(), true, callback);
         Time::NEVER
     }
 
-    fn notice(&self, notice: Notice) {
-        self.notices.borrow_mut().push_back(notice);
+    fn push_completion(&self, completion: Completion) {
+        self.completions.borrow_mut().push_back(completion);
         self.wake.notify_one();
     }
 
@@ -246,22 +249,22 @@ impl Shared {
             .with_topic_data(topics)
             .into();
         let shared = self.clone();
-        let done = Box::new(move |result| shared.notice(Notice::Produce(id, result)));
-        let sent = self.network.send(broker, cause, &request, self.config.acks != Acks::None, done);
-        self.core.borrow_mut().on_the_wire(id, &sent);
+        let callback = Box::new(move |result| shared.push_completion(Completion::Produce(id, result)));
+        let sent = self.network.send(broker, cause, &request, self.config.acks != Acks::None, callback);
+        self.core.borrow_mut().on_request_sent(id, &sent);
     }
 }
 
-fn answers(response: &ProduceResponse) -> Vec<Answer> {
-    let mut answers = Vec::new();
+fn partition_responses(response: &ProduceResponse) -> Vec<PartitionResponse> {
+    let mut results = Vec::new();
     for topic in &response.responses {
         let name = Name::new(topic.name.as_str());
-        answers.extend(topic.partition_responses.iter().map(|partition| Answer {
+        results.extend(topic.partition_responses.iter().map(|partition| PartitionResponse {
             partition: Partition { topic: name, index: partition.index },
             error: ErrorCode::from_code(partition.error_code),
             base_offset: partition.base_offset,
             log_start: partition.log_start_offset,
         }));
     }
-    answers
+    results
 }

@@ -1,4 +1,4 @@
-//! Consumers in a group, against the fake coordinator.
+//! Tests of consumer groups against the fake coordinator.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,7 +11,9 @@ use host::Host;
 use trace::{Event, EventId, EventKind, Name, Partition};
 use wire::kafka::{Api, ErrorCode};
 
-use crate::fake::{Fake, SECOND, Script, bootstrap, client_config, event, events, on_client, only, producer, simulate};
+use crate::fake::{
+    FakeCluster, SECOND, Script, bootstrap, client_config, event, events, on_client, only_event, producer, simulate,
+};
 
 const SHORT: Duration = Duration::from_millis(50);
 
@@ -27,7 +29,7 @@ fn config(settings: &[(&str, &str)]) -> ConsumerConfig {
     ConsumerConfig { client: client_config(), ..ConsumerConfig::from_settings(&all).unwrap() }
 }
 
-/// A member that wants topic `t`.
+/// A member subscribed to topic `t`.
 fn member_with(host: &Host, config: ConsumerConfig) -> Consumer {
     let consumer = Consumer::new(host.clone(), bootstrap(), config);
     consumer.subscribe(&[Name::new("t")]).unwrap();
@@ -40,10 +42,10 @@ fn member(host: &Host, settings: &[(&str, &str)]) -> Consumer {
 
 const COOPERATIVE: (&str, &str) = ("partition.assignment.strategy", "cooperative-sticky");
 
-/// A test on the client's node with topic `t`; returns all events.
-fn grouped<F: Future<Output = ()> + 'static>(
+/// Runs `body` on the client node, with `partitions` partitions of topic `t`. Returns all events.
+fn run_group_test<F: Future<Output = ()> + 'static>(
     partitions: i32,
-    body: impl Fn(Host, Fake) -> F + Send + 'static,
+    body: impl Fn(Host, FakeCluster) -> F + Send + 'static,
 ) -> Vec<Event> {
     simulate(partitions, |world, fake| async move {
         on_client(&world, move |host| body(host, fake.clone())).await;
@@ -51,33 +53,33 @@ fn grouped<F: Future<Output = ()> + 'static>(
     })
 }
 
-/// Polls until there is something to hear.
-async fn hear(consumer: &Consumer) -> Polled {
+/// Polls until there are records or the assignment changes.
+async fn next_poll_result(consumer: &Consumer) -> Polled {
     for _ in 0..200 {
         match consumer.poll_group(SHORT).await.unwrap() {
             Polled::Records(records) if records.is_empty() => {}
             polled => return polled,
         }
     }
-    panic!("nothing in ten seconds, {:?}", consumer.errors());
+    panic!("no records or rebalance in ten seconds, {:?}", consumer.errors());
 }
 
 async fn join(consumer: &Consumer) -> Vec<Partition> {
-    match hear(consumer).await {
+    match next_poll_result(consumer).await {
         Polled::Assigned(partitions) => partitions,
         other => panic!("{other:?} before it has joined"),
     }
 }
 
 async fn records(consumer: &Consumer) -> Vec<PolledRecord> {
-    match hear(consumer).await {
+    match next_poll_result(consumer).await {
         Polled::Records(records) => records,
         other => panic!("{other:?} instead of records"),
     }
 }
 
-/// Polls all of them in turn until each owns as many partitions as it should.
-async fn settle(consumers: &[(&Consumer, usize)]) {
+/// Polls the consumers in turn until each has its expected number of partitions.
+async fn poll_until_assigned(consumers: &[(&Consumer, usize)]) {
     for _ in 0..400 {
         for (consumer, _) in consumers {
             consumer.poll_group(SHORT / 5).await.unwrap();
@@ -97,10 +99,10 @@ async fn produce(host: &Host, partition: i32, from: u64, to: u64) {
     }
 }
 
-/// What members owned, step by step: no partition ever has two owners by what the events say.
-fn check_ownership(events: &[Event]) -> usize {
+/// Asserts that the events never show two owners of a partition. Returns the number of partitions revoked.
+fn assert_exclusive_ownership(events: &[Event]) -> usize {
     let mut owners: BTreeMap<Partition, Name> = BTreeMap::new();
-    let mut handovers = 0;
+    let mut revocations = 0;
     for event in events {
         match &event.kind {
             EventKind::PartitionsAssigned { member, partitions, .. } => {
@@ -111,18 +113,18 @@ fn check_ownership(events: &[Event]) -> usize {
             EventKind::PartitionsRevoked { member, partitions, .. } => {
                 for partition in partitions {
                     assert_eq!(owners.remove(partition), Some(*member));
-                    handovers += 1;
+                    revocations += 1;
                 }
             }
             _ => {}
         }
     }
-    handovers
+    revocations
 }
 
 #[test]
-fn a_member_joins_reads_from_the_committed_offset_and_commits_on() {
-    let events = grouped(1, |host, fake| async move {
+fn a_member_joins_reads_from_the_committed_offset_and_commits() {
+    let events = run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 4).await;
         fake.with_group(|group| group.offsets.insert(at(0), (2, 0)));
         let consumer = member(&host, &[]);
@@ -140,16 +142,16 @@ fn a_member_joins_reads_from_the_committed_offset_and_commits_on() {
         consumer.close(SECOND).await;
         assert_eq!(fake.with_group(|group| group.left.clone()), ["m-1"]);
     });
-    let joined = only(&events, |kind| matches!(kind, EventKind::GroupJoined { leads: true, generation: 1, .. }));
+    let joined = only_event(&events, |kind| matches!(kind, EventKind::GroupJoined { leads: true, generation: 1, .. }));
     assert!(matches!(&event(&events, joined.cause).kind, EventKind::FrameDelivered(frame) if frame.response));
-    let reset = only(&events, |kind| matches!(kind, EventKind::PositionReset { .. }));
+    let reset = only_event(&events, |kind| matches!(kind, EventKind::PositionReset { .. }));
     assert!(matches!(reset.kind, EventKind::PositionReset { to: 2, reason, .. } if reason.as_str() == "committed"));
-    assert_eq!(check_ownership(&events), 1);
+    assert_eq!(assert_exclusive_ownership(&events), 1);
 }
 
 #[test]
-fn without_a_committed_offset_the_policy_decides_and_without_a_policy_the_partition_stands() {
-    grouped(1, |host, _| async move {
+fn without_a_committed_offset_the_reset_policy_applies_or_the_partition_stops() {
+    run_group_test(1, |host, _| async move {
         produce(&host, 0, 0, 1).await;
         let consumer = member(&host, &[("auto.offset.reset", "none")]);
         join(&consumer).await;
@@ -163,8 +165,8 @@ fn without_a_committed_offset_the_policy_decides_and_without_a_policy_the_partit
 }
 
 #[test]
-fn heartbeats_go_on_while_the_application_works() {
-    grouped(1, |host, fake| async move {
+fn heartbeats_continue_between_polls() {
+    run_group_test(1, |host, fake| async move {
         let consumer = member(&host, &[("heartbeat.interval.ms", "1000")]);
         join(&consumer).await;
         let before = fake.with_group(|group| group.heartbeats);
@@ -176,42 +178,42 @@ fn heartbeats_go_on_while_the_application_works() {
 }
 
 #[test]
-fn an_eager_group_gives_up_everything_and_shares_it_out_anew() {
-    let events = grouped(4, |host, _| async move {
+fn an_eager_rebalance_revokes_and_reassigns_all_partitions() {
+    let events = run_group_test(4, |host, _| async move {
         let first = member(&host, &[("heartbeat.interval.ms", "100")]);
         assert_eq!(join(&first).await.len(), 4);
         let second = member(&host, &[("heartbeat.interval.ms", "100")]);
-        settle(&[(&first, 2), (&second, 2)]).await;
+        poll_until_assigned(&[(&first, 2), (&second, 2)]).await;
         let (ours, theirs) = (first.assignment(), second.assignment());
         assert_eq!(ours.iter().chain(&theirs).collect::<BTreeSet<_>>().len(), 4);
     });
-    assert_eq!(check_ownership(&events), 4);
+    assert_eq!(assert_exclusive_ownership(&events), 4);
 }
 
 #[test]
-fn a_cooperative_group_moves_only_what_has_to_move_and_reads_the_rest_meanwhile() {
-    let events = grouped(4, |host, _| async move {
+fn a_cooperative_rebalance_revokes_only_moved_partitions_and_keeps_consuming_the_rest() {
+    let events = run_group_test(4, |host, _| async move {
         let settings = [COOPERATIVE, ("heartbeat.interval.ms", "100")];
         let first = member(&host, &settings);
         assert_eq!(join(&first).await.len(), 4);
         let second = member(&host, &settings);
-        settle(&[(&first, 2), (&second, 2)]).await;
+        poll_until_assigned(&[(&first, 2), (&second, 2)]).await;
         produce(&host, first.assignment()[0].index, 0, 1).await;
         assert_eq!(records(&first).await.len(), 1);
     });
-    assert_eq!(check_ownership(&events), 2);
+    assert_eq!(assert_exclusive_ownership(&events), 2);
 }
 
 #[test]
-fn before_partitions_are_given_up_the_application_can_commit_what_it_has_in_hand() {
-    grouped(1, |host, fake| async move {
+fn the_application_can_commit_before_its_partitions_are_revoked() {
+    run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 3).await;
         let consumer = member(&host, &[("heartbeat.interval.ms", "100")]);
         join(&consumer).await;
         records(&consumer).await;
         fake.with_group(|group| group.rebalance(host.now()));
-        assert_eq!(hear(&consumer).await, Polled::Revoking(vec![at(0)]));
-        assert_eq!(consumer.assignment(), [at(0)], "it still is its own");
+        assert_eq!(next_poll_result(&consumer).await, Polled::Revoking(vec![at(0)]));
+        assert_eq!(consumer.assignment(), [at(0)], "the partition is still assigned");
         consumer.commit_sync(None, SECOND).await.unwrap();
         assert_eq!(join(&consumer).await, [at(0)]);
         produce(&host, 0, 3, 4).await;
@@ -221,7 +223,7 @@ fn before_partitions_are_given_up_the_application_can_commit_what_it_has_in_hand
 
 #[test]
 fn a_member_that_does_not_poll_leaves_and_finds_its_partitions_lost() {
-    let events = grouped(1, |host, fake| async move {
+    let events = run_group_test(1, |host, fake| async move {
         let consumer = member(&host, &[("max.poll.interval.ms", "5000")]);
         join(&consumer).await;
         host.sleep(6 * SECOND).await;
@@ -230,32 +232,35 @@ fn a_member_that_does_not_poll_leaves_and_finds_its_partitions_lost() {
             consumer.commit_async(Some(BTreeMap::from([(at(0), CommitOffset { offset: 1, leader_epoch: 0 })]))),
             Err(CommitError::NotAMember)
         );
-        assert_eq!(hear(&consumer).await, Polled::Lost(vec![at(0)]));
+        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![at(0)]));
         assert_eq!(join(&consumer).await, [at(0)]);
     });
-    only(&events, |kind| matches!(kind, EventKind::PartitionsRevoked { lost: true, generation: 1, .. }));
-    only(&events, |kind| matches!(kind, EventKind::CommitFailed { error, .. } if error.as_str() == "NOT_A_MEMBER"));
+    only_event(&events, |kind| matches!(kind, EventKind::PartitionsRevoked { lost: true, generation: 1, .. }));
+    only_event(
+        &events,
+        |kind| matches!(kind, EventKind::CommitFailed { error, .. } if error.as_str() == "NOT_A_MEMBER"),
+    );
 }
 
 #[test]
 fn an_expelled_member_loses_its_partitions_and_joins_as_a_new_one() {
-    grouped(1, |host, fake| async move {
+    run_group_test(1, |host, fake| async move {
         let consumer = member(&host, &[("heartbeat.interval.ms", "100")]);
         join(&consumer).await;
         fake.with_group(|group| group.members.clear());
-        assert_eq!(hear(&consumer).await, Polled::Lost(vec![at(0)]));
+        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![at(0)]));
         join(&consumer).await;
         assert_eq!(consumer.group_metadata().unwrap().member, Some(Name::new("m-2")));
     });
 }
 
 #[test]
-fn a_fenced_static_member_cannot_go_on() {
-    grouped(1, |host, fake| async move {
+fn a_fenced_static_member_gets_a_fatal_error() {
+    run_group_test(1, |host, fake| async move {
         let consumer = member(&host, &[("heartbeat.interval.ms", "100"), ("group.instance.id", "one")]);
         join(&consumer).await;
-        fake.script(Api::Heartbeat, [Script::Refuse(ErrorCode::FencedInstanceId)]);
-        assert_eq!(hear(&consumer).await, Polled::Lost(vec![at(0)]));
+        fake.script(Api::Heartbeat, [Script::Reject(ErrorCode::FencedInstanceId)]);
+        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![at(0)]));
         assert_eq!(consumer.poll_group(SECOND).await, Err(GroupError::Fenced));
         assert_eq!(consumer.group_error(), Some(GroupError::Fenced));
     });
@@ -263,7 +268,7 @@ fn a_fenced_static_member_cannot_go_on() {
 
 #[test]
 fn a_static_member_does_not_leave_when_it_closes() {
-    grouped(1, |host, fake| async move {
+    run_group_test(1, |host, fake| async move {
         let consumer = member(&host, &[("group.instance.id", "one")]);
         join(&consumer).await;
         consumer.close(SECOND).await;
@@ -273,7 +278,7 @@ fn a_static_member_does_not_leave_when_it_closes() {
 
 #[test]
 fn a_coordinator_that_moves_is_found_again_and_nothing_is_lost() {
-    let events = grouped(1, |host, fake| async move {
+    let events = run_group_test(1, |host, fake| async move {
         let consumer = member(&host, &[("heartbeat.interval.ms", "100")]);
         join(&consumer).await;
         fake.with_group(|group| group.broker = 2);
@@ -286,22 +291,22 @@ fn a_coordinator_that_moves_is_found_again_and_nothing_is_lost() {
 }
 
 #[test]
-fn errors_that_pass_delay_joining_positions_and_commits_only() {
-    let events = grouped(1, |host, fake| async move {
+fn joining_offset_fetches_and_commits_succeed_after_retriable_errors() {
+    let events = run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 2).await;
-        fake.script(Api::FindCoordinator, [Script::Refuse(ErrorCode::CoordinatorNotAvailable), Script::DropAnswer]);
-        let passing = [
-            Script::Refuse(ErrorCode::CoordinatorLoadInProgress),
-            Script::DropAnswer,
-            Script::Refuse(ErrorCode::NotCoordinator),
+        fake.script(Api::FindCoordinator, [Script::Reject(ErrorCode::CoordinatorNotAvailable), Script::DropResponse]);
+        let retriable = [
+            Script::Reject(ErrorCode::CoordinatorLoadInProgress),
+            Script::DropResponse,
+            Script::Reject(ErrorCode::NotCoordinator),
         ];
         fake.script(
             Api::JoinGroup,
-            [Script::Refuse(ErrorCode::CoordinatorLoadInProgress), Script::Refuse(ErrorCode::NotCoordinator)],
+            [Script::Reject(ErrorCode::CoordinatorLoadInProgress), Script::Reject(ErrorCode::NotCoordinator)],
         );
-        fake.script(Api::SyncGroup, [Script::Refuse(ErrorCode::RebalanceInProgress)]);
-        fake.script(Api::OffsetFetch, passing);
-        fake.script(Api::OffsetCommit, passing);
+        fake.script(Api::SyncGroup, [Script::Reject(ErrorCode::RebalanceInProgress)]);
+        fake.script(Api::OffsetFetch, retriable);
+        fake.script(Api::OffsetCommit, retriable);
         let consumer = member(&host, &[]);
         join(&consumer).await;
         assert_eq!(records(&consumer).await.len(), 2);
@@ -313,8 +318,8 @@ fn errors_that_pass_delay_joining_positions_and_commits_only() {
 }
 
 #[test]
-fn automatic_commits_cover_what_earlier_polls_returned() {
-    grouped(1, |host, fake| async move {
+fn auto_commit_covers_the_records_of_earlier_polls() {
+    run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 3).await;
         let consumer = member(
             &host,
@@ -332,9 +337,9 @@ fn automatic_commits_cover_what_earlier_polls_returned() {
     });
 }
 
-/// Offsets returned while the commit before a revocation was slow, and what was committed.
-fn slow_revocation(flaws: ConsumerFlaws) {
-    grouped(1, move |host, fake| async move {
+/// Asserts that a poll during a slow commit before a revocation returns a record only with the flaw.
+fn assert_poll_during_slow_revocation(flaws: ConsumerFlaws) {
+    run_group_test(1, move |host, fake| async move {
         produce(&host, 0, 0, 3).await;
         let auto = [
             ("enable.auto.commit", "true"),
@@ -355,19 +360,23 @@ fn slow_revocation(flaws: ConsumerFlaws) {
 }
 
 #[test]
-fn nothing_is_returned_of_a_partition_whose_last_commit_is_on_its_way() {
-    slow_revocation(ConsumerFlaws::default());
+fn no_records_are_returned_while_the_commit_before_a_revocation_is_in_flight() {
+    assert_poll_during_slow_revocation(ConsumerFlaws::default());
 }
 
 #[test]
 fn with_the_flaw_records_are_returned_that_the_commit_does_not_cover() {
-    slow_revocation(ConsumerFlaws { fetch_during_revocation_commit: true, ..ConsumerFlaws::default() });
+    assert_poll_during_slow_revocation(ConsumerFlaws {
+        fetch_during_revocation_commit: true,
+        ..ConsumerFlaws::default()
+    });
 }
 
-/// A partition goes away at offset 2, another member reads it to 5, and it comes back: what is committed then.
-fn comes_back(flaws: ConsumerFlaws) -> i64 {
+/// A partition is revoked at offset 2, another member commits 5, and it is assigned again. Returns the committed
+/// offset.
+fn offset_after_reassignment(flaws: ConsumerFlaws) -> i64 {
     let (sender, receiver) = std::sync::mpsc::channel();
-    grouped(1, move |host, fake| {
+    run_group_test(1, move |host, fake| {
         let sender = sender.clone();
         async move {
             produce(&host, 0, 0, 2).await;
@@ -375,7 +384,7 @@ fn comes_back(flaws: ConsumerFlaws) -> i64 {
             join(&consumer).await;
             records(&consumer).await;
             fake.with_group(|group| group.rebalance(host.now()));
-            assert!(matches!(hear(&consumer).await, Polled::Revoking(_)));
+            assert!(matches!(next_poll_result(&consumer).await, Polled::Revoking(_)));
             fake.with_group(|group| group.offsets.insert(at(0), (5, 0)));
             join(&consumer).await;
             host.sleep(SECOND).await;
@@ -386,13 +395,16 @@ fn comes_back(flaws: ConsumerFlaws) -> i64 {
 }
 
 #[test]
-fn an_offset_of_an_earlier_ownership_is_committed_only_with_the_flaw() {
-    assert_eq!(comes_back(ConsumerFlaws::default()), 5);
-    assert_eq!(comes_back(ConsumerFlaws { store_offset_after_revoke: true, ..ConsumerFlaws::default() }), 2);
+fn an_offset_from_before_a_revocation_is_committed_only_with_the_flaw() {
+    assert_eq!(offset_after_reassignment(ConsumerFlaws::default()), 5);
+    assert_eq!(
+        offset_after_reassignment(ConsumerFlaws { store_offset_after_revoke: true, ..ConsumerFlaws::default() }),
+        2
+    );
 }
 
-/// The positions that a member was moved to when its broker was away for so long.
-fn moves_after_an_outage(flaws: ConsumerFlaws, lasts: Duration) -> usize {
+/// Counts a member's position resets, including the initial one, when its broker is down for `duration`.
+fn resets_after_outage(flaws: ConsumerFlaws, duration: Duration) -> usize {
     let events = simulate(1, move |world, _| async move {
         let broker = world.clone();
         on_client(&world, move |host| {
@@ -403,7 +415,7 @@ fn moves_after_an_outage(flaws: ConsumerFlaws, lasts: Duration) -> usize {
                 join(&consumer).await;
                 records(&consumer).await;
                 broker.kill("broker-1", EventId::ROOT);
-                host.sleep(lasts).await;
+                host.sleep(duration).await;
                 broker.start("broker-1", EventId::ROOT);
                 consumer.poll_group(3 * SECOND).await.unwrap();
             }
@@ -415,16 +427,16 @@ fn moves_after_an_outage(flaws: ConsumerFlaws, lasts: Duration) -> usize {
 }
 
 #[test]
-fn an_outage_moves_no_position_except_with_the_flaw_after_two_retries() {
-    assert_eq!(moves_after_an_outage(ConsumerFlaws::default(), SECOND), 1);
+fn an_outage_resets_the_position_only_with_the_flaw_and_after_two_retries() {
+    assert_eq!(resets_after_outage(ConsumerFlaws::default(), SECOND), 1);
     let flaws = ConsumerFlaws { reset_on_transient_error: true, ..ConsumerFlaws::default() };
-    assert_eq!(moves_after_an_outage(flaws, Duration::from_millis(5)), 1);
-    assert!(moves_after_an_outage(flaws, SECOND) > 1);
+    assert_eq!(resets_after_outage(flaws, Duration::from_millis(5)), 1);
+    assert!(resets_after_outage(flaws, SECOND) > 1);
 }
 
 #[test]
-fn a_pattern_takes_topics_in_when_they_appear() {
-    grouped(1, |host, fake| async move {
+fn a_pattern_subscription_picks_up_new_topics() {
+    run_group_test(1, |host, fake| async move {
         let consumer = Consumer::new(host.clone(), bootstrap(), {
             let mut config = config(&[]);
             config.client.metadata_max_age = SECOND;
@@ -439,8 +451,8 @@ fn a_pattern_takes_topics_in_when_they_appear() {
 }
 
 #[test]
-fn a_topic_that_grows_is_shared_out_again() {
-    grouped(1, |host, fake| async move {
+fn adding_a_partition_triggers_a_rebalance() {
+    run_group_test(1, |host, fake| async move {
         let mut config = config(&[COOPERATIVE]);
         config.client.metadata_max_age = SECOND;
         let consumer = member_with(&host, config);
@@ -451,8 +463,8 @@ fn a_topic_that_grows_is_shared_out_again() {
 }
 
 #[test]
-fn partitions_assigned_by_hand_begin_at_the_groups_offsets_and_commit_outside_generations() {
-    grouped(1, |host, fake| async move {
+fn manually_assigned_partitions_start_at_committed_offsets_and_commit_without_a_generation() {
+    run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 3).await;
         fake.with_group(|group| group.offsets.insert(at(0), (1, 0)));
         let consumer = Consumer::new(host.clone(), bootstrap(), config(&[]));
@@ -464,8 +476,8 @@ fn partitions_assigned_by_hand_begin_at_the_groups_offsets_and_commit_outside_ge
 }
 
 #[test]
-fn poll_alone_serves_a_member_that_does_not_care_for_its_assignment() {
-    grouped(2, |host, fake| async move {
+fn plain_poll_joins_and_rebalances_without_notifications() {
+    run_group_test(2, |host, fake| async move {
         produce(&host, 0, 0, 2).await;
         let consumer = member(&host, &[("heartbeat.interval.ms", "100")]);
         assert_eq!(consumer.poll(2 * SECOND).await.len(), 2);

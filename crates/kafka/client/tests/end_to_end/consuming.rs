@@ -1,4 +1,4 @@
-//! Consumers and administration against the fake cluster.
+//! Tests of the consumer and the admin client against the fake cluster.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,8 @@ use trace::{Event, EventKind, Name, Partition};
 use wire::kafka::{Api, ErrorCode};
 
 use crate::fake::{
-    Fake, Log, ROOT, SECOND, Script, bootstrap, consumer, event, events, on_client, only, producer, simulate,
+    FakeCluster, Log, ROOT, SECOND, Script, bootstrap, consumer, event, events, on_client, only_event, producer,
+    simulate,
 };
 
 fn partition() -> Partition {
@@ -44,8 +45,10 @@ fn resets(events: &[Event]) -> Vec<(i64, i64, &'static str)> {
     events.iter().filter_map(reset).collect()
 }
 
-/// A test on the client's node with topic `t` of one partition; returns all events.
-fn consume<F: Future<Output = ()> + 'static>(body: impl Fn(Host, Fake) -> F + Send + 'static) -> Vec<Event> {
+/// Runs `body` on the client node, with one partition of topic `t`. Returns all events.
+fn run_consumer_test<F: Future<Output = ()> + 'static>(
+    body: impl Fn(Host, FakeCluster) -> F + Send + 'static,
+) -> Vec<Event> {
     simulate(1, |world, fake| async move {
         on_client(&world, move |host| body(host, fake.clone())).await;
         events(&world)
@@ -53,8 +56,8 @@ fn consume<F: Future<Output = ()> + 'static>(body: impl Fn(Host, Fake) -> F + Se
 }
 
 #[test]
-fn what_is_produced_is_polled_with_its_origin() {
-    let events = consume(|host, _| async move {
+fn produced_records_are_polled_with_their_origin() {
+    let events = run_consumer_test(|host, _| async move {
         produce(&host, 0, 3).await;
         let consumer = consumer(&host, OffsetReset::Earliest);
         consumer.assign(&[Name::new("t")]);
@@ -65,7 +68,7 @@ fn what_is_produced_is_polled_with_its_origin() {
         consumer.processed(&records[2]);
     });
     assert_eq!(resets(&events), [(-1, 0, "initial")]);
-    let processed = only(&events, |kind| matches!(kind, EventKind::RecordProcessed { .. }));
+    let processed = only_event(&events, |kind| matches!(kind, EventKind::RecordProcessed { .. }));
     let polled = event(&events, processed.cause);
     assert!(matches!(polled.kind, EventKind::RecordPolled { offset: 2, .. }));
     assert!(matches!(&event(&events, polled.cause).kind, EventKind::FrameDelivered(frame) if frame.response));
@@ -73,7 +76,7 @@ fn what_is_produced_is_polled_with_its_origin() {
 
 #[test]
 fn latest_starts_at_the_end() {
-    consume(|host, _| async move {
+    run_consumer_test(|host, _| async move {
         produce(&host, 0, 2).await;
         let consumer = consumer(&host, OffsetReset::Latest);
         consumer.assign(&[Name::new("t")]);
@@ -85,7 +88,7 @@ fn latest_starts_at_the_end() {
 
 #[test]
 fn a_log_truncated_below_the_position_is_noticed_and_read_from_where_it_diverged() {
-    let events = consume(|host, fake| async move {
+    let events = run_consumer_test(|host, fake| async move {
         produce(&host, 0, 4).await;
         let consumer = consumer(&host, OffsetReset::Latest);
         consumer.assign(&[Name::new("t")]);
@@ -96,7 +99,7 @@ fn a_log_truncated_below_the_position_is_noticed_and_read_from_where_it_diverged
             (log.leader, log.epoch) = (2, 1);
             log.truncate(2);
         });
-        // The log regrows past the position before the consumer looks (KIP-320).
+        // The log grows past the position again before the consumer notices the truncation (KIP-320).
         produce(&host, 4, 8).await;
         let again = poll(&consumer, 4).await;
         assert_eq!(
@@ -109,7 +112,7 @@ fn a_log_truncated_below_the_position_is_noticed_and_read_from_where_it_diverged
 
 #[test]
 fn without_a_reset_policy_a_truncated_log_stops_the_partition() {
-    consume(|host, fake| async move {
+    run_consumer_test(|host, fake| async move {
         produce(&host, 0, 2).await;
         let consumer = consumer(&host, OffsetReset::None);
         consumer.assign(&[Name::new("t")]);
@@ -128,27 +131,27 @@ fn without_a_reset_policy_a_truncated_log_stops_the_partition() {
 }
 
 #[test]
-fn errors_that_pass_do_not_move_the_position() {
-    let events = consume(|host, fake| async move {
+fn retriable_errors_do_not_move_the_position() {
+    let events = run_consumer_test(|host, fake| async move {
         produce(&host, 0, 2).await;
         let consumer = consumer(&host, OffsetReset::Earliest);
         consumer.assign(&[Name::new("t")]);
-        let refuse = [
+        let errors = [
             ErrorCode::UnknownTopicOrPartition,
             ErrorCode::OffsetNotAvailable,
             ErrorCode::UnknownLeaderEpoch,
             ErrorCode::UnknownServerError,
         ];
-        fake.script(Api::ListOffsets, [Script::DropAnswer, Script::Refuse(ErrorCode::LeaderNotAvailable)]);
-        fake.script(Api::Fetch, refuse.map(Script::Refuse).into_iter().chain([Script::DropAnswer, Script::Ignore]));
+        fake.script(Api::ListOffsets, [Script::DropResponse, Script::Reject(ErrorCode::LeaderNotAvailable)]);
+        fake.script(Api::Fetch, errors.map(Script::Reject).into_iter().chain([Script::DropResponse, Script::Ignore]));
         poll(&consumer, 2).await;
     });
     assert_eq!(resets(&events), [(-1, 0, "initial")]);
 }
 
 #[test]
-fn a_position_below_the_log_start_is_reset_as_declared() {
-    let events = consume(|host, fake| async move {
+fn a_position_below_the_log_start_follows_the_reset_policy() {
+    let events = run_consumer_test(|host, fake| async move {
         produce(&host, 0, 3).await;
         let consumer = consumer(&host, OffsetReset::Earliest);
         consumer.assign(&[Name::new("t")]);
@@ -162,7 +165,7 @@ fn a_position_below_the_log_start_is_reset_as_declared() {
 
 #[test]
 fn a_corrupt_batch_stops_the_partition() {
-    consume(|host, fake| async move {
+    run_consumer_test(|host, fake| async move {
         produce(&host, 0, 1).await;
         fake.with_log(0, |log| {
             let mut bytes = log.batches[0].to_vec();
@@ -178,7 +181,7 @@ fn a_corrupt_batch_stops_the_partition() {
 
 #[test]
 fn paused_partitions_deliver_when_resumed() {
-    consume(|host, _| async move {
+    run_consumer_test(|host, _| async move {
         produce(&host, 0, 1).await;
         let consumer = consumer(&host, OffsetReset::Earliest);
         consumer.assign(&[Name::new("t")]);
@@ -193,7 +196,7 @@ fn paused_partitions_deliver_when_resumed() {
 
 #[test]
 fn partitions_added_later_are_read_too() {
-    consume(|host, fake| async move {
+    run_consumer_test(|host, fake| async move {
         produce(&host, 0, 1).await;
         let settings = BTreeMap::from([
             ("metadata.max.age.ms".to_owned(), "1000".to_owned()),
@@ -213,7 +216,7 @@ fn partitions_added_later_are_read_too() {
 
 #[test]
 fn a_poll_returns_at_most_max_poll_records_and_loses_none() {
-    consume(|host, _| async move {
+    run_consumer_test(|host, _| async move {
         produce(&host, 0, 7).await;
         let settings = BTreeMap::from([
             ("max.poll.records".to_owned(), "2".to_owned()),
@@ -231,27 +234,27 @@ fn a_poll_returns_at_most_max_poll_records_and_loses_none() {
 }
 
 #[test]
-fn a_fresh_reader_reads_from_start_to_end() {
-    consume(|host, fake| async move {
+fn read_all_returns_every_record_despite_a_dropped_response() {
+    run_consumer_test(|host, fake| async move {
         produce(&host, 0, 5).await;
-        fake.script(Api::Fetch, [Script::DropAnswer]);
+        fake.script(Api::Fetch, [Script::DropResponse]);
         let records = read_all(&host, bootstrap(), partition(), 10 * SECOND).await.unwrap();
         assert_eq!(records.iter().map(|record| record.sequence).collect::<Vec<_>>(), [0, 1, 2, 3, 4]);
     });
 }
 
 #[test]
-fn an_empty_partition_is_read_at_once() {
-    consume(|host, _| async move {
+fn read_all_returns_no_records_for_an_empty_partition() {
+    run_consumer_test(|host, _| async move {
         assert_eq!(read_all(&host, bootstrap(), partition(), SECOND).await, Ok(Vec::new()));
     });
 }
 
 #[test]
-fn a_topic_is_created_wherever_the_controller_is() {
-    consume(|host, fake| async move {
+fn create_topics_finds_the_controller_and_survives_lost_responses() {
+    run_consumer_test(|host, fake| async move {
         fake.0.borrow_mut().controller = 2;
-        fake.script(Api::CreateTopics, [Script::DropAnswer, Script::Ignore]);
+        fake.script(Api::CreateTopics, [Script::DropResponse, Script::Ignore]);
         let admin = Admin::new(host, bootstrap(), ClientConfig { request_timeout: SECOND, ..ClientConfig::default() });
         let topic = |name: &str| NewTopic {
             name: Name::new(name),
@@ -276,7 +279,7 @@ fn offsets_are_listed_from_every_leader() {
             async move {
                 produce(&host, 0, 3).await;
                 fake.with_log(1, |log| (log.leader, log.start) = (2, 7));
-                fake.script(Api::ListOffsets, [Script::Refuse(ErrorCode::NotLeaderOrFollower)]);
+                fake.script(Api::ListOffsets, [Script::Reject(ErrorCode::NotLeaderOrFollower)]);
                 let admin = Admin::new(host, bootstrap(), ClientConfig::default());
                 let both = [Partition::new("t", 0), Partition::new("t", 1)];
                 let ends = admin.list_offsets(ROOT, &both, OffsetSpec::Latest, 5 * SECOND).await.unwrap();

@@ -1,4 +1,5 @@
-//! The fake cluster's group coordinator: one group, no sessions, every request believed that names the right generation.
+//! The fake cluster's group coordinator. It has one group and no session timeouts, and checks only member ids and
+//! generations.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,28 +17,28 @@ use wire::kafka::messages::offset_fetch_response::{
 use wire::kafka::messages::*;
 use wire::kafka::{ErrorCode, Response, StrBytes};
 
-use crate::fake::{Fake, PORT};
+use crate::fake::{FakeCluster, PORT};
 
 const TICK: Duration = Duration::from_millis(5);
 
 #[derive(Default, PartialEq, Eq, Clone, Copy, Debug)]
-pub enum Stage {
+pub enum GroupState {
     #[default]
     Empty,
-    Preparing(Time),
-    Completing,
+    PreparingRebalance(Time),
+    CompletingRebalance,
     Stable,
 }
 
 #[derive(Default)]
 pub struct Group {
-    /// Which broker coordinates; 0 for broker 1.
+    /// The coordinator's broker id; 0 means broker 1.
     pub broker: i32,
-    pub stage: Stage,
+    pub state: GroupState,
     pub generation: i32,
     pub members: BTreeMap<String, Member>,
     pub offsets: BTreeMap<Partition, (i64, i32)>,
-    /// How often each offset was committed.
+    /// Every committed offset, in order.
     pub commits: Vec<(Partition, i64)>,
     pub heartbeats: u32,
     pub left: Vec<String>,
@@ -63,41 +64,41 @@ impl Group {
         }
     }
 
-    /// Everybody has to join again, within five seconds.
+    /// Starts a rebalance. All members must rejoin within five seconds.
     pub fn rebalance(&mut self, now: Time) {
-        self.stage = Stage::Preparing(now + Duration::from_secs(5));
+        self.state = GroupState::PreparingRebalance(now + Duration::from_secs(5));
     }
 
     fn advance(&mut self, now: Time) {
-        let Stage::Preparing(ends) = self.stage else { return };
-        if self.members.values().all(|member| member.rejoined) || now >= ends {
+        let GroupState::PreparingRebalance(deadline) = self.state else { return };
+        if self.members.values().all(|member| member.rejoined) || now >= deadline {
             self.members.retain(|_, member| std::mem::take(&mut member.rejoined));
             self.generation += 1;
-            self.stage = Stage::Completing;
+            self.state = GroupState::CompletingRebalance;
         }
     }
 }
 
-impl Fake {
-    pub fn with_group<T>(&self, look: impl FnOnce(&mut Group) -> T) -> T {
-        look(&mut self.0.borrow_mut().group)
+impl FakeCluster {
+    pub fn with_group<T>(&self, access: impl FnOnce(&mut Group) -> T) -> T {
+        access(&mut self.0.borrow_mut().group)
     }
 
-    pub fn find_coordinator(&self, request: &FindCoordinatorRequest, refused: Option<ErrorCode>) -> Response {
+    pub fn find_coordinator(&self, request: &FindCoordinatorRequest, injected_error: Option<ErrorCode>) -> Response {
         let broker = self.with_group(|group| group.broker.max(1));
         let coordinator = Coordinator::default()
             .with_key(request.coordinator_keys[0].clone())
             .with_node_id(broker.into())
             .with_host(StrBytes::from_string(format!("broker-{broker}")))
             .with_port(i32::from(PORT))
-            .with_error_code(refused.unwrap_or_default().code());
+            .with_error_code(injected_error.unwrap_or_default().code());
         FindCoordinatorResponse::default().with_coordinators(vec![coordinator]).into()
     }
 
-    pub async fn join(&self, host: &Host, request: JoinGroupRequest, refused: Option<ErrorCode>) -> Response {
-        let answer = JoinGroupResponse::default();
-        if let Some(error) = refused {
-            return answer.with_error_code(error.code()).with_member_id(request.member_id).into();
+    pub async fn join(&self, host: &Host, request: JoinGroupRequest, injected_error: Option<ErrorCode>) -> Response {
+        let empty_response = JoinGroupResponse::default();
+        if let Some(error) = injected_error {
+            return empty_response.with_error_code(error.code()).with_member_id(request.member_id).into();
         }
         let mut id = request.member_id.to_string();
         if id.is_empty() {
@@ -107,15 +108,15 @@ impl Fake {
             });
             if request.group_instance_id.is_none() {
                 let error = ErrorCode::MemberIdRequired.code();
-                return answer.with_error_code(error).with_member_id(StrBytes::from_string(id)).into();
+                return empty_response.with_error_code(error).with_member_id(StrBytes::from_string(id)).into();
             }
         }
-        let round = self.with_group(|group| {
+        let next_generation = self.with_group(|group| {
             group.members.retain(|_, member| member.instance.is_none() || member.instance != request.group_instance_id);
             let protocols = request.protocols.iter().map(|it| (it.name.clone(), it.metadata.clone())).collect();
             let instance = request.group_instance_id.clone();
             group.members.insert(id.clone(), Member { protocols, instance, rejoined: true, assignment: Bytes::new() });
-            if !matches!(group.stage, Stage::Preparing(_)) {
+            if !matches!(group.state, GroupState::PreparingRebalance(_)) {
                 group.rebalance(host.now());
             }
             group.generation + 1
@@ -123,7 +124,7 @@ impl Fake {
         loop {
             let done = self.with_group(|group| {
                 group.advance(host.now());
-                group.generation >= round
+                group.generation >= next_generation
             });
             if done {
                 break;
@@ -140,7 +141,7 @@ impl Fake {
                     .with_group_instance_id(member.instance.clone())
                     .with_metadata(metadata(member))
             });
-            answer
+            empty_response
                 .with_generation_id(group.generation)
                 .with_protocol_type(Some(StrBytes::from_static_str("consumer")))
                 .with_protocol_name(Some(protocol.clone()))
@@ -151,28 +152,28 @@ impl Fake {
         })
     }
 
-    pub async fn sync(&self, host: &Host, request: SyncGroupRequest, refused: Option<ErrorCode>) -> Response {
+    pub async fn sync(&self, host: &Host, request: SyncGroupRequest, injected_error: Option<ErrorCode>) -> Response {
         let id = request.member_id.to_string();
-        let answer = |error: ErrorCode, assignment: Bytes| -> Response {
+        let respond = |error: ErrorCode, assignment: Bytes| -> Response {
             SyncGroupResponse::default().with_error_code(error.code()).with_assignment(assignment).into()
         };
         loop {
             let found = self.with_group(|group| {
-                let error = refused.unwrap_or(group.check(&id, request.generation_id));
+                let error = injected_error.unwrap_or(group.check(&id, request.generation_id));
                 if !error.is_none() {
-                    return Some(answer(error, Bytes::new()));
+                    return Some(respond(error, Bytes::new()));
                 }
-                if group.stage == Stage::Completing && !request.assignments.is_empty() {
+                if group.state == GroupState::CompletingRebalance && !request.assignments.is_empty() {
                     for assignment in &request.assignments {
                         group.members.get_mut(assignment.member_id.as_str()).unwrap().assignment =
                             assignment.assignment.clone();
                     }
-                    group.stage = Stage::Stable;
+                    group.state = GroupState::Stable;
                 }
-                match group.stage {
-                    Stage::Stable => Some(answer(ErrorCode::None, group.members[&id].assignment.clone())),
-                    Stage::Completing => None,
-                    _ => Some(answer(ErrorCode::RebalanceInProgress, Bytes::new())),
+                match group.state {
+                    GroupState::Stable => Some(respond(ErrorCode::None, group.members[&id].assignment.clone())),
+                    GroupState::CompletingRebalance => None,
+                    _ => Some(respond(ErrorCode::RebalanceInProgress, Bytes::new())),
                 }
             });
             if let Some(response) = found {
@@ -182,15 +183,17 @@ impl Fake {
         }
     }
 
-    pub fn heartbeat(&self, request: &HeartbeatRequest, refused: Option<ErrorCode>) -> Response {
+    pub fn heartbeat(&self, request: &HeartbeatRequest, injected_error: Option<ErrorCode>) -> Response {
         let error = self.with_group(|group| {
             group.heartbeats += 1;
             match group.check(&request.member_id, request.generation_id) {
-                ErrorCode::None if matches!(group.stage, Stage::Preparing(_)) => ErrorCode::RebalanceInProgress,
+                ErrorCode::None if matches!(group.state, GroupState::PreparingRebalance(_)) => {
+                    ErrorCode::RebalanceInProgress
+                }
                 error => error,
             }
         });
-        HeartbeatResponse::default().with_error_code(refused.unwrap_or(error).code()).into()
+        HeartbeatResponse::default().with_error_code(injected_error.unwrap_or(error).code()).into()
     }
 
     pub fn leave(&self, host: &Host, request: &LeaveGroupRequest) -> Response {
@@ -205,14 +208,14 @@ impl Fake {
         LeaveGroupResponse::default().with_members(members.collect()).into()
     }
 
-    pub fn commit(&self, request: &OffsetCommitRequest, refused: Option<ErrorCode>) -> Response {
+    pub fn commit(&self, request: &OffsetCommitRequest, injected_error: Option<ErrorCode>) -> Response {
         let generation = request.generation_id_or_member_epoch;
         let topics = request.topics.iter().map(|topic| {
             let partitions = topic.partitions.iter().map(|commit| {
                 let error = self.with_group(|group| {
                     let checked =
                         if generation < 0 { ErrorCode::None } else { group.check(&request.member_id, generation) };
-                    let error = refused.unwrap_or(checked);
+                    let error = injected_error.unwrap_or(checked);
                     if error.is_none() {
                         let partition = Partition::new(topic.name.as_str(), commit.partition_index);
                         group.offsets.insert(partition, (commit.committed_offset, commit.committed_leader_epoch));
@@ -229,9 +232,9 @@ impl Fake {
         OffsetCommitResponse::default().with_topics(topics.collect()).into()
     }
 
-    pub fn offsets(&self, request: &OffsetFetchRequest, refused: Option<ErrorCode>) -> Response {
-        let asked = &request.groups[0];
-        let topics = asked.topics.iter().flatten().map(|topic| {
+    pub fn offsets(&self, request: &OffsetFetchRequest, injected_error: Option<ErrorCode>) -> Response {
+        let requested = &request.groups[0];
+        let topics = requested.topics.iter().flatten().map(|topic| {
             let partitions = topic.partition_indexes.iter().map(|index| {
                 let at = Partition::new(topic.name.as_str(), *index);
                 let (offset, epoch) = self.with_group(|group| group.offsets.get(&at).copied().unwrap_or((-1, -1)));
@@ -243,9 +246,9 @@ impl Fake {
             OffsetFetchResponseTopics::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
         });
         let group = OffsetFetchResponseGroup::default()
-            .with_group_id(asked.group_id.clone())
+            .with_group_id(requested.group_id.clone())
             .with_topics(topics.collect())
-            .with_error_code(refused.unwrap_or_default().code());
+            .with_error_code(injected_error.unwrap_or_default().code());
         OffsetFetchResponse::default().with_groups(vec![group]).into()
     }
 }

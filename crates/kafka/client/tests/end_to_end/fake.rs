@@ -1,4 +1,4 @@
-//! A scripted cluster: brokers that share perfect logs, and answer as they are told.
+//! A fake cluster: brokers that share perfectly replicated logs, and fail requests as scripted.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -30,14 +30,14 @@ pub const ROOT: EventId = EventId::ROOT;
 pub const SECOND: Duration = Duration::from_secs(1);
 pub const PORT: u16 = 9092;
 
-/// What a broker does with the next request of an API instead of answering it well.
+/// A scripted failure for the next request of an API.
 #[derive(Clone, Copy)]
 pub enum Script {
-    /// It answers with this error, and has done nothing.
-    Refuse(ErrorCode),
-    /// It does it, and closes the connection instead of answering.
-    DropAnswer,
-    /// It never answers (nor does anything), but lives.
+    /// Return this error without handling the request.
+    Reject(ErrorCode),
+    /// Handle the request, then close the connection instead of responding.
+    DropResponse,
+    /// Neither handle the request nor respond, but keep the connection open.
     Ignore,
 }
 
@@ -68,12 +68,12 @@ impl Log {
         end
     }
 
-    /// Cuts the log, and lets another broker lead from there.
+    /// Removes the batches that begin at or after `to`.
     pub fn truncate(&mut self, to: i64) {
         self.batches.retain(|batch| BatchHeader::parse(batch).unwrap().base_offset < to);
     }
 
-    /// The largest epoch not above the one asked, and its end.
+    /// Returns the largest epoch not above `epoch`, and its end offset.
     fn epoch_end(&self, epoch: i32) -> (i32, i64) {
         if epoch >= self.epoch {
             return if epoch == self.epoch { (epoch, self.end()) } else { (-1, -1) };
@@ -94,14 +94,14 @@ pub struct State {
     producer_ids: i64,
 }
 
-/// See the module.
+/// A handle to the state that all fake brokers share.
 #[derive(Clone, Default)]
-pub struct Fake(pub Rc<RefCell<State>>);
+pub struct FakeCluster(pub Rc<RefCell<State>>);
 
-impl Fake {
-    /// Brokers `broker-1` to `broker-N`, running; topic `t` with partitions led by broker 1.
-    pub fn start(world: &World, brokers: i32, partitions: i32) -> Fake {
-        let fake = Fake::default();
+impl FakeCluster {
+    /// Starts `broker-1` to `broker-N`, with a topic `t` whose partitions are led by broker 1.
+    pub fn start(world: &World, brokers: i32, partitions: i32) -> FakeCluster {
+        let fake = FakeCluster::default();
         {
             let mut state = fake.0.borrow_mut();
             (state.brokers, state.controller) = (brokers, 1);
@@ -118,13 +118,13 @@ impl Fake {
         fake
     }
 
-    /// What happens to the next requests of an API.
+    /// Queues failures for the next requests of an API.
     pub fn script(&self, api: Api, scripts: impl IntoIterator<Item = Script>) {
         self.0.borrow_mut().scripts.entry(api).or_default().extend(scripts);
     }
 
-    pub fn with_log<T>(&self, index: i32, look: impl FnOnce(&mut Log) -> T) -> T {
-        look(self.0.borrow_mut().logs.get_mut(&Partition::new("t", index)).unwrap())
+    pub fn with_log<T>(&self, index: i32, access: impl FnOnce(&mut Log) -> T) -> T {
+        access(self.0.borrow_mut().logs.get_mut(&Partition::new("t", index)).unwrap())
     }
 
     /// The values in a partition.
@@ -138,75 +138,81 @@ impl Fake {
         let listener = host.listen(PORT, framing()).await.unwrap();
         loop {
             let connection = listener.accept().await;
-            host.spawn("connection", self.clone().talk(host.clone(), id, connection));
+            host.spawn("connection", self.clone().serve_connection(host.clone(), id, connection));
         }
     }
 
-    async fn talk(self, host: Host, id: i32, mut connection: Connection) {
+    async fn serve_connection(self, host: Host, id: i32, mut connection: Connection) {
         while let Ok(frame) = connection.receiver.next().await {
             let (header, request) = decode_request(frame.bytes).unwrap();
             let script = self.0.borrow_mut().scripts.get_mut(&request.api()).and_then(VecDeque::pop_front);
             if let Some(Script::Ignore) = script {
                 continue;
             }
-            let refused = match script {
-                Some(Script::Refuse(error)) => Some(error),
+            let injected_error = match script {
+                Some(Script::Reject(error)) => Some(error),
                 _ => None,
             };
-            let wants_answer = !matches!(&request, Request::Produce(produce) if produce.acks == 0);
-            let response = self.answer(&host, id, request, refused).await;
-            if let Some(Script::DropAnswer) = script {
+            let expects_response = !matches!(&request, Request::Produce(produce) if produce.acks == 0);
+            let response = self.handle_request(&host, id, request, injected_error).await;
+            if let Some(Script::DropResponse) = script {
                 return;
             }
             let (key, version) = (header.api_key, header.api_version);
             let bytes = encode_response(key, version, header.correlation_id, &response).unwrap();
-            if wants_answer && connection.sender.send(frame.cause, bytes).await.is_err() {
+            if expects_response && connection.sender.send(frame.cause, bytes).await.is_err() {
                 return;
             }
         }
     }
 
-    async fn answer(&self, host: &Host, id: i32, request: Request, refused: Option<ErrorCode>) -> Response {
+    async fn handle_request(
+        &self,
+        host: &Host,
+        id: i32,
+        request: Request,
+        injected_error: Option<ErrorCode>,
+    ) -> Response {
         match request {
             Request::ApiVersions(_) => ApiVersionsResponse::default().with_api_keys(versions::advertised(false)).into(),
             Request::Metadata(request) => self.metadata(&request),
             Request::InitProducerId(_) => {
                 let mut state = self.0.borrow_mut();
                 state.producer_ids += 1;
-                let error = refused.unwrap_or_default().code();
+                let error = injected_error.unwrap_or_default().code();
                 InitProducerIdResponse::default()
                     .with_error_code(error)
                     .with_producer_id(state.producer_ids.into())
                     .with_producer_epoch(0)
                     .into()
             }
-            Request::Produce(request) => self.produce(id, &request, refused),
+            Request::Produce(request) => self.produce(id, &request, injected_error),
             Request::Fetch(request) => {
-                let ends = host.now() + Duration::from_millis(request.max_wait_ms as u64);
+                let deadline = host.now() + Duration::from_millis(request.max_wait_ms as u64);
                 loop {
-                    let (response, is_final) = self.fetch(id, &request, refused);
-                    if is_final || host.now() >= ends {
+                    let (response, is_final) = self.fetch(id, &request, injected_error);
+                    if is_final || host.now() >= deadline {
                         return response;
                     }
                     host.sleep(Duration::from_millis(5)).await;
                 }
             }
-            Request::ListOffsets(request) => self.list_offsets(id, &request, refused),
+            Request::ListOffsets(request) => self.list_offsets(id, &request, injected_error),
             Request::OffsetForLeaderEpoch(request) => self.epoch_ends(&request),
             Request::CreateTopics(request) => self.create(id, &request),
-            Request::FindCoordinator(request) => self.find_coordinator(&request, refused),
-            Request::JoinGroup(request) => self.join(host, request, refused.or(self.moved(id))).await,
-            Request::SyncGroup(request) => self.sync(host, request, refused.or(self.moved(id))).await,
-            Request::Heartbeat(request) => self.heartbeat(&request, refused.or(self.moved(id))),
+            Request::FindCoordinator(request) => self.find_coordinator(&request, injected_error),
+            Request::JoinGroup(request) => self.join(host, request, injected_error.or(self.not_coordinator(id))).await,
+            Request::SyncGroup(request) => self.sync(host, request, injected_error.or(self.not_coordinator(id))).await,
+            Request::Heartbeat(request) => self.heartbeat(&request, injected_error.or(self.not_coordinator(id))),
             Request::LeaveGroup(request) => self.leave(host, &request),
-            Request::OffsetCommit(request) => self.commit(&request, refused.or(self.moved(id))),
-            Request::OffsetFetch(request) => self.offsets(&request, refused.or(self.moved(id))),
+            Request::OffsetCommit(request) => self.commit(&request, injected_error.or(self.not_coordinator(id))),
+            Request::OffsetFetch(request) => self.offsets(&request, injected_error.or(self.not_coordinator(id))),
             other => panic!("{} is not faked", other.api().name()),
         }
     }
 
-    /// The error of a broker that does not coordinate.
-    fn moved(&self, id: i32) -> Option<ErrorCode> {
+    /// Returns `NOT_COORDINATOR` if this broker is not the coordinator.
+    fn not_coordinator(&self, id: i32) -> Option<ErrorCode> {
         (self.with_group(|group| group.broker.max(1)) != id).then_some(ErrorCode::NotCoordinator)
     }
 
@@ -220,7 +226,7 @@ impl Fake {
         };
         let all = || state.logs.keys().map(|partition| partition.topic).collect::<std::collections::BTreeSet<_>>();
         let names = match &request.topics {
-            Some(topics) => topics.iter().map(|asked| asked.name.clone().unwrap()).collect::<Vec<_>>(),
+            Some(topics) => topics.iter().map(|requested| requested.name.clone().unwrap()).collect::<Vec<_>>(),
             None => all().into_iter().map(|name| TopicName(StrBytes::from_static_str(name.as_str()))).collect(),
         };
         let topics = names.into_iter().map(|name| {
@@ -246,12 +252,12 @@ impl Fake {
             .into()
     }
 
-    fn produce(&self, id: i32, request: &ProduceRequest, refused: Option<ErrorCode>) -> Response {
+    fn produce(&self, id: i32, request: &ProduceRequest, injected_error: Option<ErrorCode>) -> Response {
         let mut state = self.0.borrow_mut();
         let topics = request.topic_data.iter().map(|topic| {
             let partitions = topic.partition_data.iter().map(|data| {
                 let log = state.logs.get_mut(&Partition::new(topic.name.as_str(), data.index)).unwrap();
-                let (error, offset) = match refused {
+                let (error, offset) = match injected_error {
                     Some(error) => (error, -1),
                     None if log.leader != id => (ErrorCode::NotLeaderOrFollower, -1),
                     None => (ErrorCode::None, log.append(data.records.as_ref().unwrap())),
@@ -266,28 +272,28 @@ impl Fake {
         ProduceResponse::default().with_responses(topics.collect()).into()
     }
 
-    /// The response, and whether it should go out at once.
-    fn fetch(&self, id: i32, request: &FetchRequest, refused: Option<ErrorCode>) -> (Response, bool) {
+    /// Returns the response, and whether to send it immediately.
+    fn fetch(&self, id: i32, request: &FetchRequest, injected_error: Option<ErrorCode>) -> (Response, bool) {
         let state = self.0.borrow();
         let mut is_final = false;
         let topics = request.topics.iter().map(|topic| {
-            let partitions = topic.partitions.iter().map(|asked| {
-                let log = &state.logs[&Partition::new(topic.topic.as_str(), asked.partition)];
-                let in_log = (log.start..=log.end()).contains(&asked.fetch_offset);
-                let error = match refused {
+            let partitions = topic.partitions.iter().map(|requested| {
+                let log = &state.logs[&Partition::new(topic.topic.as_str(), requested.partition)];
+                let in_log = (log.start..=log.end()).contains(&requested.fetch_offset);
+                let error = match injected_error {
                     Some(error) => error,
                     None if log.leader != id => ErrorCode::NotLeaderOrFollower,
-                    None if asked.current_leader_epoch < log.epoch => ErrorCode::FencedLeaderEpoch,
+                    None if requested.current_leader_epoch < log.epoch => ErrorCode::FencedLeaderEpoch,
                     None if !in_log => ErrorCode::OffsetOutOfRange,
                     None => ErrorCode::None,
                 };
                 let wanted = log.batches.iter().filter(|batch| {
-                    error.is_none() && BatchHeader::parse(batch).unwrap().last_offset() >= asked.fetch_offset
+                    error.is_none() && BatchHeader::parse(batch).unwrap().last_offset() >= requested.fetch_offset
                 });
                 let records: Vec<u8> = wanted.flat_map(|batch| batch.to_vec()).collect();
                 is_final |= !error.is_none() || !records.is_empty();
                 PartitionData::default()
-                    .with_partition_index(asked.partition)
+                    .with_partition_index(requested.partition)
                     .with_error_code(error.code())
                     .with_high_watermark(log.end())
                     .with_records(Some(Bytes::from(records)))
@@ -298,16 +304,16 @@ impl Fake {
         (FetchResponse::default().with_responses(topics).into(), is_final)
     }
 
-    fn list_offsets(&self, id: i32, request: &ListOffsetsRequest, refused: Option<ErrorCode>) -> Response {
+    fn list_offsets(&self, id: i32, request: &ListOffsetsRequest, injected_error: Option<ErrorCode>) -> Response {
         let state = self.0.borrow();
         let topics = request.topics.iter().map(|topic| {
-            let partitions = topic.partitions.iter().map(|asked| {
-                let log = &state.logs[&Partition::new(topic.name.as_str(), asked.partition_index)];
-                let moved = (log.leader != id).then_some(ErrorCode::NotLeaderOrFollower);
-                let offset = if asked.timestamp == -2 { log.start } else { log.end() };
+            let partitions = topic.partitions.iter().map(|requested| {
+                let log = &state.logs[&Partition::new(topic.name.as_str(), requested.partition_index)];
+                let not_leader = (log.leader != id).then_some(ErrorCode::NotLeaderOrFollower);
+                let offset = if requested.timestamp == -2 { log.start } else { log.end() };
                 ListOffsetsPartitionResponse::default()
-                    .with_partition_index(asked.partition_index)
-                    .with_error_code(refused.or(moved).unwrap_or_default().code())
+                    .with_partition_index(requested.partition_index)
+                    .with_error_code(injected_error.or(not_leader).unwrap_or_default().code())
                     .with_offset(offset)
                     .with_leader_epoch(log.epoch)
             });
@@ -319,10 +325,13 @@ impl Fake {
     fn epoch_ends(&self, request: &OffsetForLeaderEpochRequest) -> Response {
         let state = self.0.borrow();
         let topics = request.topics.iter().map(|topic| {
-            let partitions = topic.partitions.iter().map(|asked| {
-                let log = &state.logs[&Partition::new(topic.topic.as_str(), asked.partition)];
-                let (epoch, end) = log.epoch_end(asked.leader_epoch);
-                EpochEndOffset::default().with_partition(asked.partition).with_leader_epoch(epoch).with_end_offset(end)
+            let partitions = topic.partitions.iter().map(|requested| {
+                let log = &state.logs[&Partition::new(topic.topic.as_str(), requested.partition)];
+                let (epoch, end) = log.epoch_end(requested.leader_epoch);
+                EpochEndOffset::default()
+                    .with_partition(requested.partition)
+                    .with_leader_epoch(epoch)
+                    .with_end_offset(end)
             });
             OffsetForLeaderTopicResult::default().with_topic(topic.topic.clone()).with_partitions(partitions.collect())
         });
@@ -364,13 +373,13 @@ fn framing() -> Framing {
 /// Runs a world with a fake cluster of two brokers and `partitions` partitions of topic `t`.
 pub fn simulate<T: Send + 'static, F: Future<Output = T> + 'static>(
     partitions: i32,
-    main: impl FnOnce(World, Fake) -> F + Send + 'static,
+    main: impl FnOnce(World, FakeCluster) -> F + Send + 'static,
 ) -> T {
     let latency = Latency { p50_ns: 1_000_000, p99_ns: 1_000_000 };
     let options = WorldOptions { trace: Mode::Full, latency, ..WorldOptions::default() };
     host::sim::run(options, move |world| {
         Box::pin(async move {
-            let fake = Fake::start(&world, 2, partitions);
+            let fake = FakeCluster::start(&world, 2, partitions);
             main(world, fake).await
         })
     })
@@ -397,7 +406,7 @@ pub fn bootstrap() -> Vec<Address> {
     vec![Address::new("broker-1", PORT), Address::new("broker-2", PORT)]
 }
 
-/// Short timeouts.
+/// A configuration with a request timeout of one second.
 pub fn client_config() -> ClientConfig {
     ClientConfig { request_timeout: SECOND, ..ClientConfig::default() }
 }
@@ -424,9 +433,9 @@ pub fn event(events: &[Event], id: EventId) -> &Event {
     events.iter().find(|event| event.id == id).unwrap_or_else(|| panic!("no event {id}"))
 }
 
-/// The only event that `wanted` picks.
-pub fn only(events: &[Event], wanted: impl Fn(&EventKind) -> bool) -> &Event {
-    let found: Vec<&Event> = events.iter().filter(|event| wanted(&event.kind)).collect();
+/// Returns the matching event, asserting that there is exactly one.
+pub fn only_event(events: &[Event], matches_kind: impl Fn(&EventKind) -> bool) -> &Event {
+    let found: Vec<&Event> = events.iter().filter(|event| matches_kind(&event.kind)).collect();
     assert_eq!(found.len(), 1, "{found:?}");
     found[0]
 }

@@ -1,4 +1,4 @@
-//! Clients against a scripted cluster, in simulation.
+//! End-to-end tests of the clients against a fake cluster in simulation.
 
 extern crate odradek_client as client;
 

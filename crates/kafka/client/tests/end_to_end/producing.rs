@@ -1,4 +1,4 @@
-//! A producer against the fake cluster.
+//! Tests of the producer against the fake cluster.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -7,7 +7,9 @@ use client::{Outcome, Producer, ProducerConfig, Record, SendError};
 use trace::{EventKind, Name, Partition};
 use wire::kafka::{Api, ErrorCode};
 
-use crate::fake::{ROOT, SECOND, Script, bootstrap, client_config, event, events, on_client, only, producer, simulate};
+use crate::fake::{
+    ROOT, SECOND, Script, bootstrap, client_config, event, events, on_client, only_event, producer, simulate,
+};
 
 fn record(sequence: u64) -> Record {
     Record::new("t", sequence).key(b"key".as_slice()).value(format!("value {sequence}"))
@@ -18,7 +20,7 @@ async fn send(producer: &Producer, sequence: u64) -> Outcome {
 }
 
 #[test]
-fn an_acked_record_is_in_the_log_and_its_event_is_caused_by_the_answer() {
+fn an_acked_record_is_in_the_log_and_its_event_is_caused_by_the_response() {
     simulate(1, |world, fake| async move {
         on_client(&world, |host| async move {
             let producer = producer(&host);
@@ -29,15 +31,17 @@ fn an_acked_record_is_in_the_log_and_its_event_is_caused_by_the_answer() {
         .await;
         assert_eq!(fake.values(0), ["value 0", "value 1"]);
         let events = events(&world);
-        let acked = only(&events, |kind| matches!(kind, EventKind::RecordAcked { sequence: 1, .. }));
+        let acked = only_event(&events, |kind| matches!(kind, EventKind::RecordAcked { sequence: 1, .. }));
         let EventKind::FrameDelivered(frame) = &event(&events, acked.cause).kind else { panic!("{acked:?}") };
         assert_eq!((frame.api, frame.response), (Name::new("Produce"), true));
-        only(&events, |kind| matches!(kind, EventKind::ProducerInitialized { producer_id: 1, producer_epoch: 0 }));
+        only_event(&events, |kind| {
+            matches!(kind, EventKind::ProducerInitialized { producer_id: 1, producer_epoch: 0 })
+        });
     });
 }
 
 #[test]
-fn records_handed_over_together_travel_in_one_batch() {
+fn records_sent_together_share_one_batch() {
     simulate(1, |world, fake| async move {
         on_client(&world, |host| async move {
             let producer = producer(&host);
@@ -53,9 +57,9 @@ fn records_handed_over_together_travel_in_one_batch() {
 }
 
 #[test]
-fn a_dropped_answer_leads_to_no_duplicate() {
+fn a_dropped_response_leads_to_no_duplicate() {
     simulate(1, |world, fake| async move {
-        fake.script(Api::Produce, [Script::DropAnswer, Script::Refuse(ErrorCode::NotEnoughReplicas)]);
+        fake.script(Api::Produce, [Script::DropResponse, Script::Reject(ErrorCode::NotEnoughReplicas)]);
         on_client(&world, |host| async move {
             let producer = producer(&host);
             assert_eq!(send(&producer, 0).await, Outcome::Acked { offset: 0 });
@@ -66,7 +70,7 @@ fn a_dropped_answer_leads_to_no_duplicate() {
 }
 
 #[test]
-fn an_unanswered_request_costs_the_connection_and_its_record_is_unknown() {
+fn requests_without_a_response_time_out_and_their_record_is_unknown() {
     simulate(1, |world, fake| async move {
         on_client(&world, {
             let fake = fake.clone();
@@ -88,7 +92,7 @@ fn an_unanswered_request_costs_the_connection_and_its_record_is_unknown() {
             assert!(matches!(event(&events, timeout.cause).kind, EventKind::FrameSent(_)), "{timeout:?}");
         }
         assert_eq!(timeouts.count(), 2, "one request a second, delivery.timeout.ms is 3 s");
-        let unknown = only(&events, |kind| matches!(kind, EventKind::RecordUnknown { .. }));
+        let unknown = only_event(&events, |kind| matches!(kind, EventKind::RecordUnknown { .. }));
         let EventKind::FrameSent(frame) = &event(&events, unknown.cause).kind else { panic!("{unknown:?}") };
         assert_eq!(frame.api, Name::new("Produce"));
     });
@@ -111,7 +115,7 @@ fn a_producer_survives_a_cut_link_and_sends_nothing_twice() {
                     producer.send(record(sequence)).await.unwrap();
                 }
                 host.sleep(Duration::from_millis(1500)).await;
-                assert_eq!(producer.in_flight(), 9, "the answers are cut off");
+                assert_eq!(producer.in_flight(), 9, "the responses are blocked");
                 world.heal(fault);
                 producer.flush().await;
             }
@@ -125,7 +129,7 @@ fn a_producer_survives_a_cut_link_and_sends_nothing_twice() {
 }
 
 #[test]
-fn records_that_never_left_are_failed() {
+fn a_record_that_was_never_sent_is_reported_as_failed() {
     simulate(1, |world, _| async move {
         let kill = world.clone();
         on_client(&world, move |host| {
@@ -154,15 +158,15 @@ fn without_metadata_a_record_fails_after_max_block() {
         })
         .await;
         let events = events(&world);
-        let failed = only(&events, |kind| matches!(kind, EventKind::RecordFailed { .. }));
+        let failed = only_event(&events, |kind| matches!(kind, EventKind::RecordFailed { .. }));
         let sent = event(&events, failed.cause);
-        let nowhere = Partition::new("missing", -1);
-        assert!(matches!(sent.kind, EventKind::RecordSent { partition, .. } if partition == nowhere), "{sent:?}");
+        let unassigned = Partition::new("missing", -1);
+        assert!(matches!(sent.kind, EventKind::RecordSent { partition, .. } if partition == unassigned), "{sent:?}");
     });
 }
 
 #[test]
-fn a_moved_leader_is_found() {
+fn a_send_succeeds_after_a_leader_change() {
     simulate(1, |world, fake| async move {
         on_client(&world, {
             let fake = fake.clone();
@@ -181,7 +185,7 @@ fn a_moved_leader_is_found() {
 }
 
 #[test]
-fn a_full_buffer_holds_senders_back_until_max_block() {
+fn a_full_buffer_blocks_sends_until_max_block() {
     simulate(1, |world, fake| async move {
         on_client(&world, move |host| {
             let fake = fake.clone();
@@ -199,14 +203,14 @@ fn a_full_buffer_holds_senders_back_until_max_block() {
                 }
                 producer.flush().await;
                 fake.script(Api::Produce, [Script::Ignore; 10]);
-                let mut taken = 0;
-                let refused = loop {
-                    match producer.send(record(20 + taken)).await {
-                        Ok(()) => taken += 1,
+                let mut accepted = 0;
+                let failure = loop {
+                    match producer.send(record(20 + accepted)).await {
+                        Ok(()) => accepted += 1,
                         Err(error) => break error,
                     }
                 };
-                assert_eq!((refused, taken > 0), (SendError::BufferExhausted, true));
+                assert_eq!((failure, accepted > 0), (SendError::BufferExhausted, true));
             }
         })
         .await;
@@ -214,7 +218,7 @@ fn a_full_buffer_holds_senders_back_until_max_block() {
 }
 
 #[test]
-fn closing_decides_every_record() {
+fn close_reports_an_outcome_for_every_record() {
     simulate(1, |world, fake| async move {
         on_client(&world, {
             let fake = fake.clone();
@@ -240,7 +244,7 @@ fn closing_decides_every_record() {
 }
 
 #[test]
-fn acks_0_counts_as_acked_when_the_kernel_has_it() {
+fn with_acks_0_a_record_is_acked_once_written_to_the_socket() {
     simulate(1, |world, fake| async move {
         on_client(&world, |host| async move {
             let settings = [("acks".to_owned(), "0".to_owned())].into();
@@ -250,7 +254,7 @@ fn acks_0_counts_as_acked_when_the_kernel_has_it() {
         })
         .await;
         let events = events(&world);
-        let acked = only(&events, |kind| matches!(kind, EventKind::RecordAcked { .. }));
+        let acked = only_event(&events, |kind| matches!(kind, EventKind::RecordAcked { .. }));
         assert!(matches!(event(&events, acked.cause).kind, EventKind::FrameSent(_)));
         drop(fake);
     });
@@ -273,10 +277,10 @@ fn records_without_a_key_fill_a_batch_before_they_change_partition() {
 }
 
 #[test]
-fn an_unreachable_producer_id_is_asked_for_again() {
+fn init_producer_id_is_retried_after_failures() {
     simulate(1, |world, fake| async move {
-        let refuse = Script::Refuse(ErrorCode::CoordinatorLoadInProgress);
-        fake.script(Api::InitProducerId, [Script::Ignore, refuse, Script::DropAnswer]);
+        let reject = Script::Reject(ErrorCode::CoordinatorLoadInProgress);
+        fake.script(Api::InitProducerId, [Script::Ignore, reject, Script::DropResponse]);
         on_client(&world, |host| async move {
             let producer = producer(&host);
             assert_eq!(send(&producer, 0).await, Outcome::Acked { offset: 0 });
@@ -286,7 +290,7 @@ fn an_unreachable_producer_id_is_asked_for_again() {
 }
 
 #[test]
-fn a_broker_that_hangs_is_reported_by_the_request_it_does_not_answer() {
+fn a_hung_handshake_is_reported_as_an_api_versions_timeout() {
     simulate(1, |world, fake| async move {
         fake.script(Api::ApiVersions, [Script::Ignore]);
         on_client(&world, |host| async move {
@@ -295,17 +299,17 @@ fn a_broker_that_hangs_is_reported_by_the_request_it_does_not_answer() {
         })
         .await;
         let events = events(&world);
-        let timeout = only(&events, |kind| matches!(kind, EventKind::RequestTimedOut { .. }));
+        let timeout = only_event(&events, |kind| matches!(kind, EventKind::RequestTimedOut { .. }));
         let EventKind::FrameSent(frame) = &event(&events, timeout.cause).kind else { panic!("{timeout:?}") };
         assert_eq!(frame.api, Name::new("ApiVersions"));
     });
 }
 
 #[test]
-fn equal_worlds_have_equal_runs() {
+fn identical_runs_have_the_same_fingerprint() {
     let run = || {
         simulate(3, |world, fake| async move {
-            fake.script(Api::Produce, [Script::DropAnswer, Script::Ignore]);
+            fake.script(Api::Produce, [Script::DropResponse, Script::Ignore]);
             on_client(&world, |host| async move {
                 let producer = producer(&host);
                 for sequence in 0..50 {

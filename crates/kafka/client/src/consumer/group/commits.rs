@@ -1,4 +1,4 @@
-//! Commits, and what is committed.
+//! Commits offsets, fetches committed offsets and leaves the group.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,13 +7,13 @@ use tokio::sync::oneshot;
 use trace::{EventKind, Name, Partition};
 
 use super::super::Shared;
-use super::coordinator::{About, Commit, Group, Refused};
+use super::coordinator::{Commit, CommitFailure, Group, RequestContext};
 use super::offsets::{CommitOffset, commit_request, fetch_request};
 use crate::error::{ClientError, CommitError, GroupError};
-use crate::network::until;
+use crate::network::timeout_at;
 
 impl Shared {
-    /// Where the application stands in each partition: behind what polls have returned.
+    /// The current position of each partition: just after the last record that poll returned.
     pub(in crate::consumer) fn consumed(&self) -> BTreeMap<Partition, CommitOffset> {
         let partitions = self.partitions.borrow();
         let consumed = partitions.iter().filter_map(|(partition, state)| {
@@ -24,58 +24,62 @@ impl Shared {
         consumed.collect()
     }
 
-    /// `enable.auto.commit`: a poll commits what earlier polls have returned.
-    pub(in crate::consumer) fn commit_automatically(&self, group: &Group) {
+    /// With `enable.auto.commit`, commits the records returned by earlier polls once the interval has passed.
+    pub(in crate::consumer) fn maybe_auto_commit(&self, group: &Group) {
         let Some(interval) = group.config.auto_commit else { return };
         let now = self.host.now();
-        if now < group.commit_at.get() || group.core.borrow().identity().is_err() {
+        if now < group.next_auto_commit.get() || group.membership.borrow().commit_identity().is_err() {
             return;
         }
-        group.commit_at.set(now + interval);
+        group.next_auto_commit.set(now + interval);
         let mut offsets = self.consumed();
-        // What is being given up was committed before, or is not committed any more.
+        // Partitions being revoked were committed already, or must not be committed any more.
         offsets.retain(|partition, _| self.partitions.borrow().get(partition).is_some_and(|state| !state.revoking));
-        // That it fails is told by its events.
+        // A failure is reported as a `CommitFailed` event.
         let _ = self.queue_commit(group, offsets, None);
     }
 
-    /// Hands a commit to the member's task.
+    /// Queues a commit for the background task.
     ///
     /// # Errors
-    /// If this is no time to commit.
+    /// If the member cannot commit in its current state.
     pub(super) fn queue_commit(
         &self,
         group: &Group,
         offsets: BTreeMap<Partition, CommitOffset>,
-        report: Option<oneshot::Sender<Result<(), Refused>>>,
+        result_sender: Option<oneshot::Sender<Result<(), CommitFailure>>>,
     ) -> Result<(), CommitError> {
         if offsets.is_empty() {
-            let _ = report.map(|report| report.send(Ok(())));
+            let _ = result_sender.map(|result_sender| result_sender.send(Ok(())));
             return Ok(());
         }
-        self.take_assignment(group);
-        let identity = group.core.borrow().identity();
-        let (member, generation) = match identity {
-            Ok(identity) => identity,
+        self.handle_sync_responses(group);
+        let commit_identity = group.membership.borrow().commit_identity();
+        let (member, generation) = match commit_identity {
+            Ok(commit_identity) => commit_identity,
             Err(error) => {
                 let name = if error == CommitError::Rebalancing { "REBALANCE_IN_PROGRESS" } else { "NOT_A_MEMBER" };
-                let generation = group.core.borrow().generation();
-                self.report_failed(group, &Commit { offsets, generation, report: None }, name);
+                let generation = group.membership.borrow().generation();
+                self.emit_commit_failed(group, &Commit { offsets, generation, result_sender: None }, name);
                 return Err(error);
             }
         };
         let request = commit_request(&group.config, member, generation, &offsets);
-        group.ask(group.latest(), request, About::Commit(Commit { offsets, generation, report }));
+        group.enqueue_request(
+            group.latest_cause(),
+            request,
+            RequestContext::Commit(Commit { offsets, generation, result_sender }),
+        );
         Ok(())
     }
 
-    /// A commit that was never sent.
-    pub(super) fn report_failed(&self, group: &Group, commit: &Commit, error: &str) {
+    /// Emits `CommitFailed` for a commit that was never sent.
+    pub(super) fn emit_commit_failed(&self, group: &Group, commit: &Commit, error: &str) {
         let (name, generation, error) = (group.config.id, commit.generation, Name::new(error));
         for (partition, CommitOffset { offset, .. }) in &commit.offsets {
             let (partition, offset) = (*partition, *offset);
             let event = EventKind::CommitFailed { group: name, partition, offset, generation, error };
-            self.host.emit(group.latest(), event);
+            self.host.emit(group.latest_cause(), event);
         }
     }
 
@@ -89,16 +93,16 @@ impl Shared {
         let offsets = offsets.unwrap_or_else(|| self.consumed());
         let mut failures = 0;
         loop {
-            let (report, outcome) = oneshot::channel();
-            self.queue_commit(group, offsets.clone(), Some(report))?;
-            match until(&self.host, deadline, outcome).await {
+            let (result_sender, outcome) = oneshot::channel();
+            self.queue_commit(group, offsets.clone(), Some(result_sender))?;
+            match timeout_at(&self.host, deadline, outcome).await {
                 None => return Err(CommitError::TimedOut),
                 Some(Err(_)) => return Err(GroupError::Closed.into()),
                 Some(Ok(Ok(()))) => return Ok(()),
-                Some(Ok(Err(Refused::Final(error)))) => return Err(error),
-                Some(Ok(Err(Refused::Passing))) => failures += 1,
+                Some(Ok(Err(CommitFailure::Fatal(error)))) => return Err(error),
+                Some(Ok(Err(CommitFailure::Retriable))) => failures += 1,
             }
-            let wait = self.network.config().retry().after(failures, self.network.random());
+            let wait = self.network.config().retry().delay(failures, self.network.random());
             if self.host.now() + wait >= deadline {
                 return Err(CommitError::TimedOut);
             }
@@ -120,13 +124,13 @@ impl Shared {
         timeout: Duration,
     ) -> Result<BTreeMap<Partition, CommitOffset>, ClientError> {
         let Some(group) = &self.group else { return Ok(BTreeMap::new()) };
-        let asking = async {
+        let retry_loop = async {
             let mut failures = 0;
             loop {
-                let (report, answer) = oneshot::channel();
+                let (result_sender, response) = oneshot::channel();
                 let request = fetch_request(&group.config, partitions.iter().copied());
-                group.ask(group.latest(), request, About::Committed(report));
-                let fetched = answer.await.map_err(|_| ClientError::Closed)?;
+                group.enqueue_request(group.latest_cause(), request, RequestContext::Committed(result_sender));
+                let fetched = response.await.map_err(|_| ClientError::Closed)?;
                 let all = fetched.and_then(|fetched| {
                     fetched
                         .into_iter()
@@ -138,33 +142,33 @@ impl Shared {
                     Err(error) if error.retriable() => failures += 1,
                     Err(error) => return Err(ClientError::Broker(error)),
                 }
-                self.host.sleep(self.network.config().retry().after(failures, self.network.random())).await;
+                self.host.sleep(self.network.config().retry().delay(failures, self.network.random())).await;
             }
         };
         let deadline = self.host.now() + timeout;
-        until(&self.host, deadline, asking).await.unwrap_or(Err(ClientError::TimedOut))
+        timeout_at(&self.host, deadline, retry_loop).await.unwrap_or(Err(ClientError::TimedOut))
     }
 
-    /// Leaves the group; waits until the coordinator has heard of it, at most until the timeout.
+    /// Leaves the group and waits up to `timeout` for the coordinator's response.
     pub(in crate::consumer) async fn leave_group(&self, timeout: Duration) {
         let Some(group) = &self.group else { return };
         let deadline = self.host.now() + timeout;
         if group.config.auto_commit.is_some() {
-            // That it fails is told by its events.
+            // A failure is reported as a `CommitFailed` event.
             let _ = self.commit_sync(None, timeout).await;
         }
-        let owned = group.core.borrow().owned().clone();
+        let owned = group.membership.borrow().owned().clone();
         if !owned.is_empty() {
-            let lost = group.core.borrow().generation() < 0;
+            let lost = group.membership.borrow().generation() < 0;
             self.drop_partitions(group, &owned, lost);
         }
-        let cause = group.latest();
-        let member = group.core.borrow_mut().leave(cause);
+        let cause = group.latest_cause();
+        let member = group.membership.borrow_mut().leave(cause);
         if let Some(member) = member {
-            let (report, told) = oneshot::channel();
-            group.say_goodbye(member, cause, "the consumer is being closed", Some(report));
-            // It leaves all the same if nobody hears.
-            let _ = until(&self.host, deadline, told).await;
+            let (result_sender, response) = oneshot::channel();
+            group.send_leave_group(member, cause, "the consumer is being closed", Some(result_sender));
+            // The member leaves even if the coordinator does not respond.
+            let _ = timeout_at(&self.host, deadline, response).await;
         }
     }
 }

@@ -1,5 +1,5 @@
-//! What goes between a member and its coordinator: the member's own task finds the coordinator, sends what is in the outbox, and is heard
-//! of while the application works.
+//! A group member's background task: finds the coordinator, sends it the queued requests, and heartbeats while the
+//! application is busy.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -13,278 +13,288 @@ use trace::{EventId, EventKind, Name, Partition};
 use wire::kafka::messages::FindCoordinatorRequest;
 use wire::kafka::{ErrorCode, Request, Response};
 
-use super::super::position::Question;
+use super::super::position::PartitionQuery;
 use super::super::{GroupMetadata, Shared};
-use super::membership::{Beat, Membership};
-use super::offsets::{CommitOffset, Fetched, commit_errors, fetch_request, fetched};
+use super::membership::{HeartbeatAction, Membership};
+use super::offsets::{CommitOffset, CommittedOffsets, commit_errors, fetch_request, parse_fetch_response};
 use super::pattern::Pattern;
 use super::protocol::{heartbeat_request, leave_request, text};
-use super::rebalance::{BeforeJoin, Handover};
+use super::rebalance::{PreJoinCommit, Revocation};
 use crate::backoff::Backoff;
 use crate::config::GroupConfig;
 use crate::error::{CommitError, GroupError};
-use crate::network::{Failure, FailureReason, Patience, Reply};
+use crate::network::{Failure, FailureReason, Reply, ResponseTimeout};
 use crate::race::race;
 
-/// A JoinGroup may be kept for the whole rebalance timeout, and its answer takes its time (as in Kafka's client).
-const JOIN_GRACE: Duration = Duration::from_secs(5);
+/// Added to the rebalance timeout for JoinGroup, which the coordinator may hold for that whole timeout (as in Java's
+/// client).
+const JOIN_GROUP_TIMEOUT_LAPSE: Duration = Duration::from_secs(5);
 
-/// A member's part of the consumer.
+/// The group-related state of a consumer.
 pub(in crate::consumer) struct Group {
     pub(super) config: GroupConfig,
-    pub(super) core: RefCell<Membership>,
+    pub(super) membership: RefCell<Membership>,
     pub(super) pattern: RefCell<Option<Pattern>>,
-    pub(super) handover: RefCell<Handover>,
-    pub(super) before_join: RefCell<BeforeJoin>,
-    /// When the next automatic commit is due.
-    pub(super) commit_at: Cell<Time>,
-    /// The metadata's version when the leader began to wait for topics that it did not know.
-    pub(super) waiting_since: Cell<Option<u64>>,
-    /// Offsets of partitions given up, with the flaw `store-offset-after-revoke`.
-    pub(super) stored: RefCell<BTreeMap<Partition, CommitOffset>>,
-    /// Answers to JoinGroup and SyncGroup: they wait for the application to poll.
-    pub(super) answers: RefCell<VecDeque<Notice>>,
-    /// The last record that poll returned: what the application is busy with.
+    pub(super) revocation: RefCell<Revocation>,
+    pub(super) pre_join_commit: RefCell<PreJoinCommit>,
+    pub(super) next_auto_commit: Cell<Time>,
+    /// The metadata version at which the leader began to wait for unknown topics.
+    pub(super) metadata_wait_version: Cell<Option<u64>>,
+    /// Offsets of revoked partitions, kept only with the flaw `store-offset-after-revoke`.
+    pub(super) revoked_offsets: RefCell<BTreeMap<Partition, CommitOffset>>,
+    /// JoinGroup and SyncGroup results that wait for the application to poll.
+    pub(super) rebalance_responses: RefCell<VecDeque<Completion>>,
+    /// The event of the last record that poll returned, which the application is processing.
     pub(in crate::consumer) last_record: Cell<EventId>,
     coordinator: Cell<Option<i32>>,
-    /// Whether a connection to the coordinator was begun since it was found.
-    tried: Cell<bool>,
-    outbox: RefCell<VecDeque<Ask>>,
-    notices: RefCell<VecDeque<Notice>>,
-    /// The last answer.
-    last: Cell<EventId>,
-    /// Wakes the member's task.
+    /// Whether a connection to the coordinator was attempted since it was found.
+    connect_attempted: Cell<bool>,
+    unsent: RefCell<VecDeque<PendingRequest>>,
+    completions: RefCell<VecDeque<Completion>>,
+    /// The event of the last response or failure.
+    last_response: Cell<EventId>,
+    /// Wakes the background task.
     pub(in crate::consumer) wake: Notify,
 }
 
-/// What came of a request.
-pub(super) type Notice = (About, Result<Reply, Failure>);
+/// A finished request.
+pub(super) type Completion = (RequestContext, Result<Reply, Failure>);
 
-/// A request that waits for the coordinator.
-struct Ask {
+/// A request waiting to be sent to the coordinator.
+struct PendingRequest {
     request: Request,
-    patience: Patience,
+    response_timeout: ResponseTimeout,
     cause: EventId,
-    about: About,
+    context: RequestContext,
 }
 
-/// What a request is about.
-pub(super) enum About {
+/// The kind of a request and the data needed to handle its response.
+pub(super) enum RequestContext {
     Join(u64),
     Sync(u64),
     Heartbeat(i32),
     Leave(Option<oneshot::Sender<()>>),
     Commit(Commit),
-    /// First positions.
-    Positions(Vec<Question>),
-    /// Committed offsets for the application.
-    Committed(oneshot::Sender<Result<Fetched, ErrorCode>>),
+    /// OffsetFetch for the initial positions of newly assigned partitions.
+    Positions(Vec<PartitionQuery>),
+    /// OffsetFetch for `Consumer::committed`.
+    Committed(oneshot::Sender<Result<CommittedOffsets, ErrorCode>>),
 }
 
-/// A commit on its way.
+/// A queued or in-flight commit.
 pub(super) struct Commit {
     pub(super) offsets: BTreeMap<Partition, CommitOffset>,
     pub(super) generation: i32,
-    pub(super) report: Option<oneshot::Sender<Result<(), Refused>>>,
+    pub(super) result_sender: Option<oneshot::Sender<Result<(), CommitFailure>>>,
 }
 
-/// Why a commit was not acknowledged.
+/// The reason why a commit was not acknowledged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Refused {
-    /// It may be tried again.
-    Passing,
-    /// It may not.
-    Final(CommitError),
+pub(super) enum CommitFailure {
+    Retriable,
+    Fatal(CommitError),
 }
 
 impl Group {
     pub(in crate::consumer) fn new(config: GroupConfig, backoff: Backoff) -> Group {
         Group {
-            core: RefCell::new(Membership::new(config.clone(), backoff)),
+            membership: RefCell::new(Membership::new(config.clone(), backoff)),
             config,
             pattern: RefCell::default(),
-            handover: RefCell::default(),
-            before_join: RefCell::default(),
-            commit_at: Cell::new(Time::ZERO),
-            waiting_since: Cell::new(None),
-            stored: RefCell::default(),
-            answers: RefCell::default(),
+            revocation: RefCell::default(),
+            pre_join_commit: RefCell::default(),
+            next_auto_commit: Cell::new(Time::ZERO),
+            metadata_wait_version: Cell::new(None),
+            revoked_offsets: RefCell::default(),
+            rebalance_responses: RefCell::default(),
             last_record: Cell::new(EventId::ROOT),
             coordinator: Cell::new(None),
-            tried: Cell::new(false),
-            outbox: RefCell::default(),
-            notices: RefCell::default(),
-            last: Cell::new(EventId::ROOT),
+            connect_attempted: Cell::new(false),
+            unsent: RefCell::default(),
+            completions: RefCell::default(),
+            last_response: Cell::new(EventId::ROOT),
             wake: Notify::new(),
         }
     }
 
     pub(in crate::consumer) fn set_subscription(&self, pattern: Option<Pattern>, topics: Set<Name>) {
         self.pattern.replace(pattern);
-        self.core.borrow_mut().subscribe(topics);
+        self.membership.borrow_mut().subscribe(topics);
     }
 
     pub(in crate::consumer) fn is_subscribed(&self) -> bool {
-        let core = self.core.borrow();
-        self.pattern.borrow().is_some() || !core.topics().is_empty() || core.belongs()
+        let membership = self.membership.borrow();
+        self.pattern.borrow().is_some() || !membership.topics().is_empty() || membership.is_member()
     }
 
     pub(in crate::consumer) fn owns(&self, partition: Partition) -> bool {
-        self.core.borrow().owned().contains(&partition)
+        self.membership.borrow().owned().contains(&partition)
     }
 
     pub(in crate::consumer) fn failure(&self) -> Option<GroupError> {
-        self.core.borrow().failure()
+        self.membership.borrow().failure()
     }
 
     pub(in crate::consumer) fn metadata(&self) -> GroupMetadata {
-        let core = self.core.borrow();
+        let membership = self.membership.borrow();
         let GroupConfig { id, instance, .. } = self.config;
-        // Who it was when it got its partitions: one that is no member any more must not pass for a stranger (KIP-447).
-        GroupMetadata { group: id, generation: core.assigned().1, member: core.assigned_to(), instance }
+        // Use the identity of the last assignment. An expelled member must be fenced, and not look like a consumer
+        // outside the group (KIP-447).
+        GroupMetadata {
+            group: id,
+            generation: membership.assigned().1,
+            member: membership.assigned_member_id(),
+            instance,
+        }
     }
 
-    /// The last answer, or the record in hand if that is later.
-    pub(super) fn latest(&self) -> EventId {
-        self.last.get().max(self.last_record.get())
+    /// The later of the last response and the last polled record.
+    pub(super) fn latest_cause(&self) -> EventId {
+        self.last_response.get().max(self.last_record.get())
     }
 
-    pub(super) fn ask(&self, cause: EventId, request: Request, about: About) {
-        let patience = match about {
-            About::Join(_) => Patience::Within(self.config.max_poll_interval + JOIN_GRACE),
-            _ => Patience::Usual,
+    pub(super) fn enqueue_request(&self, cause: EventId, request: Request, context: RequestContext) {
+        let response_timeout = match context {
+            RequestContext::Join(_) => {
+                ResponseTimeout::AtLeast(self.config.max_poll_interval + JOIN_GROUP_TIMEOUT_LAPSE)
+            }
+            _ => ResponseTimeout::Default,
         };
-        self.outbox.borrow_mut().push_back(Ask { request, patience, cause, about });
+        self.unsent.borrow_mut().push_back(PendingRequest { request, response_timeout, cause, context });
         self.wake.notify_one();
     }
 
-    fn lose_coordinator(&self) {
+    fn mark_coordinator_unknown(&self) {
         self.coordinator.set(None);
     }
 
-    /// Tells the coordinator that this member leaves.
-    pub(super) fn say_goodbye(
+    pub(super) fn send_leave_group(
         &self,
         member: Name,
         cause: EventId,
         reason: &'static str,
-        report: Option<oneshot::Sender<()>>,
+        result_sender: Option<oneshot::Sender<()>>,
     ) {
-        self.ask(cause, leave_request(&self.config, member, reason), About::Leave(report));
+        self.enqueue_request(cause, leave_request(&self.config, member, reason), RequestContext::Leave(result_sender));
     }
 }
 
 impl Shared {
     pub(in crate::consumer) async fn run_group(self: Rc<Self>) {
-        let group = self.group.as_ref().expect("runs only for a group");
+        let group = self.group.as_ref().expect("the group task runs only with a group.id");
         let mut failures = 0;
         loop {
-            self.take_group_notices(group);
-            let wake_at = self.keep_alive(group).min(self.ask_positions(group));
-            self.tidy(group);
-            if group.outbox.borrow().is_empty() {
+            self.handle_group_completions(group);
+            let wake_at = self.poll_heartbeat(group).min(self.fetch_initial_positions(group));
+            self.drop_obsolete_requests(group);
+            if group.unsent.borrow().is_empty() {
                 race(group.wake.notified(), self.host.sleep_until(wake_at)).await;
                 continue;
             }
             let Some(node) = group.coordinator.get() else {
                 failures = if self.find_coordinator(group).await { 0 } else { failures + 1 };
                 if failures > 0 {
-                    self.host.sleep(self.network.config().retry().after(failures, self.network.random())).await;
+                    self.host.sleep(self.network.config().retry().delay(failures, self.network.random())).await;
                 }
                 continue;
             };
-            let wake_at = self.flush(group, node).min(wake_at);
-            let settled = || {
-                let idle = group.outbox.borrow().is_empty();
+            let wake_at = self.send_pending_requests(group, node).min(wake_at);
+            let can_proceed = || {
+                let idle = group.unsent.borrow().is_empty();
                 (!idle
-                    && (self.network.is_ready(node) || self.network.retry_at(node).is_some_and(|_| group.tried.get())))
+                    && (self.network.is_ready(node)
+                        || self.network.retry_at(node).is_some_and(|_| group.connect_attempted.get())))
                 .then_some(())
             };
-            let woken = race(group.wake.notified(), self.network.wait_for(settled));
+            let woken = race(group.wake.notified(), self.network.wait_for(can_proceed));
             race(woken, self.host.sleep_until(wake_at)).await;
         }
     }
 
-    /// Drops requests that nobody waits for any more.
-    fn tidy(&self, group: &Group) {
-        let asks = std::mem::take(&mut *group.outbox.borrow_mut());
-        let core = group.core.borrow();
-        for ask in asks {
-            let is_wanted = match &ask.about {
-                About::Join(attempt) | About::Sync(attempt) => *attempt == core.attempt(),
-                About::Heartbeat(generation) => *generation == core.generation(),
-                About::Committed(report) => !report.is_closed(),
-                About::Commit(Commit { report: Some(report), .. }) => !report.is_closed(),
+    /// Drops queued requests that are stale or whose caller has stopped waiting.
+    fn drop_obsolete_requests(&self, group: &Group) {
+        let requests = std::mem::take(&mut *group.unsent.borrow_mut());
+        let membership = group.membership.borrow();
+        for pending in requests {
+            let is_wanted = match &pending.context {
+                RequestContext::Join(attempt) | RequestContext::Sync(attempt) => *attempt == membership.attempt(),
+                RequestContext::Heartbeat(generation) => *generation == membership.generation(),
+                RequestContext::Committed(result_sender) => !result_sender.is_closed(),
+                RequestContext::Commit(Commit { result_sender: Some(result_sender), .. }) => !result_sender.is_closed(),
                 _ => true,
             };
-            match ask.about {
-                About::Commit(commit) if !is_wanted => self.report_failed(group, &commit, "TIMED_OUT"),
+            match pending.context {
+                RequestContext::Commit(commit) if !is_wanted => self.emit_commit_failed(group, &commit, "TIMED_OUT"),
                 _ if !is_wanted => {}
-                _ => group.outbox.borrow_mut().push_back(ask),
+                _ => group.unsent.borrow_mut().push_back(pending),
             }
         }
     }
 
-    /// Heartbeats and their lack; returns when to look again.
-    fn keep_alive(&self, group: &Group) -> Time {
+    /// Sends a heartbeat if one is due, and handles session and poll timeouts. Returns the next wakeup time.
+    fn poll_heartbeat(&self, group: &Group) -> Time {
         let now = self.host.now();
-        let mut core = group.core.borrow_mut();
-        match core.beat(now) {
-            Beat::Wait(at) => return at,
-            Beat::Send => {
-                core.beats(now);
-                let request = heartbeat_request(&group.config, &core);
-                group.ask(group.last.get(), request, About::Heartbeat(core.generation()));
+        let mut membership = group.membership.borrow_mut();
+        match membership.heartbeat_action(now) {
+            HeartbeatAction::Wait(at) => return at,
+            HeartbeatAction::Send => {
+                membership.on_heartbeat_sent(now);
+                let request = heartbeat_request(&group.config, &membership);
+                group.enqueue_request(
+                    group.last_response.get(),
+                    request,
+                    RequestContext::Heartbeat(membership.generation()),
+                );
             }
-            Beat::Silence => {
-                core.forget_silence(now);
-                // Commits on their way would wait for their own timeouts.
+            HeartbeatAction::SessionTimeout => {
+                membership.on_session_timeout(now);
+                // Disconnect, or commits in flight would wait for their own timeouts.
                 if let Some(node) = group.coordinator.take() {
                     self.network.disconnect(node);
                 }
             }
-            Beat::Leave => {
-                let cause = group.latest();
-                if let Some(member) = core.leave(cause) {
-                    group.say_goodbye(member, cause, "consumer poll timeout has expired.", None);
+            HeartbeatAction::Leave => {
+                let cause = group.latest_cause();
+                if let Some(member) = membership.leave(cause) {
+                    group.send_leave_group(member, cause, "consumer poll timeout has expired.", None);
                 }
             }
         }
         now
     }
 
-    /// Asks for the committed offsets of partitions that begin there; returns when to look again.
-    fn ask_positions(&self, group: &Group) -> Time {
+    /// Requests the committed offsets of partitions that have no position yet. Returns the next wakeup time.
+    fn fetch_initial_positions(&self, group: &Group) -> Time {
         let now = self.host.now();
-        let mut questions = Vec::new();
+        let mut queries = Vec::new();
         let mut wake_at = Time::NEVER;
         for state in self.partitions.borrow_mut().values_mut() {
             if state.not_before() > now {
                 wake_at = wake_at.min(state.not_before());
             }
-            if let Some(question) = state.group_question(now) {
-                state.asked();
-                questions.push(question);
+            if let Some(query) = state.next_coordinator_query(now) {
+                state.on_query_sent();
+                queries.push(query);
             }
         }
-        if !questions.is_empty() {
-            let request = fetch_request(&group.config, questions.iter().map(|question| question.partition));
-            group.ask(group.last.get(), request, About::Positions(questions));
+        if !queries.is_empty() {
+            let request = fetch_request(&group.config, queries.iter().map(|query| query.partition));
+            group.enqueue_request(group.last_response.get(), request, RequestContext::Positions(queries));
         }
         wake_at
     }
 
-    /// Asks any broker for the coordinator; whether it is known now.
+    /// Sends FindCoordinator to any broker. Returns whether the coordinator was found.
     async fn find_coordinator(&self, group: &Group) -> bool {
         let Some(node) = self.network.least_loaded() else { return false };
         let request: Request = FindCoordinatorRequest::default()
             .with_key_type(0)
             .with_coordinator_keys(vec![text(group.config.id)])
             .into();
-        let answer = self.network.call(node, group.last.get(), &request).await;
-        let (Ok(Reply { cause, .. }) | Err(Failure { cause, .. })) = &answer;
-        group.last.set(*cause);
-        let Ok(Reply { response: Some(Response::FindCoordinator(response)), .. }) = answer else { return false };
+        let result = self.network.call(node, group.last_response.get(), &request).await;
+        let (Ok(Reply { cause, .. }) | Err(Failure { cause, .. })) = &result;
+        group.last_response.set(*cause);
+        let Ok(Reply { response: Some(Response::FindCoordinator(response)), .. }) = result else { return false };
         let Some(found) = response.coordinators.first() else { return false };
         let (Ok(port), ErrorCode::None) = (u16::try_from(found.port), ErrorCode::from_code(found.error_code)) else {
             return false;
@@ -292,102 +302,118 @@ impl Shared {
         let address = Address::new(found.host.as_str(), port);
         let node = self.network.with_metadata(|metadata| metadata.set_coordinator(found.node_id.0, address));
         group.coordinator.set(Some(node));
-        group.tried.set(false);
+        group.connect_attempted.set(false);
         true
     }
 
-    /// Sends what waits, if the coordinator can be reached; returns when to look again.
-    fn flush(self: &Rc<Self>, group: &Group, node: i32) -> Time {
-        let cause = group.outbox.borrow().front().map_or(EventId::ROOT, |ask| ask.cause);
+    /// Sends the queued requests, or fails them if connecting to the coordinator failed. Returns the next wakeup time.
+    fn send_pending_requests(self: &Rc<Self>, group: &Group, node: i32) -> Time {
+        let cause = group.unsent.borrow().front().map_or(EventId::ROOT, |pending| pending.cause);
         if self.network.ready(node, cause) {
-            group.tried.set(true);
-            let asks = std::mem::take(&mut *group.outbox.borrow_mut());
-            asks.into_iter().for_each(|ask| self.send_ask(node, ask));
+            group.connect_attempted.set(true);
+            let requests = std::mem::take(&mut *group.unsent.borrow_mut());
+            requests.into_iter().for_each(|pending| self.send_to_coordinator(node, pending));
             return Time::NEVER;
         }
         match self.network.retry_at(node) {
-            None => group.tried.set(true),
-            Some(at) if !group.tried.get() => return at,
+            None => group.connect_attempted.set(true),
+            Some(at) if !group.connect_attempted.get() => return at,
             Some(_) => {
-                group.lose_coordinator();
-                let failed = |ask: Ask| {
-                    let failure = Failure { reason: FailureReason::NotConnected, sent: None, cause: ask.cause };
-                    (ask.about, Err(failure))
+                group.mark_coordinator_unknown();
+                let failed = |pending: PendingRequest| {
+                    let failure = Failure { reason: FailureReason::NotConnected, sent: None, cause: pending.cause };
+                    (pending.context, Err(failure))
                 };
-                let asks = std::mem::take(&mut *group.outbox.borrow_mut());
-                group.notices.borrow_mut().extend(asks.into_iter().map(failed));
+                let requests = std::mem::take(&mut *group.unsent.borrow_mut());
+                group.completions.borrow_mut().extend(requests.into_iter().map(failed));
                 return self.host.now();
             }
         }
         Time::NEVER
     }
 
-    fn send_ask(self: &Rc<Self>, node: i32, ask: Ask) {
-        let Ask { request, patience, cause, about } = ask;
+    fn send_to_coordinator(self: &Rc<Self>, node: i32, pending: PendingRequest) {
+        let PendingRequest { request, response_timeout, cause, context } = pending;
         let shared = self.clone();
-        let done = Box::new(move |result| {
-            let group = shared.group.as_ref().expect("it asked");
-            group.notices.borrow_mut().push_back((about, result));
+        let callback = Box::new(move |result| {
+            let group = shared.group.as_ref().expect("only a consumer with a group.id sends group requests");
+            group.completions.borrow_mut().push_back((context, result));
             group.wake.notify_one();
         });
-        self.network.send_patiently(node, cause, &request, patience, done);
+        self.network.send_with_timeout(node, cause, &request, response_timeout, callback);
     }
 
-    fn take_group_notices(&self, group: &Group) {
+    fn handle_group_completions(&self, group: &Group) {
         loop {
-            let notice = group.notices.borrow_mut().pop_front();
-            let Some((about, result)) = notice else { return };
+            let completion = group.completions.borrow_mut().pop_front();
+            let Some((context, result)) = completion else { return };
             if result.is_err() {
-                group.lose_coordinator();
+                group.mark_coordinator_unknown();
             }
             let (Ok(Reply { cause, .. }) | Err(Failure { cause, .. })) = &result;
             let cause = *cause;
-            group.last.set(cause);
-            match about {
-                About::Join(_) | About::Sync(_) => {
-                    self.look_for_moved_coordinator(group, &result);
-                    group.answers.borrow_mut().push_back((about, result));
+            group.last_response.set(cause);
+            match context {
+                RequestContext::Join(_) | RequestContext::Sync(_) => {
+                    self.check_coordinator_error(group, &result);
+                    group.rebalance_responses.borrow_mut().push_back((context, result));
                 }
-                About::Heartbeat(generation) => self.heard(group, generation, &result, cause),
-                About::Leave(report) => drop(report.map(|report| report.send(()))),
-                About::Commit(commit) => self.committed(group, commit, result, cause),
-                About::Positions(questions) => self.positions_found(group, questions, result, cause),
-                About::Committed(report) => drop(report.send(self.read_fetched(group, result))),
+                RequestContext::Heartbeat(generation) => {
+                    self.handle_heartbeat_response(group, generation, &result, cause)
+                }
+                RequestContext::Leave(result_sender) => drop(result_sender.map(|result_sender| result_sender.send(()))),
+                RequestContext::Commit(commit) => self.handle_commit_response(group, commit, result, cause),
+                RequestContext::Positions(queries) => self.handle_initial_positions(group, queries, result, cause),
+                RequestContext::Committed(result_sender) => {
+                    drop(result_sender.send(self.handle_offset_fetch_response(group, result)))
+                }
             }
-            self.arrival.notify_waiters();
+            self.poll_wakeup.notify_waiters();
         }
     }
 
-    fn look_for_moved_coordinator(&self, group: &Group, result: &Result<Reply, Failure>) {
+    fn check_coordinator_error(&self, group: &Group, result: &Result<Reply, Failure>) {
         let code = match result {
             Ok(Reply { response: Some(Response::JoinGroup(response)), .. }) => response.error_code,
             Ok(Reply { response: Some(Response::SyncGroup(response)), .. }) => response.error_code,
             _ => return,
         };
-        self.mind(group, ErrorCode::from_code(code));
+        self.maybe_mark_coordinator_unknown(group, ErrorCode::from_code(code));
     }
 
-    /// Forgets the coordinator if the error says that it is another.
-    fn mind(&self, group: &Group, error: ErrorCode) {
+    /// Forgets the coordinator if the error suggests that it has moved.
+    fn maybe_mark_coordinator_unknown(&self, group: &Group, error: ErrorCode) {
         use ErrorCode as E;
         if matches!(error, E::NotCoordinator | E::CoordinatorNotAvailable | E::RequestTimedOut | E::NetworkException) {
-            group.lose_coordinator();
+            group.mark_coordinator_unknown();
         }
     }
 
-    fn heard(&self, group: &Group, generation: i32, result: &Result<Reply, Failure>, cause: EventId) {
+    fn handle_heartbeat_response(
+        &self,
+        group: &Group,
+        generation: i32,
+        result: &Result<Reply, Failure>,
+        cause: EventId,
+    ) {
         let error = match result {
             Ok(Reply { response: Some(Response::Heartbeat(response)), .. }) => {
                 ErrorCode::from_code(response.error_code)
             }
             _ => ErrorCode::NetworkException,
         };
-        self.mind(group, error);
-        group.core.borrow_mut().heard(self.host.now(), self.network.random(), generation, error, cause);
+        self.maybe_mark_coordinator_unknown(group, error);
+        group.membership.borrow_mut().handle_heartbeat_response(
+            self.host.now(),
+            self.network.random(),
+            generation,
+            error,
+            cause,
+        );
     }
 
-    fn committed(&self, group: &Group, commit: Commit, result: Result<Reply, Failure>, cause: EventId) {
-        let Commit { offsets, generation, report } = commit;
+    fn handle_commit_response(&self, group: &Group, commit: Commit, result: Result<Reply, Failure>, cause: EventId) {
+        let Commit { offsets, generation, result_sender } = commit;
         let errors = match result {
             Ok(Reply { response: Some(Response::OffsetCommit(response)), .. }) => commit_errors(&response),
             _ => offsets.keys().map(|partition| (*partition, ErrorCode::NetworkException)).collect(),
@@ -404,56 +430,70 @@ impl Shared {
             let name = Name::new(error.name());
             let event = EventKind::CommitFailed { group: group_name, partition, offset, generation, error: name };
             self.host.emit(cause, event);
-            self.mind(group, error);
-            // A deleted topic counts as one that may come back: Kafka's classic consumer waits for it (KAFKA-16224 mends another one).
-            let refused = if error.retriable() {
-                Refused::Passing
+            self.maybe_mark_coordinator_unknown(group, error);
+            // The error for a deleted topic is retriable, since Java's classic consumer waits for the topic to return.
+            // KAFKA-16224 fixes a different consumer.
+            let failure = if error.retriable() {
+                CommitFailure::Retriable
             } else {
-                Refused::Final(group.core.borrow_mut().refused_commit(generation, error, cause))
+                CommitFailure::Fatal(group.membership.borrow_mut().handle_commit_error(generation, error, cause))
             };
-            // What is final says more.
-            if !matches!(outcome, Err(Refused::Final(_))) {
-                outcome = Err(refused);
+            // A fatal error takes precedence over a retriable one.
+            if !matches!(outcome, Err(CommitFailure::Fatal(_))) {
+                outcome = Err(failure);
             }
         }
-        if matches!(outcome, Err(Refused::Passing)) && report.is_none() && group.config.auto_commit.is_some() {
-            group.commit_at.set(self.host.now() + self.network.config().retry_backoff);
+        if matches!(outcome, Err(CommitFailure::Retriable))
+            && result_sender.is_none()
+            && group.config.auto_commit.is_some()
+        {
+            group.next_auto_commit.set(self.host.now() + self.network.config().retry_backoff);
         }
         // The application may have stopped waiting.
-        let _ = report.map(|report| report.send(outcome));
+        let _ = result_sender.map(|result_sender| result_sender.send(outcome));
     }
 
-    fn read_fetched(&self, group: &Group, result: Result<Reply, Failure>) -> Result<Fetched, ErrorCode> {
-        let answer = match result {
-            Ok(Reply { response: Some(Response::OffsetFetch(response)), .. }) => fetched(&response),
+    fn handle_offset_fetch_response(
+        &self,
+        group: &Group,
+        result: Result<Reply, Failure>,
+    ) -> Result<CommittedOffsets, ErrorCode> {
+        let parsed = match result {
+            Ok(Reply { response: Some(Response::OffsetFetch(response)), .. }) => parse_fetch_response(&response),
             _ => Err(ErrorCode::NetworkException),
         };
-        if let Err(error) = answer {
-            self.mind(group, error);
+        if let Err(error) = parsed {
+            self.maybe_mark_coordinator_unknown(group, error);
         }
-        answer
+        parsed
     }
 
-    fn positions_found(&self, group: &Group, questions: Vec<Question>, result: Result<Reply, Failure>, cause: EventId) {
-        let answer = self.read_fetched(group, result);
-        for question in questions {
-            let found = match &answer {
-                Ok(fetched) => fetched.get(&question.partition).copied().unwrap_or(Err(ErrorCode::UnknownServerError)),
+    fn handle_initial_positions(
+        &self,
+        group: &Group,
+        queries: Vec<PartitionQuery>,
+        result: Result<Reply, Failure>,
+        cause: EventId,
+    ) {
+        let parsed = self.handle_offset_fetch_response(group, result);
+        for query in queries {
+            let found = match &parsed {
+                Ok(fetched) => fetched.get(&query.partition).copied().unwrap_or(Err(ErrorCode::UnknownServerError)),
                 Err(error) => Err(*error),
             };
             let committed = match found {
                 Ok(committed) => committed,
                 Err(error) => {
-                    self.failed(question, error, cause);
+                    self.handle_query_error(query, error, cause);
                     continue;
                 }
             };
             let mut partitions = self.partitions.borrow_mut();
-            let Some(state) = partitions.get_mut(&question.partition) else { continue };
-            if state.answered(question)
-                && let Some(moved) = state.committed(committed.map(|it| (it.offset, it.leader_epoch)))
+            let Some(state) = partitions.get_mut(&query.partition) else { continue };
+            if state.finish_query(query)
+                && let Some(change) = state.on_committed_offset(committed.map(|it| (it.offset, it.leader_epoch)))
             {
-                self.report_move(cause, question.partition, moved);
+                self.emit_position_reset(cause, query.partition, change);
             }
         }
         self.wake.notify_one();

@@ -1,5 +1,5 @@
-//! One member of a group, as a plain state machine: what the application's thread must do next, when to be heard of, and what each answer
-//! of the coordinator means. After Kafka's `AbstractCoordinator` and `ConsumerCoordinator`.
+//! The state machine of one group member, without I/O: decides the next rebalance step, schedules heartbeats and
+//! interprets the coordinator's responses. Follows Java's `AbstractCoordinator` and `ConsumerCoordinator`.
 
 use host::Time;
 use sorted::{Map, Set};
@@ -11,107 +11,106 @@ use crate::config::GroupConfig;
 use crate::error::{CommitError, GroupError};
 use assignor::{Member, Strategy};
 
-/// What the application's thread must do, inside a poll.
+/// The next action of a poll.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Step {
-    /// Nothing before this time.
+pub(crate) enum RebalanceStep {
+    /// Nothing is due before this time.
     Idle(Time),
-    /// Give these partitions up, and say so with [`Membership::gave_up`].
-    GiveUp {
-        /// Which.
+    /// Revoke these partitions, then call [`Membership::on_partitions_revoked`].
+    Revoke {
         partitions: Set<Partition>,
-        /// They are lost already: others may own them.
+        /// Whether the partitions are already lost, so that other members may own them.
         lost: bool,
     },
-    /// Send JoinGroup, after [`Membership::joins`].
+    /// Call [`Membership::on_join_sent`] and send JoinGroup.
     Join,
-    /// Send SyncGroup, after [`Membership::syncs`]; the leader assigns first.
+    /// Call [`Membership::on_sync_sent`] and send SyncGroup. The leader first computes the assignment.
     Sync,
-    /// Take these over beyond what is owned, and say so with [`Membership::took_over`].
-    TakeOver(Set<Partition>),
-    /// This member cannot go on.
+    /// Add these partitions to the assignment, then call [`Membership::on_partitions_assigned`].
+    Assign(Set<Partition>),
+    /// Return this fatal error.
     Fail(GroupError),
 }
 
-/// What the member's own task must do, whether or not the application polls.
+/// The next action of the background task, whether or not the application polls.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Beat {
-    /// Nothing before this time.
+pub(crate) enum HeartbeatAction {
+    /// Nothing is due before this time.
     Wait(Time),
     /// Send a heartbeat.
     Send,
-    /// Nothing was heard of the coordinator for `session.timeout.ms`: look for it anew.
-    Silence,
+    /// No heartbeat succeeded for `session.timeout.ms`: rediscover the coordinator.
+    SessionTimeout,
     /// `max.poll.interval.ms` has passed since the last poll: leave the group.
     Leave,
 }
 
-/// A good answer to JoinGroup.
+/// A successful JoinGroup response.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Joined {
+pub(crate) struct JoinResult {
     pub(crate) member: Name,
     pub(crate) generation: i32,
     pub(crate) strategy: Strategy,
-    /// Whether this member assigns.
-    pub(crate) leads: bool,
-    /// All members, for the leader.
+    /// Whether this member computes the assignment.
+    pub(crate) is_leader: bool,
+    /// All members; empty unless this member is the leader.
     pub(crate) members: Vec<Member>,
 }
 
-/// An error that answers JoinGroup; with `MEMBER_ID_REQUIRED` comes the member id.
+/// A failed JoinGroup. With `MEMBER_ID_REQUIRED`, `member` is the id to rejoin with.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Refusal {
+pub(crate) struct JoinError {
     pub(crate) error: ErrorCode,
     pub(crate) member: Option<Name>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum Phase {
+enum MemberState {
     Unjoined,
     Joining,
-    /// JoinGroup was answered; to the leader with all members.
+    /// JoinGroup succeeded. The leader has the list of members.
     Joined(Vec<Member>),
     Syncing,
-    /// SyncGroup was answered: what is not in here is given up first, then the rest taken over.
+    /// SyncGroup returned this assignment. Partitions missing from it are revoked first, then the new ones are added.
     Received(Set<Partition>),
     Stable,
 }
 
-/// See the module.
+/// One consumer's membership in its group.
 pub(crate) struct Membership {
     config: GroupConfig,
     backoff: Backoff,
-    phase: Phase,
-    /// The member id, once there is one.
+    state: MemberState,
+    /// The member id, once the coordinator has assigned one.
     member: Option<Name>,
     /// The generation, or -1.
     generation: i32,
     strategy: Strategy,
-    leads: bool,
+    is_leader: bool,
     topics: Set<Name>,
     /// The topics of the last JoinGroup.
     joined_topics: Set<Name>,
     owned: Set<Partition>,
-    /// The last assignment, and its generation: what the sticky assignor goes by, though all was given up since.
+    /// The last assignment. The sticky assignor needs it even after all partitions were revoked.
     assigned: Set<Partition>,
-    assigned_in: i32,
-    /// The member id it was given to.
-    assigned_to: Option<Name>,
-    /// As the leader: what was assigned over.
+    assigned_generation: i32,
+    /// The member id at the last assignment.
+    assigned_member_id: Option<Name>,
+    /// On the leader, the partition counts that the assignment was computed from.
     snapshot: Option<Map<Name, Option<i32>>>,
-    rejoin: bool,
-    /// Whether everything was given up that must be before JoinGroup.
-    prepared: bool,
+    rejoin_needed: bool,
+    /// Whether the revocations required before JoinGroup are done.
+    join_prepared: bool,
     failure: Option<GroupError>,
     failures: u32,
     not_before: Time,
-    /// Grows when answers under way turn void.
+    /// Incremented to invalidate JoinGroup and SyncGroup requests in flight.
     attempt: u64,
     polling: bool,
     last_poll: Time,
-    beating: bool,
-    beat_at: Time,
-    session_ends: Time,
+    heartbeat_in_flight: bool,
+    next_heartbeat: Time,
+    session_deadline: Time,
     cause: EventId,
 }
 
@@ -121,28 +120,28 @@ impl Membership {
             strategy: config.strategies[0],
             config,
             backoff,
-            phase: Phase::Unjoined,
+            state: MemberState::Unjoined,
             member: None,
             generation: -1,
-            leads: false,
+            is_leader: false,
             topics: Set::new(),
             joined_topics: Set::new(),
             owned: Set::new(),
             assigned: Set::new(),
-            assigned_in: -1,
-            assigned_to: None,
+            assigned_generation: -1,
+            assigned_member_id: None,
             snapshot: None,
-            rejoin: true,
-            prepared: false,
+            rejoin_needed: true,
+            join_prepared: false,
             failure: None,
             failures: 0,
             not_before: Time::ZERO,
             attempt: 0,
             polling: false,
             last_poll: Time::ZERO,
-            beating: false,
-            beat_at: Time::NEVER,
-            session_ends: Time::NEVER,
+            heartbeat_in_flight: false,
+            next_heartbeat: Time::NEVER,
+            session_deadline: Time::NEVER,
             cause: EventId::ROOT,
         }
     }
@@ -155,7 +154,7 @@ impl Membership {
         self.generation
     }
 
-    /// What the coordinator agreed on.
+    /// The strategy that the coordinator selected.
     pub(crate) fn strategy(&self) -> Strategy {
         self.strategy
     }
@@ -170,12 +169,12 @@ impl Membership {
 
     /// The last assignment and its generation.
     pub(crate) fn assigned(&self) -> (&Set<Partition>, i32) {
-        (&self.assigned, self.assigned_in)
+        (&self.assigned, self.assigned_generation)
     }
 
-    /// Who it was then.
-    pub(crate) fn assigned_to(&self) -> Option<Name> {
-        self.assigned_to
+    /// The member id at the last assignment.
+    pub(crate) fn assigned_member_id(&self) -> Option<Name> {
+        self.assigned_member_id
     }
 
     /// The event that made the next step necessary.
@@ -191,132 +190,136 @@ impl Membership {
         self.failure
     }
 
-    /// Whether it is in the group, or about to be, whatever it wants now.
-    pub(crate) fn belongs(&self) -> bool {
-        self.phase != Phase::Unjoined || self.generation >= 0 || !self.owned.is_empty()
+    /// Whether the consumer is in the group or joining it, regardless of its current subscription.
+    pub(crate) fn is_member(&self) -> bool {
+        self.state != MemberState::Unjoined || self.generation >= 0 || !self.owned.is_empty()
     }
 
-    /// The members, for the leader while it has to assign.
-    pub(crate) fn to_assign(&self) -> Option<&[Member]> {
-        match &self.phase {
-            Phase::Joined(members) if self.leads => Some(members),
+    /// The group's members, if this member is the leader and has yet to compute the assignment.
+    pub(crate) fn members_to_assign(&self) -> Option<&[Member]> {
+        match &self.state {
+            MemberState::Joined(members) if self.is_leader => Some(members),
             _ => None,
         }
     }
 
-    /// Whether all members must have given up everything before they join: unless every strategy is cooperative, since the group may
-    /// agree on any of them.
+    /// Whether this member must revoke all partitions before it joins. True unless all its strategies are cooperative,
+    /// since the coordinator may select any of them.
     pub(crate) fn is_eager(&self) -> bool {
         !self.config.strategies.iter().all(|strategy| strategy.is_cooperative())
     }
 
-    // ---- the application's side
+    // ---- rebalancing, called by the application
 
-    /// Wants these topics from now on.
+    /// Replaces the subscribed topics.
     pub(crate) fn subscribe(&mut self, topics: Set<Name>) {
         self.topics = topics;
     }
 
-    /// A poll begins, or ends: between polls `max.poll.interval.ms` counts.
-    pub(crate) fn polls(&mut self, now: Time, polling: bool) {
+    /// Records the start or end of a poll. Only the time between polls counts toward `max.poll.interval.ms`.
+    pub(crate) fn set_polling(&mut self, now: Time, polling: bool) {
         (self.polling, self.last_poll) = (polling, now);
     }
 
-    /// The leader compares what it assigned over with what the topics are now.
-    pub(crate) fn compare(&mut self, count: impl Fn(Name) -> Option<i32>, cause: EventId) {
-        let changed = |snapshot: &Map<Name, Option<i32>>| snapshot.iter().any(|(topic, was)| count(*topic) != *was);
-        if self.phase == Phase::Stable && self.snapshot.as_ref().is_some_and(changed) {
+    /// Makes the leader rejoin if a partition count has changed since it computed the assignment.
+    pub(crate) fn check_partition_counts(&mut self, count: impl Fn(Name) -> Option<i32>, cause: EventId) {
+        let changed =
+            |snapshot: &Map<Name, Option<i32>>| snapshot.iter().any(|(topic, previous)| count(*topic) != *previous);
+        if self.state == MemberState::Stable && self.snapshot.as_ref().is_some_and(changed) {
             self.snapshot = None;
             self.request_rejoin(cause);
         }
     }
 
-    pub(crate) fn step(&mut self, now: Time) -> Step {
+    pub(crate) fn next_step(&mut self, now: Time) -> RebalanceStep {
         if let Some(error) = self.failure {
             let partitions = self.owned.clone();
-            return if partitions.is_empty() { Step::Fail(error) } else { Step::GiveUp { partitions, lost: true } };
+            return if partitions.is_empty() {
+                RebalanceStep::Fail(error)
+            } else {
+                RebalanceStep::Revoke { partitions, lost: true }
+            };
         }
-        match &self.phase {
-            Phase::Received(assigned) => {
+        match &self.state {
+            MemberState::Received(assigned) => {
                 let partitions: Set<_> = self.owned.difference(assigned).copied().collect();
                 if partitions.is_empty() {
-                    Step::TakeOver(assigned.difference(&self.owned).copied().collect())
+                    RebalanceStep::Assign(assigned.difference(&self.owned).copied().collect())
                 } else {
-                    Step::GiveUp { partitions, lost: false }
+                    RebalanceStep::Revoke { partitions, lost: false }
                 }
             }
-            Phase::Joined(_) => Step::Sync,
-            Phase::Joining | Phase::Syncing => Step::Idle(Time::NEVER),
-            Phase::Unjoined | Phase::Stable => self.step_to_join(now),
+            MemberState::Joined(_) => RebalanceStep::Sync,
+            MemberState::Joining | MemberState::Syncing => RebalanceStep::Idle(Time::NEVER),
+            MemberState::Unjoined | MemberState::Stable => self.next_join_step(now),
         }
     }
 
-    fn step_to_join(&mut self, now: Time) -> Step {
-        // Once wanted, a rejoin stays so, even if the subscription is changed back: partitions may be on their way out.
-        self.rejoin |= self.joined_topics != self.topics;
-        // A member whose pattern matches nothing any more joins all the same: the others wait for it, and for what it owns.
-        if (self.topics.is_empty() && !self.belongs()) || !self.rejoin {
-            return Step::Idle(Time::NEVER);
+    fn next_join_step(&mut self, now: Time) -> RebalanceStep {
+        // The rejoin stays needed even if the subscription is changed back, since a revocation may have begun.
+        self.rejoin_needed |= self.joined_topics != self.topics;
+        // A member whose pattern no longer matches any topic still rejoins: the group waits for it and its partitions.
+        if (self.topics.is_empty() && !self.is_member()) || !self.rejoin_needed {
+            return RebalanceStep::Idle(Time::NEVER);
         }
-        if !self.prepared {
+        if !self.join_prepared {
             let lost = self.generation < 0;
             let keeps = |partition: &Partition| !lost && !self.is_eager() && self.topics.contains(&partition.topic);
             let partitions: Set<_> = self.owned.iter().filter(|partition| !keeps(partition)).copied().collect();
             if !partitions.is_empty() {
-                return Step::GiveUp { partitions, lost };
+                return RebalanceStep::Revoke { partitions, lost };
             }
-            self.prepared = true;
+            self.join_prepared = true;
         }
-        if self.not_before > now { Step::Idle(self.not_before) } else { Step::Join }
+        if self.not_before > now { RebalanceStep::Idle(self.not_before) } else { RebalanceStep::Join }
     }
 
-    /// These partitions are given up.
-    pub(crate) fn gave_up(&mut self, partitions: &Set<Partition>) {
+    pub(crate) fn on_partitions_revoked(&mut self, partitions: &Set<Partition>) {
         self.owned.retain(|partition| !partitions.contains(partition));
-        // KIP-429: what was withheld from its new owner can be given to it in the next generation.
-        self.rejoin |= matches!(self.phase, Phase::Received(_));
+        // KIP-429: another rebalance gives the revoked partitions to their new owners.
+        self.rejoin_needed |= matches!(self.state, MemberState::Received(_));
     }
 
-    /// JoinGroup goes out.
-    pub(crate) fn joins(&mut self) {
-        self.phase = Phase::Joining;
+    pub(crate) fn on_join_sent(&mut self) {
+        self.state = MemberState::Joining;
         self.joined_topics = self.topics.clone();
         self.attempt += 1;
         self.snapshot = None;
     }
 
-    /// JoinGroup was answered.
-    pub(crate) fn joined(
+    /// Applies the result of JoinGroup, unless `attempt` is stale.
+    pub(crate) fn handle_join_response(
         &mut self,
         now: Time,
         random: u64,
         attempt: u64,
-        answer: Result<Joined, Refusal>,
+        result: Result<JoinResult, JoinError>,
         cause: EventId,
     ) {
-        if attempt != self.attempt || self.phase != Phase::Joining {
+        if attempt != self.attempt || self.state != MemberState::Joining {
             return;
         }
         self.cause = cause;
-        match answer {
-            Ok(Joined { member, generation, strategy, leads, members }) => {
-                (self.member, self.generation, self.strategy, self.leads) = (Some(member), generation, strategy, leads);
-                self.phase = Phase::Joined(members);
-                (self.beat_at, self.beating) = (now + self.config.heartbeat_interval, false);
-                self.session_ends = now + self.config.session_timeout;
+        match result {
+            Ok(JoinResult { member, generation, strategy, is_leader, members }) => {
+                (self.member, self.generation, self.strategy, self.is_leader) =
+                    (Some(member), generation, strategy, is_leader);
+                self.state = MemberState::Joined(members);
+                (self.next_heartbeat, self.heartbeat_in_flight) = (now + self.config.heartbeat_interval, false);
+                self.session_deadline = now + self.config.session_timeout;
             }
-            Err(Refusal { error, member }) => {
-                self.phase = Phase::Unjoined;
-                self.refused_join(now, random, error, member);
+            Err(JoinError { error, member }) => {
+                self.state = MemberState::Unjoined;
+                self.handle_join_error(now, random, error, member);
             }
         }
     }
 
-    fn refused_join(&mut self, now: Time, random: u64, error: ErrorCode, member: Option<Name>) {
+    fn handle_join_error(&mut self, now: Time, random: u64, error: ErrorCode, member: Option<Name>) {
         match error {
             ErrorCode::MemberIdRequired => (self.member, self.generation) = (member, -1),
-            ErrorCode::UnknownMemberId => self.reset(false),
-            ErrorCode::IllegalGeneration => self.reset(true),
+            ErrorCode::UnknownMemberId => self.reset_generation(false),
+            ErrorCode::IllegalGeneration => self.reset_generation(true),
             ErrorCode::FencedInstanceId => self.failure = Some(GroupError::Fenced),
             error if error.retriable() || error == ErrorCode::RebalanceInProgress => self.back_off(now, random),
             error => self.failure = Some(GroupError::Refused(error)),
@@ -325,45 +328,45 @@ impl Membership {
 
     fn back_off(&mut self, now: Time, random: u64) {
         self.failures += 1;
-        self.not_before = now + self.backoff.after(self.failures, random);
+        self.not_before = now + self.backoff.delay(self.failures, random);
     }
 
-    /// SyncGroup goes out; the leader says over what it assigned.
-    pub(crate) fn syncs(&mut self, snapshot: Option<Map<Name, Option<i32>>>) {
-        self.phase = Phase::Syncing;
+    /// On the leader, `snapshot` has the partition counts that the assignment was computed from.
+    pub(crate) fn on_sync_sent(&mut self, snapshot: Option<Map<Name, Option<i32>>>) {
+        self.state = MemberState::Syncing;
         self.snapshot = snapshot;
         self.attempt += 1;
     }
 
-    /// SyncGroup was answered.
-    pub(crate) fn synced(
+    /// Applies the result of SyncGroup, unless `attempt` is stale.
+    pub(crate) fn handle_sync_response(
         &mut self,
         now: Time,
         random: u64,
         attempt: u64,
-        answer: Result<Set<Partition>, ErrorCode>,
+        result: Result<Set<Partition>, ErrorCode>,
         cause: EventId,
     ) {
-        if attempt != self.attempt || self.phase != Phase::Syncing {
+        if attempt != self.attempt || self.state != MemberState::Syncing {
             return;
         }
         self.cause = cause;
-        match answer {
+        match result {
             Ok(assigned) => {
-                (self.rejoin, self.failures) = (false, 0);
-                self.prepared = false;
-                // What was assigned by an older subscription is not taken.
-                let is_wanted = assigned.iter().all(|partition| self.topics.contains(&partition.topic));
-                self.rejoin = !is_wanted;
-                self.phase = if is_wanted { Phase::Received(assigned) } else { Phase::Stable };
+                (self.rejoin_needed, self.failures) = (false, 0);
+                self.join_prepared = false;
+                // Reject an assignment that was made for an older subscription.
+                let is_subscribed = assigned.iter().all(|partition| self.topics.contains(&partition.topic));
+                self.rejoin_needed = !is_subscribed;
+                self.state = if is_subscribed { MemberState::Received(assigned) } else { MemberState::Stable };
             }
             Err(error) => {
-                // The generation stays (KAFKA-13891): what is owned is not lost.
-                (self.phase, self.rejoin) = (Phase::Unjoined, true);
+                // Keep the generation (KAFKA-13891), so that the owned partitions are not lost.
+                (self.state, self.rejoin_needed) = (MemberState::Unjoined, true);
                 match error {
                     ErrorCode::RebalanceInProgress => {}
-                    ErrorCode::UnknownMemberId => self.reset(false),
-                    ErrorCode::IllegalGeneration => self.reset(true),
+                    ErrorCode::UnknownMemberId => self.reset_generation(false),
+                    ErrorCode::IllegalGeneration => self.reset_generation(true),
                     ErrorCode::FencedInstanceId => self.failure = Some(GroupError::Fenced),
                     error if error.retriable() => self.back_off(now, random),
                     error => self.failure = Some(GroupError::Refused(error)),
@@ -372,107 +375,115 @@ impl Membership {
         }
     }
 
-    /// The assignment is taken over.
-    pub(crate) fn took_over(&mut self) {
-        if let Phase::Received(assigned) = std::mem::replace(&mut self.phase, Phase::Stable) {
+    /// Makes the received assignment the owned one.
+    pub(crate) fn on_partitions_assigned(&mut self) {
+        if let MemberState::Received(assigned) = std::mem::replace(&mut self.state, MemberState::Stable) {
             self.owned = assigned.clone();
-            (self.assigned, self.assigned_in, self.assigned_to) = (assigned, self.generation, self.member);
+            (self.assigned, self.assigned_generation, self.assigned_member_id) =
+                (assigned, self.generation, self.member);
         }
     }
 
-    /// Leaves the group; the member id to say so with, if the coordinator is to be told. A static member only forgets: its place is kept
-    /// until its session ends (KIP-345).
+    /// Leaves the group. Returns the member id if LeaveGroup must be sent. A static member sends none, and stays in the
+    /// group until its session expires (KIP-345).
     pub(crate) fn leave(&mut self, cause: EventId) -> Option<Name> {
-        let told = self.member.filter(|_| self.config.instance.is_none());
+        let member_id = self.member.filter(|_| self.config.instance.is_none());
         self.cause = cause;
-        self.reset(false);
-        told
+        self.reset_generation(false);
+        member_id
     }
 
-    // ---- the task's side
+    // ---- heartbeats, called by the background task
 
-    pub(crate) fn beat(&self, now: Time) -> Beat {
-        if self.generation < 0 || self.phase == Phase::Joining || self.failure.is_some() {
-            return Beat::Wait(Time::NEVER);
+    pub(crate) fn heartbeat_action(&self, now: Time) -> HeartbeatAction {
+        if self.generation < 0 || self.state == MemberState::Joining || self.failure.is_some() {
+            return HeartbeatAction::Wait(Time::NEVER);
         }
-        let poll_ends = if self.polling { Time::NEVER } else { self.last_poll + self.config.max_poll_interval };
-        if now >= poll_ends {
-            Beat::Leave
-        } else if now >= self.session_ends {
-            Beat::Silence
-        } else if !self.beating && now >= self.beat_at {
-            Beat::Send
+        let poll_deadline = if self.polling { Time::NEVER } else { self.last_poll + self.config.max_poll_interval };
+        if now >= poll_deadline {
+            HeartbeatAction::Leave
+        } else if now >= self.session_deadline {
+            HeartbeatAction::SessionTimeout
+        } else if !self.heartbeat_in_flight && now >= self.next_heartbeat {
+            HeartbeatAction::Send
         } else {
-            let beat_at = if self.beating { Time::NEVER } else { self.beat_at };
-            Beat::Wait(poll_ends.min(self.session_ends).min(beat_at))
+            let next_heartbeat = if self.heartbeat_in_flight { Time::NEVER } else { self.next_heartbeat };
+            HeartbeatAction::Wait(poll_deadline.min(self.session_deadline).min(next_heartbeat))
         }
     }
 
-    /// A heartbeat goes out.
-    pub(crate) fn beats(&mut self, now: Time) {
-        (self.beating, self.beat_at) = (true, now + self.config.heartbeat_interval);
+    pub(crate) fn on_heartbeat_sent(&mut self, now: Time) {
+        (self.heartbeat_in_flight, self.next_heartbeat) = (true, now + self.config.heartbeat_interval);
     }
 
-    /// The coordinator was silent for too long and is looked for anew. The new one shall hear of this member at once: its session may have
-    /// begun long ago.
-    pub(crate) fn forget_silence(&mut self, now: Time) {
-        self.session_ends = now + self.config.session_timeout;
-        (self.beating, self.beat_at) = (false, now);
+    /// Restarts the session timer while the coordinator is rediscovered. The next heartbeat is due immediately, since
+    /// the session at a new coordinator may have begun long ago.
+    pub(crate) fn on_session_timeout(&mut self, now: Time) {
+        self.session_deadline = now + self.config.session_timeout;
+        (self.heartbeat_in_flight, self.next_heartbeat) = (false, now);
     }
 
-    /// A heartbeat sent in `generation` was answered.
-    pub(crate) fn heard(&mut self, now: Time, random: u64, generation: i32, error: ErrorCode, cause: EventId) {
+    /// Applies the result of a heartbeat sent in `generation`.
+    pub(crate) fn handle_heartbeat_response(
+        &mut self,
+        now: Time,
+        random: u64,
+        generation: i32,
+        error: ErrorCode,
+        cause: EventId,
+    ) {
         if generation != self.generation || generation < 0 {
             return;
         }
-        self.beating = false;
+        self.heartbeat_in_flight = false;
         match error {
-            ErrorCode::None => self.session_ends = now + self.config.session_timeout,
+            ErrorCode::None => self.session_deadline = now + self.config.session_timeout,
             ErrorCode::RebalanceInProgress => {
-                self.session_ends = now + self.config.session_timeout;
-                if matches!(self.phase, Phase::Stable | Phase::Received(_)) {
+                self.session_deadline = now + self.config.session_timeout;
+                if matches!(self.state, MemberState::Stable | MemberState::Received(_)) {
                     self.request_rejoin(cause);
                 }
             }
-            // The answer to a JoinGroup was lost, and the group went on with this member: the next JoinGroup tells where it is.
-            ErrorCode::IllegalGeneration if self.phase == Phase::Unjoined => {}
+            // A JoinGroup response was lost, and the new generation includes this member. The next JoinGroup returns
+            // it.
+            ErrorCode::IllegalGeneration if self.state == MemberState::Unjoined => {}
             ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration | ErrorCode::FencedInstanceId => {
-                self.expelled(error, cause);
+                self.handle_membership_error(error, cause);
             }
-            error if error.retriable() => self.beat_at = now + self.backoff.after(1, random),
+            error if error.retriable() => self.next_heartbeat = now + self.backoff.delay(1, random),
             error => (self.failure, self.cause) = (Some(GroupError::Refused(error)), cause),
         }
     }
 
     // ---- commits
 
-    /// Member id and generation that a commit carries now.
-    pub(crate) fn identity(&self) -> Result<(Option<Name>, i32), CommitError> {
+    /// The member id and generation to put into a commit.
+    pub(crate) fn commit_identity(&self) -> Result<(Option<Name>, i32), CommitError> {
         if let Some(error) = self.failure {
             return Err(error.into());
         }
-        match self.phase {
-            // Partitions assigned by hand: the group only keeps offsets.
+        match self.state {
+            // With manual assignment, the group only stores offsets.
             _ if self.topics.is_empty() && self.generation < 0 => Ok((None, -1)),
-            Phase::Stable | Phase::Received(_) => Ok((self.member, self.generation)),
+            MemberState::Stable | MemberState::Received(_) => Ok((self.member, self.generation)),
             _ if self.generation < 0 => Err(CommitError::NotAMember),
             _ => Err(CommitError::Rebalancing),
         }
     }
 
-    /// A commit sent in `generation` was refused for good; what that means for the caller.
-    pub(crate) fn refused_commit(&mut self, generation: i32, error: ErrorCode, cause: EventId) -> CommitError {
+    /// Applies a non-retriable error of a commit sent in `generation`, and returns the error for the caller.
+    pub(crate) fn handle_commit_error(&mut self, generation: i32, error: ErrorCode, cause: EventId) -> CommitError {
         let is_current = generation == self.generation && generation >= 0;
         match error {
             ErrorCode::RebalanceInProgress => {
-                if is_current && self.phase == Phase::Stable {
+                if is_current && self.state == MemberState::Stable {
                     self.request_rejoin(cause);
                 }
                 CommitError::Rebalancing
             }
             ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration | ErrorCode::FencedInstanceId => {
                 if is_current {
-                    self.expelled(error, cause);
+                    self.handle_membership_error(error, cause);
                 }
                 match self.failure {
                     Some(failure) => failure.into(),
@@ -483,29 +494,29 @@ impl Membership {
         }
     }
 
-    /// The coordinator does not know this member, or not in this generation.
-    fn expelled(&mut self, error: ErrorCode, cause: EventId) {
+    /// Handles `UNKNOWN_MEMBER_ID`, `ILLEGAL_GENERATION` and `FENCED_INSTANCE_ID`.
+    fn handle_membership_error(&mut self, error: ErrorCode, cause: EventId) {
         self.cause = cause;
         match error {
             ErrorCode::FencedInstanceId => self.failure = Some(GroupError::Fenced),
-            error => self.reset(error == ErrorCode::IllegalGeneration),
+            error => self.reset_generation(error == ErrorCode::IllegalGeneration),
         }
     }
 
     fn request_rejoin(&mut self, cause: EventId) {
-        if !self.rejoin {
-            (self.rejoin, self.cause) = (true, cause);
+        if !self.rejoin_needed {
+            (self.rejoin_needed, self.cause) = (true, cause);
         }
     }
 
-    /// This member is in no generation any more: what it owns is lost.
-    fn reset(&mut self, keeps_member: bool) {
+    /// Leaves the current generation. The owned partitions then count as lost.
+    fn reset_generation(&mut self, keep_member_id: bool) {
         self.generation = -1;
-        if !keeps_member {
+        if !keep_member_id {
             self.member = None;
         }
-        self.phase = Phase::Unjoined;
-        (self.rejoin, self.prepared, self.beating) = (true, false, false);
+        self.state = MemberState::Unjoined;
+        (self.rejoin_needed, self.join_prepared, self.heartbeat_in_flight) = (true, false, false);
         self.snapshot = None;
         self.attempt += 1;
     }

@@ -1,4 +1,4 @@
-//! The membership as data: no network, no clock.
+//! Tests of the membership state machine, without a network or a clock.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,7 +20,7 @@ fn partitions(indexes: &[i32]) -> Set<Partition> {
     indexes.iter().map(|index| Partition::new("t", *index)).collect()
 }
 
-/// A member of group `g` that wants topic `t`.
+/// A member of group `g`, subscribed to topic `t`.
 fn member(settings: &[(&str, &str)]) -> Membership {
     let mut all: BTreeMap<String, String> =
         settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
@@ -39,49 +39,49 @@ fn cooperative() -> Membership {
     member(&[("partition.assignment.strategy", "cooperative-sticky")])
 }
 
-fn answer_join(member: &mut Membership, now: Time, error: ErrorCode) {
-    assert_eq!(member.step(now), Step::Join);
-    member.joins();
-    let refusal = Refusal { error, member: Some(Name::new("m-1")) };
-    member.joined(now, 200, member.attempt(), Err(refusal), cause(1));
+fn fail_join(member: &mut Membership, now: Time, error: ErrorCode) {
+    assert_eq!(member.next_step(now), RebalanceStep::Join);
+    member.on_join_sent();
+    let join_error = JoinError { error, member: Some(Name::new("m-1")) };
+    member.handle_join_response(now, 200, member.attempt(), Err(join_error), cause(1));
 }
 
-/// Joins and syncs up to the answer.
-fn receive(member: &mut Membership, now: Time, generation: i32, assigned: &[i32]) {
-    assert_eq!(member.step(now), Step::Join);
-    member.joins();
+/// Joins and syncs, up to and including the SyncGroup response.
+fn join_and_sync(member: &mut Membership, now: Time, generation: i32, assigned: &[i32]) {
+    assert_eq!(member.next_step(now), RebalanceStep::Join);
+    member.on_join_sent();
     let strategy = member.strategy();
-    let joined = Joined { member: Name::new("m-1"), generation, strategy, leads: false, members: Vec::new() };
-    member.joined(now, 200, member.attempt(), Ok(joined), cause(2));
-    assert_eq!(member.step(now), Step::Sync);
-    member.syncs(None);
-    member.synced(now, 200, member.attempt(), Ok(partitions(assigned)), cause(3));
+    let joined = JoinResult { member: Name::new("m-1"), generation, strategy, is_leader: false, members: Vec::new() };
+    member.handle_join_response(now, 200, member.attempt(), Ok(joined), cause(2));
+    assert_eq!(member.next_step(now), RebalanceStep::Sync);
+    member.on_sync_sent(None);
+    member.handle_sync_response(now, 200, member.attempt(), Ok(partitions(assigned)), cause(3));
 }
 
-/// A member of generation 1 that owns these partitions of `t` since time 0, and has polled then.
+/// A member of generation 1 that polled and was assigned these partitions of `t` at time 0.
 fn stable(mut member: Membership, assigned: &[i32]) -> Membership {
-    member.polls(at(0), false);
-    receive(&mut member, at(0), 1, assigned);
-    assert_eq!(member.step(at(0)), Step::TakeOver(partitions(assigned)));
-    member.took_over();
-    assert_eq!(member.step(at(0)), Step::Idle(Time::NEVER));
+    member.set_polling(at(0), false);
+    join_and_sync(&mut member, at(0), 1, assigned);
+    assert_eq!(member.next_step(at(0)), RebalanceStep::Assign(partitions(assigned)));
+    member.on_partitions_assigned();
+    assert_eq!(member.next_step(at(0)), RebalanceStep::Idle(Time::NEVER));
     member
 }
 
-fn gives_up(indexes: &[i32], lost: bool) -> Step {
-    Step::GiveUp { partitions: partitions(indexes), lost }
+fn revoke(indexes: &[i32], lost: bool) -> RebalanceStep {
+    RebalanceStep::Revoke { partitions: partitions(indexes), lost }
 }
 
 #[test]
-fn a_member_id_that_the_coordinator_demands_is_used_at_once() {
+fn member_id_required_causes_an_immediate_rejoin_with_that_id() {
     let mut member = eager();
-    answer_join(&mut member, at(0), ErrorCode::MemberIdRequired);
+    fail_join(&mut member, at(0), ErrorCode::MemberIdRequired);
     assert_eq!((member.member(), member.generation()), (Some(Name::new("m-1")), -1));
-    assert_eq!(member.step(at(0)), Step::Join);
+    assert_eq!(member.next_step(at(0)), RebalanceStep::Join);
 }
 
 #[test]
-fn errors_of_a_join_that_pass_are_retried_after_a_backoff() {
+fn retriable_join_errors_are_retried_after_a_backoff() {
     for error in [
         ErrorCode::CoordinatorLoadInProgress,
         ErrorCode::NotCoordinator,
@@ -90,213 +90,218 @@ fn errors_of_a_join_that_pass_are_retried_after_a_backoff() {
         ErrorCode::NetworkException,
     ] {
         let mut member = eager();
-        answer_join(&mut member, at(0), error);
-        assert_eq!(member.step(at(0)), Step::Idle(at(100)), "{error}");
-        assert_eq!(member.step(at(100)), Step::Join);
+        fail_join(&mut member, at(0), error);
+        assert_eq!(member.next_step(at(0)), RebalanceStep::Idle(at(100)), "{error}");
+        assert_eq!(member.next_step(at(100)), RebalanceStep::Join);
     }
 }
 
 #[test]
-fn errors_of_a_join_that_do_not_pass_are_final() {
+fn non_retriable_join_errors_are_fatal() {
     for error in
         [ErrorCode::InconsistentGroupProtocol, ErrorCode::GroupMaxSizeReached, ErrorCode::InvalidSessionTimeout]
     {
         let mut member = eager();
-        answer_join(&mut member, at(0), error);
-        assert_eq!(member.step(at(0)), Step::Fail(GroupError::Refused(error)));
+        fail_join(&mut member, at(0), error);
+        assert_eq!(member.next_step(at(0)), RebalanceStep::Fail(GroupError::Refused(error)));
     }
 }
 
 #[test]
-fn an_eager_member_gives_up_everything_before_it_joins_again() {
+fn an_eager_member_revokes_all_partitions_before_it_rejoins() {
     let mut member = stable(eager(), &[0, 1]);
-    member.heard(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
-    assert_eq!((member.step(at(10)), member.cause()), (gives_up(&[0, 1], false), cause(9)));
-    member.gave_up(&partitions(&[0, 1]));
-    receive(&mut member, at(10), 2, &[1]);
-    assert_eq!(member.step(at(10)), Step::TakeOver(partitions(&[1])));
+    member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
+    assert_eq!((member.next_step(at(10)), member.cause()), (revoke(&[0, 1], false), cause(9)));
+    member.on_partitions_revoked(&partitions(&[0, 1]));
+    join_and_sync(&mut member, at(10), 2, &[1]);
+    assert_eq!(member.next_step(at(10)), RebalanceStep::Assign(partitions(&[1])));
 }
 
 #[test]
-fn a_cooperative_member_keeps_what_it_has_gives_up_the_rest_and_joins_again() {
+fn a_cooperative_member_revokes_only_moved_partitions_and_then_rejoins() {
     let mut member = stable(cooperative(), &[0, 1]);
-    member.heard(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
-    receive(&mut member, at(10), 2, &[1, 2]);
-    assert_eq!(member.step(at(10)), gives_up(&[0], false));
-    assert!(member.identity().is_ok(), "what is given up can be committed");
-    member.gave_up(&partitions(&[0]));
-    assert_eq!(member.step(at(10)), Step::TakeOver(partitions(&[2])));
-    member.took_over();
-    assert_eq!(member.step(at(10)), Step::Join, "so that partition 0 can be given to another");
+    member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
+    join_and_sync(&mut member, at(10), 2, &[1, 2]);
+    assert_eq!(member.next_step(at(10)), revoke(&[0], false));
+    assert!(member.commit_identity().is_ok(), "partitions being revoked can be committed");
+    member.on_partitions_revoked(&partitions(&[0]));
+    assert_eq!(member.next_step(at(10)), RebalanceStep::Assign(partitions(&[2])));
+    member.on_partitions_assigned();
+    assert_eq!(member.next_step(at(10)), RebalanceStep::Join, "a second rebalance reassigns partition 0");
 }
 
 #[test]
-fn with_an_eager_strategy_among_its_own_a_member_is_eager() {
+fn a_member_with_any_eager_strategy_rebalances_eagerly() {
     let mut member = stable(member(&[("partition.assignment.strategy", "cooperative-sticky,range")]), &[0]);
-    member.heard(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
-    assert_eq!(member.step(at(10)), gives_up(&[0], false));
+    member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
+    assert_eq!(member.next_step(at(10)), revoke(&[0], false));
 }
 
 #[test]
-fn heartbeats_go_out_at_their_interval_and_only_one_at_a_time() {
+fn heartbeats_are_sent_at_their_interval_and_one_at_a_time() {
     let mut member = stable(eager(), &[0]);
-    assert_eq!(member.beat(at(0)), Beat::Wait(at(3 * SECOND)));
-    assert_eq!(member.beat(at(3 * SECOND)), Beat::Send);
-    member.beats(at(3 * SECOND));
-    assert_eq!(member.beat(at(9 * SECOND)), Beat::Wait(at(45 * SECOND)));
-    member.heard(at(10 * SECOND), 0, 1, ErrorCode::None, cause(9));
-    assert_eq!(member.beat(at(10 * SECOND)), Beat::Send);
+    assert_eq!(member.heartbeat_action(at(0)), HeartbeatAction::Wait(at(3 * SECOND)));
+    assert_eq!(member.heartbeat_action(at(3 * SECOND)), HeartbeatAction::Send);
+    member.on_heartbeat_sent(at(3 * SECOND));
+    assert_eq!(member.heartbeat_action(at(9 * SECOND)), HeartbeatAction::Wait(at(45 * SECOND)));
+    member.handle_heartbeat_response(at(10 * SECOND), 0, 1, ErrorCode::None, cause(9));
+    assert_eq!(member.heartbeat_action(at(10 * SECOND)), HeartbeatAction::Send);
 }
 
 #[test]
-fn a_coordinator_that_is_silent_for_the_session_is_looked_for_anew() {
+fn a_session_timeout_triggers_coordinator_rediscovery_and_an_immediate_heartbeat() {
     let mut member = stable(eager(), &[0]);
-    member.beats(at(3 * SECOND));
-    assert_eq!(member.beat(at(45 * SECOND)), Beat::Silence);
-    member.forget_silence(at(45 * SECOND));
-    assert_eq!(member.beat(at(45 * SECOND)), Beat::Send, "its successor may have counted for long");
-    member.beats(at(45 * SECOND));
-    assert_eq!(member.beat(at(45 * SECOND)), Beat::Wait(at(90 * SECOND)));
+    member.on_heartbeat_sent(at(3 * SECOND));
+    assert_eq!(member.heartbeat_action(at(45 * SECOND)), HeartbeatAction::SessionTimeout);
+    member.on_session_timeout(at(45 * SECOND));
+    assert_eq!(
+        member.heartbeat_action(at(45 * SECOND)),
+        HeartbeatAction::Send,
+        "the session at a new coordinator may be about to expire"
+    );
+    member.on_heartbeat_sent(at(45 * SECOND));
+    assert_eq!(member.heartbeat_action(at(45 * SECOND)), HeartbeatAction::Wait(at(90 * SECOND)));
 }
 
 #[test]
-fn a_member_whose_join_was_answered_into_the_void_keeps_what_it_owns_and_joins_again() {
+fn after_a_lost_join_response_a_member_keeps_its_partitions_and_rejoins() {
     let mut member = stable(cooperative(), &[0, 1]);
-    member.heard(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
-    answer_join(&mut member, at(10), ErrorCode::NetworkException);
-    member.heard(at(20), 0, 1, ErrorCode::IllegalGeneration, cause(9));
-    assert_eq!(member.step(at(20)), Step::Idle(at(110)));
-    receive(&mut member, at(110), 2, &[0, 1]);
-    assert_eq!(member.step(at(110)), Step::TakeOver(partitions(&[])), "nothing was lost meanwhile");
+    member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
+    fail_join(&mut member, at(10), ErrorCode::NetworkException);
+    member.handle_heartbeat_response(at(20), 0, 1, ErrorCode::IllegalGeneration, cause(9));
+    assert_eq!(member.next_step(at(20)), RebalanceStep::Idle(at(110)));
+    join_and_sync(&mut member, at(110), 2, &[0, 1]);
+    assert_eq!(member.next_step(at(110)), RebalanceStep::Assign(partitions(&[])), "nothing was lost meanwhile");
 }
 
 #[test]
-fn a_member_whose_topics_are_gone_joins_without_any_so_that_nobody_waits_for_it() {
+fn a_member_whose_subscription_becomes_empty_still_rejoins() {
     let mut member = stable(cooperative(), &[0]);
     member.subscribe(Set::new());
-    assert_eq!(member.step(at(10)), gives_up(&[0], false));
-    member.gave_up(&partitions(&[0]));
-    receive(&mut member, at(10), 2, &[]);
-    assert_eq!(member.step(at(10)), Step::TakeOver(partitions(&[])));
+    assert_eq!(member.next_step(at(10)), revoke(&[0], false));
+    member.on_partitions_revoked(&partitions(&[0]));
+    join_and_sync(&mut member, at(10), 2, &[]);
+    assert_eq!(member.next_step(at(10)), RebalanceStep::Assign(partitions(&[])));
 }
 
 #[test]
-fn a_member_that_does_not_poll_leaves_by_itself_and_finds_its_partitions_lost_at_its_next_poll() {
+fn exceeding_max_poll_interval_leaves_the_group_and_loses_the_partitions() {
     let mut member = stable(eager(), &[0]);
-    member.heard(at(299 * SECOND), 0, 1, ErrorCode::None, cause(5));
-    assert_eq!(member.beat(at(300 * SECOND)), Beat::Leave);
+    member.handle_heartbeat_response(at(299 * SECOND), 0, 1, ErrorCode::None, cause(5));
+    assert_eq!(member.heartbeat_action(at(300 * SECOND)), HeartbeatAction::Leave);
     assert_eq!(member.leave(cause(6)), Some(Name::new("m-1")));
-    assert_eq!(member.identity(), Err(CommitError::NotAMember));
-    assert_eq!((member.step(at(301 * SECOND)), member.cause()), (gives_up(&[0], true), cause(6)));
-    member.gave_up(&partitions(&[0]));
-    assert_eq!((member.step(at(301 * SECOND)), member.member()), (Step::Join, None));
+    assert_eq!(member.commit_identity(), Err(CommitError::NotAMember));
+    assert_eq!((member.next_step(at(301 * SECOND)), member.cause()), (revoke(&[0], true), cause(6)));
+    member.on_partitions_revoked(&partitions(&[0]));
+    assert_eq!((member.next_step(at(301 * SECOND)), member.member()), (RebalanceStep::Join, None));
 }
 
 #[test]
 fn a_poll_may_wait_longer_than_the_poll_interval() {
     let mut member = stable(eager(), &[0]);
-    member.heard(at(299 * SECOND), 0, 1, ErrorCode::None, cause(5));
-    member.polls(at(1), true);
-    assert_eq!(member.beat(at(301 * SECOND)), Beat::Send);
+    member.handle_heartbeat_response(at(299 * SECOND), 0, 1, ErrorCode::None, cause(5));
+    member.set_polling(at(1), true);
+    assert_eq!(member.heartbeat_action(at(301 * SECOND)), HeartbeatAction::Send);
 }
 
 #[test]
-fn a_static_member_never_says_that_it_leaves() {
+fn a_static_member_sends_no_leave_group() {
     let mut member = stable(member(&[("group.instance.id", "one")]), &[0]);
     assert_eq!(member.leave(cause(6)), None);
-    assert_eq!(member.step(at(1)), gives_up(&[0], true));
+    assert_eq!(member.next_step(at(1)), revoke(&[0], true));
 }
 
 #[test]
-fn a_fenced_static_member_loses_what_it_has_and_cannot_go_on() {
+fn a_fenced_static_member_loses_its_partitions_and_fails() {
     let mut member = stable(member(&[("group.instance.id", "one")]), &[0]);
-    member.heard(at(1), 0, 1, ErrorCode::FencedInstanceId, cause(9));
-    assert_eq!(member.step(at(1)), gives_up(&[0], true));
-    member.gave_up(&partitions(&[0]));
-    assert_eq!(member.step(at(1)), Step::Fail(GroupError::Fenced));
-    assert_eq!(member.beat(at(99 * SECOND)), Beat::Wait(Time::NEVER));
+    member.handle_heartbeat_response(at(1), 0, 1, ErrorCode::FencedInstanceId, cause(9));
+    assert_eq!(member.next_step(at(1)), revoke(&[0], true));
+    member.on_partitions_revoked(&partitions(&[0]));
+    assert_eq!(member.next_step(at(1)), RebalanceStep::Fail(GroupError::Fenced));
+    assert_eq!(member.heartbeat_action(at(99 * SECOND)), HeartbeatAction::Wait(Time::NEVER));
 }
 
 #[test]
-fn an_expelled_member_has_lost_its_partitions_also_a_cooperative_one() {
+fn an_expelled_member_loses_its_partitions_even_if_cooperative() {
     for (error, id) in [(ErrorCode::UnknownMemberId, None), (ErrorCode::IllegalGeneration, Some(Name::new("m-1")))] {
         let mut member = stable(cooperative(), &[0, 1]);
-        member.heard(at(1), 0, 1, error, cause(9));
-        assert_eq!((member.step(at(1)), member.member()), (gives_up(&[0, 1], true), id), "{error}");
+        member.handle_heartbeat_response(at(1), 0, 1, error, cause(9));
+        assert_eq!((member.next_step(at(1)), member.member()), (revoke(&[0, 1], true), id), "{error}");
     }
 }
 
 #[test]
-fn a_late_heartbeat_answer_of_an_earlier_generation_means_nothing() {
+fn a_heartbeat_response_from_an_earlier_generation_is_ignored() {
     let mut member = stable(eager(), &[0]);
-    member.heard(at(1), 0, 0, ErrorCode::UnknownMemberId, cause(9));
-    assert_eq!(member.step(at(1)), Step::Idle(Time::NEVER));
+    member.handle_heartbeat_response(at(1), 0, 0, ErrorCode::UnknownMemberId, cause(9));
+    assert_eq!(member.next_step(at(1)), RebalanceStep::Idle(Time::NEVER));
 }
 
 #[test]
-fn a_rebalance_during_sync_costs_a_cooperative_member_nothing() {
+fn a_cooperative_member_keeps_its_partitions_when_a_rebalance_interrupts_sync() {
     let mut member = stable(cooperative(), &[0]);
-    member.heard(at(1), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
-    assert_eq!(member.step(at(1)), Step::Join);
-    member.joins();
+    member.handle_heartbeat_response(at(1), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
+    assert_eq!(member.next_step(at(1)), RebalanceStep::Join);
+    member.on_join_sent();
     let strategy = member.strategy();
-    let joined = Joined { member: Name::new("m-1"), generation: 2, strategy, leads: false, members: Vec::new() };
-    member.joined(at(1), 0, member.attempt(), Ok(joined), cause(2));
-    member.syncs(None);
-    member.synced(at(1), 0, member.attempt(), Err(ErrorCode::RebalanceInProgress), cause(3));
-    assert_eq!(member.step(at(1)), Step::Join);
-    assert_eq!(member.assigned(), (&partitions(&[0]), 1), "it claims what it had of the generation it had it in");
-    assert_eq!(member.identity(), Err(CommitError::Rebalancing));
+    let joined =
+        JoinResult { member: Name::new("m-1"), generation: 2, strategy, is_leader: false, members: Vec::new() };
+    member.handle_join_response(at(1), 0, member.attempt(), Ok(joined), cause(2));
+    member.on_sync_sent(None);
+    member.handle_sync_response(at(1), 0, member.attempt(), Err(ErrorCode::RebalanceInProgress), cause(3));
+    assert_eq!(member.next_step(at(1)), RebalanceStep::Join);
+    assert_eq!(member.assigned(), (&partitions(&[0]), 1), "the last assignment and its generation are kept");
+    assert_eq!(member.commit_identity(), Err(CommitError::Rebalancing));
 }
 
 #[test]
-fn a_commit_refused_for_the_generation_expels_the_member_and_an_older_one_does_not() {
+fn illegal_generation_expels_the_member_only_for_a_commit_of_the_current_generation() {
     let mut member = stable(eager(), &[0]);
-    assert_eq!(member.refused_commit(0, ErrorCode::IllegalGeneration, cause(9)), CommitError::NotAMember);
-    assert_eq!(member.step(at(1)), Step::Idle(Time::NEVER));
-    assert_eq!(member.refused_commit(1, ErrorCode::IllegalGeneration, cause(9)), CommitError::NotAMember);
-    assert_eq!(member.step(at(1)), gives_up(&[0], true));
+    assert_eq!(member.handle_commit_error(0, ErrorCode::IllegalGeneration, cause(9)), CommitError::NotAMember);
+    assert_eq!(member.next_step(at(1)), RebalanceStep::Idle(Time::NEVER));
+    assert_eq!(member.handle_commit_error(1, ErrorCode::IllegalGeneration, cause(9)), CommitError::NotAMember);
+    assert_eq!(member.next_step(at(1)), revoke(&[0], true));
 }
 
 #[test]
-fn a_commit_refused_for_a_rebalance_makes_the_member_join_again() {
+fn rebalance_in_progress_on_a_commit_triggers_a_rejoin() {
     let mut member = stable(cooperative(), &[0]);
-    assert_eq!(member.refused_commit(1, ErrorCode::RebalanceInProgress, cause(9)), CommitError::Rebalancing);
-    assert_eq!(member.step(at(1)), Step::Join);
+    assert_eq!(member.handle_commit_error(1, ErrorCode::RebalanceInProgress, cause(9)), CommitError::Rebalancing);
+    assert_eq!(member.next_step(at(1)), RebalanceStep::Join);
 }
 
 #[test]
-fn a_changed_subscription_makes_a_member_join_again() {
+fn a_changed_subscription_triggers_a_rejoin() {
     let mut member = stable(cooperative(), &[0]);
     member.subscribe(Set::from([Name::new("u")]));
-    assert_eq!(member.step(at(1)), gives_up(&[0], false), "it does not want this topic any more");
-    member.gave_up(&partitions(&[0]));
-    assert_eq!(member.step(at(1)), Step::Join);
+    assert_eq!(member.next_step(at(1)), revoke(&[0], false), "the topic is no longer subscribed");
+    member.on_partitions_revoked(&partitions(&[0]));
+    assert_eq!(member.next_step(at(1)), RebalanceStep::Join);
 }
 
 #[test]
-fn the_leader_joins_again_when_a_topic_it_assigned_over_changed() {
+fn the_leader_rejoins_when_a_partition_count_changes() {
     let mut member = eager();
-    assert_eq!(member.step(at(0)), Step::Join);
-    member.joins();
+    assert_eq!(member.next_step(at(0)), RebalanceStep::Join);
+    member.on_join_sent();
     let strategy = member.strategy();
-    let joined = Joined { member: Name::new("m-1"), generation: 1, strategy, leads: true, members: Vec::new() };
-    member.joined(at(0), 0, member.attempt(), Ok(joined), cause(2));
-    member.syncs(Some(Map::from([(Name::new("t"), Some(1))])));
-    member.synced(at(0), 0, member.attempt(), Ok(partitions(&[0])), cause(3));
-    assert_eq!(member.step(at(0)), Step::TakeOver(partitions(&[0])));
-    member.took_over();
-    member.compare(|_| Some(1), cause(4));
-    assert_eq!(member.step(at(0)), Step::Idle(Time::NEVER));
-    member.compare(|_| Some(2), cause(5));
-    assert_eq!((member.step(at(0)), member.cause()), (gives_up(&[0], false), cause(5)));
+    let joined = JoinResult { member: Name::new("m-1"), generation: 1, strategy, is_leader: true, members: Vec::new() };
+    member.handle_join_response(at(0), 0, member.attempt(), Ok(joined), cause(2));
+    member.on_sync_sent(Some(Map::from([(Name::new("t"), Some(1))])));
+    member.handle_sync_response(at(0), 0, member.attempt(), Ok(partitions(&[0])), cause(3));
+    assert_eq!(member.next_step(at(0)), RebalanceStep::Assign(partitions(&[0])));
+    member.on_partitions_assigned();
+    member.check_partition_counts(|_| Some(1), cause(4));
+    assert_eq!(member.next_step(at(0)), RebalanceStep::Idle(Time::NEVER));
+    member.check_partition_counts(|_| Some(2), cause(5));
+    assert_eq!((member.next_step(at(0)), member.cause()), (revoke(&[0], false), cause(5)));
 }
 
 #[test]
 fn without_a_subscription_offsets_are_committed_outside_any_generation() {
     let mut member = eager();
     member.subscribe(Set::new());
-    assert_eq!(member.identity(), Ok((None, -1)));
-    assert_eq!(member.step(at(0)), Step::Idle(Time::NEVER));
-    assert_eq!(member.beat(at(0) + Duration::from_secs(1_000)), Beat::Wait(Time::NEVER));
+    assert_eq!(member.commit_identity(), Ok((None, -1)));
+    assert_eq!(member.next_step(at(0)), RebalanceStep::Idle(Time::NEVER));
+    assert_eq!(member.heartbeat_action(at(0) + Duration::from_secs(1_000)), HeartbeatAction::Wait(Time::NEVER));
 }

@@ -1,7 +1,8 @@
-//! The consumer's side of consumer groups (the classic protocol).
+//! The client side of consumer groups (the classic protocol).
 //!
-//! [`assignor`] and [`membership`] decide; [`protocol`] and [`offsets`] translate to and from Kafka's messages; [`coordinator`] is the member's own
-//! task; [`rebalance`] and [`commits`] are what the application does inside its calls.
+//! [`membership`] is the state machine. [`protocol`] and [`offsets`] build and parse Kafka's messages. [`coordinator`]
+//! is the member's background task, while [`rebalance`] and [`commits`] run inside the application's calls. The leader
+//! computes assignments with the crate [`assignor`].
 
 mod commits;
 mod coordinator;

@@ -1,4 +1,4 @@
-//! OffsetCommit and OffsetFetch.
+//! Builds OffsetCommit and OffsetFetch requests, and parses their responses.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,10 @@ use super::protocol::{group_id, member_id, text};
 use crate::config::GroupConfig;
 use crate::network::topic_name;
 
-/// An offset to be committed, or committed: the next one to be read.
+/// An offset to commit or a committed offset, like Java's `OffsetAndMetadata`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct CommitOffset {
-    /// The next record's offset.
+    /// The offset of the next record to read.
     pub offset: i64,
     /// The leader epoch of the record before it, or -1 (KIP-320).
     pub leader_epoch: i32,
@@ -35,7 +35,7 @@ pub(super) fn commit_request(
             .with_committed_offset(commit.offset)
             .with_committed_leader_epoch(commit.leader_epoch)
             .with_committed_metadata(Some(StrBytes::default()));
-        // The map is in order, so a topic's partitions come together.
+        // The map is sorted, so a topic's partitions are adjacent.
         match topics.last_mut().filter(|topic| topic.name.as_str() == partition.topic.as_str()) {
             Some(topic) => topic.partitions.push(entry),
             None => topics.push(
@@ -52,7 +52,7 @@ pub(super) fn commit_request(
         .into()
 }
 
-/// What a response says about each partition.
+/// Returns each partition's error code.
 pub(super) fn commit_errors(response: &OffsetCommitResponse) -> BTreeMap<Partition, ErrorCode> {
     let mut errors = BTreeMap::new();
     for topic in &response.topics {
@@ -78,14 +78,14 @@ pub(super) fn fetch_request(config: &GroupConfig, partitions: impl IntoIterator<
     OffsetFetchRequest::default().with_groups(vec![group]).with_require_stable(true).into()
 }
 
-/// What a response says about each partition: its committed offset, none if there is none, or an error.
-pub(super) type Fetched = BTreeMap<Partition, Result<Option<CommitOffset>, ErrorCode>>;
+/// Each partition's committed offset, `None` if it has none, or its error.
+pub(super) type CommittedOffsets = BTreeMap<Partition, Result<Option<CommitOffset>, ErrorCode>>;
 
-/// Reads a response.
+/// Parses an OffsetFetch response.
 ///
 /// # Errors
-/// The error that concerns the whole group.
-pub(super) fn fetched(response: &OffsetFetchResponse) -> Result<Fetched, ErrorCode> {
+/// The group-level error, if there is one.
+pub(super) fn parse_fetch_response(response: &OffsetFetchResponse) -> Result<CommittedOffsets, ErrorCode> {
     let group = response.groups.first().ok_or(ErrorCode::UnknownServerError)?;
     match ErrorCode::from_code(group.error_code) {
         ErrorCode::None => {}
@@ -95,13 +95,13 @@ pub(super) fn fetched(response: &OffsetFetchResponse) -> Result<Fetched, ErrorCo
     for topic in &group.topics {
         let name = Name::new(topic.name.as_str());
         for partition in &topic.partitions {
-            fetched.insert(Partition { topic: name, index: partition.partition_index }, committed(partition));
+            fetched.insert(Partition { topic: name, index: partition.partition_index }, committed_offset(partition));
         }
     }
     Ok(fetched)
 }
 
-fn committed(partition: &OffsetFetchResponsePartitions) -> Result<Option<CommitOffset>, ErrorCode> {
+fn committed_offset(partition: &OffsetFetchResponsePartitions) -> Result<Option<CommitOffset>, ErrorCode> {
     match ErrorCode::from_code(partition.error_code) {
         ErrorCode::None => {
             let (offset, leader_epoch) = (partition.committed_offset, partition.committed_leader_epoch);

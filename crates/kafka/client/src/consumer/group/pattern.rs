@@ -1,7 +1,7 @@
-//! The topics of `subscribe_pattern`.
+//! Matches topic names for `subscribe_pattern`.
 
-/// Topic names with `.*` in them, which stands for any text: `mail.*` is every topic that begins with `mail`. No other part of regular
-/// expressions is understood; everything else stands for itself.
+/// A topic name in which `.*` matches any text: `mail.*` matches every topic that begins with `mail`. No other regular
+/// expression syntax is supported; all other characters are literal.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Pattern(Vec<String>);
 
@@ -10,7 +10,7 @@ impl Pattern {
         Pattern(text.split(".*").map(str::to_owned).collect())
     }
 
-    /// Whether a topic is meant. Kafka's own topics never are (`exclude.internal.topics`).
+    /// Internal topics never match (`exclude.internal.topics`).
     pub(crate) fn matches(&self, topic: &str) -> bool {
         if matches!(topic, "__consumer_offsets" | "__transaction_state") {
             return false;
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dot_star_stands_for_any_text_and_all_else_for_itself() {
+    fn dot_star_matches_any_text_and_other_characters_are_literal() {
         for (pattern, topic, matches) in [
             ("mail.*", "mail", true),
             ("mail.*", "mail-urgent", true),

@@ -1,4 +1,5 @@
-//! JoinGroup and SyncGroup, and what members tell each other in them.
+//! Builds and parses group membership messages, including the subscriptions and assignments inside JoinGroup and
+//! SyncGroup.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use wire::kafka::messages::{
 };
 use wire::kafka::{ErrorCode, GroupId, Request, StrBytes};
 
-use super::membership::{Joined, Membership, Refusal};
+use super::membership::{JoinError, JoinResult, Membership};
 use crate::config::GroupConfig;
 use crate::network::topic_name;
 use assignor::{Assignment, Member, Strategy};
@@ -34,7 +35,7 @@ pub(super) fn group_id(config: &GroupConfig) -> GroupId {
     GroupId(text(config.id))
 }
 
-/// An id that may be missing: on the wire that is an empty one.
+/// A missing member id is an empty string on the wire.
 pub(super) fn member_id(member: Option<Name>) -> StrBytes {
     member.map_or_else(StrBytes::default, text)
 }
@@ -43,9 +44,9 @@ fn millis(duration: Duration) -> i32 {
     i32::try_from(duration.as_millis()).unwrap_or(i32::MAX)
 }
 
-pub(super) fn join_request(config: &GroupConfig, core: &Membership, rack: Option<Name>) -> Request {
+pub(super) fn join_request(config: &GroupConfig, membership: &Membership, rack: Option<Name>) -> Request {
     let protocol = |strategy: &Strategy| {
-        let metadata = encode_subscription(&subscription(core, *strategy, rack));
+        let metadata = encode_subscription(&subscription(membership, *strategy, rack));
         JoinGroupRequestProtocol::default()
             .with_name(StrBytes::from_static_str(strategy.name()))
             .with_metadata(metadata)
@@ -54,16 +55,16 @@ pub(super) fn join_request(config: &GroupConfig, core: &Membership, rack: Option
         .with_group_id(group_id(config))
         .with_session_timeout_ms(millis(config.session_timeout))
         .with_rebalance_timeout_ms(millis(config.max_poll_interval))
-        .with_member_id(member_id(core.member()))
+        .with_member_id(member_id(membership.member()))
         .with_group_instance_id(config.instance.map(text))
         .with_protocol_type(StrBytes::from_static_str(PROTOCOL_TYPE))
         .with_protocols(config.strategies.iter().map(protocol).collect())
         .into()
 }
 
-fn subscription(core: &Membership, strategy: Strategy, rack: Option<Name>) -> ConsumerProtocolSubscription {
-    let (assigned, generation) = core.assigned();
-    let owned = by_topic(core.owned())
+fn subscription(membership: &Membership, strategy: Strategy, rack: Option<Name>) -> ConsumerProtocolSubscription {
+    let (assigned, generation) = membership.assigned();
+    let owned = by_topic(membership.owned())
         .into_iter()
         .map(|(topic, partitions)| OwnedTopic::default().with_topic(topic_name(topic)).with_partitions(partitions));
     let user_data = match strategy {
@@ -72,7 +73,7 @@ fn subscription(core: &Membership, strategy: Strategy, rack: Option<Name>) -> Co
         Strategy::CooperativeSticky => Some(Bytes::copy_from_slice(&generation.to_be_bytes())),
     };
     ConsumerProtocolSubscription::default()
-        .with_topics(core.topics().iter().map(|topic| text(*topic)).collect())
+        .with_topics(membership.topics().iter().map(|topic| text(*topic)).collect())
         .with_owned_partitions(owned.collect())
         .with_generation_id(generation)
         .with_user_data(user_data)
@@ -85,8 +86,8 @@ fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a Partition>) -> Map<Name
     topics
 }
 
-/// Kafka's `StickyAssignorUserData`, version 1: the sticky assignor is eager, so that its members own nothing when they join, and go by
-/// what they had.
+/// Encodes Kafka's `StickyAssignorUserData`, version 1. The sticky assignor is eager, so members own nothing when they
+/// join and send their previous assignment here.
 fn sticky_data(assigned: &Set<Partition>, generation: i32) -> Bytes {
     let topics = by_topic(assigned);
     let mut bytes = BytesMut::new();
@@ -101,7 +102,7 @@ fn sticky_data(assigned: &Set<Partition>, generation: i32) -> Bytes {
     bytes.freeze()
 }
 
-/// None if the bytes are something else; without a generation (version 0) it is -1.
+/// Returns `None` if the bytes are malformed. Version 0 has no generation, which yields -1.
 fn read_sticky_data(mut bytes: Bytes) -> Option<(Vec<Partition>, i32)> {
     let mut owned = Vec::new();
     for _ in 0..bytes.try_get_i32().ok()? {
@@ -117,22 +118,24 @@ fn read_sticky_data(mut bytes: Bytes) -> Option<(Vec<Partition>, i32)> {
     Some((owned, bytes.try_get_i32().unwrap_or(-1)))
 }
 
-/// What a JoinGroup response says.
-pub(super) fn joined(response: &JoinGroupResponse, strategies: &[Strategy]) -> Result<Joined, Refusal> {
+pub(super) fn parse_join_response(
+    response: &JoinGroupResponse,
+    strategies: &[Strategy],
+) -> Result<JoinResult, JoinError> {
     let member = Name::new(&response.member_id);
-    let refusal = |error| Refusal { error, member: Some(member) };
+    let join_error = |error| JoinError { error, member: Some(member) };
     let error = ErrorCode::from_code(response.error_code);
     if !error.is_none() {
-        return Err(refusal(error));
+        return Err(join_error(error));
     }
     let strategy = response.protocol_name.as_ref().and_then(|name| name.parse().ok());
     let Some(strategy) = strategy.filter(|strategy| strategies.contains(strategy)) else {
-        return Err(refusal(ErrorCode::InconsistentGroupProtocol));
+        return Err(join_error(ErrorCode::InconsistentGroupProtocol));
     };
-    let leads = response.leader == response.member_id;
+    let is_leader = response.leader == response.member_id;
     let members: Option<Vec<Member>> = response.members.iter().map(|member| read_member(member, strategy)).collect();
-    let members = members.ok_or(refusal(ErrorCode::InconsistentGroupProtocol))?;
-    Ok(Joined { member, generation: response.generation_id, strategy, leads, members })
+    let members = members.ok_or(join_error(ErrorCode::InconsistentGroupProtocol))?;
+    Ok(JoinResult { member, generation: response.generation_id, strategy, is_leader, members })
 }
 
 fn read_member(member: &JoinGroupResponseMember, strategy: Strategy) -> Option<Member> {
@@ -155,7 +158,7 @@ fn read_member(member: &JoinGroupResponseMember, strategy: Strategy) -> Option<M
     })
 }
 
-pub(super) fn sync_request(config: &GroupConfig, core: &Membership, assignment: &Assignment) -> Request {
+pub(super) fn sync_request(config: &GroupConfig, membership: &Membership, assignment: &Assignment) -> Request {
     let assigned = |(member, partitions): (&Name, &BTreeSet<Partition>)| {
         let topics = by_topic(partitions).into_iter().map(|(topic, partitions)| {
             AssignedTopic::default().with_topic(topic_name(topic)).with_partitions(partitions)
@@ -167,17 +170,17 @@ pub(super) fn sync_request(config: &GroupConfig, core: &Membership, assignment: 
     };
     SyncGroupRequest::default()
         .with_group_id(group_id(config))
-        .with_generation_id(core.generation())
-        .with_member_id(member_id(core.member()))
+        .with_generation_id(membership.generation())
+        .with_member_id(member_id(membership.member()))
         .with_group_instance_id(config.instance.map(text))
         .with_protocol_type(Some(StrBytes::from_static_str(PROTOCOL_TYPE)))
-        .with_protocol_name(Some(StrBytes::from_static_str(core.strategy().name())))
+        .with_protocol_name(Some(StrBytes::from_static_str(membership.strategy().name())))
         .with_assignments(assignment.iter().map(assigned).collect())
         .into()
 }
 
-/// The partitions in a SyncGroup response.
-pub(super) fn assigned(bytes: Bytes) -> Result<Set<Partition>, ErrorCode> {
+/// Parses the assignment in a SyncGroup response.
+pub(super) fn parse_assignment(bytes: Bytes) -> Result<Set<Partition>, ErrorCode> {
     let assignment = decode_assignment(bytes).map_err(|_| ErrorCode::InconsistentGroupProtocol)?;
     let topics = assignment.assigned_partitions.iter();
     Ok(topics
@@ -188,11 +191,11 @@ pub(super) fn assigned(bytes: Bytes) -> Result<Set<Partition>, ErrorCode> {
         .collect())
 }
 
-pub(super) fn heartbeat_request(config: &GroupConfig, core: &Membership) -> Request {
+pub(super) fn heartbeat_request(config: &GroupConfig, membership: &Membership) -> Request {
     HeartbeatRequest::default()
         .with_group_id(group_id(config))
-        .with_generation_id(core.generation())
-        .with_member_id(member_id(core.member()))
+        .with_generation_id(membership.generation())
+        .with_member_id(member_id(membership.member()))
         .with_group_instance_id(config.instance.map(text))
         .into()
 }
@@ -208,7 +211,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sticky_user_data_is_read_back() {
+    fn sticky_user_data_round_trips() {
         let assigned = Set::from([Partition::new("a", 0), Partition::new("a", 2), Partition::new("b", 1)]);
         let bytes = sticky_data(&assigned, 7);
         assert_eq!(read_sticky_data(bytes.clone()), Some((assigned.into_iter().collect(), 7)));

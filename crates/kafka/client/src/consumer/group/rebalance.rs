@@ -1,5 +1,5 @@
-//! What a poll does for the group, on the application's side: join, give up, take over. As in Kafka's client a rebalance goes on only while
-//! the application polls.
+//! Drives rebalances from inside poll: joins the group, and revokes and assigns partitions. As in Java's client, a
+//! rebalance makes progress only while the application polls.
 
 use std::time::Duration;
 
@@ -11,97 +11,96 @@ use trace::{EventKind, Name, Partition};
 use wire::kafka::{ErrorCode, Response};
 
 use super::super::{PolledRecord, Shared};
-use super::coordinator::{About, Group, Refused};
-use super::membership::{Refusal, Step};
-use super::protocol::{assigned, join_request, joined, sync_request};
+use super::coordinator::{CommitFailure, Group, RequestContext};
+use super::membership::{JoinError, RebalanceStep};
+use super::protocol::{join_request, parse_assignment, parse_join_response, sync_request};
 use crate::error::GroupError;
 use crate::network::Reply;
 use crate::race::race;
 use assignor::{Assignment, assign};
 
-/// What a poll of a group's member came to.
+/// The result of [`Consumer::poll_group`](crate::Consumer::poll_group).
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Polled {
-    /// Records; none if the time was up.
+    /// Fetched records; empty if the poll timed out.
     Records(Vec<PolledRecord>),
-    /// These partitions are the member's from now on: `onPartitionsAssigned`.
+    /// These partitions were added to the assignment, as in `onPartitionsAssigned`.
     Assigned(Vec<Partition>),
-    /// These partitions will be given up by the next poll: `onPartitionsRevoked`. Until then they are the member's, and it can finish and
-    /// commit what it has in hand. No records of them are returned any more.
+    /// The next poll will revoke these partitions, as in `onPartitionsRevoked`. Until then the member owns them and can
+    /// finish and commit its work. No more of their records are returned.
     Revoking(Vec<Partition>),
-    /// These partitions are not the member's any more: `onPartitionsLost`. Others may own them already; to commit would fail.
+    /// These partitions were lost, as in `onPartitionsLost`. Other members may already own them, and a commit would
+    /// fail.
     Lost(Vec<Partition>),
 }
 
-/// How far giving up partitions is.
+/// The progress of revoking partitions.
 #[derive(Default)]
-pub(super) enum Handover {
-    /// Nothing is to be given up.
+pub(super) enum Revocation {
     #[default]
     None,
-    /// What was returned of them is being committed.
+    /// The partitions' positions are being committed.
     Committing {
         partitions: Set<Partition>,
-        outcome: oneshot::Receiver<Result<(), Refused>>,
-        /// When to try again after a failure that passes.
-        again_at: Option<Time>,
-        /// The others do not wait longer.
-        until: Time,
+        outcome: oneshot::Receiver<Result<(), CommitFailure>>,
+        /// The time of the next attempt after a retriable failure.
+        retry_at: Option<Time>,
+        /// The end of the rebalance timeout, after which the group stops waiting for this member.
+        deadline: Time,
     },
-    /// The application was told.
-    Told(Set<Partition>),
-    /// It has polled again.
-    Agreed(Set<Partition>),
+    /// Poll has returned [`Polled::Revoking`].
+    Notified(Set<Partition>),
+    /// The application has polled again, so the partitions can be dropped.
+    Confirmed(Set<Partition>),
 }
 
-impl Handover {
-    fn is_about(&self, wanted: &Set<Partition>) -> bool {
+impl Revocation {
+    fn covers(&self, expected: &Set<Partition>) -> bool {
         match self {
-            Handover::None => false,
-            Handover::Committing { partitions, .. } | Handover::Told(partitions) | Handover::Agreed(partitions) => {
-                partitions == wanted
-            }
+            Revocation::None => false,
+            Revocation::Committing { partitions, .. }
+            | Revocation::Notified(partitions)
+            | Revocation::Confirmed(partitions) => partitions == expected,
         }
     }
 }
 
-/// The automatic commit of a member that keeps its partitions while it joins again.
+/// The progress of the auto-commit that a cooperative member makes before it rejoins.
 #[derive(Default)]
-pub(super) enum BeforeJoin {
-    /// Not sent.
+pub(super) enum PreJoinCommit {
+    /// The commit was not sent yet.
     #[default]
     Due,
-    /// It is on its way.
     Committing {
-        outcome: oneshot::Receiver<Result<(), Refused>>,
-        /// When to try again after a failure that passes.
-        again_at: Option<Time>,
-        /// The others do not wait longer.
-        until: Time,
+        outcome: oneshot::Receiver<Result<(), CommitFailure>>,
+        /// The time of the next attempt after a retriable failure.
+        retry_at: Option<Time>,
+        /// The end of the rebalance timeout, after which the group stops waiting for this member.
+        deadline: Time,
     },
 }
 
-/// Where a poll stands after it did what it could for the group.
-enum Advance {
-    /// The application is to hear this.
-    Tell(Polled),
-    /// Nothing more before this time.
+/// The next action of a poll that has advanced the rebalance as far as possible.
+enum RebalanceProgress {
+    /// Return this to the application.
+    Return(Polled),
+    /// Nothing is due before this time.
     Wait(Time),
 }
 
-/// While one lives, the application is inside a poll.
-struct Polling<'a>(&'a Shared, &'a Group);
+/// Marks the application as inside a poll until dropped.
+struct PollGuard<'a>(&'a Shared, &'a Group);
 
-impl<'a> Polling<'a> {
-    fn begin(shared: &'a Shared, group: &'a Group) -> Polling<'a> {
-        group.core.borrow_mut().polls(shared.host.now(), true);
-        Polling(shared, group)
+impl<'a> PollGuard<'a> {
+    fn begin(shared: &'a Shared, group: &'a Group) -> PollGuard<'a> {
+        group.membership.borrow_mut().set_polling(shared.host.now(), true);
+        PollGuard(shared, group)
     }
 }
 
-impl Drop for Polling<'_> {
+impl Drop for PollGuard<'_> {
     fn drop(&mut self) {
-        self.1.core.borrow_mut().polls(self.0.host.now(), false);
+        self.1.membership.borrow_mut().set_polling(self.0.host.now(), false);
         self.1.wake.notify_one();
     }
 }
@@ -109,172 +108,172 @@ impl Drop for Polling<'_> {
 impl Shared {
     pub(in crate::consumer) async fn poll_group(&self, max_wait: Duration) -> Result<Polled, GroupError> {
         let group = self.group.as_ref().ok_or(GroupError::NoGroup)?;
-        let _polling = Polling::begin(self, group);
+        let _polling = PollGuard::begin(self, group);
         let deadline = self.host.now() + max_wait;
-        let told = group.handover.replace(Handover::None);
-        group.handover.replace(match told {
-            Handover::Told(partitions) => Handover::Agreed(partitions),
+        let previous = group.revocation.replace(Revocation::None);
+        group.revocation.replace(match previous {
+            Revocation::Notified(partitions) => Revocation::Confirmed(partitions),
             other => other,
         });
-        self.commit_automatically(group);
+        self.maybe_auto_commit(group);
         loop {
-            let arrival = self.arrival.notified();
-            let wake_at = match self.advance(group)? {
-                Advance::Tell(polled) => return Ok(polled),
-                Advance::Wait(at) => at,
+            let poll_wakeup = self.poll_wakeup.notified();
+            let wake_at = match self.advance_rebalance(group)? {
+                RebalanceProgress::Return(polled) => return Ok(polled),
+                RebalanceProgress::Wait(at) => at,
             };
-            let records = self.take_records(|it| it.to_record());
+            let records = self.collect_records(|it| it.to_record());
             if !records.is_empty() || self.host.now() >= deadline {
                 return Ok(Polled::Records(records));
             }
-            race(arrival, self.host.sleep_until(wake_at.min(deadline))).await;
+            race(poll_wakeup, self.host.sleep_until(wake_at.min(deadline))).await;
         }
     }
 
-    fn advance(&self, group: &Group) -> Result<Advance, GroupError> {
+    fn advance_rebalance(&self, group: &Group) -> Result<RebalanceProgress, GroupError> {
         loop {
             let now = self.host.now();
-            self.take_join_answers(group);
-            self.follow_topics(group);
-            let step = group.core.borrow_mut().step(now);
-            match step {
-                Step::Idle(at) => return Ok(Advance::Wait(at)),
-                Step::Fail(error) => return Err(error),
-                Step::Join => match self.commit_before_join(group) {
-                    Some(at) => return Ok(Advance::Wait(at)),
-                    None => self.join(group),
+            self.handle_rebalance_responses(group);
+            self.check_topic_metadata(group);
+            let next_step = group.membership.borrow_mut().next_step(now);
+            match next_step {
+                RebalanceStep::Idle(at) => return Ok(RebalanceProgress::Wait(at)),
+                RebalanceStep::Fail(error) => return Err(error),
+                RebalanceStep::Join => match self.commit_before_join(group) {
+                    Some(at) => return Ok(RebalanceProgress::Wait(at)),
+                    None => self.send_join_group(group),
                 },
-                Step::Sync => {
-                    if !self.sync(group) {
-                        return Ok(Advance::Wait(Time::NEVER));
+                RebalanceStep::Sync => {
+                    if !self.send_sync_group(group) {
+                        return Ok(RebalanceProgress::Wait(Time::NEVER));
                     }
                 }
-                Step::TakeOver(added) => {
-                    self.take_over(group, &added);
+                RebalanceStep::Assign(added) => {
+                    self.apply_assignment(group, &added);
                     if !added.is_empty() {
-                        return Ok(Advance::Tell(Polled::Assigned(added.into_iter().collect())));
+                        return Ok(RebalanceProgress::Return(Polled::Assigned(added.into_iter().collect())));
                     }
                 }
-                Step::GiveUp { partitions, lost: true } => {
-                    group.handover.replace(Handover::None);
+                RebalanceStep::Revoke { partitions, lost: true } => {
+                    group.revocation.replace(Revocation::None);
                     self.drop_partitions(group, &partitions, true);
-                    return Ok(Advance::Tell(Polled::Lost(partitions.into_iter().collect())));
+                    return Ok(RebalanceProgress::Return(Polled::Lost(partitions.into_iter().collect())));
                 }
-                Step::GiveUp { partitions, lost: false } => {
-                    if let Some(advance) = self.hand_over(group, partitions) {
-                        return Ok(advance);
+                RebalanceStep::Revoke { partitions, lost: false } => {
+                    if let Some(progress) = self.revoke_partitions(group, partitions) {
+                        return Ok(progress);
                     }
                 }
             }
         }
     }
 
-    /// Gives partitions up: what was returned of them is committed first, if that is automatic; then the application is told; with its next
-    /// poll they are gone. None when they are.
-    fn hand_over(&self, group: &Group, partitions: Set<Partition>) -> Option<Advance> {
+    /// Revokes partitions in three steps: auto-commits them if enabled, notifies the application, and drops them at its
+    /// next poll. Returns `None` once they are dropped.
+    fn revoke_partitions(&self, group: &Group, partitions: Set<Partition>) -> Option<RebalanceProgress> {
         let now = self.host.now();
-        let mut handover = group.handover.replace(Handover::None);
-        if !handover.is_about(&partitions) {
-            let until = now + group.config.max_poll_interval;
-            handover = match group.core.borrow().is_eager() {
-                true => self.commit_before(group, &partitions, until),
-                false => Handover::None,
+        let mut revocation = group.revocation.replace(Revocation::None);
+        if !revocation.covers(&partitions) {
+            let deadline = now + group.config.max_poll_interval;
+            revocation = match group.membership.borrow().is_eager() {
+                true => self.commit_before_revoke(group, &partitions, deadline),
+                false => Revocation::None,
             };
-            // KAFKA-14196: what is returned while the commit is on its way is not in it.
+            // KAFKA-14196: the commit would not cover records returned while it is in flight.
             if !self.config.flaws.fetch_during_revocation_commit {
                 self.mark_revoking(&partitions);
             }
         }
-        match handover {
-            Handover::Agreed(_) => {
+        match revocation {
+            Revocation::Confirmed(_) => {
                 self.drop_partitions(group, &partitions, false);
                 return None;
             }
-            Handover::Committing { partitions, mut outcome, again_at, until } if now < until => {
-                let again_at = match (outcome.try_recv(), again_at) {
+            Revocation::Committing { partitions, mut outcome, retry_at, deadline } if now < deadline => {
+                let retry_at = match (outcome.try_recv(), retry_at) {
                     (Err(TryRecvError::Empty), _) => {
-                        group.handover.replace(Handover::Committing { partitions, outcome, again_at, until });
-                        return Some(Advance::Wait(until));
+                        group.revocation.replace(Revocation::Committing { partitions, outcome, retry_at, deadline });
+                        return Some(RebalanceProgress::Wait(deadline));
                     }
-                    (Ok(Err(Refused::Passing)), _) => Some(now + self.network.config().retry_backoff),
-                    (Err(TryRecvError::Closed), again_at) => again_at,
+                    (Ok(Err(CommitFailure::Retriable)), _) => Some(now + self.network.config().retry_backoff),
+                    (Err(TryRecvError::Closed), retry_at) => retry_at,
                     (Ok(_), _) => None,
                 };
-                match again_at {
+                match retry_at {
                     Some(at) if at > now => {
-                        let again_at = Some(at);
-                        group.handover.replace(Handover::Committing { partitions, outcome, again_at, until });
-                        return Some(Advance::Wait(at));
+                        let retry_at = Some(at);
+                        group.revocation.replace(Revocation::Committing { partitions, outcome, retry_at, deadline });
+                        return Some(RebalanceProgress::Wait(at));
                     }
                     Some(_) => {
-                        let next = self.commit_before(group, &partitions, until);
-                        if matches!(next, Handover::Committing { .. }) {
-                            group.handover.replace(next);
-                            return Some(Advance::Wait(until));
+                        let next = self.commit_before_revoke(group, &partitions, deadline);
+                        if matches!(next, Revocation::Committing { .. }) {
+                            group.revocation.replace(next);
+                            return Some(RebalanceProgress::Wait(deadline));
                         }
                     }
                     None => {}
                 }
             }
-            Handover::None | Handover::Told(_) | Handover::Committing { .. } => {}
+            Revocation::None | Revocation::Notified(_) | Revocation::Committing { .. } => {}
         }
         self.mark_revoking(&partitions);
-        let told = partitions.iter().copied().collect();
-        group.handover.replace(Handover::Told(partitions));
-        Some(Advance::Tell(Polled::Revoking(told)))
+        let revoked = partitions.iter().copied().collect();
+        group.revocation.replace(Revocation::Notified(partitions));
+        Some(RebalanceProgress::Return(Polled::Revoking(revoked)))
     }
 
-    /// As Kafka's consumer does: a cooperative member commits what it has before it joins again, goes on with all its partitions
-    /// meanwhile, and commits nothing more of those that the next generation takes from it. Returns when to look again, or none when
-    /// the member may join.
+    /// Auto-commits before a cooperative member rejoins. As in Java's consumer, the member keeps consuming all its
+    /// partitions meanwhile, and does not commit again those that the next generation revokes. Returns the next wakeup
+    /// time, or `None` once the member may join.
     fn commit_before_join(&self, group: &Group) -> Option<Time> {
-        if group.core.borrow().is_eager() || group.config.auto_commit.is_none() {
+        if group.membership.borrow().is_eager() || group.config.auto_commit.is_none() {
             return None;
         }
         let now = self.host.now();
-        let (mut outcome, again_at, until) = match group.before_join.take() {
-            BeforeJoin::Due => (self.commit_all(group)?, None, now + group.config.max_poll_interval),
-            BeforeJoin::Committing { outcome, again_at, until } => (outcome, again_at, until),
+        let (mut outcome, retry_at, deadline) = match group.pre_join_commit.take() {
+            PreJoinCommit::Due => (self.commit_all(group)?, None, now + group.config.max_poll_interval),
+            PreJoinCommit::Committing { outcome, retry_at, deadline } => (outcome, retry_at, deadline),
         };
-        if now >= until {
+        if now >= deadline {
             return None;
         }
-        let again_at = match (outcome.try_recv(), again_at) {
+        let retry_at = match (outcome.try_recv(), retry_at) {
             (Err(TryRecvError::Empty), _) => None,
-            (Ok(Err(Refused::Passing)), _) => Some(now + self.network.config().retry_backoff),
+            (Ok(Err(CommitFailure::Retriable)), _) => Some(now + self.network.config().retry_backoff),
             (Err(TryRecvError::Closed), Some(at)) => Some(at),
             (Ok(_) | Err(TryRecvError::Closed), _) => return None,
         };
-        if again_at.is_some_and(|at| at <= now) {
+        if retry_at.is_some_and(|at| at <= now) {
             let outcome = self.commit_all(group)?;
-            group.before_join.replace(BeforeJoin::Committing { outcome, again_at: None, until });
-            return Some(until);
+            group.pre_join_commit.replace(PreJoinCommit::Committing { outcome, retry_at: None, deadline });
+            return Some(deadline);
         }
-        group.before_join.replace(BeforeJoin::Committing { outcome, again_at, until });
-        Some(again_at.unwrap_or(until))
+        group.pre_join_commit.replace(PreJoinCommit::Committing { outcome, retry_at, deadline });
+        Some(retry_at.unwrap_or(deadline))
     }
 
-    /// Commits what polls have returned so far; none if there is nothing to commit, or no one to tell.
-    fn commit_all(&self, group: &Group) -> Option<oneshot::Receiver<Result<(), Refused>>> {
+    /// Commits the current positions. Returns `None` if there are none or the member cannot commit.
+    fn commit_all(&self, group: &Group) -> Option<oneshot::Receiver<Result<(), CommitFailure>>> {
         let offsets = self.consumed();
-        let (report, outcome) = oneshot::channel();
-        (!offsets.is_empty() && self.queue_commit(group, offsets, Some(report)).is_ok()).then_some(outcome)
+        let (result_sender, outcome) = oneshot::channel();
+        (!offsets.is_empty() && self.queue_commit(group, offsets, Some(result_sender)).is_ok()).then_some(outcome)
     }
 
-    /// The automatic commit before partitions are given up; [`Handover::None`] if there is nothing to commit.
-    fn commit_before(&self, group: &Group, partitions: &Set<Partition>, until: Time) -> Handover {
+    /// Starts the auto-commit before a revocation. Returns [`Revocation::None`] if there is nothing to commit.
+    fn commit_before_revoke(&self, group: &Group, partitions: &Set<Partition>, deadline: Time) -> Revocation {
         if group.config.auto_commit.is_none() {
-            return Handover::None;
+            return Revocation::None;
         }
         let mut offsets = self.consumed();
         offsets.retain(|partition, _| partitions.contains(partition));
         if offsets.is_empty() {
-            return Handover::None;
+            return Revocation::None;
         }
-        let (report, outcome) = oneshot::channel();
-        match self.queue_commit(group, offsets, Some(report)) {
-            Ok(()) => Handover::Committing { partitions: partitions.clone(), outcome, again_at: None, until },
-            Err(_) => Handover::None,
+        let (result_sender, outcome) = oneshot::channel();
+        match self.queue_commit(group, offsets, Some(result_sender)) {
+            Ok(()) => Revocation::Committing { partitions: partitions.clone(), outcome, retry_at: None, deadline },
+            Err(_) => Revocation::None,
         }
     }
 
@@ -284,167 +283,169 @@ impl Shared {
         }
     }
 
-    /// The partitions are the member's no more.
+    /// Removes partitions from the assignment and emits `PartitionsRevoked`.
     pub(super) fn drop_partitions(&self, group: &Group, partitions: &Set<Partition>, lost: bool) {
         if self.config.flaws.store_offset_after_revoke {
             let mut consumed = self.consumed();
             consumed.retain(|partition, _| partitions.contains(partition));
-            group.stored.borrow_mut().extend(consumed);
+            group.revoked_offsets.borrow_mut().extend(consumed);
         }
         self.partitions.borrow_mut().retain(|partition, _| !partitions.contains(partition));
-        let mut core = group.core.borrow_mut();
+        let mut membership = group.membership.borrow_mut();
         let event = EventKind::PartitionsRevoked {
             group: group.config.id,
-            member: core.assigned_to().unwrap_or(Name::new("")),
-            generation: core.assigned().1,
+            member: membership.assigned_member_id().unwrap_or(Name::new("")),
+            generation: membership.assigned().1,
             lost,
             partitions: partitions.iter().copied().collect(),
         };
-        self.host.emit(core.cause(), event);
-        core.gave_up(partitions);
+        self.host.emit(membership.cause(), event);
+        membership.on_partitions_revoked(partitions);
     }
 
-    fn take_over(&self, group: &Group, added: &Set<Partition>) {
-        let mut core = group.core.borrow_mut();
+    fn apply_assignment(&self, group: &Group, added: &Set<Partition>) {
+        let mut membership = group.membership.borrow_mut();
         let event = EventKind::PartitionsAssigned {
             group: group.config.id,
-            member: core.member().unwrap_or(Name::new("")),
-            generation: core.generation(),
+            member: membership.member().unwrap_or(Name::new("")),
+            generation: membership.generation(),
             partitions: added.iter().copied().collect(),
         };
-        self.host.emit(core.cause(), event);
-        core.took_over();
-        drop(core);
-        group.handover.replace(Handover::None);
-        // Another subscription may have kept what was about to be given up.
+        self.host.emit(membership.cause(), event);
+        membership.on_partitions_assigned();
+        drop(membership);
+        group.revocation.replace(Revocation::None);
+        // A changed subscription may have kept partitions that were about to be revoked.
         self.mark_revoking(&Set::new());
         added.iter().for_each(|partition| self.add_partition(*partition));
-        self.follow_metadata();
+        self.apply_metadata();
         self.wake.notify_one();
         if self.config.flaws.store_offset_after_revoke {
-            let mut kept = group.stored.borrow_mut();
-            let stored = added.iter().filter_map(|partition| Some((*partition, kept.remove(partition)?))).collect();
+            let mut kept = group.revoked_offsets.borrow_mut();
+            let revoked_offsets =
+                added.iter().filter_map(|partition| Some((*partition, kept.remove(partition)?))).collect();
             drop(kept);
-            // That it fails is told by its events.
-            let _ = self.queue_commit(group, stored, None);
+            // A failure is reported as a `CommitFailed` event.
+            let _ = self.queue_commit(group, revoked_offsets, None);
         }
     }
 
-    fn join(&self, group: &Group) {
-        group.before_join.take();
-        let mut core = group.core.borrow_mut();
-        core.joins();
-        let request = join_request(&group.config, &core, self.config.rack);
-        group.ask(core.cause(), request, About::Join(core.attempt()));
+    fn send_join_group(&self, group: &Group) {
+        group.pre_join_commit.take();
+        let mut membership = group.membership.borrow_mut();
+        membership.on_join_sent();
+        let request = join_request(&group.config, &membership, self.config.rack);
+        group.enqueue_request(membership.cause(), request, RequestContext::Join(membership.attempt()));
     }
 
-    /// Asks for the own assignment; the leader assigns first. False if it must wait for metadata.
-    fn sync(&self, group: &Group) -> bool {
-        let mut core = group.core.borrow_mut();
+    /// Sends SyncGroup; the leader first computes the assignment. Returns false if it must wait for metadata.
+    fn send_sync_group(&self, group: &Group) -> bool {
+        let mut membership = group.membership.borrow_mut();
         let (mut assignment, mut snapshot) = (Assignment::new(), None);
-        if let Some(members) = core.to_assign() {
+        if let Some(members) = membership.members_to_assign() {
             let topics: Set<Name> = members.iter().flat_map(|member| member.topics.iter().copied()).collect();
             let Some(counts) = self.partition_counts(group, &topics) else { return false };
             let known = counts.iter().filter_map(|(topic, count)| Some((*topic, (*count)?))).collect();
-            let trusts_all = self.config.flaws.sticky_double_ownership;
-            assignment = assign(core.strategy(), members, &known, trusts_all);
+            let trust_stale_claims = self.config.flaws.sticky_double_ownership;
+            assignment = assign(membership.strategy(), members, &known, trust_stale_claims);
             snapshot = Some(counts);
         }
-        let request = sync_request(&group.config, &core, &assignment);
-        core.syncs(snapshot);
-        group.ask(core.cause(), request, About::Sync(core.attempt()));
+        let request = sync_request(&group.config, &membership, &assignment);
+        membership.on_sync_sent(snapshot);
+        group.enqueue_request(membership.cause(), request, RequestContext::Sync(membership.attempt()));
         true
     }
 
-    /// How many partitions the group's topics have; none until the metadata were asked about all of them.
+    /// Returns the partition counts of the group's topics. If one is unknown, returns `None` until the metadata has
+    /// been refreshed.
     fn partition_counts(&self, group: &Group, topics: &Set<Name>) -> Option<Map<Name, Option<i32>>> {
-        let cause = group.latest();
-        topics.iter().for_each(|topic| self.network.add_interest(*topic, cause));
+        let cause = group.latest_cause();
+        topics.iter().for_each(|topic| self.network.track_topic(*topic, cause));
         let counts: Map<_, _> = topics.iter().map(|topic| (*topic, self.partition_count(*topic))).collect();
         if counts.values().any(Option::is_none) {
             let version = self.network.with_metadata(|metadata| metadata.version());
-            let since = group.waiting_since.get().unwrap_or(version);
-            group.waiting_since.set(Some(since));
+            let since = group.metadata_wait_version.get().unwrap_or(version);
+            group.metadata_wait_version.set(Some(since));
             if version == since {
                 self.network.request_refresh_once(cause);
                 return None;
             }
         }
-        group.waiting_since.set(None);
+        group.metadata_wait_version.set(None);
         Some(counts)
     }
 
-    /// None while a topic is unknown, or when the last answer did not know it any more.
+    /// Returns `None` if the topic is unknown or was missing from the last Metadata response.
     fn partition_count(&self, topic: Name) -> Option<i32> {
         self.network.with_metadata(|metadata| metadata.partition_count(topic).filter(|_| !metadata.is_missing(topic)))
     }
 
-    /// Looks at what the metadata say of the topics subscribed and assigned over.
-    fn follow_topics(&self, group: &Group) {
-        let mut core = group.core.borrow_mut();
+    /// Updates a pattern subscription from the metadata, and checks the partition counts for changes.
+    fn check_topic_metadata(&self, group: &Group) {
+        let mut membership = group.membership.borrow_mut();
         if let Some(pattern) = &*group.pattern.borrow() {
             let known: Vec<Name> = self.network.with_metadata(|metadata| metadata.topics().collect());
             let matching = known.into_iter().filter(|topic| pattern.matches(topic.as_str()));
-            core.subscribe(matching.filter(|topic| self.partition_count(*topic).is_some()).collect());
+            membership.subscribe(matching.filter(|topic| self.partition_count(*topic).is_some()).collect());
         }
-        core.compare(|topic| self.partition_count(topic), group.latest());
-        if core.topics().iter().any(|topic| self.partition_count(*topic).is_none()) {
-            self.network.request_refresh_once(group.latest());
+        membership.check_partition_counts(|topic| self.partition_count(topic), group.latest_cause());
+        if membership.topics().iter().any(|topic| self.partition_count(*topic).is_none()) {
+            self.network.request_refresh_once(group.latest_cause());
         }
     }
 
-    fn take_join_answers(&self, group: &Group) {
-        while self.take_join_answer(group, |_| true) {}
+    fn handle_rebalance_responses(&self, group: &Group) {
+        while self.handle_rebalance_response(group, |_| true) {}
     }
 
-    /// The member's own task takes the assignment while the application works, so that a commit then is one of the new generation.
-    pub(super) fn take_assignment(&self, group: &Group) {
-        while self.take_join_answer(group, |about| matches!(about, About::Sync(_))) {}
+    /// Handles SyncGroup responses outside a poll, so that a commit made between polls carries the new generation.
+    pub(super) fn handle_sync_responses(&self, group: &Group) {
+        while self.handle_rebalance_response(group, |context| matches!(context, RequestContext::Sync(_))) {}
     }
 
-    /// Takes the next answer to JoinGroup or SyncGroup; false if there is none, or it is not wanted.
-    fn take_join_answer(&self, group: &Group, is_wanted: impl FnOnce(&About) -> bool) -> bool {
-        let next = group.answers.borrow_mut().pop_front_if(|(about, _)| is_wanted(about));
-        let Some((about, result)) = next else { return false };
+    /// Handles the next JoinGroup or SyncGroup response. Returns false if there is none or `is_wanted` rejects it.
+    fn handle_rebalance_response(&self, group: &Group, is_wanted: impl FnOnce(&RequestContext) -> bool) -> bool {
+        let next = group.rebalance_responses.borrow_mut().pop_front_if(|(context, _)| is_wanted(context));
+        let Some((context, result)) = next else { return false };
         let (now, random) = (self.host.now(), self.network.random());
-        let mut core = group.core.borrow_mut();
+        let mut membership = group.membership.borrow_mut();
         let (response, cause) = match result {
             Ok(Reply { response, cause }) => (response, cause),
             Err(failure) => (None, failure.cause),
         };
-        match (about, response) {
-            (About::Join(attempt), Some(Response::JoinGroup(response))) => {
-                let answer = joined(&response, &group.config.strategies);
-                let cause = match &answer {
-                    Ok(joined) if attempt == core.attempt() => {
+        match (context, response) {
+            (RequestContext::Join(attempt), Some(Response::JoinGroup(response))) => {
+                let parsed = parse_join_response(&response, &group.config.strategies);
+                let cause = match &parsed {
+                    Ok(joined) if attempt == membership.attempt() => {
                         let event = EventKind::GroupJoined {
                             group: group.config.id,
                             member: joined.member,
                             generation: joined.generation,
-                            leads: joined.leads,
+                            leads: joined.is_leader,
                             protocol: Name::new(joined.strategy.name()),
                         };
                         self.host.emit(cause, event)
                     }
                     _ => cause,
                 };
-                core.joined(now, random, attempt, answer, cause);
+                membership.handle_join_response(now, random, attempt, parsed, cause);
             }
-            (About::Join(attempt), _) => {
-                let refusal = Refusal { error: ErrorCode::NetworkException, member: None };
-                core.joined(now, random, attempt, Err(refusal), cause);
+            (RequestContext::Join(attempt), _) => {
+                let join_error = JoinError { error: ErrorCode::NetworkException, member: None };
+                membership.handle_join_response(now, random, attempt, Err(join_error), cause);
             }
-            (About::Sync(attempt), Some(Response::SyncGroup(response))) => {
-                let answer = match ErrorCode::from_code(response.error_code) {
-                    ErrorCode::None => assigned(response.assignment),
+            (RequestContext::Sync(attempt), Some(Response::SyncGroup(response))) => {
+                let parsed = match ErrorCode::from_code(response.error_code) {
+                    ErrorCode::None => parse_assignment(response.assignment),
                     error => Err(error),
                 };
-                core.synced(now, random, attempt, answer, cause);
+                membership.handle_sync_response(now, random, attempt, parsed, cause);
             }
-            (About::Sync(attempt), _) => {
-                core.synced(now, random, attempt, Err(ErrorCode::NetworkException), cause);
+            (RequestContext::Sync(attempt), _) => {
+                membership.handle_sync_response(now, random, attempt, Err(ErrorCode::NetworkException), cause);
             }
-            _ => unreachable!("other answers do not wait for a poll"),
+            _ => unreachable!("only JoinGroup and SyncGroup responses wait for a poll"),
         }
         true
     }

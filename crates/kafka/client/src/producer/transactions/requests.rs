@@ -1,4 +1,4 @@
-//! What a transactional producer asks its coordinators, and what their answers say.
+//! Builds a transactional producer's coordinator requests and extracts the errors from their responses.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use wire::kafka::messages::{
 };
 use wire::kafka::{ErrorCode, GroupId, ProducerId, Request, Response, StrBytes, TransactionalId};
 
-use super::super::sequences::ProducerIdentity;
+use super::super::sequences::ProducerIdAndEpoch;
 use crate::consumer::{CommitOffset, GroupMetadata};
 use crate::network::topic_name;
 
@@ -25,15 +25,14 @@ fn id(name: Name) -> TransactionalId {
     TransactionalId(text(name))
 }
 
-/// Asks for a coordinator.
-pub(super) fn find_coordinator(key: Name, of_a_transaction: bool) -> Request {
-    let key_type = i8::from(of_a_transaction);
+pub(super) fn find_coordinator(key: Name, is_transaction: bool) -> Request {
+    let key_type = i8::from(is_transaction);
     FindCoordinatorRequest::default().with_key_type(key_type).with_coordinator_keys(vec![text(key)]).into()
 }
 
-/// Asks for a producer id. A producer that goes on after an error says what it was.
-pub(super) fn init_producer_id(name: Name, timeout: Duration, was: Option<ProducerIdentity>) -> Request {
-    let ProducerIdentity { id: producer_id, epoch } = was.unwrap_or(ProducerIdentity { id: -1, epoch: -1 });
+/// A producer that recovers from an error passes its `current` id and epoch.
+pub(super) fn init_producer_id(name: Name, timeout: Duration, current: Option<ProducerIdAndEpoch>) -> Request {
+    let ProducerIdAndEpoch { id: producer_id, epoch } = current.unwrap_or(ProducerIdAndEpoch { id: -1, epoch: -1 });
     InitProducerIdRequest::default()
         .with_transactional_id(Some(id(name)))
         .with_transaction_timeout_ms(i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX))
@@ -42,8 +41,8 @@ pub(super) fn init_producer_id(name: Name, timeout: Duration, was: Option<Produc
         .into()
 }
 
-/// Takes partitions into the transaction.
-pub(super) fn add_partitions(name: Name, producer: ProducerIdentity, partitions: &Set<Partition>) -> Request {
+/// Builds AddPartitionsToTxn.
+pub(super) fn add_partitions(name: Name, producer: ProducerIdAndEpoch, partitions: &Set<Partition>) -> Request {
     let mut topics: Map<Name, Vec<i32>> = Map::new();
     partitions.iter().for_each(|partition| topics.entry(partition.topic).or_default().push(partition.index));
     let topics = topics.into_iter().map(|(topic, indexes)| {
@@ -57,8 +56,8 @@ pub(super) fn add_partitions(name: Name, producer: ProducerIdentity, partitions:
         .into()
 }
 
-/// Takes a group's offsets into the transaction.
-pub(super) fn add_offsets(name: Name, producer: ProducerIdentity, group: Name) -> Request {
+/// Builds AddOffsetsToTxn.
+pub(super) fn add_offsets(name: Name, producer: ProducerIdAndEpoch, group: Name) -> Request {
     AddOffsetsToTxnRequest::default()
         .with_transactional_id(id(name))
         .with_producer_id(ProducerId(producer.id))
@@ -67,10 +66,10 @@ pub(super) fn add_offsets(name: Name, producer: ProducerIdentity, group: Name) -
         .into()
 }
 
-/// Commits a group's offsets within the transaction (KIP-447: as a member of its generation).
+/// Builds TxnOffsetCommit, with the member id and generation that allow fencing (KIP-447).
 pub(super) fn commit_offsets(
     name: Name,
-    producer: ProducerIdentity,
+    producer: ProducerIdAndEpoch,
     group: &GroupMetadata,
     offsets: &BTreeMap<Partition, CommitOffset>,
 ) -> Request {
@@ -98,8 +97,7 @@ pub(super) fn commit_offsets(
         .into()
 }
 
-/// Ends the transaction.
-pub(super) fn end(name: Name, producer: ProducerIdentity, commit: bool) -> Request {
+pub(super) fn end_txn(name: Name, producer: ProducerIdAndEpoch, commit: bool) -> Request {
     EndTxnRequest::default()
         .with_transactional_id(id(name))
         .with_producer_id(ProducerId(producer.id))
@@ -108,7 +106,7 @@ pub(super) fn end(name: Name, producer: ProducerIdentity, commit: bool) -> Reque
         .into()
 }
 
-/// The error of an answer; of several the first.
+/// Returns the response's first error.
 pub(super) fn error_of(response: &Response) -> ErrorCode {
     let codes: Vec<i16> = match response {
         Response::InitProducerId(response) => vec![response.error_code],
@@ -124,7 +122,7 @@ pub(super) fn error_of(response: &Response) -> ErrorCode {
         _ => vec![ErrorCode::UnknownServerError.code()],
     };
     let errors = codes.into_iter().map(ErrorCode::from_code);
-    // A partition that stands for another's error says so; that other one is of interest.
+    // `OPERATION_NOT_ATTEMPTED` only says that another partition failed, so prefer that partition's error.
     let rank = |error: &ErrorCode| (error.is_none(), *error == ErrorCode::OperationNotAttempted);
     errors.min_by_key(rank).unwrap_or(ErrorCode::None)
 }

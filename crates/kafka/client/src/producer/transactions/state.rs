@@ -1,98 +1,100 @@
-//! What a transactional producer may do next (KIP-98, KIP-360).
+//! The state machine of a transactional producer (KIP-98, KIP-360).
 
 use trace::Name;
 use wire::kafka::ErrorCode;
 
 use crate::error::TransactionError;
 
-/// How far a producer has come with its transaction.
+/// Determines which transactional calls are allowed, like Java's `TransactionManager.State`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Stage {
-    /// It has not asked for its producer id.
-    New,
-    /// It may begin a transaction.
+pub(crate) enum TransactionState {
+    /// `init_transactions` has not completed.
+    Uninitialized,
+    /// A transaction may begin.
     Ready,
-    /// A transaction is open.
-    Open,
-    /// Something in the open transaction failed: it can only be aborted.
-    Failed(Name),
-    /// Its coordinator was asked to end it so, and has not answered.
+    InTransaction,
+    /// The open transaction has failed and can only be aborted.
+    AbortableError(Name),
+    /// A commit or abort has begun, and the coordinator has not confirmed it.
     Ending {
-        /// Whether it is to be committed.
         commit: bool,
     },
-    /// Another producer has taken over, or the cluster refuses this one for good.
-    Over(Name),
+    /// The producer was fenced or got another fatal error.
+    FatalError(Name),
 }
 
-impl Stage {
+impl TransactionState {
     /// Begins a transaction.
     ///
     /// # Errors
-    /// If this is no time for it.
-    pub(crate) fn begin(self) -> Result<Stage, TransactionError> {
+    /// Unless the state is `Ready`.
+    pub(crate) fn begin(self) -> Result<TransactionState, TransactionError> {
         match self {
-            Stage::Ready => Ok(Stage::Open),
-            Stage::Over(why) => Err(TransactionError::Over(why)),
-            Stage::New => Err(TransactionError::Misused("init_transactions comes first")),
-            Stage::Open | Stage::Failed(_) | Stage::Ending { .. } => {
+            TransactionState::Ready => Ok(TransactionState::InTransaction),
+            TransactionState::FatalError(reason) => Err(TransactionError::Over(reason)),
+            TransactionState::Uninitialized => Err(TransactionError::Misused("init_transactions comes first")),
+            TransactionState::InTransaction | TransactionState::AbortableError(_) | TransactionState::Ending { .. } => {
                 Err(TransactionError::Misused("the last transaction has not ended"))
             }
         }
     }
 
-    /// Whether records and offsets may join the transaction.
+    /// Checks that records and offsets may be added to the transaction.
     ///
     /// # Errors
-    /// If there is none, or it can only be aborted.
-    pub(crate) fn join(self) -> Result<(), TransactionError> {
+    /// If no transaction is open, or it can only be aborted.
+    pub(crate) fn check_open(self) -> Result<(), TransactionError> {
         match self {
-            Stage::Open => Ok(()),
-            Stage::Failed(why) => Err(TransactionError::Failed(why)),
-            Stage::Over(why) => Err(TransactionError::Over(why)),
-            Stage::New | Stage::Ready | Stage::Ending { .. } => {
+            TransactionState::InTransaction => Ok(()),
+            TransactionState::AbortableError(reason) => Err(TransactionError::Failed(reason)),
+            TransactionState::FatalError(reason) => Err(TransactionError::Over(reason)),
+            TransactionState::Uninitialized | TransactionState::Ready | TransactionState::Ending { .. } => {
                 Err(TransactionError::Misused("no transaction is open"))
             }
         }
     }
 
-    /// Ends a transaction; one that was asked to end goes on with that.
+    /// Begins a commit or abort. Repeating the same call continues it.
     ///
     /// # Errors
-    /// If there is none, it can only be aborted, or it was asked to end otherwise.
-    pub(crate) fn end(self, commit: bool) -> Result<Stage, TransactionError> {
+    /// If no transaction is open, it can only be aborted, or the opposite operation has already begun.
+    pub(crate) fn end(self, commit: bool) -> Result<TransactionState, TransactionError> {
         match self {
-            Stage::Open => Ok(Stage::Ending { commit }),
-            Stage::Failed(_) if !commit => Ok(Stage::Ending { commit }),
-            Stage::Ending { commit: asked } if asked == commit => Ok(self),
-            Stage::Ending { .. } => Err(TransactionError::Misused("the transaction was asked to end otherwise")),
-            _ => Err(self.join().expect_err("open ones are above")),
+            TransactionState::InTransaction => Ok(TransactionState::Ending { commit }),
+            TransactionState::AbortableError(_) if !commit => Ok(TransactionState::Ending { commit }),
+            TransactionState::Ending { commit: requested } if requested == commit => Ok(self),
+            TransactionState::Ending { .. } => {
+                Err(TransactionError::Misused("the transaction was asked to end otherwise"))
+            }
+            _ => Err(self.check_open().expect_err("the open state is matched above")),
         }
     }
 
-    /// Something in the transaction failed.
-    pub(crate) fn fail(self, why: Name) -> Stage {
-        if self == Stage::Open { Stage::Failed(why) } else { self }
+    /// Records an abortable error if a transaction is open.
+    pub(crate) fn fail(self, reason: Name) -> TransactionState {
+        if self == TransactionState::InTransaction { TransactionState::AbortableError(reason) } else { self }
     }
 
-    /// The stage after a coordinator has refused a request for good, as in Java's `TransactionManager`.
-    pub(crate) fn on_error(self, error: ErrorCode, has_transactions_v2: bool) -> Stage {
+    /// The state after a non-retriable error from a coordinator, as in Java's `TransactionManager`.
+    pub(crate) fn on_error(self, error: ErrorCode, has_transactions_v2: bool) -> TransactionState {
         use ErrorCode as E;
         let is_abortable = match error {
             // An abort that fails cannot be fixed by another abort.
-            E::TransactionAbortable => self != Stage::Ending { commit: false },
+            E::TransactionAbortable => self != TransactionState::Ending { commit: false },
             // Java's producer treats an expired `transactional.id` as fatal since 4.0, its first release with version 2.
             E::InvalidProducerIdMapping => !has_transactions_v2,
-            // The group has other members now: the work is done again.
+            // The group has rebalanced, so the work must be redone.
             E::UnknownMemberId | E::IllegalGeneration | E::FencedInstanceId | E::GroupAuthorizationFailed => true,
             _ => false,
         };
-        let why = Name::new(error.name());
+        let reason = Name::new(error.name());
         match self {
-            Stage::Over(_) => self,
-            _ if !is_abortable => Stage::Over(why),
-            Stage::Open | Stage::Ending { .. } => Stage::Failed(why),
-            Stage::New | Stage::Ready | Stage::Failed(_) => self,
+            TransactionState::FatalError(_) => self,
+            _ if !is_abortable => TransactionState::FatalError(reason),
+            TransactionState::InTransaction | TransactionState::Ending { .. } => {
+                TransactionState::AbortableError(reason)
+            }
+            TransactionState::Uninitialized | TransactionState::Ready | TransactionState::AbortableError(_) => self,
         }
     }
 }
@@ -101,44 +103,51 @@ impl Stage {
 mod tests {
     use super::*;
 
-    const WHY: fn() -> Name = || Name::new("DELIVERY_TIMEOUT");
+    const REASON: fn() -> Name = || Name::new("DELIVERY_TIMEOUT");
 
     #[test]
     fn a_transaction_begins_after_the_last_one_has_ended() {
-        assert!(matches!(Stage::New.begin(), Err(TransactionError::Misused(_))));
-        assert_eq!(Stage::Ready.begin(), Ok(Stage::Open));
-        assert!(Stage::Open.begin().is_err() && Stage::Ending { commit: true }.begin().is_err());
-        assert_eq!(Stage::Over(WHY()).begin(), Err(TransactionError::Over(WHY())));
+        assert!(matches!(TransactionState::Uninitialized.begin(), Err(TransactionError::Misused(_))));
+        assert_eq!(TransactionState::Ready.begin(), Ok(TransactionState::InTransaction));
+        assert!(
+            TransactionState::InTransaction.begin().is_err()
+                && TransactionState::Ending { commit: true }.begin().is_err()
+        );
+        assert_eq!(TransactionState::FatalError(REASON()).begin(), Err(TransactionError::Over(REASON())));
     }
 
     #[test]
-    fn a_transaction_in_which_something_failed_can_only_be_aborted() {
-        let failed = Stage::Open.fail(WHY());
-        assert_eq!(failed.join(), Err(TransactionError::Failed(WHY())));
-        assert_eq!(failed.end(true), Err(TransactionError::Failed(WHY())));
-        assert_eq!(failed.end(false), Ok(Stage::Ending { commit: false }));
-        assert_eq!(Stage::Ready.fail(WHY()), Stage::Ready, "what failed was in no transaction");
+    fn a_failed_transaction_can_only_be_aborted() {
+        let failed = TransactionState::InTransaction.fail(REASON());
+        assert_eq!(failed.check_open(), Err(TransactionError::Failed(REASON())));
+        assert_eq!(failed.end(true), Err(TransactionError::Failed(REASON())));
+        assert_eq!(failed.end(false), Ok(TransactionState::Ending { commit: false }));
+        assert_eq!(
+            TransactionState::Ready.fail(REASON()),
+            TransactionState::Ready,
+            "a failure outside a transaction changes nothing"
+        );
     }
 
     #[test]
     fn an_abortable_error_in_response_to_a_commit_allows_an_abort() {
-        let refused = Stage::Ending { commit: true }.on_error(ErrorCode::TransactionAbortable, true);
-        let aborting = refused.end(false).unwrap();
-        let why = Name::new("TRANSACTION_ABORTABLE");
-        assert_eq!(refused.end(true), Err(TransactionError::Failed(why)));
-        assert_eq!(aborting.on_error(ErrorCode::TransactionAbortable, true), Stage::Over(why));
+        let rejected = TransactionState::Ending { commit: true }.on_error(ErrorCode::TransactionAbortable, true);
+        let aborting = rejected.end(false).unwrap();
+        let reason = Name::new("TRANSACTION_ABORTABLE");
+        assert_eq!(rejected.end(true), Err(TransactionError::Failed(reason)));
+        assert_eq!(aborting.on_error(ErrorCode::TransactionAbortable, true), TransactionState::FatalError(reason));
     }
 
     #[test]
     fn an_expired_transactional_id_is_fatal_only_with_version_2() {
-        let (error, why) = (ErrorCode::InvalidProducerIdMapping, Name::new("INVALID_PRODUCER_ID_MAPPING"));
-        assert_eq!(Stage::Open.on_error(error, true), Stage::Over(why));
-        assert_eq!(Stage::Open.on_error(error, false), Stage::Failed(why));
+        let (error, reason) = (ErrorCode::InvalidProducerIdMapping, Name::new("INVALID_PRODUCER_ID_MAPPING"));
+        assert_eq!(TransactionState::InTransaction.on_error(error, true), TransactionState::FatalError(reason));
+        assert_eq!(TransactionState::InTransaction.on_error(error, false), TransactionState::AbortableError(reason));
     }
 
     #[test]
-    fn a_commit_that_was_asked_for_may_be_asked_for_again_but_not_turned_into_an_abort() {
-        let ending = Stage::Open.end(true).unwrap();
+    fn a_pending_commit_can_be_retried_but_not_turned_into_an_abort() {
+        let ending = TransactionState::InTransaction.end(true).unwrap();
         assert_eq!(ending.end(true), Ok(ending));
         assert!(matches!(ending.end(false), Err(TransactionError::Misused(_))));
     }
