@@ -1,19 +1,21 @@
-//! `cooperative-sticky`: what another member still owns is given to nobody yet. Its owner gives it up when it sees that it is not
-//! assigned any more, and joins again; the generation after that may give it away (KIP-429).
+//! The `cooperative-sticky` assignor: leaves a partition unassigned while another member still owns it. The owner
+//! revokes it and rejoins, and the next generation assigns it to the new owner (KIP-429).
 
 use std::collections::BTreeMap;
 
 use trace::Partition;
 
-use super::{Problem, Shares};
+use super::{AssignmentInput, MemberPartitions};
 
-pub(super) fn withhold(problem: &Problem, shares: &mut Shares) {
+pub(super) fn remove_transferring(input: &AssignmentInput, assigned: &mut MemberPartitions) {
     let mut owners: BTreeMap<Partition, Vec<usize>> = BTreeMap::new();
-    for (place, member) in problem.members.iter().enumerate() {
-        // Claims that were not believed too: whoever makes one may still be at work.
-        member.owned.iter().for_each(|partition| owners.entry(*partition).or_default().push(place));
+    for (member_index, member) in input.members.iter().enumerate() {
+        // Include stale claims: the member may still be consuming the partition.
+        member.owned.iter().for_each(|partition| owners.entry(*partition).or_default().push(member_index));
     }
-    for (place, share) in shares.iter_mut().enumerate() {
-        share.retain(|given| owners.get(&problem.partition(*given)).is_none_or(|owners| owners.contains(&place)));
+    for (member_index, partitions) in assigned.iter_mut().enumerate() {
+        partitions.retain(|indexed| {
+            owners.get(&input.partition(*indexed)).is_none_or(|owners| owners.contains(&member_index))
+        });
     }
 }

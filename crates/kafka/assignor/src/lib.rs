@@ -1,4 +1,5 @@
-//! How the leader of a group shares its partitions out: pure functions from members to assignments.
+//! Partition assignors for Kafka consumer groups: pure functions from members' subscriptions to an assignment. The
+//! group leader calls [`assign`] during a rebalance.
 
 mod cooperative;
 mod range;
@@ -12,21 +13,22 @@ use std::str::FromStr;
 
 use trace::{Name, Partition};
 
-/// `partition.assignment.strategy`, by Kafka's short names.
+/// A value of `partition.assignment.strategy`, under its protocol name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Strategy {
-    /// `range`: of each topic a run of partitions for each member.
+    /// `range`: each member gets a contiguous range of each topic's partitions.
     Range,
-    /// `roundrobin`: one partition after the other, member by member.
+    /// `roundrobin`: partitions are dealt to the members in turn.
     RoundRobin,
-    /// `sticky` (KIP-54): balanced, and members keep what they had. Eager: all is given up before each rebalance.
+    /// `sticky` (KIP-54): balanced, and preserves the previous assignment where possible. Eager: all partitions are
+    /// revoked before each rebalance.
     Sticky,
-    /// `cooperative-sticky` (KIP-429): the same, but members go on with what they keep.
+    /// `cooperative-sticky` (KIP-429): like `sticky`, but members keep consuming the partitions that do not move.
     CooperativeSticky,
 }
 
 impl Strategy {
-    /// The name in JoinGroup.
+    /// The protocol name in JoinGroup.
     pub const fn name(self) -> &'static str {
         match self {
             Strategy::Range => "range",
@@ -53,98 +55,107 @@ impl FromStr for Strategy {
     }
 }
 
-/// A member, as its subscription describes it.
+/// A group member and its subscription.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Member {
-    /// Its member id.
+    /// The member id assigned by the coordinator.
     pub id: Name,
-    /// Its `group.instance.id`.
+    /// The `group.instance.id` of a static member.
     pub instance: Option<Name>,
-    /// The topics it wants.
+    /// The subscribed topics.
     pub topics: BTreeSet<Name>,
-    /// What it claims to own.
+    /// The partitions that the member claims to own.
     pub owned: Vec<Partition>,
-    /// The generation in which it was given that, or -1 (KIP-792).
+    /// The generation in which `owned` was assigned, or -1 (KIP-792).
     pub generation: i32,
 }
 
-/// Each member's partitions.
+/// The assigned partitions by member id.
 pub type Assignment = BTreeMap<Name, BTreeSet<Partition>>;
 
-/// Shares out the partitions of the topics subscribed; `counts` says how many each topic has. With `trusts_all` a member that missed a
-/// generation is believed as well: the flaw `sticky-double-ownership`.
-pub fn assign(strategy: Strategy, members: &[Member], counts: &BTreeMap<Name, i32>, trusts_all: bool) -> Assignment {
-    let problem = Problem::new(members, counts);
-    let shares = match strategy {
-        Strategy::Range => range::share(&problem),
-        Strategy::RoundRobin => round_robin::share(&problem),
-        Strategy::Sticky => sticky::share(&problem, trusts_all),
+/// Assigns the partitions of the subscribed topics. `counts` has each topic's partition count.
+///
+/// `trust_stale_claims` enables the flaw `sticky-double-ownership`: a member that missed a generation keeps the
+/// partitions that it claims.
+pub fn assign(
+    strategy: Strategy,
+    members: &[Member],
+    counts: &BTreeMap<Name, i32>,
+    trust_stale_claims: bool,
+) -> Assignment {
+    let input = AssignmentInput::new(members, counts);
+    let assigned = match strategy {
+        Strategy::Range => range::assign(&input),
+        Strategy::RoundRobin => round_robin::assign(&input),
+        Strategy::Sticky => sticky::assign(&input, trust_stale_claims),
         Strategy::CooperativeSticky => {
-            let mut shares = sticky::share(&problem, trusts_all);
-            cooperative::withhold(&problem, &mut shares);
-            shares
+            let mut assigned = sticky::assign(&input, trust_stale_claims);
+            cooperative::remove_transferring(&input, &mut assigned);
+            assigned
         }
     };
-    let named = |share: Vec<Place>| share.into_iter().map(|place| problem.partition(place)).collect();
-    problem.members.iter().zip(shares).map(|(member, share)| (member.id, named(share))).collect()
+    let with_names =
+        |partitions: Vec<IndexedPartition>| partitions.into_iter().map(|indexed| input.partition(indexed)).collect();
+    input.members.iter().zip(assigned).map(|(member, partitions)| (member.id, with_names(partitions))).collect()
 }
 
-/// A partition by the place of its topic in the problem: comparing numbers is cheaper than comparing names.
+/// A partition whose topic is an index into [`AssignmentInput::topics`]. Indexes are cheaper to compare than names.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct Place {
+struct IndexedPartition {
     topic: usize,
     index: i32,
 }
 
-/// What each member is given, by the member's place in the problem.
-type Shares = Vec<Vec<Place>>;
+/// Each member's partitions, in the order of [`AssignmentInput::members`].
+type MemberPartitions = Vec<Vec<IndexedPartition>>;
 
 struct Topic {
     name: Name,
     partitions: i32,
-    /// Places of the members that want it.
+    /// Indexes of the subscribed members, in ascending order.
     subscribers: Vec<usize>,
 }
 
-/// Members and topics in the order in which they are served.
-struct Problem<'a> {
+/// The members and the subscribed topics, sorted in the order of assignment.
+struct AssignmentInput<'a> {
     members: Vec<&'a Member>,
     topics: Vec<Topic>,
 }
 
-impl<'a> Problem<'a> {
-    fn new(members: &'a [Member], counts: &BTreeMap<Name, i32>) -> Problem<'a> {
+impl<'a> AssignmentInput<'a> {
+    fn new(members: &'a [Member], counts: &BTreeMap<Name, i32>) -> AssignmentInput<'a> {
         let mut members: Vec<&Member> = members.iter().collect();
-        // Static members first and by their instance, so that a restart under another member id changes nothing (KIP-345).
+        // Static members come first, sorted by instance id, so that a restart with a new member id changes nothing
+        // (KIP-345).
         members.sort_by_key(|member| (member.instance.is_none(), member.instance, member.id));
         let topics = counts.iter().map(|(name, partitions)| Topic {
             name: *name,
             partitions: *partitions,
-            subscribers: (0..members.len()).filter(|place| members[*place].topics.contains(name)).collect(),
+            subscribers: (0..members.len()).filter(|member| members[*member].topics.contains(name)).collect(),
         });
         let topics = topics.filter(|topic| topic.partitions > 0 && !topic.subscribers.is_empty()).collect();
-        Problem { members, topics }
+        AssignmentInput { members, topics }
     }
 
-    fn partition(&self, place: Place) -> Partition {
-        Partition { topic: self.topics[place.topic].name, index: place.index }
+    fn partition(&self, indexed: IndexedPartition) -> Partition {
+        Partition { topic: self.topics[indexed.topic].name, index: indexed.index }
     }
 
-    /// The partition's place, if it exists and this member wants it.
-    fn place(&self, member: usize, partition: Partition) -> Option<Place> {
-        // The topics come out of a map, so they are in order.
+    /// Returns the partition's indexed form, if it exists and the member subscribes to its topic.
+    fn index_of(&self, member: usize, partition: Partition) -> Option<IndexedPartition> {
+        // The topics come from a `BTreeMap`, so they are sorted.
         let topic = self.topics.binary_search_by_key(&partition.topic, |topic| topic.name).ok()?;
         let exists = (0..self.topics[topic].partitions).contains(&partition.index);
-        let wanted = self.topics[topic].subscribers.binary_search(&member).is_ok();
-        (exists && wanted).then_some(Place { topic, index: partition.index })
+        let is_subscribed = self.topics[topic].subscribers.binary_search(&member).is_ok();
+        (exists && is_subscribed).then_some(IndexedPartition { topic, index: partition.index })
     }
 
-    fn places(&self) -> impl Iterator<Item = Place> {
-        let all = |(topic, it): (usize, &Topic)| (0..it.partitions).map(move |index| Place { topic, index });
+    fn all_partitions(&self) -> impl Iterator<Item = IndexedPartition> {
+        let all = |(topic, it): (usize, &Topic)| (0..it.partitions).map(move |index| IndexedPartition { topic, index });
         self.topics.iter().enumerate().flat_map(all)
     }
 
-    fn no_shares(&self) -> Shares {
+    fn empty_assignment(&self) -> MemberPartitions {
         vec![Vec::new(); self.members.len()]
     }
 }

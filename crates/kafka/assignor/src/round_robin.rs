@@ -1,15 +1,15 @@
-//! `roundrobin`: all partitions in order, each to the next member that wants its topic.
+//! The `roundrobin` assignor: gives each partition, in order, to the next member that subscribes to its topic.
 
-use super::{Problem, Shares};
+use super::{AssignmentInput, MemberPartitions};
 
-pub(super) fn share(problem: &Problem) -> Shares {
-    let mut shares = problem.no_shares();
+pub(super) fn assign(input: &AssignmentInput) -> MemberPartitions {
+    let mut assigned = input.empty_assignment();
     let mut next = 0;
-    for place in problem.places() {
-        let subscribers = &problem.topics[place.topic].subscribers;
+    for indexed in input.all_partitions() {
+        let subscribers = &input.topics[indexed.topic].subscribers;
         let member = subscribers.iter().find(|member| **member >= next).unwrap_or(&subscribers[0]);
-        shares[*member].push(place);
-        next = (member + 1) % problem.members.len();
+        assigned[*member].push(indexed);
+        next = (member + 1) % input.members.len();
     }
-    shares
+    assigned
 }

@@ -1,80 +1,82 @@
-//! `sticky`: members keep what they had; what is free goes to who has least; then partitions move from who has most, one by one, as
-//! long as that makes the shares more equal. So no partition moves twice, and none moves without need.
+//! The `sticky` assignor. Members keep their partitions, and unowned ones go to the least loaded subscriber. Partitions
+//! then move one at a time from the most loaded members while that improves the balance. No partition moves twice or
+//! needlessly.
 
 use std::collections::BTreeMap;
 
-use super::{Place, Problem, Shares};
+use super::{AssignmentInput, IndexedPartition, MemberPartitions};
 
-pub(super) fn share(problem: &Problem, trusts_all: bool) -> Shares {
-    let mut shares = claims(problem, trusts_all);
-    let mut taken: Vec<Vec<bool>> = problem.topics.iter().map(|topic| vec![false; topic.partitions as usize]).collect();
-    for place in shares.iter().flatten() {
-        taken[place.topic][place.index as usize] = true;
+pub(super) fn assign(input: &AssignmentInput, trust_stale_claims: bool) -> MemberPartitions {
+    let mut assigned = valid_claims(input, trust_stale_claims);
+    let mut taken: Vec<Vec<bool>> = input.topics.iter().map(|topic| vec![false; topic.partitions as usize]).collect();
+    for indexed in assigned.iter().flatten() {
+        taken[indexed.topic][indexed.index as usize] = true;
     }
-    for place in problem.places() {
-        if !taken[place.topic][place.index as usize] {
-            let receiver = poorest(problem, &shares, place.topic);
-            shares[receiver].push(place);
+    for indexed in input.all_partitions() {
+        if !taken[indexed.topic][indexed.index as usize] {
+            let receiver = least_loaded(input, &assigned, indexed.topic);
+            assigned[receiver].push(indexed);
         }
     }
-    while level(problem, &mut shares) {}
-    shares
+    while move_one_partition(input, &mut assigned) {}
+    assigned
 }
 
-/// What members rightly claim. Of two claims the later generation's counts; two of one generation refute each other (KAFKA-12984,
-/// KAFKA-13419, KAFKA-14639).
-fn claims(problem: &Problem, trusts_all: bool) -> Shares {
-    let mut shares = problem.no_shares();
-    let mut latest: BTreeMap<Place, (i32, Option<usize>)> = BTreeMap::new();
-    for (place, member) in problem.members.iter().enumerate() {
-        for claimed in member.owned.iter().filter_map(|partition| problem.place(place, *partition)) {
-            if trusts_all {
-                shares[place].push(claimed);
+/// Returns the partitions that each member keeps. Of two claims to a partition the later generation wins, and two from
+/// the same generation are both dropped (KAFKA-12984, KAFKA-13419, KAFKA-14639).
+fn valid_claims(input: &AssignmentInput, trust_stale_claims: bool) -> MemberPartitions {
+    let mut assigned = input.empty_assignment();
+    let mut latest: BTreeMap<IndexedPartition, (i32, Option<usize>)> = BTreeMap::new();
+    for (member_index, member) in input.members.iter().enumerate() {
+        for claimed in member.owned.iter().filter_map(|partition| input.index_of(member_index, *partition)) {
+            if trust_stale_claims {
+                assigned[member_index].push(claimed);
                 continue;
             }
-            let best = latest.entry(claimed).or_insert((member.generation, Some(place)));
+            let best = latest.entry(claimed).or_insert((member.generation, Some(member_index)));
             if member.generation > best.0 {
-                *best = (member.generation, Some(place));
-            } else if member.generation == best.0 && best.1 != Some(place) {
+                *best = (member.generation, Some(member_index));
+            } else if member.generation == best.0 && best.1 != Some(member_index) {
                 best.1 = None;
             }
         }
     }
     for (claimed, (_, owner)) in latest {
         if let Some(owner) = owner {
-            shares[owner].push(claimed);
+            assigned[owner].push(claimed);
         }
     }
-    shares
+    assigned
 }
 
-/// Who of a topic's subscribers has least.
-fn poorest(problem: &Problem, shares: &Shares, topic: usize) -> usize {
-    let subscribers = &problem.topics[topic].subscribers;
-    *subscribers.iter().min_by_key(|member| shares[**member].len()).expect("a topic in the problem has subscribers")
+/// Returns the topic's subscriber with the fewest partitions.
+fn least_loaded(input: &AssignmentInput, assigned: &MemberPartitions, topic: usize) -> usize {
+    let subscribers = &input.topics[topic].subscribers;
+    *subscribers.iter().min_by_key(|member| assigned[**member].len()).expect("every topic in the input has subscribers")
 }
 
-/// Moves one partition from the richest member that can give to the poorest that can take it; whether there was one.
-fn level(problem: &Problem, shares: &mut Shares) -> bool {
-    let mut donors: Vec<usize> = (0..shares.len()).collect();
-    donors.sort_by_key(|member| std::cmp::Reverse(shares[*member].len()));
+/// Moves one partition from the most loaded member that can spare one to the least loaded subscriber. Returns false if
+/// no move improves the balance.
+fn move_one_partition(input: &AssignmentInput, assigned: &mut MemberPartitions) -> bool {
+    let mut donors: Vec<usize> = (0..assigned.len()).collect();
+    donors.sort_by_key(|member| std::cmp::Reverse(assigned[*member].len()));
     for donor in donors {
         let mut best: Option<(usize, usize, usize)> = None;
         let mut seen = None;
-        for (place, given) in shares[donor].iter().enumerate().rev() {
-            // Neighbours are mostly of one topic, and it has one poorest subscriber.
-            if seen.replace(given.topic) == Some(given.topic) {
+        for (position, partition) in assigned[donor].iter().enumerate().rev() {
+            // Adjacent partitions usually share a topic, and thus the least loaded subscriber.
+            if seen.replace(partition.topic) == Some(partition.topic) {
                 continue;
             }
-            let receiver = poorest(problem, shares, given.topic);
-            let load = shares[receiver].len();
-            if load + 1 < shares[donor].len() && best.is_none_or(|(least, ..)| load < least) {
-                best = Some((load, place, receiver));
+            let receiver = least_loaded(input, assigned, partition.topic);
+            let load = assigned[receiver].len();
+            if load + 1 < assigned[donor].len() && best.is_none_or(|(least, ..)| load < least) {
+                best = Some((load, position, receiver));
             }
         }
-        if let Some((_, place, receiver)) = best {
-            let moved = shares[donor].remove(place);
-            shares[receiver].push(moved);
+        if let Some((_, position, receiver)) = best {
+            let moved = assigned[donor].remove(position);
+            assigned[receiver].push(moved);
             return true;
         }
     }
