@@ -13,7 +13,7 @@ use trace::Mode;
 use crate::checks::Facts;
 use crate::failure::{Found, tell};
 use crate::files::{read, read_properties};
-use crate::patience::watch;
+use crate::watchdog::watch;
 
 /// Repeats this seed alone.
 const SEED: &str = "ODRADEK_SEED";

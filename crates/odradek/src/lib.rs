@@ -26,7 +26,7 @@ mod failure;
 #[cfg(madsim)]
 mod files;
 #[cfg(madsim)]
-mod patience;
+mod watchdog;
 
 #[cfg(madsim)]
 pub use checks::{Facts, at_most_once, each_once};

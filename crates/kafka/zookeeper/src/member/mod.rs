@@ -1,9 +1,9 @@
 //! One member of the ensemble: the shell around its cores.
 
-mod courier;
-mod duties;
+mod four_letter_words;
+mod leader_sessions;
 mod shell;
-mod words;
+mod vote_sender;
 
 use std::collections::BTreeMap;
 

@@ -11,9 +11,9 @@ use tokio::sync::mpsc;
 use trace::{EventId, EventKind, Name};
 
 use super::MemberConfig;
-use super::courier::Courier;
-use super::duties::{Duties, Waiter};
-use super::words::{self, Mode};
+use super::four_letter_words::{self, Mode};
+use super::leader_sessions::{Duties, Waiter};
+use super::vote_sender::Courier;
 use crate::outbox::Outbox;
 use crate::server::{self, Server};
 use crate::storage::{Storage, SyncWork};
@@ -455,7 +455,7 @@ impl Member {
                 None => self.sync(Waiter { link: None, tag, cause }),
             },
             server::Effect::Describe(connection, word) => {
-                let answer = words::answer(word, &self.server, &self.config, self.mode());
+                let answer = four_letter_words::answer(word, &self.server, &self.config, self.mode());
                 if let Some(outbox) = self.outboxes.get(&connection) {
                     outbox.send(cause, answer.into());
                 }

@@ -5,7 +5,7 @@ mod prepare;
 mod replies;
 #[cfg(test)]
 mod tests;
-mod watching;
+mod watch_requests;
 
 use std::collections::VecDeque;
 

@@ -5,7 +5,7 @@ extern crate odradek_zookeeper as zookeeper;
 
 mod chaos;
 mod failover;
-mod judge;
+mod invariants;
 mod power;
 mod semantics;
 mod sessions;

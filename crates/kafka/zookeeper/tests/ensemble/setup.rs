@@ -10,7 +10,7 @@ use host::{Address, LocalBoxFuture};
 use trace::{Event, EventId, EventKind, Mode, Name, ZabRole};
 use zookeeper::{Client, ClientEvent, CreateMode, MemberConfig, Op, run_member};
 
-use crate::judge::judge;
+use crate::invariants::judge;
 
 /// No event in particular: the test itself wants it.
 pub const CAUSE: EventId = EventId::ROOT;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use send_wrapper::SendWrapper;
 
-use super::reading::{News, Reading};
+use super::inner::{News, Reading};
 use super::{Consumer, ConsumerContext, DefaultConsumerContext, Rebalance};
 use crate::simulated::blocking::wait;
 use crate::simulated::client::Client;

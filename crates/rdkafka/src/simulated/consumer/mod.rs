@@ -11,7 +11,7 @@ use super::topic_partition_list::{Offset, TopicPartitionList};
 use super::util::Timeout;
 
 pub mod base_consumer;
-mod reading;
+mod inner;
 pub mod stream_consumer;
 
 pub use base_consumer::BaseConsumer;

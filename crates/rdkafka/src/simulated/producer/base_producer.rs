@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use send_wrapper::SendWrapper;
 
-use super::sending::{Fate, Sending};
+use super::inner::{Fate, Sending};
 use super::{DefaultProducerContext, NoCustomPartitioner, Partitioner, Producer, ProducerContext, Transacting};
 use crate::simulated::blocking::wait;
 use crate::simulated::client::Client;

@@ -11,7 +11,7 @@ use host::LocalBoxFuture;
 use send_wrapper::SendWrapper;
 
 use super::base_producer::DeliveryResult;
-use super::sending::Sending;
+use super::inner::Sending;
 use super::{NoCustomPartitioner, Partitioner, Producer, ProducerContext, Transacting};
 use crate::simulated::blocking::wait;
 use crate::simulated::client::{Client, ClientContext, DefaultClientContext};

@@ -10,7 +10,7 @@ use super::util::{IntoOpaque, Timeout};
 
 pub mod base_producer;
 pub mod future_producer;
-mod sending;
+mod inner;
 mod transactions;
 
 pub use base_producer::{BaseProducer, BaseRecord, DeliveryResult, ThreadedProducer};

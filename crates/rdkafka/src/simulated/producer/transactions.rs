@@ -6,7 +6,7 @@ use std::time::Duration;
 use ::client::{GroupMetadata, TransactionError};
 use trace::Partition;
 
-use super::sending::Sending;
+use super::inner::Sending;
 use crate::simulated::blocking::wait;
 use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaError, RDKafkaErrorCode, of_outcome};
 
