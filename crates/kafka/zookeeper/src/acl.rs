@@ -1,4 +1,4 @@
-//! Access control: who may do what with a znode, by the schemes `world`, `digest` and `auth`.
+//! Access control lists (ACLs) and authentication, for the schemes `world`, `digest` and `auth`.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -10,15 +10,17 @@ use wire::jute::{Acl, Id, permission};
 use crate::codec::{Decoder, Encoder, Malformed};
 use crate::types::ErrorCode;
 
-/// Whom a client has shown to be, besides `world:anyone`. They belong to its connection.
+/// The identities that a client has authenticated as, besides `world:anyone`. They belong to the connection, not the
+/// session.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Credentials(Vec<Id>);
 
 impl Credentials {
-    /// A client presents `auth` under a scheme. Of digest, that is `user:password`, and known as `user:digest` from then on.
+    /// Adds the identity that `auth` proves. For the `digest` scheme, `auth` is `user:password` and the identity is
+    /// `user:digest`.
     ///
     /// # Errors
-    /// `AuthFailed`, if the scheme is not known here.
+    /// `AuthFailed` if the scheme is not `digest`, or `auth` is missing.
     pub fn authenticate(&mut self, scheme: &str, auth: Option<&Bytes>) -> Result<(), ErrorCode> {
         let (true, Some(auth)) = (scheme == "digest", auth) else { return Err(ErrorCode::AuthFailed) };
         let id = Id { scheme: scheme.to_owned(), id: digest(&String::from_utf8_lossy(auth)) };
@@ -28,12 +30,12 @@ impl Credentials {
         Ok(())
     }
 
-    /// Whether it is anyone.
+    /// Whether the client is unauthenticated.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Appends them.
+    /// Writes the identities as a list.
     pub fn encode(&self, encoder: &mut Encoder) {
         encoder.list(&self.0, |encoder, id| {
             encoder.text(&id.scheme).text(&id.id);
@@ -47,31 +49,31 @@ impl Credentials {
     }
 }
 
-/// `user:password` as ZooKeeper keeps it: `user:base64(sha1(user:password))`.
+/// Hashes `user:password` as ZooKeeper does, to `user:base64(sha1(user:password))`.
 fn digest(user_and_password: &str) -> String {
     let user = user_and_password.split(':').next().expect("split gives at least one");
     let hash = Sha1::from(user_and_password.as_bytes()).digest().bytes();
     format!("{user}:{}", BASE64_STANDARD.encode(hash))
 }
 
-/// A znode's access control list. The open one, all permissions for `world:anyone`, is kept as nothing.
+/// A znode's ACL. The open ACL (all permissions for `world:anyone`) is stored as an empty list.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct AccessControl(Vec<Acl>);
 
 impl AccessControl {
-    /// The list that a client asks for: without duplicates, and with its own identities in the place of `auth`.
+    /// Normalizes a requested ACL: removes duplicates and replaces `auth` entries with the client's identities.
     ///
     /// # Errors
-    /// `InvalidAcl`, if it is empty or names who cannot be authenticated here.
+    /// `InvalidAcl` if the list is empty, or has an identity that this server cannot authenticate.
     pub fn resolve(requested: &[Acl], credentials: &Credentials) -> Result<AccessControl, ErrorCode> {
-        let mut known = Set::new();
+        let mut seen = Set::new();
         let mut list = Vec::new();
-        for acl in requested.iter().filter(|acl| known.insert(*acl)) {
+        for acl in requested.iter().filter(|acl| seen.insert(*acl)) {
             match acl.id.scheme.as_str() {
                 "world" if acl.id.id == "anyone" => list.push(acl.clone()),
                 "auth" if !credentials.is_empty() => {
-                    let own = |id: &Id| Acl { permissions: acl.permissions, id: id.clone() };
-                    list.extend(credentials.0.iter().map(own));
+                    let entry_for = |id: &Id| Acl { permissions: acl.permissions, id: id.clone() };
+                    list.extend(credentials.0.iter().map(entry_for));
                 }
                 "digest" if is_digest(&acl.id.id) => list.push(acl.clone()),
                 _ => return Err(ErrorCode::InvalidAcl),
@@ -83,26 +85,26 @@ impl AccessControl {
         Ok(AccessControl(if list == Acl::open() { Vec::new() } else { list }))
     }
 
-    /// Whether it gives any of these [`permission`]s to who has these credentials.
+    /// Whether the ACL grants at least one of these [`permission`]s to a client with these credentials.
     pub fn permits(&self, permissions: i32, credentials: &Credentials) -> bool {
-        let is_meant = |id: &Id| id.scheme == "world" || credentials.0.contains(id);
-        self.is_open() || self.0.iter().any(|acl| acl.permissions & permissions != 0 && is_meant(&acl.id))
+        let matches_client = |id: &Id| id.scheme == "world" || credentials.0.contains(id);
+        self.is_open() || self.0.iter().any(|acl| acl.permissions & permissions != 0 && matches_client(&acl.id))
     }
 
-    /// The same as an error.
+    /// Like [`AccessControl::permits`], but fails with `NoAuth`.
     pub(crate) fn check(&self, permissions: i32, credentials: &Credentials) -> Result<(), ErrorCode> {
         if self.permits(permissions, credentials) { Ok(()) } else { Err(ErrorCode::NoAuth) }
     }
 
-    /// Whether it gives everything to everyone.
+    /// Whether the ACL grants all permissions to everyone.
     pub fn is_open(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The list as these credentials may see it: only who may change it sees digests.
+    /// The ACL as `getACL` returns it to this client. Digests are masked unless the client has `ADMIN` permission.
     ///
     /// # Errors
-    /// `NoAuth`, if it may not be seen at all.
+    /// `NoAuth` if the client has neither `READ` nor `ADMIN` permission.
     pub fn visible(&self, credentials: &Credentials) -> Result<Vec<Acl>, ErrorCode> {
         self.check(permission::READ | permission::ADMIN, credentials)?;
         if self.is_open() {
@@ -118,7 +120,7 @@ impl AccessControl {
         Ok(list)
     }
 
-    /// Appends it.
+    /// Writes the entries as a list.
     pub fn encode(&self, encoder: &mut Encoder) {
         encoder.list(&self.0, |encoder, acl| {
             encoder.i32(acl.permissions).text(&acl.id.scheme).text(&acl.id.id);
@@ -135,7 +137,7 @@ impl AccessControl {
     }
 }
 
-/// Whether an id has the form `user:digest`, by ZooKeeper's rule: two parts, not counting empty ones at the end.
+/// Whether an id has the form `user:digest`. As in ZooKeeper, trailing empty parts are ignored.
 fn is_digest(id: &str) -> bool {
     id.trim_end_matches(':').split(':').count() == 2
 }
@@ -148,7 +150,7 @@ mod tests {
         Acl { permissions, id: Id { scheme: scheme.into(), id: id.into() } }
     }
 
-    fn who(auths: &[&str]) -> Credentials {
+    fn credentials_of(auths: &[&str]) -> Credentials {
         let mut credentials = Credentials::default();
         for auth in auths {
             credentials.authenticate("digest", Some(&Bytes::copy_from_slice(auth.as_bytes()))).expect("known");
@@ -159,33 +161,33 @@ mod tests {
     const SUPER: &str = "super:UdxDQl4f9v5oITwcAsO9bmWgHSI=";
 
     #[test]
-    fn a_digest_is_the_one_that_zookeeper_documents() {
+    fn digest_matches_zookeepers_documented_example() {
         assert_eq!(digest("super:test"), "super:D/InIHSb7yEEbrWz8b9l71RjZJU=");
         assert_eq!(digest("user"), format!("user:{}", BASE64_STANDARD.encode(Sha1::from("user").digest().bytes())));
     }
 
     #[test]
-    fn only_digests_can_be_presented() {
+    fn authentication_fails_for_schemes_other_than_digest() {
         let mut credentials = Credentials::default();
         for (scheme, auth) in [("world", Some("anyone")), ("sasl", Some("x")), ("", None), ("digest", None)] {
             let auth = auth.map(|auth| Bytes::from_static(auth.as_bytes()));
             assert_eq!(credentials.authenticate(scheme, auth.as_ref()), Err(ErrorCode::AuthFailed), "{scheme}");
         }
         assert!(credentials.is_empty());
-        assert_eq!(who(&["a:1", "b:2", "a:1"]).0.len(), 2, "the same again is no other");
+        assert_eq!(credentials_of(&["a:1", "b:2", "a:1"]).0.len(), 2, "a repeated identity is stored once");
     }
 
     #[test]
-    fn a_list_is_resolved_or_refused_as_zookeeper_does() {
+    fn acl_is_resolved_or_rejected_as_in_zookeeper() {
         let open = acl(31, "world", "anyone");
-        let me = who(&["a:1", "b:2"]);
-        let own = |place: usize| Acl { permissions: 3, id: me.0[place].clone() };
+        let me = credentials_of(&["a:1", "b:2"]);
+        let entry_for = |index: usize| Acl { permissions: 3, id: me.0[index].clone() };
         let resolved: [(&[Acl], &[Acl]); 5] = [
             (std::slice::from_ref(&open), &[]),
             (&[open.clone(), open.clone()], &[]),
             (&[acl(1, "world", "anyone")], &[acl(1, "world", "anyone")]),
             (&[open.clone(), acl(31, "digest", SUPER)], &[open.clone(), acl(31, "digest", SUPER)]),
-            (&[acl(3, "auth", "")], &[own(0), own(1)]),
+            (&[acl(3, "auth", "")], &[entry_for(0), entry_for(1)]),
         ];
         for (requested, expected) in resolved {
             assert_eq!(AccessControl::resolve(requested, &me), Ok(AccessControl(expected.to_vec())), "{requested:?}");
@@ -202,13 +204,13 @@ mod tests {
         for requested in refused {
             assert_eq!(AccessControl::resolve(&requested, &me), Err(ErrorCode::InvalidAcl), "{requested:?}");
         }
-        let nobody = Credentials::default();
-        assert_eq!(AccessControl::resolve(&[acl(31, "auth", "")], &nobody), Err(ErrorCode::InvalidAcl));
+        let anonymous = Credentials::default();
+        assert_eq!(AccessControl::resolve(&[acl(31, "auth", "")], &anonymous), Err(ErrorCode::InvalidAcl));
     }
 
     #[test]
-    fn a_permission_is_given_to_whom_an_entry_names() {
-        let (me, other) = (who(&["a:1"]), who(&["b:2"]));
+    fn permission_is_granted_only_to_matching_identities() {
+        let (me, other) = (credentials_of(&["a:1"]), credentials_of(&["b:2"]));
         let list = [acl(permission::READ, "world", "anyone"), acl(permission::WRITE, "auth", "")];
         let list = AccessControl::resolve(&list, &me).unwrap();
         for (permissions, credentials, permitted) in [
@@ -224,8 +226,8 @@ mod tests {
     }
 
     #[test]
-    fn only_who_may_change_a_list_sees_its_digests() {
-        let me = who(&["a:1"]);
+    fn digests_are_masked_without_admin_permission() {
+        let me = credentials_of(&["a:1"]);
         let list = [acl(permission::READ, "world", "anyone"), acl(permission::ADMIN, "auth", "")];
         let list = AccessControl::resolve(&list, &me).unwrap();
         assert_eq!(list.visible(&me).unwrap()[1].id.id, digest("a:1"));

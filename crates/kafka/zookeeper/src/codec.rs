@@ -1,84 +1,85 @@
-//! Jute's primitives with the unsigned integers that zxids and sessions are, and nothing null.
+//! Encodes and decodes Jute primitives, with unsigned integers for zxids and session ids. Values are non-null by
+//! default.
 
 use bytes::Bytes;
 use wire::jute;
 
-/// Bytes that end too early or hold no value of their type.
+/// A decoding error: the input is truncated or holds an invalid value.
 pub type Malformed = jute::JuteError;
 
-/// Bytes that hold no value of their type.
+/// The decoding error for an invalid value.
 pub const MALFORMED: Malformed = jute::JuteError("no such value");
 
-/// Appends values.
+/// Writes values to a buffer.
 pub struct Encoder(jute::Encoder);
 
 impl Encoder {
-    /// An empty message.
+    /// Starts a message without a length prefix.
     pub fn new() -> Encoder {
         Encoder(jute::Encoder::new())
     }
 
-    /// An empty frame: [`Encoder::finish`] fills in its length.
+    /// Starts a frame. [`Encoder::finish`] fills in the length prefix.
     pub fn frame() -> Encoder {
         Encoder(jute::Encoder::frame())
     }
 
-    /// One byte.
+    /// Writes one byte.
     pub fn u8(&mut self, value: u8) -> &mut Self {
         self.0.byte(value);
         self
     }
 
-    /// Four bytes, unsigned.
+    /// Writes a big-endian `u32`.
     pub fn u32(&mut self, value: u32) -> &mut Self {
         self.0.int(value as i32);
         self
     }
 
-    /// Four bytes, signed.
+    /// Writes a big-endian `i32`.
     pub fn i32(&mut self, value: i32) -> &mut Self {
         self.0.int(value);
         self
     }
 
-    /// Eight bytes, unsigned.
+    /// Writes a big-endian `u64`.
     pub fn u64(&mut self, value: u64) -> &mut Self {
         self.0.long(value as i64);
         self
     }
 
-    /// Eight bytes, signed.
+    /// Writes a big-endian `i64`.
     pub fn i64(&mut self, value: i64) -> &mut Self {
         self.0.long(value);
         self
     }
 
-    /// Bytes behind their length.
+    /// Writes length-prefixed bytes.
     pub fn bytes(&mut self, value: &[u8]) -> &mut Self {
         self.0.buffer(Some(value));
         self
     }
 
-    /// Bytes behind their length, which is -1 if there are none.
+    /// Writes length-prefixed bytes, or the length -1 for `None`.
     pub fn nullable_bytes(&mut self, value: Option<&[u8]>) -> &mut Self {
         self.0.buffer(value);
         self
     }
 
-    /// Text behind its length.
+    /// Writes a length-prefixed string.
     pub fn text(&mut self, value: &str) -> &mut Self {
         self.0.ustring(value);
         self
     }
 
-    /// A list behind its length.
+    /// Writes the element count, then each element.
     pub fn list<T>(&mut self, values: &[T], mut element: impl FnMut(&mut Self, &T)) -> &mut Self {
         self.u32(values.len() as u32);
         values.iter().for_each(|value| element(self, value));
         self
     }
 
-    /// What was written.
+    /// Returns the encoded bytes.
     pub fn finish(self) -> Bytes {
         self.0.finish()
     }
@@ -90,69 +91,70 @@ impl Default for Encoder {
     }
 }
 
-/// Takes values in the order they were written.
+/// Reads values in the order they were written.
 pub struct Decoder(jute::Decoder);
 
 impl Decoder {
-    /// Reads `bytes` from their start.
+    /// Starts reading a message that has no length prefix.
     pub fn new(bytes: Bytes) -> Decoder {
         Decoder(jute::Decoder::new(bytes))
     }
 
-    /// Reads a frame behind its length.
+    /// Starts reading a frame after its length prefix.
     ///
     /// # Errors
-    /// If it is shorter than that.
+    /// If the frame is too short.
     pub fn from_frame(frame: Bytes) -> Result<Decoder, Malformed> {
         jute::Decoder::from_frame(frame).map(Decoder)
     }
 
-    /// One byte.
+    /// Reads one byte.
     pub fn u8(&mut self) -> Result<u8, Malformed> {
         self.0.byte()
     }
 
-    /// Four bytes, unsigned.
+    /// Reads a big-endian `u32`.
     pub fn u32(&mut self) -> Result<u32, Malformed> {
         self.0.int().map(|value| value as u32)
     }
 
-    /// Four bytes, signed.
+    /// Reads a big-endian `i32`.
     pub fn i32(&mut self) -> Result<i32, Malformed> {
         self.0.int()
     }
 
-    /// Eight bytes, unsigned.
+    /// Reads a big-endian `u64`.
     pub fn u64(&mut self) -> Result<u64, Malformed> {
         self.0.long().map(|value| value as u64)
     }
 
-    /// Eight bytes, signed.
+    /// Reads a big-endian `i64`.
     pub fn i64(&mut self) -> Result<i64, Malformed> {
         self.0.long()
     }
 
-    /// Bytes behind their length.
+    /// Reads length-prefixed bytes. Null is an error.
     pub fn bytes(&mut self) -> Result<Bytes, Malformed> {
         self.0.buffer()?.ok_or(MALFORMED)
     }
 
-    /// Bytes behind their length, or none.
+    /// Reads length-prefixed bytes, or `None` for null.
     pub fn nullable_bytes(&mut self) -> Result<Option<Bytes>, Malformed> {
         self.0.buffer()
     }
 
-    /// Whether all has been taken.
+    /// Whether all input has been read.
     pub fn is_empty(&self) -> bool {
         self.0.remaining() == 0
     }
 
-    /// Text behind its length.
+    /// Reads a length-prefixed string.
     pub fn text(&mut self) -> Result<String, Malformed> {
         self.0.ustring()
     }
 
-    /// A list behind its length; each element takes at least one byte, so a lying length cannot make it allocate.
+    /// Reads a count-prefixed list. A count above the number of remaining bytes is rejected, so that a corrupt count
+    /// cannot cause a large allocation.
     pub fn list<T>(&mut self, mut element: impl FnMut(&mut Self) -> Result<T, Malformed>) -> Result<Vec<T>, Malformed> {
         let count = self.u32()? as usize;
         if count > self.0.remaining() {

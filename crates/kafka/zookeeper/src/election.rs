@@ -1,8 +1,8 @@
-//! Fast leader election: members exchange votes until a quorum agrees on the one with the longest history.
+//! Fast leader election: members exchange votes until a quorum agrees on the member with the most recent history.
 //!
-//! A vote names a leader and the history it has. A member adopts the best vote it hears of; rounds keep votes of different
-//! elections apart. Who already follows or leads answers with its own vote, so that a late member joins instead of
-//! disturbing.
+//! A vote names a candidate and its history. A member adopts the best vote it receives, and round numbers separate the
+//! votes of different elections. A member that already follows or leads replies with its own vote, so that a late
+//! member joins the current leader instead of forcing a new election.
 
 use sorted::{Map, Set};
 use trace::EventId;
@@ -10,70 +10,73 @@ use trace::EventId;
 use crate::Nanos;
 use crate::types::Zxid;
 
+#[allow(deprecated)]
+pub use crate::compat::Standing;
+
 /// How long a member waits for a better vote once a quorum agrees.
 pub const FINALIZE_WAIT: Nanos = 200_000_000;
-const FIRST_RESEND: Nanos = 200_000_000;
-const MAX_RESEND: Nanos = 1_600_000_000;
+const MIN_RESEND_INTERVAL: Nanos = 200_000_000;
+const MAX_RESEND_INTERVAL: Nanos = 1_600_000_000;
 
-/// Whom a member wants to lead, ordered by history: epoch, zxid, then the larger id.
+/// A vote for a candidate. Votes are ordered by epoch, then zxid, then id, and the greatest wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Vote {
     /// The candidate's current epoch.
     pub epoch: u32,
     /// The last zxid in the candidate's log.
     pub zxid: Zxid,
-    /// The candidate.
+    /// The candidate's id.
     pub leader: u32,
 }
 
-/// What the sender of a notification does.
+/// The role of a notification's sender, as in ZooKeeper's `QuorumPeer.ServerState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Standing {
-    /// It takes part in the election.
+pub enum ServerState {
+    /// The sender is taking part in an election.
     Looking,
-    /// It follows the leader it voted for.
+    /// The sender follows the leader that its vote names.
     Following,
-    /// It is that leader.
+    /// The sender is the leader.
     Leading,
 }
 
-/// What members tell each other.
+/// The election message, which carries a member's current vote.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Notification {
-    /// The sender.
+    /// The sender's id.
     pub from: u32,
-    /// What it does.
-    pub standing: Standing,
-    /// Its round.
+    /// The sender's role.
+    pub standing: ServerState,
+    /// The sender's election round (ZooKeeper's `electionEpoch`).
     pub round: u64,
-    /// Its vote.
+    /// The sender's current vote.
     pub vote: Vote,
 }
 
-/// What to do after an input.
+/// The action that the caller must take after an input.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome {
-    /// Nothing.
+    /// No action is needed.
     Nothing,
-    /// Tell every other member the own vote.
+    /// Send this member's vote to all other members.
     Broadcast,
-    /// Tell this member the own vote.
+    /// Send this member's vote to the member with the given id.
     Reply(u32),
-    /// The election is over: this member leads, because of that event. Tell every other member too: some may need just
-    /// this vote.
+    /// The election is over, with the given leader and deciding event. Broadcast the vote too, because other members
+    /// may need it to reach a quorum.
     Decided(u32, EventId),
 }
 
-/// One member's part in elections. It keeps its last vote while it follows or leads.
+/// One member's election state. The last vote is kept while the member follows or leads.
 pub struct Election {
     me: u32,
     members: Set<u32>,
     round: u64,
-    /// The vote for oneself, with the own history.
-    own: Vote,
+    /// This member's vote for itself, with which each round starts.
+    initial_vote: Vote,
     vote: Vote,
     votes: Map<u32, Vote>,
-    settled: Map<u32, Notification>,
+    out_of_election: Map<u32, Notification>,
     finalize_at: Option<Nanos>,
     resend_at: Nanos,
     resend_interval: Nanos,
@@ -81,7 +84,7 @@ pub struct Election {
 }
 
 impl Election {
-    /// Member `me` of `members`, before its first election.
+    /// Creates the state of member `me`, before its first election.
     pub fn new(me: u32, members: Set<u32>) -> Election {
         assert!(members.contains(&me), "a member is one of the members");
         let vote = Vote { epoch: 0, zxid: Zxid::ZERO, leader: me };
@@ -89,13 +92,13 @@ impl Election {
             me,
             members,
             round: 0,
-            own: vote,
+            initial_vote: vote,
             vote,
             votes: Map::new(),
-            settled: Map::new(),
+            out_of_election: Map::new(),
             finalize_at: None,
             resend_at: 0,
-            resend_interval: FIRST_RESEND,
+            resend_interval: MIN_RESEND_INTERVAL,
             cause: EventId::ROOT,
         }
     }
@@ -104,40 +107,42 @@ impl Election {
         count > self.members.len() / 2
     }
 
-    /// Begins a round with a vote for oneself.
+    /// Starts a new round, in which this member votes for itself.
     pub fn start(&mut self, now: Nanos, cause: EventId, epoch: u32, zxid: Zxid) -> Outcome {
         self.round += 1;
-        self.own = Vote { epoch, zxid, leader: self.me };
-        self.vote = self.own;
+        self.initial_vote = Vote { epoch, zxid, leader: self.me };
+        self.vote = self.initial_vote;
         self.votes = Map::from([(self.me, self.vote)]);
-        self.settled.clear();
+        self.out_of_election.clear();
         self.finalize_at = None;
-        self.resend_interval = FIRST_RESEND;
+        self.resend_interval = MIN_RESEND_INTERVAL;
         self.resend_at = now + self.resend_interval;
         self.cause = cause;
-        match self.count(now) {
+        match self.check_quorum(now) {
             Outcome::Nothing => Outcome::Broadcast,
             decided => decided,
         }
     }
 
-    /// The own vote as others should hear it.
-    pub fn notification(&self, standing: Standing) -> Notification {
+    /// The message that carries this member's current vote.
+    pub fn notification(&self, standing: ServerState) -> Notification {
         Notification { from: self.me, standing, round: self.round, vote: self.vote }
     }
 
-    /// A notification came while this member is looking.
+    /// Handles a notification that arrives while this member is looking.
     pub fn receive(&mut self, now: Nanos, cause: EventId, notification: Notification) -> Outcome {
         if !self.members.contains(&notification.from) || !self.members.contains(&notification.vote.leader) {
             return Outcome::Nothing;
         }
         match notification.standing {
-            Standing::Looking => self.receive_vote(now, cause, notification),
-            Standing::Following | Standing::Leading => self.receive_settled(cause, notification),
+            ServerState::Looking => self.handle_looking_notification(now, cause, notification),
+            ServerState::Following | ServerState::Leading => {
+                self.handle_out_of_election_notification(cause, notification)
+            }
         }
     }
 
-    fn receive_vote(&mut self, now: Nanos, cause: EventId, notification: Notification) -> Outcome {
+    fn handle_looking_notification(&mut self, now: Nanos, cause: EventId, notification: Notification) -> Outcome {
         if notification.round < self.round {
             return Outcome::Reply(notification.from);
         }
@@ -145,7 +150,7 @@ impl Election {
         if notification.round > self.round {
             self.round = notification.round;
             self.votes.clear();
-            self.vote = self.own;
+            self.vote = self.initial_vote;
             self.finalize_at = None;
             changed = true;
         }
@@ -157,14 +162,14 @@ impl Election {
         self.votes.insert(self.me, self.vote);
         self.votes.insert(notification.from, notification.vote);
         self.cause = cause;
-        match self.count(now) {
+        match self.check_quorum(now) {
             Outcome::Nothing if changed => Outcome::Broadcast,
             outcome => outcome,
         }
     }
 
-    /// Decides at once if nobody could have a better vote, else after [`FINALIZE_WAIT`].
-    fn count(&mut self, now: Nanos) -> Outcome {
+    /// Decides at once if the vote is unanimous. With only a quorum, starts the [`FINALIZE_WAIT`] timer.
+    fn check_quorum(&mut self, now: Nanos) -> Outcome {
         let agreeing = self.votes.values().filter(|vote| **vote == self.vote).count();
         if agreeing == self.members.len() {
             return Outcome::Decided(self.vote.leader, self.cause);
@@ -174,23 +179,23 @@ impl Election {
         Outcome::Nothing
     }
 
-    fn receive_settled(&mut self, cause: EventId, notification: Notification) -> Outcome {
+    fn handle_out_of_election_notification(&mut self, cause: EventId, notification: Notification) -> Outcome {
         let leader = notification.vote.leader;
-        self.settled.insert(notification.from, notification);
-        // Who is elected must say so itself, else a member could follow one that has given up already.
+        self.out_of_election.insert(notification.from, notification);
+        // The leader itself must confirm, or this member could follow a leader that has already stepped down.
         let confirmed = if leader == self.me {
             notification.round == self.round
         } else {
-            self.settled.get(&leader).is_some_and(|said| said.standing == Standing::Leading)
+            self.out_of_election.get(&leader).is_some_and(|stored| stored.standing == ServerState::Leading)
         };
         let mut same_round: Set<u32> =
             self.votes.iter().filter(|(_, vote)| vote.leader == leader).map(|(from, _)| *from).collect();
-        // Rounds do not count here: a leader and a follower that joined it late may remember different ones.
-        let agreeing = |said: &&Notification| said.vote.leader == leader;
-        let settled: Set<u32> = self.settled.values().filter(agreeing).map(|said| said.from).collect();
-        same_round.extend(&settled);
+        // Ignore rounds here: a leader and a follower that joined it late may report different ones.
+        let agreeing = |stored: &&Notification| stored.vote.leader == leader;
+        let supporters: Set<u32> = self.out_of_election.values().filter(agreeing).map(|stored| stored.from).collect();
+        same_round.extend(&supporters);
         let joins =
-            self.is_quorum(settled.len()) || (notification.round == self.round && self.is_quorum(same_round.len()));
+            self.is_quorum(supporters.len()) || (notification.round == self.round && self.is_quorum(same_round.len()));
         if !confirmed || !joins {
             return Outcome::Nothing;
         }
@@ -199,12 +204,12 @@ impl Election {
         Outcome::Decided(leader, cause)
     }
 
-    /// When [`Election::tick`] has something to do.
+    /// The time at which [`Election::tick`] must next be called.
     pub fn deadline(&self) -> Nanos {
         self.finalize_at.map_or(self.resend_at, |at| at.min(self.resend_at))
     }
 
-    /// Time passes while looking.
+    /// Handles the finalize and resend timers while looking.
     pub fn tick(&mut self, now: Nanos) -> Outcome {
         if self.finalize_at.is_some_and(|at| at <= now) {
             return Outcome::Decided(self.vote.leader, self.cause);
@@ -212,12 +217,12 @@ impl Election {
         if self.resend_at > now {
             return Outcome::Nothing;
         }
-        self.resend_interval = (self.resend_interval * 2).min(MAX_RESEND);
+        self.resend_interval = (self.resend_interval * 2).min(MAX_RESEND_INTERVAL);
         self.resend_at = now + self.resend_interval;
         Outcome::Broadcast
     }
 
-    /// The last event that this election heard of.
+    /// The event that started the round, or delivered the last counted vote.
     pub fn cause(&self) -> EventId {
         self.cause
     }
@@ -233,11 +238,11 @@ mod tests {
         election
     }
 
-    fn heard(from: u32, standing: Standing, round: u64, vote: (u32, Zxid, u32)) -> Notification {
+    fn notification_from(from: u32, standing: ServerState, round: u64, vote: (u32, Zxid, u32)) -> Notification {
         Notification { from, standing, round, vote: Vote { epoch: vote.0, zxid: vote.1, leader: vote.2 } }
     }
 
-    const MINE: (u32, Zxid, u32) = (3, Zxid(3 << 32 | 5), 1);
+    const OWN_VOTE: (u32, Zxid, u32) = (3, Zxid(3 << 32 | 5), 1);
 
     #[test]
     fn a_single_member_decides_at_once() {
@@ -246,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn the_vote_with_the_longest_history_wins_epoch_first() {
+    fn votes_are_ordered_by_epoch_then_zxid_then_id() {
         let vote = |epoch, zxid, leader| Vote { epoch, zxid, leader };
         assert!(vote(2, Zxid::new(1, 1), 1) > vote(1, Zxid::new(1, 9), 3));
         assert!(vote(2, Zxid::new(1, 9), 1) > vote(2, Zxid::new(1, 1), 3));
@@ -254,67 +259,82 @@ mod tests {
     }
 
     #[test]
-    fn a_better_vote_is_adopted_and_a_quorum_decides_after_the_wait() {
+    fn a_better_vote_is_adopted_and_a_quorum_decides_after_finalize_wait() {
         let mut election = looking(3);
         let better = (3, Zxid::new(3, 6), 2);
-        assert_eq!(election.receive(10, EventId(1), heard(2, Standing::Looking, 1, better)), Outcome::Broadcast);
+        assert_eq!(
+            election.receive(10, EventId(1), notification_from(2, ServerState::Looking, 1, better)),
+            Outcome::Broadcast
+        );
         assert_eq!(election.tick(10 + FINALIZE_WAIT - 1), Outcome::Broadcast, "not yet decided");
         assert_eq!(election.tick(10 + FINALIZE_WAIT), Outcome::Decided(2, EventId(1)));
     }
 
     #[test]
-    fn when_all_agree_nobody_waits() {
+    fn a_unanimous_vote_decides_without_finalize_wait() {
         let mut election = looking(3);
-        election.receive(0, EventId(1), heard(2, Standing::Looking, 1, MINE));
+        election.receive(0, EventId(1), notification_from(2, ServerState::Looking, 1, OWN_VOTE));
         assert_eq!(
-            election.receive(0, EventId(2), heard(3, Standing::Looking, 1, MINE)),
+            election.receive(0, EventId(2), notification_from(3, ServerState::Looking, 1, OWN_VOTE)),
             Outcome::Decided(1, EventId(2))
         );
     }
 
     #[test]
-    fn a_vote_of_an_older_round_is_answered_not_counted() {
+    fn a_vote_from_an_older_round_gets_a_reply_and_is_not_counted() {
         let mut election = looking(3);
         election.start(0, EventId::ROOT, 3, Zxid::new(3, 5));
-        assert_eq!(election.receive(0, EventId(1), heard(2, Standing::Looking, 1, MINE)), Outcome::Reply(2));
+        assert_eq!(
+            election.receive(0, EventId(1), notification_from(2, ServerState::Looking, 1, OWN_VOTE)),
+            Outcome::Reply(2)
+        );
         assert_eq!(election.tick(FINALIZE_WAIT + 1), Outcome::Broadcast, "no quorum");
     }
 
     #[test]
-    fn a_later_round_with_a_worse_vote_keeps_the_own_candidate() {
+    fn a_worse_vote_from_a_newer_round_updates_only_the_round() {
         let mut election = looking(3);
         let worse = (2, Zxid::new(2, 1), 2);
-        assert_eq!(election.receive(0, EventId(1), heard(2, Standing::Looking, 4, worse)), Outcome::Broadcast);
-        let said = election.notification(Standing::Looking);
-        assert_eq!((said.round, said.vote.leader), (4, 1));
+        assert_eq!(
+            election.receive(0, EventId(1), notification_from(2, ServerState::Looking, 4, worse)),
+            Outcome::Broadcast
+        );
+        let sent = election.notification(ServerState::Looking);
+        assert_eq!((sent.round, sent.vote.leader), (4, 1));
     }
 
     #[test]
     fn a_late_member_joins_a_leader_that_a_quorum_confirms() {
         let mut election = looking(3);
         let vote = (2, Zxid::new(2, 1), 2);
-        assert_eq!(election.receive(0, EventId(1), heard(3, Standing::Following, 9, vote)), Outcome::Nothing);
         assert_eq!(
-            election.receive(0, EventId(2), heard(2, Standing::Leading, 9, vote)),
+            election.receive(0, EventId(1), notification_from(3, ServerState::Following, 9, vote)),
+            Outcome::Nothing
+        );
+        assert_eq!(
+            election.receive(0, EventId(2), notification_from(2, ServerState::Leading, 9, vote)),
             Outcome::Decided(2, EventId(2))
         );
     }
 
     #[test]
-    fn who_follows_may_remember_another_round_than_who_leads() {
+    fn a_late_member_joins_when_leader_and_follower_report_different_rounds() {
         let mut election = looking(3);
         let vote = (3, Zxid::new(3, 5), 2);
-        election.receive(0, EventId(1), heard(2, Standing::Leading, 1, vote));
-        let joined = election.receive(0, EventId(2), heard(3, Standing::Following, 2, vote));
+        election.receive(0, EventId(1), notification_from(2, ServerState::Leading, 1, vote));
+        let joined = election.receive(0, EventId(2), notification_from(3, ServerState::Following, 2, vote));
         assert_eq!(joined, Outcome::Decided(2, EventId(2)));
     }
 
     #[test]
-    fn followers_alone_do_not_prove_a_leader() {
+    fn a_leader_is_not_joined_until_it_confirms_that_it_leads() {
         let mut election = looking(5);
         let vote = (2, Zxid::new(2, 1), 2);
         for from in [3, 4, 5] {
-            assert_eq!(election.receive(0, EventId(1), heard(from, Standing::Following, 9, vote)), Outcome::Nothing);
+            assert_eq!(
+                election.receive(0, EventId(1), notification_from(from, ServerState::Following, 9, vote)),
+                Outcome::Nothing
+            );
         }
     }
 }

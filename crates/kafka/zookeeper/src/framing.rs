@@ -1,13 +1,13 @@
-//! Where frames end and what a trace calls them.
+//! Finds frame boundaries in the client and quorum protocols, and labels frames for the trace.
 
 use host::{BadFrame, Framing, Label};
 use trace::{Name, Protocol};
 use wire::jute::{self, OpCode};
 
-/// A snapshot of a large tree must fit into one frame.
-pub(crate) const QUORUM_MAXIMUM: usize = 256 << 20;
+/// In bytes. A snapshot of a large tree must fit into one frame.
+pub(crate) const MAX_QUORUM_FRAME_SIZE: usize = 256 << 20;
 
-/// Between clients and members: jute, or four-letter words and their answers.
+/// Framing between clients and members: Jute, or a four-letter word and its response.
 pub(crate) fn client() -> Framing {
     Framing {
         protocol: Protocol::ZooKeeper,
@@ -22,20 +22,20 @@ pub(crate) fn client() -> Framing {
             }
             let label = jute::describe(frame, from_client);
             let operation = label.api.and_then(|api| OpCode::from_code(i32::from(api)));
-            Label { api: operation.map(|operation| Name::new(name(operation))), correlation: label.correlation }
+            Label { api: operation.map(|operation| Name::new(op_name(operation))), correlation: label.correlation }
         },
     }
 }
 
-/// Between members.
+/// Framing between members, on the quorum and election ports.
 pub(crate) fn quorum() -> Framing {
     Framing {
         protocol: Protocol::Quorum,
-        maximum: QUORUM_MAXIMUM,
+        maximum: MAX_QUORUM_FRAME_SIZE,
         length: |buffered| {
             let Some(prefix) = buffered.first_chunk() else { return Ok(None) };
             let length = u32::from_be_bytes(*prefix) as usize;
-            if length < QUORUM_MAXIMUM - 4 { Ok(Some(length + 4)) } else { Err(BadFrame) }
+            if length < MAX_QUORUM_FRAME_SIZE - 4 { Ok(Some(length + 4)) } else { Err(BadFrame) }
         },
         describe: |frame, _| {
             let (name, correlation) = crate::zab::describe(frame).unwrap_or(("UNKNOWN", 0));
@@ -44,8 +44,8 @@ pub(crate) fn quorum() -> Framing {
     }
 }
 
-/// An operation as ZooKeeper spells it.
-fn name(operation: OpCode) -> &'static str {
+/// ZooKeeper's name for an operation.
+fn op_name(operation: OpCode) -> &'static str {
     match operation {
         OpCode::Notification => "notification",
         OpCode::Create => "create",

@@ -1,8 +1,9 @@
-//! An ensemble that speaks ZooKeeper's client protocol, and its client. See README.md for the map.
+//! A ZooKeeper server (ensemble member) and client that speak ZooKeeper's client protocol. README.md lists the modules.
 
 pub mod acl;
 mod client;
 pub mod codec;
+mod compat;
 pub mod election;
 mod framing;
 mod member;
@@ -21,5 +22,5 @@ pub use client::{Client, ClientEvent, Reply, ZkError};
 pub use member::{MemberConfig, MemberFlaws, run_member};
 pub use types::{CreateMode, Created, ErrorCode, Op, OpResult, Stat, WatchKind, Zxid};
 
-/// A time or duration in nanoseconds of one member's monotonic clock.
+/// An instant on one member's monotonic clock, or a duration, in nanoseconds.
 pub type Nanos = u64;

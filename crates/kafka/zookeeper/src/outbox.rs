@@ -1,4 +1,4 @@
-//! Sending without waiting: a queue and a task that empties it into a connection.
+//! Sends frames without blocking the caller: a background task drains a queue into the connection.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -8,65 +8,65 @@ use host::{FrameSender, Host, Notify, Task};
 use tokio::sync::mpsc;
 use trace::EventId;
 
-/// A connection's sending half. Dropping it sends what is queued, and then closes.
+/// A connection's sending half. Dropping it sends the queued frames and then closes the connection.
 pub(crate) struct Outbox {
     queue: mpsc::UnboundedSender<(EventId, Bytes)>,
     last_sent: Rc<Cell<EventId>>,
-    waiting: Rc<Cell<usize>>,
-    cut: Rc<Notify>,
+    queued_bytes: Rc<Cell<usize>>,
+    close_signal: Rc<Notify>,
     task: Task,
 }
 
 impl Outbox {
-    /// Starts the task. `opened` is what to name as the last thing sent until something is.
+    /// Spawns the sending task. [`Outbox::last_sent`] returns `opened` until the first frame is sent.
     pub(crate) fn new(host: &Host, sender: FrameSender, opened: EventId) -> Outbox {
         let (queue, mut queued) = mpsc::unbounded_channel::<(EventId, Bytes)>();
         let last_sent = Rc::new(Cell::new(opened));
-        let waiting = Rc::new(Cell::new(0));
-        let cut = Rc::new(Notify::new());
-        let (sent, left, end) = (Rc::clone(&last_sent), Rc::clone(&waiting), Rc::clone(&cut));
+        let queued_bytes = Rc::new(Cell::new(0));
+        let close_signal = Rc::new(Notify::new());
+        let (sent, unsent, closing) = (Rc::clone(&last_sent), Rc::clone(&queued_bytes), Rc::clone(&close_signal));
         let task = host.spawn("outbox", async move {
             while let Some((cause, frame)) = queued.recv().await {
-                left.set(left.get() - frame.len());
-                let taken = tokio::select! {
+                unsent.set(unsent.get() - frame.len());
+                let result = tokio::select! {
                     biased;
-                    () = end.notified() => break,
-                    taken = sender.send(cause, frame) => taken,
+                    () = closing.notified() => break,
+                    result = sender.send(cause, frame) => result,
                 };
-                match taken {
+                match result {
                     Ok(id) => sent.set(id),
-                    // The receiving half learns of it too.
+                    // The receiving half sees the error too.
                     Err(_) => return,
                 }
             }
             sender.close();
         });
-        Outbox { queue, last_sent, waiting, cut, task }
+        Outbox { queue, last_sent, queued_bytes, close_signal, task }
     }
 
     /// Queues a frame.
     pub(crate) fn send(&self, cause: EventId, frame: Bytes) {
-        self.waiting.set(self.waiting.get() + frame.len());
-        // An error means that the connection is gone; its receiving half says so.
+        self.queued_bytes.set(self.queued_bytes.get() + frame.len());
+        // An error means that the connection is gone, which the receiving half reports.
         let _ = self.queue.send((cause, frame));
     }
 
-    /// The `FrameSent` event of the last frame the kernel took: what a timeout waits for.
+    /// The `FrameSent` event of the last frame that the kernel accepted. Used as the cause of a timeout.
     pub(crate) fn last_sent(&self) -> EventId {
         self.last_sent.get()
     }
 
-    /// Bytes that wait until the other side takes what was sent before.
-    pub(crate) fn waiting(&self) -> usize {
-        self.waiting.get()
+    /// The size of the backlog, which grows while the peer does not read.
+    pub(crate) fn queued_bytes(&self) -> usize {
+        self.queued_bytes.get()
     }
 
-    /// Closes behind what the kernel has, without what is queued.
-    pub(crate) fn cut(self) {
-        self.cut.notify_one();
+    /// Discards the queue, and closes the connection after the frames that the kernel has already accepted.
+    pub(crate) fn close_discarding_queue(self) {
+        self.close_signal.notify_one();
     }
 
-    /// Ends without sending what is queued. The connection closes with its receiving half.
+    /// Cancels the sending task and discards the queue. The connection closes when its receiving half is dropped.
     pub(crate) fn abort(self) {
         self.task.cancel();
     }

@@ -1,6 +1,9 @@
-//! Paths of znodes.
+//! Parses and validates znode paths.
 
-/// The path of a znode's parent; the root's is itself.
+#[allow(deprecated)]
+pub use crate::compat::lineage;
+
+/// The path of a znode's parent. The root is its own parent.
 pub fn parent_of(path: &str) -> &str {
     match path.rfind('/') {
         None | Some(0) => "/",
@@ -8,36 +11,36 @@ pub fn parent_of(path: &str) -> &str {
     }
 }
 
-/// The part behind the last slash.
+/// The last component of a path.
 pub fn name_of(path: &str) -> &str {
     path.rsplit('/').next().expect("split gives at least one")
 }
 
-/// A path and those of its ancestors, up to the root's.
-pub fn lineage(path: &str) -> impl Iterator<Item = &str> {
+/// Iterates over a path and its ancestors, ending with the root.
+pub fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     std::iter::successors(Some(path), |path| (*path != "/").then(|| parent_of(path)))
 }
 
-/// Whether a path tells at least where its parent is.
+/// Whether a parent can be derived from the path: it has a slash and no NUL character.
 pub fn has_parent(path: &str) -> bool {
     path.contains('/') && !path.contains('\0')
 }
 
-/// Whether `path` may name a znode.
+/// Whether `path` is a legal znode path.
 pub fn is_valid(path: &str) -> bool {
     path == "/"
         || path.strip_prefix('/').is_some_and(|rest| {
-            let named = |name: &str| !matches!(name, "" | "." | "..") && name.chars().all(is_printable);
-            rest.split('/').all(named)
+            let is_valid_name = |name: &str| !matches!(name, "" | "." | "..") && name.chars().all(is_printable);
+            rest.split('/').all(is_valid_name)
         })
 }
 
-/// ZooKeeper's rule, which is Java's: it refuses control characters, private ones and those over 16 bits.
+/// As in ZooKeeper, rejects control characters, private-use characters, and characters from U+FFF0 up.
 fn is_printable(character: char) -> bool {
     !matches!(character, '\0'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{e000}'..='\u{f8ff}' | '\u{fff0}'..)
 }
 
-/// Whether a path is one of ZooKeeper's own, which cannot be deleted.
+/// Whether a path is one of ZooKeeper's system znodes, which cannot be deleted.
 pub fn is_special(path: &str) -> bool {
     matches!(path, "/" | "/zookeeper" | "/zookeeper/quota" | "/zookeeper/config")
 }
@@ -47,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_is_valid_as_zookeeper_says() {
+    fn path_validation_matches_zookeeper() {
         let valid = ["/", "/a", "/a/b", "/a.b", "/...", "/a b", "/\u{e4}", "/\u{4e16}"];
         let invalid = [
             "",
@@ -74,8 +77,8 @@ mod tests {
     }
 
     #[test]
-    fn a_lineage_ends_at_the_root() {
-        assert_eq!(lineage("/a/b").collect::<Vec<_>>(), ["/a/b", "/a", "/"]);
-        assert_eq!(lineage("/").collect::<Vec<_>>(), ["/"]);
+    fn ancestors_start_at_the_path_and_end_at_the_root() {
+        assert_eq!(ancestors("/a/b").collect::<Vec<_>>(), ["/a/b", "/a", "/"]);
+        assert_eq!(ancestors("/").collect::<Vec<_>>(), ["/"]);
     }
 }

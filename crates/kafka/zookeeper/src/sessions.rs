@@ -1,7 +1,7 @@
-//! Session expiry, decided by the leader alone.
+//! Tracks session deadlines. Only the leader expires sessions.
 //!
-//! Deadlines are rounded up to the next tick, so that sessions expire in buckets as in ZooKeeper: a session of 6 s at ticks
-//! of 2 s expires 6 to 8 s after the leader last heard of it. A new leader gives every session its whole timeout again.
+//! Deadlines are rounded up to the next tick, so that sessions expire in buckets as in ZooKeeper: with 2 s ticks, a 6 s
+//! session expires 6 to 8 s after its last activity reached the leader. A new leader restarts every session's timeout.
 
 use sorted::{Map, Set};
 use trace::EventId;
@@ -9,10 +9,10 @@ use trace::EventId;
 use crate::Nanos;
 
 #[derive(Clone, Debug)]
-struct Tracked {
+struct TrackedSession {
     timeout: Nanos,
     deadline: Nanos,
-    /// The last sign of life.
+    /// The session's last activity.
     cause: EventId,
     /// The member the session is attached to, once one has claimed it.
     owner: Option<u32>,
@@ -21,12 +21,12 @@ struct Tracked {
 /// The leader's table of sessions and deadlines. Times are nanoseconds of the leader's monotonic clock.
 pub struct Sessions {
     tick: Nanos,
-    tracked: Map<u64, Tracked>,
+    tracked: Map<u64, TrackedSession>,
     buckets: Map<Nanos, Set<u64>>,
 }
 
 impl Sessions {
-    /// An empty table with buckets one `tick` apart.
+    /// Creates an empty table with buckets one `tick` apart.
     pub fn new(tick: Nanos) -> Sessions {
         assert!(tick > 0, "ticks take time");
         Sessions { tick, tracked: Map::new(), buckets: Map::new() }
@@ -36,16 +36,16 @@ impl Sessions {
         (at / self.tick + 1) * self.tick
     }
 
-    /// Tracks a session whose timeout begins now. An owner known before stays.
+    /// Tracks a session whose timeout starts now. A session that is already tracked keeps its owner.
     pub fn add(&mut self, session: u64, timeout_ms: u32, now: Nanos, cause: EventId) {
-        let owner = self.forget(session).and_then(|tracked| tracked.owner);
+        let owner = self.untrack(session).and_then(|tracked| tracked.owner);
         let timeout = u64::from(timeout_ms) * 1_000_000;
         let deadline = self.bucket(now + timeout);
-        self.tracked.insert(session, Tracked { timeout, deadline, cause, owner });
+        self.tracked.insert(session, TrackedSession { timeout, deadline, cause, owner });
         self.buckets.entry(deadline).or_default().insert(session);
     }
 
-    fn forget(&mut self, session: u64) -> Option<Tracked> {
+    fn untrack(&mut self, session: u64) -> Option<TrackedSession> {
         let tracked = self.tracked.remove(&session)?;
         let bucket = self.buckets.get_mut(&tracked.deadline).expect("a tracked session is in its bucket");
         assert!(bucket.remove(&session), "a tracked session is in its bucket");
@@ -57,12 +57,13 @@ impl Sessions {
 
     /// Stops tracking a session that ended.
     pub fn remove(&mut self, session: u64) {
-        self.forget(session);
+        self.untrack(session);
     }
 
-    /// A sign of life. False if the session is not tracked (any more): a sign that comes too late changes nothing.
+    /// Records activity and extends the deadline. Returns false if the session is not tracked, so a late touch cannot
+    /// revive it.
     pub fn touch(&mut self, session: u64, now: Nanos, cause: EventId) -> bool {
-        let Some(mut tracked) = self.forget(session) else { return false };
+        let Some(mut tracked) = self.untrack(session) else { return false };
         tracked.deadline = self.bucket(now + tracked.timeout).max(tracked.deadline);
         tracked.cause = cause;
         self.buckets.entry(tracked.deadline).or_default().insert(session);
@@ -70,18 +71,19 @@ impl Sessions {
         true
     }
 
-    /// Attaches a session to the member its client is connected to now. False if it is not tracked.
+    /// Makes `member` the session's owner, after the client has connected to it. Returns false if the session is not
+    /// tracked.
     pub fn attach(&mut self, session: u64, member: u32) -> bool {
         self.tracked.get_mut(&session).map(|tracked| tracked.owner = Some(member)).is_some()
     }
 
-    /// Whether `member` may send requests of the session: it is the owner, or becomes it because nobody was.
-    /// A session that is not tracked has no owner; its requests fail where they are applied.
+    /// Whether `member` may submit requests for the session. A session without an owner is claimed by `member`. An
+    /// untracked session passes; its requests fail when they are applied.
     pub fn check_owner(&mut self, session: u64, member: u32) -> bool {
         self.tracked.get_mut(&session).is_none_or(|tracked| *tracked.owner.get_or_insert(member) == member)
     }
 
-    /// Takes the sessions out whose bucket has passed, each with its last sign of life.
+    /// Removes and returns the expired sessions, each with the event of its last activity.
     pub fn expire(&mut self, now: Nanos) -> Vec<(u64, EventId)> {
         let mut expired = Vec::new();
         while let Some((deadline, bucket)) = self.buckets.first_key_value() {
@@ -89,13 +91,13 @@ impl Sessions {
                 break;
             }
             let session = *bucket.first().expect("no bucket is empty");
-            let tracked = self.forget(session).expect("a bucket holds tracked sessions");
+            let tracked = self.untrack(session).expect("a bucket holds tracked sessions");
             expired.push((session, tracked.cause));
         }
         expired
     }
 
-    /// When the next bucket passes.
+    /// The time at which the next bucket expires.
     pub fn deadline(&self) -> Option<Nanos> {
         self.buckets.first_key_value().map(|(deadline, _)| *deadline)
     }
@@ -112,10 +114,10 @@ mod tests {
     }
 
     #[test]
-    fn a_session_expires_between_its_timeout_and_one_tick_more() {
-        for silence in [0, 1, SECOND, 2 * SECOND - 1] {
+    fn a_session_expires_within_one_tick_after_its_timeout() {
+        for offset in [0, 1, SECOND, 2 * SECOND - 1] {
             let mut sessions = Sessions::new(2 * SECOND);
-            let start = 10 * SECOND + silence;
+            let start = 10 * SECOND + offset;
             sessions.add(1, 6000, start, EventId(1));
             assert!(sessions.expire(start + 6 * SECOND).is_empty(), "not before its timeout");
             assert_eq!(sessions.expire(start + 8 * SECOND), [(1, EventId(1))]);
@@ -123,19 +125,19 @@ mod tests {
     }
 
     #[test]
-    fn a_touch_moves_the_deadline_and_names_the_cause() {
+    fn touch_extends_the_deadline_and_becomes_the_cause_of_expiry() {
         let mut sessions = Sessions::new(2 * SECOND);
         sessions.add(1, 6000, 0, EventId(1));
         sessions.add(2, 6000, 0, EventId(1));
         assert!(sessions.touch(1, 5 * SECOND, EventId(7)));
         assert_eq!(expired(&mut sessions, 8 * SECOND), [2]);
         assert_eq!(sessions.expire(14 * SECOND), [(1, EventId(7))]);
-        assert!(!sessions.touch(1, 14 * SECOND, EventId(8)), "too late");
+        assert!(!sessions.touch(1, 14 * SECOND, EventId(8)), "an expired session cannot be touched");
         assert_eq!(sessions.deadline(), None);
     }
 
     #[test]
-    fn a_request_from_a_member_the_session_left_is_refused() {
+    fn owner_check_fails_for_the_old_member_after_a_session_moves() {
         let mut sessions = Sessions::new(SECOND);
         sessions.add(1, 6000, 0, EventId(1));
         assert!(sessions.check_owner(1, 2), "the first to claim it owns it");

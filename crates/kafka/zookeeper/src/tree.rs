@@ -1,4 +1,5 @@
-//! The znode tree and its sessions: the state that all members reach by applying the same transactions in the same order.
+//! The znode tree and its sessions (ZooKeeper's `DataTree`). All members reach the same state by applying the same
+//! transactions in the same order.
 
 mod digest;
 
@@ -16,49 +17,49 @@ use crate::txn::{Action, Operation, Txn};
 use crate::types::{CreateMode, ErrorCode, Stat, Zxid, fnv};
 use digest::Digest;
 
-/// What happened to a znode; watches and the trace are told.
+/// A change to one znode, which triggers watches and is recorded in the trace.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Change {
-    /// Its path.
+    /// The path of the changed znode.
     pub path: String,
-    /// What happened.
+    /// Whether the znode was created, deleted or given new data.
     pub kind: ZnodeChange,
-    /// Its data version after that.
+    /// The znode's data version after the change.
     pub version: i32,
-    /// The session that owns it, or 0.
+    /// The owning session of an ephemeral znode, or 0.
     pub owner: u64,
 }
 
-/// Why a transaction changed nothing.
+/// The error of a failed transaction.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Failure {
-    /// Which operation of a multi failed; 0 otherwise.
+    /// The index of the failed operation in a multi; 0 otherwise.
     pub index: usize,
-    /// Why.
+    /// The error to return to the client.
     pub error: ErrorCode,
 }
 
-/// What an [`Operation`] did.
+/// The result of a successful [`Operation`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Outcome {
-    /// A znode exists now, under this path.
+    /// A znode was created, with this path and stat.
     Created(String, Stat),
-    /// It is gone.
+    /// The znode was deleted.
     Deleted,
-    /// Its data is replaced.
+    /// The znode's data was replaced.
     DataSet(Stat),
-    /// The condition held.
+    /// The version check passed.
     Checked,
-    /// Its access control list is replaced.
+    /// The znode's ACL was replaced.
     AclSet(Stat),
 }
 
-/// What a transaction did.
+/// The result of applying a transaction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Applied {
-    /// One outcome an operation, or the failure; nothing was changed then.
+    /// One outcome per operation, or the failure. A failed transaction changes nothing.
     pub result: Result<Vec<Outcome>, Failure>,
-    /// What changed, in order.
+    /// The znode changes, in order.
     pub changes: Vec<Change>,
 }
 
@@ -66,8 +67,8 @@ pub struct Applied {
 struct Node {
     data: Option<Bytes>,
     acl: AccessControl,
-    /// Its `cversion` counts created children only: that number names sequential ones. [`Node::stat`] turns it into
-    /// what clients see, creations and deletions.
+    /// Here `cversion` counts only child creations, because it numbers sequential znodes. [`Node::stat`] converts it to
+    /// the value that clients see, which also counts deletions.
     stat: Stat,
     children: BTreeSet<String>,
 }
@@ -97,8 +98,8 @@ impl Node {
         numbers.iter().fold(hash, |hash, number| fnv(hash, &number.to_be_bytes()))
     }
 
-    fn as_step(&self, path: &str) -> Step {
-        Step::Changed { path: path.to_owned(), data: self.data.clone(), acl: self.acl.clone(), stat: self.stat }
+    fn to_undo_record(&self, path: &str) -> UndoRecord {
+        UndoRecord::Changed { path: path.to_owned(), data: self.data.clone(), acl: self.acl.clone(), stat: self.stat }
     }
 
     fn stat(&self) -> Stat {
@@ -127,18 +128,18 @@ pub struct Tree {
     digest: Digest,
 }
 
-/// How much a tree holds.
+/// Size statistics of a tree, for the four-letter words.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Size {
-    /// Znodes.
+    /// The number of znodes.
     pub nodes: usize,
-    /// Of these, ephemerals.
+    /// The number of ephemeral znodes.
     pub ephemerals: usize,
-    /// Bytes of paths and data.
+    /// The total length of all paths and data.
     pub bytes: usize,
 }
 
-/// Whose operation is applied, as part of which transaction.
+/// The transaction and the credentials under which an operation is applied.
 #[derive(Clone, Copy)]
 struct Context<'a> {
     zxid: Zxid,
@@ -146,21 +147,22 @@ struct Context<'a> {
     credentials: &'a Credentials,
 }
 
-/// What an operation of a multi did, with what is needed to take it back. Nothing of it grows with a znode's children.
-enum Step {
-    /// A znode is there now; its parent had this stat.
+/// The state needed to roll back one operation of a multi. Its size does not depend on the number of children of a
+/// znode.
+enum UndoRecord {
+    /// A znode was created. `parent` is the parent's previous stat.
     Created { path: String, parent: Stat },
-    /// A znode is gone; its parent had this stat.
+    /// A znode was deleted. `parent` is the parent's previous stat.
     Removed { path: String, node: Node, parent: Stat },
-    /// A znode had this data, list and stat.
+    /// A znode's previous data, ACL and stat.
     Changed { path: String, data: Option<Bytes>, acl: AccessControl, stat: Stat },
 }
 
-/// The steps to take back if a later operation fails, in order.
-type Undo = Vec<Step>;
+/// The operations to roll back if a later one fails, oldest first.
+type UndoLog = Vec<UndoRecord>;
 
 impl Default for Tree {
-    /// The tree of a new ensemble: the root and ZooKeeper's own znodes.
+    /// The tree of a new ensemble: the root and ZooKeeper's system znodes.
     fn default() -> Tree {
         let mut nodes = BTreeMap::new();
         for (path, child) in [("/", Some("zookeeper")), ("/zookeeper", Some("quota")), ("/zookeeper/quota", None)] {
@@ -181,8 +183,8 @@ impl Tree {
         self.last_zxid
     }
 
-    /// The same tree, claiming that it holds this transaction: for a flaw.
-    pub(crate) fn named(mut self, zxid: Zxid) -> Tree {
+    /// Overrides the last zxid without applying a transaction, for the flaw `snapshot_ahead_of_its_tree`.
+    pub(crate) fn with_last_zxid(mut self, zxid: Zxid) -> Tree {
         self.last_zxid = zxid;
         self
     }
@@ -202,7 +204,7 @@ impl Tree {
         self.nodes.get(path).map(|node| (node.children.iter().cloned().collect(), node.stat()))
     }
 
-    /// Whether these credentials give any of these permissions on a znode.
+    /// Checks that the credentials have at least one of these permissions on a znode.
     ///
     /// # Errors
     /// `NoNode`, `NoAuth`.
@@ -210,7 +212,7 @@ impl Tree {
         self.node(path)?.acl.check(permissions, credentials)
     }
 
-    /// A znode's access control list, as these credentials may see it.
+    /// A znode's ACL, as visible to a client with these credentials.
     ///
     /// # Errors
     /// `NoNode`, `NoAuth`.
@@ -218,7 +220,7 @@ impl Tree {
         self.node(path)?.acl.visible(credentials)
     }
 
-    /// How much it holds.
+    /// Counts the znodes and their bytes, by walking the whole tree.
     pub fn size(&self) -> Size {
         let bytes = self.nodes.iter().map(|(path, node)| path.len() + node.data_length()).sum();
         let ephemerals = self.sessions.values().map(|session| session.ephemerals.len()).sum();
@@ -235,20 +237,20 @@ impl Tree {
         self.sessions.get(&session).map(|session| session.timeout_ms)
     }
 
-    /// The ephemerals of a session.
+    /// The paths of a session's ephemeral znodes.
     pub fn ephemerals(&self, session: u64) -> Vec<String> {
         self.sessions.get(&session).map(|session| session.ephemerals.iter().cloned().collect()).unwrap_or_default()
     }
 
-    /// Applies the transaction `zxid`. It is validated here, by every member with the same result.
+    /// Validates and applies the transaction `zxid`. Every member does so with the same result.
     ///
     /// # Panics
-    /// If transactions come out of order: Zab is broken then.
+    /// If transactions arrive out of order, which indicates a bug in Zab.
     pub fn apply(&mut self, zxid: Zxid, txn: &Txn) -> Applied {
         assert!(zxid > self.last_zxid, "{zxid} delivered after {}", self.last_zxid);
         self.last_zxid = zxid;
         let mut changes = Vec::new();
-        let result = self.perform(zxid, txn, &mut changes);
+        let result = self.apply_action(zxid, txn, &mut changes);
         assert!(result.is_ok() || changes.is_empty(), "a failed transaction changes nothing");
         for change in &changes {
             self.hash_node(&change.path);
@@ -260,7 +262,7 @@ impl Tree {
         Applied { result, changes }
     }
 
-    fn perform(&mut self, zxid: Zxid, txn: &Txn, changes: &mut Vec<Change>) -> Result<Vec<Outcome>, Failure> {
+    fn apply_action(&mut self, zxid: Zxid, txn: &Txn, changes: &mut Vec<Change>) -> Result<Vec<Outcome>, Failure> {
         let fail = |error| Failure { index: 0, error };
         match &txn.action {
             Action::Fail(error) => Err(fail(*error)),
@@ -280,28 +282,29 @@ impl Tree {
                 Ok(Vec::new())
             }
             Action::One(operation, credentials) => {
-                let outcome = self.operate(Context { zxid, txn, credentials }, operation, &mut Vec::new(), changes);
+                let outcome =
+                    self.apply_operation(Context { zxid, txn, credentials }, operation, &mut Vec::new(), changes);
                 outcome.map(|outcome| vec![outcome]).map_err(fail)
             }
             Action::Multi(operations, credentials) => {
-                self.multi(Context { zxid, txn, credentials }, operations, changes)
+                self.apply_multi(Context { zxid, txn, credentials }, operations, changes)
             }
         }
     }
 
-    fn multi(
+    fn apply_multi(
         &mut self,
         context: Context<'_>,
         operations: &[Operation],
         changes: &mut Vec<Change>,
     ) -> Result<Vec<Outcome>, Failure> {
-        let mut undo = Undo::new();
+        let mut undo = UndoLog::new();
         let mut outcomes = Vec::new();
         for (index, operation) in operations.iter().enumerate() {
-            match self.operate(context, operation, &mut undo, changes) {
+            match self.apply_operation(context, operation, &mut undo, changes) {
                 Ok(outcome) => outcomes.push(outcome),
                 Err(error) => {
-                    self.restore(undo);
+                    self.roll_back(undo);
                     changes.clear();
                     return Err(Failure { index, error });
                 }
@@ -310,24 +313,24 @@ impl Tree {
         Ok(outcomes)
     }
 
-    fn restore(&mut self, undo: Undo) {
-        for step in undo.into_iter().rev() {
-            match step {
-                Step::Created { path, parent } => {
+    fn roll_back(&mut self, undo: UndoLog) {
+        for record in undo.into_iter().rev() {
+            match record {
+                UndoRecord::Created { path, parent } => {
                     let node = self.nodes.remove(&path).expect("it was created");
-                    self.disown(node.stat.ephemeral_owner, &path);
-                    let before = self.parent_mut(&path);
-                    before.children.remove(name_of(&path));
-                    before.stat = parent;
+                    self.remove_ephemeral(node.stat.ephemeral_owner, &path);
+                    let parent_node = self.parent_mut(&path);
+                    parent_node.children.remove(name_of(&path));
+                    parent_node.stat = parent;
                 }
-                Step::Removed { path, node, parent } => {
-                    self.own(node.stat.ephemeral_owner, &path);
-                    let before = self.parent_mut(&path);
-                    before.children.insert(name_of(&path).to_owned());
-                    before.stat = parent;
+                UndoRecord::Removed { path, node, parent } => {
+                    self.add_ephemeral(node.stat.ephemeral_owner, &path);
+                    let parent_node = self.parent_mut(&path);
+                    parent_node.children.insert(name_of(&path).to_owned());
+                    parent_node.stat = parent;
                     self.nodes.insert(path, node);
                 }
-                Step::Changed { path, data, acl, stat } => {
+                UndoRecord::Changed { path, data, acl, stat } => {
                     let node = self.nodes.get_mut(&path).expect("it was changed");
                     (node.data, node.acl, node.stat) = (data, acl, stat);
                 }
@@ -339,24 +342,24 @@ impl Tree {
         self.nodes.get_mut(parent_of(path)).expect("a znode has a parent")
     }
 
-    fn own(&mut self, owner: u64, path: &str) {
+    fn add_ephemeral(&mut self, owner: u64, path: &str) {
         if owner != 0 {
             self.sessions.get_mut(&owner).expect("an ephemeral has a session").ephemerals.insert(path.to_owned());
         }
     }
 
-    fn disown(&mut self, owner: u64, path: &str) {
+    fn remove_ephemeral(&mut self, owner: u64, path: &str) {
         if owner != 0 {
             let owned = &mut self.sessions.get_mut(&owner).expect("an ephemeral has a session").ephemerals;
             assert!(owned.remove(path), "a session knows its ephemerals");
         }
     }
 
-    fn operate(
+    fn apply_operation(
         &mut self,
         context: Context<'_>,
         operation: &Operation,
-        undo: &mut Undo,
+        undo: &mut UndoLog,
         changes: &mut Vec<Change>,
     ) -> Result<Outcome, ErrorCode> {
         let Context { zxid, txn, credentials } = context;
@@ -379,9 +382,9 @@ impl Tree {
                 Ok(Outcome::Deleted)
             }
             Operation::SetData { path, data, version } => {
-                let before = self.permitted(path, permission::WRITE, credentials)?;
+                let before = self.authorized_node(path, permission::WRITE, credentials)?;
                 check_version(*version, before.stat.version)?;
-                undo.push(before.as_step(path));
+                undo.push(before.to_undo_record(path));
                 let node = self.nodes.get_mut(path).expect("found above");
                 node.data = data.clone();
                 node.stat.version = node.stat.version.wrapping_add(1);
@@ -393,13 +396,13 @@ impl Tree {
                 Ok(Outcome::DataSet(stat))
             }
             Operation::Check { path, version } => {
-                check_version(*version, self.permitted(path, permission::READ, credentials)?.stat.version)?;
+                check_version(*version, self.authorized_node(path, permission::READ, credentials)?.stat.version)?;
                 Ok(Outcome::Checked)
             }
             Operation::SetAcl { path, acl, version } => {
-                let before = self.permitted(path, permission::ADMIN, credentials)?;
+                let before = self.authorized_node(path, permission::ADMIN, credentials)?;
                 check_version(*version, before.stat.aversion)?;
-                undo.push(before.as_step(path));
+                undo.push(before.to_undo_record(path));
                 let node = self.nodes.get_mut(path).expect("found above");
                 node.acl = acl.clone();
                 node.stat.aversion = node.stat.aversion.wrapping_add(1);
@@ -412,8 +415,8 @@ impl Tree {
         self.nodes.get(path).ok_or(ErrorCode::NoNode)
     }
 
-    /// The znode, if it is there and may be used so.
-    fn permitted(&self, path: &str, permissions: i32, credentials: &Credentials) -> Result<&Node, ErrorCode> {
+    /// Looks up a znode after validating the path, and checks its ACL.
+    fn authorized_node(&self, path: &str, permissions: i32, credentials: &Credentials) -> Result<&Node, ErrorCode> {
         if !is_valid(path) {
             return Err(ErrorCode::BadArguments);
         }
@@ -422,13 +425,13 @@ impl Tree {
         Ok(node)
     }
 
-    /// Checks in ZooKeeper's order: of several errors, clients are told the same one.
+    /// Runs the checks in ZooKeeper's order, so that a request with several errors fails with the same one.
     fn create(
         &mut self,
         Context { zxid, txn, credentials }: Context<'_>,
         (path, mode): (&str, CreateMode),
         (data, acl): (Option<Bytes>, AccessControl),
-        undo: &mut Undo,
+        undo: &mut UndoLog,
         changes: &mut Vec<Change>,
     ) -> Result<Outcome, ErrorCode> {
         if !has_parent(path) {
@@ -439,7 +442,7 @@ impl Tree {
         parent.acl.check(permission::CREATE, credentials)?;
         let mut path = path.to_owned();
         if mode.is_sequential() {
-            // What follows the last slash may be empty: "/queue/" makes "/queue/0000000000".
+            // The last component may be empty: "/queue/" creates "/queue/0000000000".
             path = format!("{path}{:010}", parent.stat.cversion);
         }
         if !is_valid(&path) {
@@ -451,13 +454,13 @@ impl Tree {
         if parent.stat.ephemeral_owner != 0 {
             return Err(ErrorCode::NoChildrenForEphemerals);
         }
-        undo.push(Step::Created { path: path.clone(), parent: parent.stat });
+        undo.push(UndoRecord::Created { path: path.clone(), parent: parent.stat });
         let parent = self.nodes.get_mut(&parent_path).expect("found above");
         parent.children.insert(name_of(&path).to_owned());
         parent.stat.cversion = parent.stat.cversion.wrapping_add(1);
         parent.stat.pzxid = zxid.0;
         let owner = if mode.is_ephemeral() { txn.session } else { 0 };
-        self.own(owner, &path);
+        self.add_ephemeral(owner, &path);
         let node = Node::new(data, acl, owner, zxid, txn.time);
         let stat = node.stat();
         self.nodes.insert(path.clone(), node);
@@ -465,19 +468,19 @@ impl Tree {
         Ok(Outcome::Created(path, stat))
     }
 
-    fn remove(&mut self, path: &str, zxid: Zxid, undo: &mut Undo, changes: &mut Vec<Change>) {
+    fn remove(&mut self, path: &str, zxid: Zxid, undo: &mut UndoLog, changes: &mut Vec<Change>) {
         let node = self.nodes.remove(path).expect("only what exists is removed");
         assert!(node.children.is_empty(), "only leaves are removed");
         let (version, owner) = (node.stat.version, node.stat.ephemeral_owner);
-        self.disown(owner, path);
+        self.remove_ephemeral(owner, path);
         let parent = self.parent_mut(path);
-        undo.push(Step::Removed { path: path.to_owned(), node, parent: parent.stat });
+        undo.push(UndoRecord::Removed { path: path.to_owned(), node, parent: parent.stat });
         assert!(parent.children.remove(name_of(path)), "a parent knows its children");
         parent.stat.pzxid = zxid.0;
         changes.push(Change { path: path.to_owned(), kind: ZnodeChange::Deleted, version, owner });
     }
 
-    /// The whole state as bytes. Access control lists that are not open follow at the end.
+    /// Serializes the whole state for a snapshot. ACLs other than the open one are appended at the end.
     pub fn encode(&self) -> Bytes {
         let mut encoder = Encoder::new();
         encoder.u64(self.last_zxid.0).u32(self.sessions.len() as u32);
@@ -491,15 +494,15 @@ impl Tree {
             encoder.u64(stat.czxid).u64(stat.mzxid).u64(stat.pzxid).i64(stat.ctime).i64(stat.mtime);
             encoder.i32(stat.version).i32(stat.cversion).i32(stat.aversion).u64(stat.ephemeral_owner);
         }
-        let lists: Vec<(&String, &AccessControl)> =
+        let acls: Vec<(&String, &AccessControl)> =
             self.nodes.iter().map(|(path, node)| (path, &node.acl)).filter(|(_, acl)| !acl.is_open()).collect();
-        if !lists.is_empty() {
-            encoder.list(&lists, |encoder, (path, acl)| acl.encode(encoder.text(path)));
+        if !acls.is_empty() {
+            encoder.list(&acls, |encoder, (path, acl)| acl.encode(encoder.text(path)));
         }
         encoder.finish()
     }
 
-    /// Reads what [`Tree::encode`] wrote. Children and ephemerals follow from the paths and owners.
+    /// Reads what [`Tree::encode`] wrote. Children and ephemerals are rebuilt from the paths and owners.
     pub fn decode(bytes: Bytes) -> Result<Tree, Malformed> {
         let mut decoder = Decoder::new(bytes);
         let last_zxid = Zxid(decoder.u64()?);
@@ -526,17 +529,17 @@ impl Tree {
         let (nodes, sessions) = (nodes.into_iter().collect(), sessions.into_iter().collect());
         let mut tree = Tree { nodes, sessions, last_zxid, digest: Digest::default() };
         if !decoder.is_empty() {
-            let lists = decoder.list(|decoder| Ok((decoder.text()?, AccessControl::decode(decoder)?)))?;
-            for (path, acl) in lists {
+            let acls = decoder.list(|decoder| Ok((decoder.text()?, AccessControl::decode(decoder)?)))?;
+            for (path, acl) in acls {
                 tree.nodes.get_mut(&path).ok_or(MALFORMED)?.acl = acl;
             }
         }
-        tree.link()?;
+        tree.rebuild_children_and_ephemerals()?;
         tree.hash_all();
         Ok(tree)
     }
 
-    fn link(&mut self) -> Result<(), Malformed> {
+    fn rebuild_children_and_ephemerals(&mut self) -> Result<(), Malformed> {
         let owned: Vec<(String, u64)> =
             self.nodes.iter().map(|(path, node)| (path.clone(), node.stat.ephemeral_owner)).collect();
         for (path, owner) in owned {
@@ -568,7 +571,7 @@ impl Tree {
 
     fn hash_session(&mut self, id: u64) {
         let hash = self.sessions.get(&id).map(|session| fnv(id, &session.timeout_ms.to_be_bytes()));
-        // No path looks like this.
+        // This key cannot collide with a path.
         self.digest.set(format!("session {id:x}"), hash);
     }
 }

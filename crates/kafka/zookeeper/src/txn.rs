@@ -1,4 +1,4 @@
-//! Transactions: what is proposed, logged and delivered in one total order.
+//! Transactions and their encoding. Zab proposes, logs and delivers them in one total order.
 
 use bytes::Bytes;
 
@@ -6,101 +6,103 @@ use crate::acl::{AccessControl, Credentials};
 use crate::codec::{Decoder, Encoder, MALFORMED, Malformed};
 use crate::types::{CreateMode, ErrorCode};
 
-/// Which member asked, and by which of its own numbers: that member answers its client when the transaction is delivered.
+/// Identifies the request behind a transaction, so that the member that received it can reply to the client on
+/// delivery.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Origin {
     /// The member the client is connected to.
     pub member: u32,
-    /// The member's own number for the request.
+    /// The request's id, local to that member.
     pub tag: u64,
 }
 
-/// A transaction's body; its zxid travels beside it.
+/// A transaction's body. The zxid is stored and sent separately.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Txn {
-    /// The leader's wall clock when it proposed, in milliseconds.
+    /// The leader's wall clock time at proposal, in milliseconds.
     pub time: i64,
-    /// The session it belongs to.
+    /// The id of the session that the transaction belongs to.
     pub session: u64,
-    /// Who answers.
+    /// The request that is waiting for this transaction.
     pub origin: Origin,
-    /// What to do.
+    /// The change to apply.
     pub action: Action,
 }
 
-/// One change of the tree, alone or in a multi. Versions are -1 for any.
+/// One operation on the tree, alone or in a multi. The version -1 matches any version.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Operation {
     /// Creates a znode.
     Create {
-        /// Its path; with a sequential mode, the number is appended.
+        /// The znode's path. A sequential mode appends a counter.
         path: String,
-        /// Its data.
+        /// The initial data, which may be null.
         data: Option<Bytes>,
-        /// Who may do what with it.
+        /// The new znode's ACL.
         acl: AccessControl,
-        /// Its mode.
+        /// Whether the znode is ephemeral or sequential.
         mode: CreateMode,
     },
     /// Deletes a znode that has no children.
     Delete {
-        /// Its path.
+        /// The znode to delete.
         path: String,
-        /// The version it must have.
+        /// The expected data version.
         version: i32,
     },
     /// Replaces a znode's data.
     SetData {
-        /// Its path.
+        /// The znode to update.
         path: String,
         /// The new data.
         data: Option<Bytes>,
-        /// The version it must have.
+        /// The expected data version.
         version: i32,
     },
-    /// Changes nothing; in a multi, a condition.
+    /// Checks a znode's version without changing it, as a condition in a multi.
     Check {
-        /// Its path.
+        /// The znode to check.
         path: String,
-        /// The version it must have.
+        /// The expected data version.
         version: i32,
     },
     /// Replaces a znode's access control list; never part of a multi.
     SetAcl {
-        /// Its path.
+        /// The znode to update.
         path: String,
-        /// The new list.
+        /// The new ACL.
         acl: AccessControl,
-        /// The version that the old one must have.
+        /// The expected ACL version (`aversion`).
         version: i32,
     },
-    /// Fails: an operation of a multi that was refused where it was received.
+    /// Always fails. Replaces an operation of a multi that the receiving member rejected.
     Refused(ErrorCode),
 }
 
-/// What a transaction does.
+/// The change that a transaction makes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Action {
-    /// One operation, of a client with these credentials.
+    /// A single operation, with the client's credentials.
     One(Operation, Credentials),
-    /// All or nothing.
+    /// Operations that are applied atomically, with the client's credentials.
     Multi(Vec<Operation>, Credentials),
     /// Opens the session.
     CreateSession {
-        /// Its negotiated timeout.
+        /// The negotiated session timeout.
         timeout_ms: u32,
     },
     /// Ends the session and deletes its ephemerals.
     CloseSession {
-        /// Whether the leader expired it, or its client asked.
+        /// True if the leader expired the session, false if the client closed it.
         expired: bool,
     },
-    /// Nothing: the request failed before it was proposed, and its error keeps its place in the session's order.
+    /// Changes nothing. The request failed before it was proposed; this entry keeps its error in the session's request
+    /// order.
     Fail(ErrorCode),
 }
 
 impl Txn {
-    /// The bytes that are logged and sent.
+    /// Serializes the transaction for the log and for proposals.
     pub fn encode(&self) -> Bytes {
         let mut encoder = Encoder::new();
         encoder.i64(self.time).u64(self.session).u32(self.origin.member).u64(self.origin.tag);
@@ -121,10 +123,10 @@ impl Txn {
 }
 
 impl Action {
-    /// Appends it.
+    /// Writes the action's type byte and fields.
     pub fn encode(&self, encoder: &mut Encoder) {
         match self {
-            // Most clients have no credentials; these come first, so that who has none needs no byte for it.
+            // Credentials are an optional prefix, so that they take no bytes for the many clients that have none.
             Action::One(operation, credentials) => {
                 encode_credentials(credentials, encoder);
                 operation.encode(encoder.u8(1));
@@ -149,7 +151,7 @@ impl Action {
     pub fn decode(decoder: &mut Decoder) -> Result<Action, Malformed> {
         let mut kind = decoder.u8()?;
         let mut credentials = Credentials::default();
-        if kind == CREDENTIALS {
+        if kind == CREDENTIALS_MARKER {
             credentials = Credentials::decode(decoder)?;
             kind = decoder.u8()?;
         }
@@ -164,12 +166,12 @@ impl Action {
     }
 }
 
-/// Stands before credentials, where the kind of an action is expected.
-const CREDENTIALS: u8 = 6;
+/// Marks a credentials prefix. Takes the position of an action's type byte.
+const CREDENTIALS_MARKER: u8 = 6;
 
 fn encode_credentials(credentials: &Credentials, encoder: &mut Encoder) {
     if !credentials.is_empty() {
-        credentials.encode(encoder.u8(CREDENTIALS));
+        credentials.encode(encoder.u8(CREDENTIALS_MARKER));
     }
 }
 
@@ -245,17 +247,17 @@ mod tests {
     }
 
     #[test]
-    fn a_transaction_survives_its_bytes_and_every_cut_of_them_is_malformed() {
-        let mut known = Credentials::default();
-        known.authenticate("digest", Some(&Bytes::from_static(b"me:secret"))).unwrap();
+    fn transactions_round_trip_and_truncated_input_is_rejected() {
+        let mut credentials = Credentials::default();
+        credentials.authenticate("digest", Some(&Bytes::from_static(b"me:secret"))).unwrap();
         let mut actions = vec![
-            Action::Multi(operations(), known.clone()),
+            Action::Multi(operations(), credentials.clone()),
             Action::Multi(operations(), Credentials::default()),
             Action::CreateSession { timeout_ms: 6000 },
             Action::CloseSession { expired: true },
             Action::Fail(ErrorCode::SessionMoved),
         ];
-        actions.extend(operations().into_iter().map(|operation| Action::One(operation, known.clone())));
+        actions.extend(operations().into_iter().map(|operation| Action::One(operation, credentials.clone())));
         for action in actions {
             let txn = txn(action);
             let bytes = txn.encode();
@@ -267,10 +269,10 @@ mod tests {
     }
 
     #[test]
-    fn who_uses_no_access_control_pays_no_byte_for_it() {
+    fn open_acl_and_empty_credentials_add_no_bytes() {
         let create = operations().remove(0);
         let bytes = txn(Action::One(create, Credentials::default())).encode();
-        // Time, session and origin; the kinds of action and operation; path, data and mode.
+        // Time, session and origin; the type bytes of action and operation; path, data and mode.
         assert_eq!(bytes.len(), (8 + 8 + 4 + 8) + (1 + 1) + (4 + 2) + (4 + 1) + 4);
     }
 }

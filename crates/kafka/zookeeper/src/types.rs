@@ -1,16 +1,16 @@
-//! Words the whole crate uses: zxids, operations and their results, errors.
+//! Types shared by the whole crate: zxids, operations and their results, and error codes.
 
 use std::fmt;
 
 use bytes::Bytes;
 use thiserror::Error;
 
-/// The place of a transaction in the total order: the epoch of the leader that proposed it, and a counter.
+/// A transaction id, which defines the total order: the epoch of the proposing leader (high 32 bits) and a counter.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Zxid(pub u64);
 
 impl Zxid {
-    /// Before the first transaction.
+    /// The zxid before the first transaction.
     pub const ZERO: Zxid = Zxid(0);
 
     /// The `counter`-th transaction of `epoch`.
@@ -18,12 +18,12 @@ impl Zxid {
         Zxid(u64::from(epoch) << 32 | u64::from(counter))
     }
 
-    /// The epoch of the leader that proposed it.
+    /// The epoch of the leader that proposed the transaction.
     pub fn epoch(self) -> u32 {
         (self.0 >> 32) as u32
     }
 
-    /// Its number in the epoch, from 1.
+    /// The transaction's number within its epoch, from 1.
     pub fn counter(self) -> u32 {
         self.0 as u32
     }
@@ -41,21 +41,21 @@ impl fmt::Display for Zxid {
     }
 }
 
-/// How a znode comes to be.
+/// The lifetime and naming of a new znode.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CreateMode {
-    /// It stays until it is deleted.
+    /// The znode exists until it is deleted.
     Persistent,
-    /// It goes with its session.
+    /// The znode is deleted when its session ends.
     Ephemeral,
-    /// Persistent, and its parent's counter is appended to its name.
+    /// Persistent, with the parent's counter appended to the name.
     PersistentSequential,
-    /// Ephemeral, and its parent's counter is appended to its name.
+    /// Ephemeral, with the parent's counter appended to the name.
     EphemeralSequential,
 }
 
 impl CreateMode {
-    /// Whether the znode goes with its session.
+    /// Whether the znode is deleted when its session ends.
     pub fn is_ephemeral(self) -> bool {
         matches!(self, CreateMode::Ephemeral | CreateMode::EphemeralSequential)
     }
@@ -65,12 +65,12 @@ impl CreateMode {
         matches!(self, CreateMode::PersistentSequential | CreateMode::EphemeralSequential)
     }
 
-    /// The number that stands for it in the protocol.
+    /// The `flags` value of a create request.
     pub fn flag(self) -> i32 {
         i32::from(self.is_ephemeral()) | i32::from(self.is_sequential()) << 1
     }
 
-    /// The mode for a number of the protocol; containers and TTL nodes (4 and up) are not supported.
+    /// Parses the `flags` value of a create request. Container and TTL znodes (4 and up) are not supported.
     pub fn from_flag(flag: i32) -> Option<CreateMode> {
         match flag {
             0 => Some(CreateMode::Persistent),
@@ -82,89 +82,89 @@ impl CreateMode {
     }
 }
 
-/// What a [`crate::Client`] may ask to change, alone or in a multi. What it creates is open to all.
+/// A write operation of a [`crate::Client`], alone or in a multi. New znodes get the open ACL.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Op {
     /// Creates a znode.
     Create {
-        /// Its path; with a sequential mode, the number is appended.
+        /// The znode's path. A sequential mode appends a counter.
         path: String,
-        /// Its data.
+        /// The initial data.
         data: Bytes,
-        /// Its mode.
+        /// Whether the znode is ephemeral or sequential.
         mode: CreateMode,
     },
     /// Deletes a znode that has no children.
     Delete {
-        /// Its path.
+        /// The znode to delete.
         path: String,
-        /// The version it must have, or -1.
+        /// The expected version, or -1 for any.
         version: i32,
     },
     /// Replaces a znode's data.
     SetData {
-        /// Its path.
+        /// The znode to update.
         path: String,
         /// The new data.
         data: Bytes,
-        /// The version it must have, or -1.
+        /// The expected version, or -1 for any.
         version: i32,
     },
-    /// Changes nothing; in a multi, a condition.
+    /// Checks a znode's version without changing it, as a condition in a multi.
     Check {
-        /// Its path.
+        /// The znode to check.
         path: String,
-        /// The version it must have, or -1.
+        /// The expected version, or -1 for any.
         version: i32,
     },
 }
 
-/// A znode that was created.
+/// The result of creating a znode.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Created {
-    /// Its path, with the number of a sequential one.
+    /// The actual path, including the counter of a sequential znode.
     pub path: String,
-    /// The transaction that created it.
+    /// The zxid of the transaction that created the znode.
     pub czxid: u64,
 }
 
-/// What an [`Op`] did.
+/// The result of a successful [`Op`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum OpResult {
-    /// The znode exists now.
+    /// The znode was created.
     Created(Created),
-    /// It is gone.
+    /// The znode was deleted.
     Deleted,
-    /// Its data is replaced.
+    /// The znode's data was replaced. Holds the new stat.
     Set(Stat),
-    /// The condition held.
+    /// The version check passed.
     Checked,
 }
 
-/// What is known about a znode besides its data. Times are milliseconds of the leader's wall clock.
+/// A znode's metadata. Times are milliseconds on the leader's wall clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Stat {
-    /// The transaction that created it.
+    /// The zxid of the transaction that created the znode.
     pub czxid: u64,
-    /// The last transaction that set its data.
+    /// The zxid of the last transaction that set the data.
     pub mzxid: u64,
-    /// When it was created.
+    /// The creation time.
     pub ctime: i64,
-    /// When its data was last set.
+    /// The time at which the data was last set.
     pub mtime: i64,
-    /// How often its data was set.
+    /// The number of changes to the data.
     pub version: i32,
-    /// How often its children changed.
+    /// The number of changes to the list of children.
     pub cversion: i32,
-    /// How often its ACL was set.
+    /// The number of changes to the ACL.
     pub aversion: i32,
-    /// The session it belongs to, or 0.
+    /// The owning session of an ephemeral znode, or 0.
     pub ephemeral_owner: u64,
-    /// Bytes of data.
+    /// The length of the data in bytes.
     pub data_length: i32,
-    /// How many children it has.
+    /// The number of direct children.
     pub num_children: i32,
-    /// The last transaction that created or deleted a child.
+    /// The zxid of the last transaction that created or deleted a child.
     pub pzxid: u64,
 }
 
@@ -204,59 +204,59 @@ impl From<Stat> for wire::jute::Stat {
     }
 }
 
-/// What a watch tells.
+/// The type of a watch event.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum WatchKind {
     /// The znode was created.
     Created,
-    /// It was deleted.
+    /// The znode was deleted.
     Deleted,
-    /// Its data was set.
+    /// The znode's data was set.
     DataChanged,
     /// A child was created or deleted.
     ChildrenChanged,
 }
 
-/// Why an operation failed, as the protocol says it.
+/// An error code of the client protocol (ZooKeeper's `KeeperException.Code`).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum ErrorCode {
-    /// An earlier operation of the multi failed, or a later one.
+    /// Another operation of the same multi failed.
     #[error("another operation of the multi failed")]
     RuntimeInconsistency,
-    /// The bytes are no request.
+    /// The request could not be decoded.
     #[error("the request could not be decoded")]
     Marshalling,
-    /// No such operation here.
+    /// This server does not support the operation.
     #[error("not implemented")]
     Unimplemented,
-    /// A path, a mode or a kind of watch is invalid.
+    /// A path, a create mode or a watch type is invalid.
     #[error("bad arguments")]
     BadArguments,
     /// No such znode, or its parent is missing.
     #[error("no such znode")]
     NoNode,
-    /// The znode's ACL does not permit it.
+    /// The znode's ACL does not permit the operation.
     #[error("not permitted")]
     NoAuth,
-    /// The znode has another version.
+    /// The znode's version is not the expected one.
     #[error("the znode has another version")]
     BadVersion,
-    /// Ephemeral znodes have no children.
+    /// The parent is ephemeral, and so cannot have children.
     #[error("ephemeral znodes have no children")]
     NoChildrenForEphemerals,
-    /// There is a znode of that path.
+    /// A znode with that path already exists.
     #[error("the znode exists")]
     NodeExists,
-    /// It has children.
+    /// The znode to delete has children.
     #[error("the znode has children")]
     NotEmpty,
-    /// The session is gone.
+    /// The session has expired or was closed.
     #[error("the session expired")]
     SessionExpired,
-    /// An ACL is empty, or names who cannot be authenticated here.
+    /// An ACL is empty, or has an identity that this server cannot authenticate.
     #[error("the ACL is invalid")]
     InvalidAcl,
-    /// Credentials of a scheme that is not known here.
+    /// The authentication scheme is not supported.
     #[error("authentication failed")]
     AuthFailed,
     /// There is no such watch.
@@ -265,7 +265,7 @@ pub enum ErrorCode {
     /// The session is attached to another member now.
     #[error("the session moved to another member")]
     SessionMoved,
-    /// Another error of the protocol.
+    /// Any other error code.
     #[error("error {0}")]
     Other(i32),
 }
@@ -289,7 +289,7 @@ impl ErrorCode {
         ErrorCode::SessionMoved,
     ];
 
-    /// The number in the protocol.
+    /// The numeric code on the wire.
     pub fn code(self) -> i32 {
         match self {
             ErrorCode::RuntimeInconsistency => -2,
@@ -311,21 +311,21 @@ impl ErrorCode {
         }
     }
 
-    /// The error with this number.
+    /// Converts a numeric code. Unknown codes become [`ErrorCode::Other`].
     pub fn from_code(code: i32) -> ErrorCode {
         Self::KNOWN.into_iter().find(|known| known.code() == code).unwrap_or(ErrorCode::Other(code))
     }
 }
 
-/// FNV-1a: stable over versions and machines.
+/// FNV-1a, a hash that is stable across versions and machines.
 pub(crate) fn fnv(seed: u64, bytes: &[u8]) -> u64 {
     bytes
         .iter()
         .fold(seed ^ 0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3))
 }
 
-/// A session's password: who knows it may take the session over. Members derive it from the id instead of storing it,
-/// as ZooKeeper does.
+/// The password that a client needs to resume a session. As in ZooKeeper, members derive it from the id instead of
+/// storing it.
 pub(crate) fn password(session: u64) -> [u8; 16] {
     let half = |salt: u64| fnv(salt ^ 0xb3a5_c4d1_0f6e_9287, &session.to_be_bytes()).to_be_bytes();
     let mut password = [0; 16];
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn every_known_error_and_mode_survives_its_number() {
+    fn error_codes_and_create_modes_round_trip() {
         for error in ErrorCode::KNOWN {
             assert_eq!(ErrorCode::from_code(error.code()), error);
         }

@@ -1,78 +1,80 @@
-//! Watches of one member's clients, kept by the member and gone with the connection: one-shot, or persistent.
+//! Keeps the one-shot and persistent watches of one member's clients. Watches are dropped with their connection.
 
 use sorted::{Map, Set};
 use trace::ZnodeChange;
 use wire::jute::WatcherType;
 
-use crate::path::{lineage, parent_of};
+use crate::path::{ancestors, parent_of};
 use crate::tree::Change;
 use crate::types::WatchKind;
 
-/// A client connection that watches.
+/// The id of a client connection that has watches.
 pub type Watcher = u64;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Aspect {
-    /// The znode itself: getData, and exists (also before it exists).
+enum WatchType {
+    /// One-shot, on the znode itself. Set by `getData`, or by `exists` even if the znode is missing.
     Data,
-    /// Its children: getChildren.
+    /// One-shot, on the list of children. Set by `getChildren`.
     Children,
-    /// Both, and the watch stays.
+    /// Persistent, on the znode and its list of children.
     Persistent,
-    /// It and all below it, but not their lists of children; the watch stays.
+    /// Persistent, on the znode and all its descendants, but not on their lists of children.
     Recursive,
 }
 
 /// An event for one watcher.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Fired {
-    /// Whom to tell.
+    /// The connection to notify.
     pub watcher: Watcher,
-    /// The watched path.
+    /// The path that the event is about.
     pub path: String,
-    /// What happened.
+    /// The type of the event.
     pub kind: WatchKind,
 }
 
-/// Who watches what.
+/// All watches of one member, indexed by path and by watcher (ZooKeeper's `WatchManager`).
 #[derive(Default)]
 pub struct Watches {
-    by_path: Map<(String, Aspect), Set<Watcher>>,
-    by_watcher: Map<Watcher, Set<(String, Aspect)>>,
+    by_path: Map<(String, WatchType), Set<Watcher>>,
+    by_watcher: Map<Watcher, Set<(String, WatchType)>>,
 }
 
 impl Watches {
     /// Watches the znode itself: its creation, deletion and data.
     pub fn watch_data(&mut self, watcher: Watcher, path: &str) {
-        self.add(watcher, path, Aspect::Data);
+        self.add(watcher, path, WatchType::Data);
     }
 
     /// Watches the znode's children, and its deletion.
     pub fn watch_children(&mut self, watcher: Watcher, path: &str) {
-        self.add(watcher, path, Aspect::Children);
+        self.add(watcher, path, WatchType::Children);
     }
 
     /// Watches a znode's data and children until the watch is removed.
     pub fn watch_persistently(&mut self, watcher: Watcher, path: &str) {
-        self.add(watcher, path, Aspect::Persistent);
+        self.add(watcher, path, WatchType::Persistent);
     }
 
-    /// Watches a znode and all below it until the watch is removed.
+    /// Watches a znode and all its descendants until the watch is removed.
     pub fn watch_recursively(&mut self, watcher: Watcher, path: &str) {
-        self.add(watcher, path, Aspect::Recursive);
+        self.add(watcher, path, WatchType::Recursive);
     }
 
     /// Whether `watcher` has a watch of these types on the znode.
     pub fn contains(&self, watcher: Watcher, path: &str, types: WatcherType) -> bool {
         let watched = self.by_watcher.get(&watcher);
-        watched.is_some_and(|watched| aspects(types).iter().any(|aspect| watched.contains(&(path.to_owned(), *aspect))))
+        watched.is_some_and(|watched| {
+            watch_types(types).iter().any(|watch_type| watched.contains(&(path.to_owned(), *watch_type)))
+        })
     }
 
-    /// Forgets the watches of these types that `watcher` has on the znode. False if there is none.
+    /// Removes the watches of these types that `watcher` has on the znode. Returns false if there were none.
     pub fn remove_from(&mut self, watcher: Watcher, path: &str, types: WatcherType) -> bool {
         let found = self.contains(watcher, path, types);
-        for aspect in aspects(types) {
-            let key = (path.to_owned(), *aspect);
+        for watch_type in watch_types(types) {
+            let key = (path.to_owned(), *watch_type);
             if self.by_watcher.get_mut(&watcher).is_some_and(|watched| watched.remove(&key)) {
                 self.unwatch(watcher, &key);
             }
@@ -83,7 +85,7 @@ impl Watches {
         found
     }
 
-    fn unwatch(&mut self, watcher: Watcher, key: &(String, Aspect)) {
+    fn unwatch(&mut self, watcher: Watcher, key: &(String, WatchType)) {
         let watchers = self.by_path.get_mut(key).expect("both maps hold the same watches");
         watchers.remove(&watcher);
         if watchers.is_empty() {
@@ -91,49 +93,50 @@ impl Watches {
         }
     }
 
-    fn add(&mut self, watcher: Watcher, path: &str, aspect: Aspect) {
-        let key = (path.to_owned(), aspect);
+    fn add(&mut self, watcher: Watcher, path: &str, watch_type: WatchType) {
+        let key = (path.to_owned(), watch_type);
         self.by_watcher.entry(watcher).or_default().insert(key.clone());
         self.by_path.entry(key).or_default().insert(watcher);
     }
 
-    /// Forgets all that `watcher` watches.
+    /// Removes all watches of `watcher`.
     pub fn remove(&mut self, watcher: Watcher) {
         for key in self.by_watcher.remove(&watcher).unwrap_or_default() {
             self.unwatch(watcher, &key);
         }
     }
 
-    /// How many watches there are.
+    /// The number of watches.
     pub fn len(&self) -> usize {
         self.by_watcher.values().map(Set::len).sum()
     }
 
-    /// Whether there is none.
+    /// Whether there are no watches.
     pub fn is_empty(&self) -> bool {
         self.by_watcher.is_empty()
     }
 
-    /// Fires what `change` concerns, and removes what is one-shot. Whoever watches in several ways hears of each event once.
+    /// Fires the watches that `change` triggers and removes the one-shot ones. A watcher with several matching watches
+    /// gets each event once.
     pub fn trigger(&mut self, change: &Change) -> Vec<Fired> {
         let mut fired = Vec::new();
         match change.kind {
-            ZnodeChange::Created => self.fire(&change.path, &[Aspect::Data], WatchKind::Created, &mut fired),
-            ZnodeChange::DataChanged => self.fire(&change.path, &[Aspect::Data], WatchKind::DataChanged, &mut fired),
+            ZnodeChange::Created => self.fire(&change.path, &[WatchType::Data], WatchKind::Created, &mut fired),
+            ZnodeChange::DataChanged => self.fire(&change.path, &[WatchType::Data], WatchKind::DataChanged, &mut fired),
             ZnodeChange::Deleted => {
-                self.fire(&change.path, &[Aspect::Data, Aspect::Children], WatchKind::Deleted, &mut fired);
+                self.fire(&change.path, &[WatchType::Data, WatchType::Children], WatchKind::Deleted, &mut fired);
             }
         }
         if change.kind != ZnodeChange::DataChanged {
-            self.fire(parent_of(&change.path), &[Aspect::Children], WatchKind::ChildrenChanged, &mut fired);
+            self.fire(parent_of(&change.path), &[WatchType::Children], WatchKind::ChildrenChanged, &mut fired);
         }
         fired
     }
 
-    fn fire(&mut self, path: &str, aspects: &[Aspect], kind: WatchKind, fired: &mut Vec<Fired>) {
+    fn fire(&mut self, path: &str, watch_types: &[WatchType], kind: WatchKind, fired: &mut Vec<Fired>) {
         let mut watchers = Set::new();
-        for aspect in aspects {
-            let key = (path.to_owned(), *aspect);
+        for watch_type in watch_types {
+            let key = (path.to_owned(), *watch_type);
             for watcher in self.by_path.remove(&key).unwrap_or_default() {
                 let watched = self.by_watcher.get_mut(&watcher).expect("both maps hold the same watches");
                 watched.remove(&key);
@@ -143,22 +146,22 @@ impl Watches {
                 watchers.insert(watcher);
             }
         }
-        let mut staying = |path: &str, aspect| {
-            watchers.extend(self.by_path.get(&(path.to_owned(), aspect)).into_iter().flatten());
+        let mut add_persistent_watchers = |path: &str, watch_type| {
+            watchers.extend(self.by_path.get(&(path.to_owned(), watch_type)).into_iter().flatten());
         };
-        staying(path, Aspect::Persistent);
+        add_persistent_watchers(path, WatchType::Persistent);
         if kind != WatchKind::ChildrenChanged {
-            lineage(path).for_each(|path| staying(path, Aspect::Recursive));
+            ancestors(path).for_each(|path| add_persistent_watchers(path, WatchType::Recursive));
         }
         fired.extend(watchers.into_iter().map(|watcher| Fired { watcher, path: path.to_owned(), kind }));
     }
 }
 
-fn aspects(types: WatcherType) -> &'static [Aspect] {
+fn watch_types(types: WatcherType) -> &'static [WatchType] {
     match types {
-        WatcherType::Data => &[Aspect::Data],
-        WatcherType::Children => &[Aspect::Children],
-        WatcherType::Any => &[Aspect::Data, Aspect::Children, Aspect::Persistent, Aspect::Recursive],
+        WatcherType::Data => &[WatchType::Data],
+        WatcherType::Children => &[WatchType::Children],
+        WatcherType::Any => &[WatchType::Data, WatchType::Children, WatchType::Persistent, WatchType::Recursive],
     }
 }
 
@@ -181,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deletion_is_told_once_to_who_watches_data_and_children_and_to_the_parents_watcher() {
+    fn deletion_notifies_each_watcher_once_and_fires_child_watches_on_the_parent() {
         let mut watches = Watches::default();
         watches.watch_data(1, "/a/b");
         watches.watch_children(1, "/a/b");
@@ -195,11 +198,11 @@ mod tests {
                 Fired { watcher: 2, path: "/a".into(), kind: WatchKind::ChildrenChanged },
             ]
         );
-        assert_eq!(watches.len(), 1, "who watches the parent's data is not concerned");
+        assert_eq!(watches.len(), 1, "the data watch on the parent must not fire");
     }
 
     #[test]
-    fn a_watch_on_what_does_not_exist_fires_at_its_creation() {
+    fn a_watch_on_a_missing_znode_fires_on_creation() {
         let mut watches = Watches::default();
         watches.watch_data(1, "/a");
         let fired = watches.trigger(&change("/a", ZnodeChange::Created));
@@ -207,28 +210,28 @@ mod tests {
     }
 
     #[test]
-    fn a_persistent_watch_stays_and_a_recursive_one_sees_all_below() {
+    fn persistent_watches_fire_repeatedly_and_recursive_ones_cover_descendants() {
         let mut watches = Watches::default();
         watches.watch_persistently(1, "/a");
         watches.watch_recursively(2, "/a");
         watches.watch_data(1, "/a");
-        let mut told = |path, kind| {
+        let mut fired_by = |path, kind| {
             let fired = watches.trigger(&change(path, kind));
             fired.into_iter().map(|fired| (fired.watcher, fired.path, fired.kind)).collect::<Vec<_>>()
         };
         let event = |watcher, path: &str, kind| (watcher, path.to_owned(), kind);
         for _ in 0..2 {
             let both = [event(1, "/a", WatchKind::DataChanged), event(2, "/a", WatchKind::DataChanged)];
-            assert_eq!(told("/a", ZnodeChange::DataChanged), both, "once each, also who watches twice");
+            assert_eq!(fired_by("/a", ZnodeChange::DataChanged), both, "one event per watcher, even with two watches");
         }
         let expected = [event(2, "/a/b", WatchKind::Created), event(1, "/a", WatchKind::ChildrenChanged)];
-        assert_eq!(told("/a/b", ZnodeChange::Created), expected);
-        assert_eq!(told("/a/b/c", ZnodeChange::Deleted), [event(2, "/a/b/c", WatchKind::Deleted)]);
-        assert!(told("/b", ZnodeChange::Created).is_empty());
+        assert_eq!(fired_by("/a/b", ZnodeChange::Created), expected);
+        assert_eq!(fired_by("/a/b/c", ZnodeChange::Deleted), [event(2, "/a/b/c", WatchKind::Deleted)]);
+        assert!(fired_by("/b", ZnodeChange::Created).is_empty());
     }
 
     #[test]
-    fn only_watches_of_the_types_named_are_removed() {
+    fn remove_from_removes_only_the_given_watch_types() {
         let mut watches = Watches::default();
         watches.watch_data(1, "/a");
         watches.watch_children(1, "/a");
@@ -240,11 +243,11 @@ mod tests {
         assert!(watches.contains(1, "/a", WatcherType::Children));
         assert!(watches.remove_from(1, "/a", WatcherType::Any));
         assert!(!watches.remove_from(1, "/a", WatcherType::Any), "gone");
-        assert_eq!(watches.len(), 1, "another client's");
+        assert_eq!(watches.len(), 1, "the other client's watch must remain");
     }
 
     #[test]
-    fn who_is_removed_hears_nothing() {
+    fn a_removed_watcher_gets_no_events() {
         let mut watches = Watches::default();
         watches.watch_data(1, "/a");
         watches.watch_children(1, "/a");

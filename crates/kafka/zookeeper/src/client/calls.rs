@@ -1,4 +1,4 @@
-//! What a client remembers of its session: calls under way, watches, and how far it has seen.
+//! The client's session state: calls in flight, registered watches, and the last zxid seen.
 
 use std::collections::VecDeque;
 
@@ -11,53 +11,53 @@ use wire::jute::{self, EventType, OpCode, Request, Response, xid};
 use super::{Reply, ZkError};
 use crate::types::{ErrorCode, WatchKind};
 
-/// What the answer to a call may set a watch on.
+/// The watch to register when a call's reply arrives.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Watched {
-    /// The data of a znode that exists.
+pub(super) enum WatchRegistration {
+    /// A data watch, registered only if the znode exists.
     Data(String),
-    /// A znode, existing or not.
+    /// A watch that is registered whether or not the znode exists.
     Exists(String),
-    /// The children of a znode that exists.
+    /// A child watch, registered only if the znode exists.
     Children(String),
 }
 
-type Answer = Result<Reply<Result<Response, ErrorCode>>, ZkError>;
+type CallResult = Result<Reply<Result<Response, ErrorCode>>, ZkError>;
 
-/// A call that waits for its answer.
+/// A call that is waiting for its reply.
 pub(super) struct Call {
     pub(super) cause: EventId,
     pub(super) request: Request,
-    pub(super) watch: Option<Watched>,
-    pub(super) reply: oneshot::Sender<Answer>,
+    pub(super) watch: Option<WatchRegistration>,
+    pub(super) reply: oneshot::Sender<CallResult>,
 }
 
 impl Call {
     pub(super) fn fail(self, error: ZkError) {
-        // Who called may have given up.
+        // The caller may have stopped waiting.
         let _ = self.reply.send(Err(error));
     }
 }
 
-/// A frame that a server should not have sent: the connection is useless.
+/// The server sent an unexpected frame, so the connection must be closed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Confused;
+pub(super) struct ProtocolError;
 
-/// What a frame from the server means.
+/// A decoded frame from the server.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Received {
-    /// A call was answered, or a ping.
-    Answered,
+pub(super) enum ServerMessage {
+    /// The reply to a call or a ping.
+    Reply,
     /// A watch fired.
-    Fired(String, WatchKind),
+    WatchEvent(String, WatchKind),
 }
 
 /// The state of one session on the client's side.
 #[derive(Default)]
 pub(super) struct SessionState {
-    /// The session, or 0.
+    /// The session id, or 0 without a session.
     pub(super) id: u64,
-    /// Its password.
+    /// The password needed to resume the session.
     pub(super) password: Bytes,
     /// The highest zxid seen in any reply.
     pub(super) last_zxid: u64,
@@ -69,22 +69,22 @@ pub(super) struct SessionState {
 }
 
 impl SessionState {
-    /// The frame of a call, which is under way from now on.
-    pub(super) fn begin(&mut self, call: Call) -> Bytes {
+    /// Assigns the next xid, marks the call as in flight, and returns its request frame.
+    pub(super) fn start_call(&mut self, call: Call) -> Bytes {
         self.last_xid = if self.last_xid == i32::MAX { 1 } else { self.last_xid + 1 };
         let frame = jute::encode_request(self.last_xid, &call.request);
         self.pending.push_back((self.last_xid, call));
         frame
     }
 
-    /// The calls under way fail.
-    pub(super) fn lose_connection(&mut self) {
+    /// Fails all calls in flight with `ConnectionLoss`.
+    pub(super) fn on_connection_loss(&mut self) {
         for (_, call) in self.pending.drain(..) {
             call.fail(ZkError::ConnectionLoss);
         }
     }
 
-    /// The request that sets all watches again after a reconnect, if there are any.
+    /// The `setWatches` request that restores the watches after a reconnect, if there are any.
     pub(super) fn set_watches(&self) -> Option<Bytes> {
         if self.data.is_empty() && self.exists.is_empty() && self.children.is_empty() {
             return None;
@@ -99,68 +99,68 @@ impl SessionState {
         Some(jute::encode_request(xid::SET_WATCHES, &request))
     }
 
-    /// A frame came. Whether `last_zxid` moved shows what the session has seen.
-    pub(super) fn receive(&mut self, frame: Bytes, cause: EventId) -> Result<Received, Confused> {
-        let (header, body) = match jute::decode_reply(frame).map_err(|_| Confused)? {
-            jute::Reply::Event { event, .. } => return self.fire(&event),
+    /// Handles a reply or a watch event. A reply also updates `last_zxid`.
+    pub(super) fn handle_frame(&mut self, frame: Bytes, cause: EventId) -> Result<ServerMessage, ProtocolError> {
+        let (header, body) = match jute::decode_reply(frame).map_err(|_| ProtocolError)? {
+            jute::Reply::Event { event, .. } => return self.handle_watch_event(&event),
             jute::Reply::Answer { header, body } => (header, body),
         };
         let zxid = u64::try_from(header.zxid).unwrap_or(0);
         if matches!(header.xid, xid::PING | xid::AUTH | xid::SET_WATCHES) {
             self.last_zxid = self.last_zxid.max(zxid);
-            return Ok(Received::Answered);
+            return Ok(ServerMessage::Reply);
         }
-        let (xid, call) = self.pending.pop_front().ok_or(Confused)?;
+        let (xid, call) = self.pending.pop_front().ok_or(ProtocolError)?;
         if xid != header.xid {
             call.fail(ZkError::ConnectionLoss);
-            return Err(Confused);
+            return Err(ProtocolError);
         }
-        // Also a lower one is taken over: a view that goes back must be seen, not hidden.
+        // Accept a lower zxid too: a view that goes backwards must appear in the trace.
         if zxid > 0 {
             self.last_zxid = zxid;
         }
         let operation = call.request.operation();
         let value = match header.error {
-            0 => Ok(Response::get(operation, body).map_err(|_| Confused)?),
+            0 => Ok(Response::get(operation, body).map_err(|_| ProtocolError)?),
             code => Err(ErrorCode::from_code(code)),
         };
         match value {
-            // A late revalidation gave the session to a member that this client has left. It reconnects, and has lost nothing
-            // but the connection.
+            // A late revalidation attached the session to a member that this client has left. The client reconnects and
+            // keeps its session.
             Err(ErrorCode::SessionMoved) => {
                 call.fail(ZkError::ConnectionLoss);
-                return Err(Confused);
+                return Err(ProtocolError);
             }
             Err(ErrorCode::SessionExpired) => {
                 call.fail(ZkError::SessionExpired);
-                return Ok(Received::Answered);
+                return Ok(ServerMessage::Reply);
             }
             Ok(_) | Err(_) => {}
         }
-        self.watch(operation, call.watch, value.is_ok());
+        self.register_watch(operation, call.watch, value.is_ok());
         let _ = call.reply.send(Ok(Reply { value, zxid, cause }));
-        Ok(Received::Answered)
+        Ok(ServerMessage::Reply)
     }
 
-    fn watch(&mut self, operation: OpCode, watched: Option<Watched>, exists: bool) {
-        match watched {
-            Some(Watched::Data(path)) if exists => drop(self.data.insert(path)),
-            Some(Watched::Exists(path)) if exists => drop(self.data.insert(path)),
-            Some(Watched::Exists(path)) => drop(self.exists.insert(path)),
-            Some(Watched::Children(path)) if exists => drop(self.children.insert(path)),
-            Some(Watched::Data(_) | Watched::Children(_)) => {}
+    fn register_watch(&mut self, operation: OpCode, registration: Option<WatchRegistration>, exists: bool) {
+        match registration {
+            Some(WatchRegistration::Data(path)) if exists => drop(self.data.insert(path)),
+            Some(WatchRegistration::Exists(path)) if exists => drop(self.data.insert(path)),
+            Some(WatchRegistration::Exists(path)) => drop(self.exists.insert(path)),
+            Some(WatchRegistration::Children(path)) if exists => drop(self.children.insert(path)),
+            Some(WatchRegistration::Data(_) | WatchRegistration::Children(_)) => {}
             None => assert!(operation != OpCode::Notification, "nobody calls a notification"),
         }
     }
 
-    fn fire(&mut self, event: &jute::WatcherEvent) -> Result<Received, Confused> {
+    fn handle_watch_event(&mut self, event: &jute::WatcherEvent) -> Result<ServerMessage, ProtocolError> {
         let path = event.path.clone();
         let kind = match EventType::from_code(event.event_type) {
             Some(EventType::NodeCreated) => WatchKind::Created,
             Some(EventType::NodeDeleted) => WatchKind::Deleted,
             Some(EventType::NodeDataChanged) => WatchKind::DataChanged,
             Some(EventType::NodeChildrenChanged) => WatchKind::ChildrenChanged,
-            Some(EventType::None) | None => return Err(Confused),
+            Some(EventType::None) | None => return Err(ProtocolError),
         };
         if kind != WatchKind::ChildrenChanged {
             self.data.remove(&path);
@@ -169,7 +169,7 @@ impl SessionState {
         if matches!(kind, WatchKind::ChildrenChanged | WatchKind::Deleted) {
             self.children.remove(&path);
         }
-        Ok(Received::Fired(path, kind))
+        Ok(ServerMessage::WatchEvent(path, kind))
     }
 }
 
@@ -177,13 +177,13 @@ impl SessionState {
 mod tests {
     use super::*;
 
-    fn call(request: Request, watch: Option<Watched>) -> (Call, oneshot::Receiver<Answer>) {
+    fn call(request: Request, watch: Option<WatchRegistration>) -> (Call, oneshot::Receiver<CallResult>) {
         let (reply, replied) = oneshot::channel();
         (Call { cause: EventId::ROOT, request, watch, reply }, replied)
     }
 
-    fn exists(path: &str) -> (Call, oneshot::Receiver<Answer>) {
-        call(Request::Exists { path: path.into(), watch: true }, Some(Watched::Exists(path.into())))
+    fn exists(path: &str) -> (Call, oneshot::Receiver<CallResult>) {
+        call(Request::Exists { path: path.into(), watch: true }, Some(WatchRegistration::Exists(path.into())))
     }
 
     fn event(kind: EventType, path: &str) -> Bytes {
@@ -191,37 +191,40 @@ mod tests {
     }
 
     #[test]
-    fn calls_under_way_end_in_connection_loss_when_the_connection_breaks() {
+    fn in_flight_calls_fail_with_connection_loss_on_disconnect() {
         let mut state = SessionState::default();
         let (first, mut replied) = exists("/a");
-        state.begin(first);
-        state.lose_connection();
+        state.start_call(first);
+        state.on_connection_loss();
         assert_eq!(replied.try_recv().unwrap(), Err(ZkError::ConnectionLoss));
     }
 
     #[test]
-    fn an_exists_watch_on_nothing_is_set_again_until_it_fires() {
+    fn an_exists_watch_on_a_missing_znode_is_reregistered_until_it_fires() {
         let mut state = SessionState::default();
         let (first, mut replied) = exists("/a");
-        state.begin(first);
+        state.start_call(first);
         let reply = jute::encode_error(1, 9, jute::ErrorCode::NoNode);
-        assert_eq!(state.receive(reply, EventId(4)), Ok(Received::Answered));
+        assert_eq!(state.handle_frame(reply, EventId(4)), Ok(ServerMessage::Reply));
         let reply = replied.try_recv().unwrap().unwrap();
         assert_eq!((reply.value, reply.zxid, reply.cause), (Err(ErrorCode::NoNode), 9, EventId(4)));
         assert_eq!(state.last_zxid, 9);
         assert!(state.set_watches().is_some());
-        let fired = state.receive(event(EventType::NodeCreated, "/a"), EventId(5));
-        assert_eq!(fired, Ok(Received::Fired("/a".into(), WatchKind::Created)));
+        let fired = state.handle_frame(event(EventType::NodeCreated, "/a"), EventId(5));
+        assert_eq!(fired, Ok(ServerMessage::WatchEvent("/a".into(), WatchKind::Created)));
         assert!(state.set_watches().is_none(), "a watch fires once");
     }
 
     #[test]
-    fn an_answer_out_of_order_ends_the_connection() {
+    fn an_out_of_order_reply_is_a_protocol_error() {
         let mut state = SessionState::default();
         let (first, mut replied) = exists("/a");
-        state.begin(first);
-        assert_eq!(state.receive(jute::encode_error(7, 9, jute::ErrorCode::NoNode), EventId(4)), Err(Confused));
+        state.start_call(first);
+        assert_eq!(
+            state.handle_frame(jute::encode_error(7, 9, jute::ErrorCode::NoNode), EventId(4)),
+            Err(ProtocolError)
+        );
         assert_eq!(replied.try_recv().unwrap(), Err(ZkError::ConnectionLoss));
-        assert_eq!(state.receive(Bytes::from_static(b"\0\0\0\x01x"), EventId(4)), Err(Confused));
+        assert_eq!(state.handle_frame(Bytes::from_static(b"\0\0\0\x01x"), EventId(4)), Err(ProtocolError));
     }
 }

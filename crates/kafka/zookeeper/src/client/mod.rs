@@ -1,4 +1,4 @@
-//! The client: one session at a time, kept alive by a task of its own.
+//! The ZooKeeper client. A background task keeps one session alive at a time.
 
 mod calls;
 mod task;
@@ -15,26 +15,26 @@ use trace::EventId;
 use wire::jute::{self, Operation, OperationResult, Request, Response};
 
 use crate::types::{CreateMode, Created, ErrorCode, Op, OpResult, Stat, WatchKind};
-use calls::{Call, Watched};
+use calls::{Call, WatchRegistration};
 
-/// Why a call failed.
+/// The error of a client call.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum ZkError {
-    /// The ensemble refused it; nothing changed.
+    /// The ensemble rejected the request; nothing changed.
     #[error("{0}")]
     Refused(ErrorCode),
-    /// An operation of a multi was refused; nothing changed.
+    /// An operation of a multi failed; nothing changed.
     #[error("operation {index} of a multi: {error}")]
     Multi {
-        /// Which.
+        /// The index of the failed operation.
         index: usize,
-        /// Why.
+        /// The error of that operation.
         error: ErrorCode,
     },
     /// The session expired before the call was sent.
     #[error("the session expired")]
     SessionExpired,
-    /// The connection broke before the answer came: nobody knows whether a write took effect.
+    /// The connection broke before the reply arrived. A write may or may not have taken effect.
     #[error("the connection broke before the answer came")]
     ConnectionLoss,
     /// The client was closed.
@@ -46,9 +46,9 @@ pub enum ZkError {
 impl ZkError {
     /// No such znode, or its parent is missing.
     pub const NoNode: ZkError = ZkError::Refused(ErrorCode::NoNode);
-    /// There is a znode of that path.
+    /// A znode with that path already exists.
     pub const NodeExists: ZkError = ZkError::Refused(ErrorCode::NodeExists);
-    /// The znode has another version.
+    /// The znode's version is not the expected one.
     pub const BadVersion: ZkError = ZkError::Refused(ErrorCode::BadVersion);
     /// The znode has children.
     pub const NotEmpty: ZkError = ZkError::Refused(ErrorCode::NotEmpty);
@@ -56,14 +56,14 @@ impl ZkError {
     pub const SessionMoved: ZkError = ZkError::Refused(ErrorCode::SessionMoved);
 }
 
-/// A call's result, and the frame that brought it.
+/// A call's result, with the zxid and trace event of the reply.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reply<T> {
-    /// The result.
+    /// The call's return value.
     pub value: T,
-    /// The transaction (of a write), or the last one the member had applied (of a read).
+    /// For a write, the zxid of its transaction. For a read, the last zxid that the member had applied.
     pub zxid: u64,
-    /// The delivery of the frame that answered.
+    /// The event that delivered the reply frame.
     pub cause: EventId,
 }
 
@@ -73,37 +73,37 @@ impl<T> Reply<T> {
     }
 }
 
-/// What happens to a client.
+/// A watch notification, or a change in the state of the connection or session.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ClientEvent {
-    /// A watch fired, and is gone.
+    /// A watch fired. Watches are one-shot, so it is no longer set.
     Watch {
         /// The watched path.
         path: String,
-        /// What happened.
+        /// The type of the event.
         kind: WatchKind,
-        /// The delivery of the frame.
+        /// The trace event that records the notification.
         cause: EventId,
     },
-    /// It has a session and a connection.
+    /// The client is connected and has a session.
     Connected {
-        /// The session.
+        /// The session id.
         session: u64,
-        /// Whether the session is new: ephemerals and watches of an earlier one are gone.
+        /// Whether the session is new. If so, the ephemerals and watches of any earlier session are gone.
         new: bool,
-        /// The delivery of the frame.
+        /// The trace event that records the established session.
         cause: EventId,
     },
-    /// The connection broke. The session lives on, as far as one knows.
+    /// The connection broke. The session may still be alive.
     Disconnected {
-        /// What showed it.
+        /// The event that revealed the failure.
         cause: EventId,
     },
-    /// The ensemble says that the session expired. A new one is opened next.
+    /// The ensemble reported that the session expired. The client opens a new one next.
     SessionExpired {
-        /// The session that was.
+        /// The id of the expired session.
         session: u64,
-        /// The delivery of the frame.
+        /// The trace event that records the lost session.
         cause: EventId,
     },
 }
@@ -116,33 +116,37 @@ struct Shared {
     closed: Cell<bool>,
     calls: RefCell<VecDeque<Call>>,
     events: RefCell<VecDeque<ClientEvent>>,
-    /// There is a call to send, or the client was closed.
-    work: Notify,
-    /// There is an event to take.
-    news: Notify,
-    /// The client has ended, and its session with it if it was connected.
+    /// Notified when a call is queued or the client is closed.
+    wake_task: Notify,
+    /// Notified when an event is queued.
+    event_ready: Notify,
+    /// Whether the background task has exited. If it was connected, it has also closed the session.
     ended: Cell<bool>,
-    /// It has just ended.
-    over: Notify,
+    /// Notified when `ended` is set.
+    ended_signal: Notify,
 }
 
 impl Shared {
-    fn tell(&self, event: ClientEvent) {
+    fn push_event(&self, event: ClientEvent) {
         self.events.borrow_mut().push_back(event);
-        self.news.notify_one();
+        self.event_ready.notify_one();
     }
 }
 
 /// A client of an ensemble. Clones share the session.
 ///
-/// Calls made while disconnected wait for the connection, and fail only if the session turns out to have expired. Calls under
-/// way when the connection breaks fail with [`ZkError::ConnectionLoss`]. Calls are answered in the order they were made.
+/// Calls made while disconnected wait for a connection, and fail only if the session turns out to have expired. Calls
+/// in flight when the connection breaks fail with [`ZkError::ConnectionLoss`]. Calls complete in the order they were
+/// made.
+///
+/// Any call can fail with the session errors: [`ZkError::ConnectionLoss`], [`ZkError::SessionExpired`] and
+/// [`ZkError::Closed`].
 #[derive(Clone)]
 pub struct Client(Rc<Shared>);
 
 impl Client {
-    /// Starts a client that tries `servers` in an order of its own. Its session expires after `session_timeout_ms` of silence,
-    /// which the ensemble may raise or lower (to 2 to 20 ticks).
+    /// Starts a client that tries `servers` in random order. The session expires after `session_timeout_ms` without
+    /// contact. The ensemble clamps this timeout, by default to between 2 and 20 ticks.
     ///
     /// # Panics
     /// If there are no servers.
@@ -156,10 +160,10 @@ impl Client {
             closed: Cell::new(false),
             calls: RefCell::default(),
             events: RefCell::default(),
-            work: Notify::new(),
-            news: Notify::new(),
+            wake_task: Notify::new(),
+            event_ready: Notify::new(),
             ended: Cell::new(false),
-            over: Notify::new(),
+            ended_signal: Notify::new(),
         });
         host.spawn("zookeeper-client", task::run(Rc::clone(&shared)));
         Client(shared)
@@ -168,7 +172,7 @@ impl Client {
     /// Creates a znode.
     ///
     /// # Errors
-    /// `NodeExists`, `NoNode` (of the parent), `NoChildrenForEphemerals`, `BadArguments`; and what every call may fail with.
+    /// `NodeExists`, `NoNode` (for the parent), `NoChildrenForEphemerals`, `BadArguments`, or a session error.
     pub async fn create(
         &self,
         cause: EventId,
@@ -179,26 +183,26 @@ impl Client {
         let operation = operation(Op::Create { path: path.into(), data, mode });
         let reply = self.call(cause, Request::Write(operation), None).await?;
         let czxid = reply.zxid;
-        reply.expect(|response| match response {
+        reply.extract(|response| match response {
             Response::Write(OperationResult::Create { path }) => Some(Created { path, czxid }),
             _ => None,
         })
     }
 
-    /// Deletes a znode of that version, or of any with -1.
+    /// Deletes a znode if it has this version. The version -1 matches any.
     ///
     /// # Errors
-    /// `NoNode`, `BadVersion`, `NotEmpty`; and what every call may fail with.
+    /// `NoNode`, `BadVersion`, `NotEmpty`, or a session error.
     pub async fn delete(&self, cause: EventId, path: &str, version: i32) -> Result<Reply<()>, ZkError> {
         let operation = operation(Op::Delete { path: path.into(), version });
         let reply = self.call(cause, Request::Write(operation), None).await?;
-        reply.expect(|response| matches!(response, Response::Write(OperationResult::Delete)).then_some(()))
+        reply.extract(|response| matches!(response, Response::Write(OperationResult::Delete)).then_some(()))
     }
 
-    /// Replaces a znode's data if it has that version, or any with -1. Returns its stat after that.
+    /// Replaces a znode's data if it has this version, and returns the new stat. The version -1 matches any.
     ///
     /// # Errors
-    /// `NoNode`, `BadVersion`; and what every call may fail with.
+    /// `NoNode`, `BadVersion`, or a session error.
     pub async fn set_data(
         &self,
         cause: EventId,
@@ -208,32 +212,32 @@ impl Client {
     ) -> Result<Reply<Stat>, ZkError> {
         let operation = operation(Op::SetData { path: path.into(), data, version });
         let reply = self.call(cause, Request::Write(operation), None).await?;
-        reply.expect(|response| match response {
+        reply.extract(|response| match response {
             Response::Write(OperationResult::SetData { stat }) => Some(stat.into()),
             _ => None,
         })
     }
 
-    /// A znode's data and stat. The watch fires when it is changed or deleted.
+    /// Returns a znode's data and stat. The watch fires when the znode is changed or deleted.
     ///
     /// # Errors
-    /// `NoNode` (no watch is set then); and what every call may fail with.
+    /// `NoNode` (no watch is set then), or a session error.
     pub async fn get_data(&self, cause: EventId, path: &str, watch: bool) -> Result<Reply<(Bytes, Stat)>, ZkError> {
         let request = Request::GetData { path: path.into(), watch };
-        let reply = self.call(cause, request, watch.then(|| Watched::Data(path.into()))).await?;
-        reply.expect(|response| match response {
+        let reply = self.call(cause, request, watch.then(|| WatchRegistration::Data(path.into()))).await?;
+        reply.extract(|response| match response {
             Response::GetData { data, stat } => Some((data.unwrap_or_default(), stat.into())),
             _ => None,
         })
     }
 
-    /// A znode's stat, if it exists. The watch fires when it is created, changed or deleted.
+    /// Returns a znode's stat, if it exists. The watch fires when the znode is created, changed or deleted.
     ///
     /// # Errors
-    /// What every call may fail with.
+    /// A session error.
     pub async fn exists(&self, cause: EventId, path: &str, watch: bool) -> Result<Reply<Option<Stat>>, ZkError> {
         let request = Request::Exists { path: path.into(), watch };
-        let reply = self.answer(cause, request, watch.then(|| Watched::Exists(path.into()))).await?;
+        let reply = self.submit(cause, request, watch.then(|| WatchRegistration::Exists(path.into()))).await?;
         match &reply.value {
             Err(ErrorCode::NoNode) => Ok(reply.map(|_| None)),
             Err(error) => Err(ZkError::Refused(*error)),
@@ -245,11 +249,11 @@ impl Client {
         }
     }
 
-    /// The names of a znode's children, sorted, and its stat. The watch fires when a child is created or deleted, or the
-    /// znode itself deleted.
+    /// Returns the sorted names of a znode's children, and its stat. The watch fires when a child is created or
+    /// deleted, or when the znode itself is deleted.
     ///
     /// # Errors
-    /// `NoNode` (no watch is set then); and what every call may fail with.
+    /// `NoNode` (no watch is set then), or a session error.
     pub async fn get_children(
         &self,
         cause: EventId,
@@ -257,8 +261,8 @@ impl Client {
         watch: bool,
     ) -> Result<Reply<(Vec<String>, Stat)>, ZkError> {
         let request = Request::GetChildren2 { path: path.into(), watch };
-        let reply = self.call(cause, request, watch.then(|| Watched::Children(path.into()))).await?;
-        reply.expect(|response| match response {
+        let reply = self.call(cause, request, watch.then(|| WatchRegistration::Children(path.into()))).await?;
+        reply.extract(|response| match response {
             Response::GetChildren2 { mut children, stat } => {
                 children.sort_unstable();
                 Some((children, stat.into()))
@@ -267,23 +271,23 @@ impl Client {
         })
     }
 
-    /// Does all of the operations or none.
+    /// Applies the operations atomically.
     ///
     /// # Errors
-    /// [`ZkError::Multi`] with the first operation that was refused; and what every call may fail with.
+    /// [`ZkError::Multi`] with the first operation that failed, or a session error.
     pub async fn multi(&self, cause: EventId, operations: Vec<Op>) -> Result<Reply<Vec<OpResult>>, ZkError> {
         let request = Request::Multi(operations.into_iter().map(operation).collect());
         let reply = self.call(cause, request, None).await?;
         let zxid = reply.zxid;
         let reply =
-            reply.expect(|response| if let Response::Multi(results) = response { Some(results) } else { None })?;
-        // An operation before the culprit is reported as 0, one behind it as a runtime inconsistency.
-        let culprit = reply.value.iter().enumerate().find_map(|(index, result)| match result {
+            reply.extract(|response| if let Response::Multi(results) = response { Some(results) } else { None })?;
+        // Operations before the failed one report 0, and those after it `RuntimeInconsistency`.
+        let first_error = reply.value.iter().enumerate().find_map(|(index, result)| match result {
             OperationResult::Error(0) => None,
             OperationResult::Error(code) => Some((index, ErrorCode::from_code(*code))),
             _ => None,
         });
-        if let Some((index, error)) = culprit {
+        if let Some((index, error)) = first_error {
             return Err(ZkError::Multi { index, error });
         }
         let results: Option<Vec<OpResult>> = reply.value.iter().map(|result| op_result(result, zxid)).collect();
@@ -291,62 +295,68 @@ impl Client {
         Ok(reply.map(|_| results))
     }
 
-    /// Waits until the member this client is connected to has applied all that the leader has committed.
+    /// Waits until the connected member has applied every transaction that the leader has committed.
     ///
     /// # Errors
-    /// What every call may fail with.
+    /// A session error.
     pub async fn sync(&self, cause: EventId, path: &str) -> Result<Reply<()>, ZkError> {
         let reply = self.call(cause, Request::Sync { path: path.into() }, None).await?;
-        reply.expect(|response| matches!(response, Response::Sync { .. }).then_some(()))
+        reply.extract(|response| matches!(response, Response::Sync { .. }).then_some(()))
     }
 
-    /// The last session this client had, 0 before the first. Whether it is alive only the ensemble knows.
+    /// The id of the latest session, or 0 before the first. The session may have expired without the client knowing.
     pub fn session_id(&self) -> u64 {
         self.0.session.get()
     }
 
-    /// The next event, in order. For one consumer.
+    /// Waits for the next event. Only one task may consume events.
     pub async fn next_event(&self) -> ClientEvent {
         loop {
             let event = self.0.events.borrow_mut().pop_front();
             if let Some(event) = event {
                 return event;
             }
-            self.0.news.notified().await;
+            self.0.event_ready.notified().await;
         }
     }
 
-    /// Ends the session, if connected, and the client. Every call under way or made later fails with [`ZkError::Closed`].
+    /// Stops the client, and closes the session if connected. Pending and later calls fail with [`ZkError::Closed`].
     pub fn close(&self) {
         self.0.closed.set(true);
-        self.0.work.notify_one();
+        self.0.wake_task.notify_one();
     }
 
-    /// Waits until a client that was closed has ended: a process that exits before leaves its session to expire. For one waiter.
+    /// Waits until a closed client has shut down. A process that exits earlier leaves its session to expire. Only one
+    /// task may wait.
     pub async fn ended(&self) {
         while !self.0.ended.get() {
-            self.0.over.notified().await;
+            self.0.ended_signal.notified().await;
         }
     }
 
-    /// Answers of the ensemble, errors included.
-    async fn answer(
+    /// Queues a request and waits for the reply, which may carry an error code.
+    async fn submit(
         &self,
         cause: EventId,
         request: Request,
-        watch: Option<Watched>,
+        watch: Option<WatchRegistration>,
     ) -> Result<Reply<Result<Response, ErrorCode>>, ZkError> {
         if self.0.closed.get() {
             return Err(ZkError::Closed);
         }
         let (reply, replied) = oneshot::channel();
         self.0.calls.borrow_mut().push_back(Call { cause, request, watch, reply });
-        self.0.work.notify_one();
+        self.0.wake_task.notify_one();
         replied.await.unwrap_or(Err(ZkError::Closed))
     }
 
-    async fn call(&self, cause: EventId, request: Request, watch: Option<Watched>) -> Result<Reply<Response>, ZkError> {
-        let reply = self.answer(cause, request, watch).await?;
+    async fn call(
+        &self,
+        cause: EventId,
+        request: Request,
+        watch: Option<WatchRegistration>,
+    ) -> Result<Reply<Response>, ZkError> {
+        let reply = self.submit(cause, request, watch).await?;
         let Reply { value, zxid, cause } = reply;
         let value = value.map_err(ZkError::Refused)?;
         Ok(Reply { value, zxid, cause })
@@ -354,8 +364,8 @@ impl Client {
 }
 
 impl Reply<Response> {
-    /// The part of the response that the request asks for; a server that answers something else is broken.
-    fn expect<T>(self, part: impl FnOnce(Response) -> Option<T>) -> Result<Reply<T>, ZkError> {
+    /// Extracts the expected response type. Any other type is a server bug, and fails with `Marshalling`.
+    fn extract<T>(self, part: impl FnOnce(Response) -> Option<T>) -> Result<Reply<T>, ZkError> {
         let Reply { value, zxid, cause } = self;
         let value = part(value).ok_or(ZkError::Refused(ErrorCode::Marshalling))?;
         Ok(Reply { value, zxid, cause })

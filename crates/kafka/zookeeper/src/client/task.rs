@@ -1,4 +1,4 @@
-//! The task that keeps a client's session: connects, reconnects, pings, sends calls and takes frames.
+//! The client's background task: connects, reconnects, pings, sends calls and handles incoming frames.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -9,34 +9,34 @@ use rand::RngExt;
 use trace::{EventId, EventKind, Name, ZnodeChange};
 use wire::jute::{self, ConnectRequest, ConnectResponse, Request, xid};
 
-use super::calls::{Received, SessionState};
+use super::calls::{ServerMessage, SessionState};
 use super::{ClientEvent, Shared, ZkError};
 use crate::framing;
 use crate::outbox::Outbox;
 use crate::types::WatchKind;
 
-/// Pause between two attempts to connect, drawn anew each time so that clients do not come in step.
-const PAUSE_MS: std::ops::Range<u64> = 20..200;
-/// How long a closing client waits for its session's end to be confirmed.
-const CLOSE_WAIT: Duration = Duration::from_secs(1);
+/// The delay between connection attempts, randomized so that clients do not reconnect in lockstep.
+const RECONNECT_BACKOFF_MS: std::ops::Range<u64> = 20..200;
+/// How long a closing client waits for the server to confirm `closeSession`.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// An established connection.
 struct Link {
     outbox: Outbox,
     receiver: FrameReceiver,
-    /// The negotiated timeout.
+    /// The negotiated session timeout.
     timeout: Duration,
-    heard: Time,
-    sent: Time,
+    last_heard: Time,
+    last_send: Time,
 }
 
-/// Why a connection is given up.
-struct Ended {
+/// The reason why a connection ended. `closed` means that the client is shutting down.
+struct Disconnect {
     cause: EventId,
     closed: bool,
 }
 
-/// Keeps the client's session until it is closed.
+/// Maintains a session until the client is closed.
 pub(super) async fn run(shared: Rc<Shared>) {
     let mut entropy = shared.host.entropy("zookeeper-client");
     let servers = shuffled(&shared.servers, &mut entropy);
@@ -47,19 +47,19 @@ pub(super) async fn run(shared: Rc<Shared>) {
             break;
         }
         if attempt > 0 {
-            shared.host.sleep(Duration::from_millis(entropy.random_range(PAUSE_MS))).await;
+            shared.host.sleep(Duration::from_millis(entropy.random_range(RECONNECT_BACKOFF_MS))).await;
         }
         let server = servers[attempt % servers.len()];
         match establish(&shared, &mut state, server, cause).await {
             Ok(mut link) => {
-                let ended = serve(&shared, &mut state, &mut link).await;
+                let disconnect = run_connection(&shared, &mut state, &mut link).await;
                 link.outbox.abort();
-                state.lose_connection();
-                cause = ended.cause;
-                if ended.closed {
+                state.on_connection_loss();
+                cause = disconnect.cause;
+                if disconnect.closed {
                     break;
                 }
-                shared.tell(ClientEvent::Disconnected { cause });
+                shared.push_event(ClientEvent::Disconnected { cause });
             }
             Err(failed) => cause = failed,
         }
@@ -67,7 +67,7 @@ pub(super) async fn run(shared: Rc<Shared>) {
     shared.closed.set(true);
     shared.calls.borrow_mut().drain(..).for_each(|call| call.fail(ZkError::Closed));
     shared.ended.set(true);
-    shared.over.notify_one();
+    shared.ended_signal.notify_one();
 }
 
 fn shuffled(servers: &[Address], entropy: &mut host::Entropy) -> Vec<Address> {
@@ -78,7 +78,7 @@ fn shuffled(servers: &[Address], entropy: &mut host::Entropy) -> Vec<Address> {
     servers
 }
 
-/// Connects and gets a session, the old one if it lives. Otherwise the cause of the failure.
+/// Connects, and resumes the session or opens a new one. On failure, returns the event that caused it.
 async fn establish(
     shared: &Rc<Shared>,
     state: &mut SessionState,
@@ -86,9 +86,9 @@ async fn establish(
     cause: EventId,
 ) -> Result<Link, EventId> {
     let host = &shared.host;
-    let patience = Duration::from_millis(u64::from(shared.timeout_ms) / shared.servers.len() as u64);
-    let patience = patience.max(Duration::from_millis(500));
-    let connecting = host.timeout(patience, host.connect(server, framing::client(), cause));
+    let connect_timeout = Duration::from_millis(u64::from(shared.timeout_ms) / shared.servers.len() as u64);
+    let connect_timeout = connect_timeout.max(Duration::from_millis(500));
+    let connecting = host.timeout(connect_timeout, host.connect(server, framing::client(), cause));
     let Ok(Ok(Connection { sender, mut receiver, peer, .. })) = connecting.await else { return Err(cause) };
     let request = ConnectRequest {
         protocol_version: 0,
@@ -99,8 +99,8 @@ async fn establish(
         read_only: Some(false),
     };
     let sent = sender.send(cause, request.encode()).await.map_err(|_| cause)?;
-    let answer = host.timeout(patience, receiver.next()).await;
-    let frame = match answer {
+    let received = host.timeout(connect_timeout, receiver.next()).await;
+    let frame = match received {
         Ok(Ok(frame)) => frame,
         Ok(Err(_)) => return Err(receiver.last_event()),
         Err(_) => return Err(sent),
@@ -108,80 +108,82 @@ async fn establish(
     let response = ConnectResponse::decode(frame.bytes).map_err(|_| frame.cause)?;
     let timeout = u64::try_from(response.timeout).unwrap_or(0);
     if timeout == 0 || response.session_id == 0 {
-        expire(shared, state, frame.cause);
+        on_session_expired(shared, state, frame.cause);
         return Err(frame.cause);
     }
     let outbox = Outbox::new(host, sender, sent);
     let now = host.now();
-    greet(shared, state, &response, peer, frame.cause);
+    on_connected(shared, state, &response, peer, frame.cause);
     if let Some(watches) = state.set_watches() {
         outbox.send(frame.cause, watches);
     }
-    Ok(Link { outbox, receiver, timeout: Duration::from_millis(timeout), heard: now, sent: now })
+    Ok(Link { outbox, receiver, timeout: Duration::from_millis(timeout), last_heard: now, last_send: now })
 }
 
-fn greet(shared: &Shared, state: &mut SessionState, response: &ConnectResponse, member: Name, cause: EventId) {
+fn on_connected(shared: &Shared, state: &mut SessionState, response: &ConnectResponse, member: Name, cause: EventId) {
     let session = response.session_id as u64;
     let new = state.id != session;
     state.id = session;
     state.password = response.password.clone();
     shared.session.set(session);
     let cause = shared.host.emit(cause, EventKind::SessionEstablished { session, member });
-    shared.tell(ClientEvent::Connected { session, new, cause });
+    shared.push_event(ClientEvent::Connected { session, new, cause });
 }
 
-/// The ensemble does not know the session any more.
-fn expire(shared: &Shared, state: &mut SessionState, cause: EventId) {
+/// Resets the session state and fails the queued calls.
+fn on_session_expired(shared: &Shared, state: &mut SessionState, cause: EventId) {
     let session = std::mem::take(state).id;
     if session == 0 {
         return;
     }
     let cause = shared.host.emit(cause, EventKind::SessionLost { session });
     shared.calls.borrow_mut().drain(..).for_each(|call| call.fail(ZkError::SessionExpired));
-    shared.tell(ClientEvent::SessionExpired { session, cause });
+    shared.push_event(ClientEvent::SessionExpired { session, cause });
 }
 
-/// What a connected client waits for.
-enum Next {
+/// The reasons for which a connected client's task wakes up.
+enum Wakeup {
     Frame(Result<host::Frame, host::CloseReason>),
-    Work,
+    Signal,
     Time,
 }
 
-async fn serve(shared: &Rc<Shared>, state: &mut SessionState, link: &mut Link) -> Ended {
+async fn run_connection(shared: &Rc<Shared>, state: &mut SessionState, link: &mut Link) -> Disconnect {
     let host = shared.host.clone();
     let mut closing = None;
     loop {
         send_calls(shared, state, link);
         if shared.closed.get() && closing.is_none() {
-            closing = Some(host.now() + CLOSE_WAIT);
+            closing = Some(host.now() + CLOSE_TIMEOUT);
             let cause = link.outbox.last_sent();
             link.outbox.send(cause, jute::encode_request(i32::MAX, &Request::CloseSession));
         }
-        let deadline = (link.sent + link.timeout / 3).min(link.heard + link.timeout * 2 / 3);
+        let deadline = (link.last_send + link.timeout / 3).min(link.last_heard + link.timeout * 2 / 3);
         let next = tokio::select! {
             biased;
-            frame = link.receiver.next() => Next::Frame(frame),
-            () = shared.work.notified(), if closing.is_none() => Next::Work,
-            () = host.sleep_until(closing.unwrap_or(deadline)) => Next::Time,
+            frame = link.receiver.next() => Wakeup::Frame(frame),
+            () = shared.wake_task.notified(), if closing.is_none() => Wakeup::Signal,
+            () = host.sleep_until(closing.unwrap_or(deadline)) => Wakeup::Time,
         };
         match next {
-            Next::Work => {}
-            Next::Frame(Ok(frame)) => {
-                link.heard = host.now();
-                if receive(shared, state, &frame).is_err() {
-                    return Ended { cause: frame.cause, closed: closing.is_some() };
+            Wakeup::Signal => {}
+            Wakeup::Frame(Ok(frame)) => {
+                link.last_heard = host.now();
+                if handle_frame(shared, state, &frame).is_err() {
+                    return Disconnect { cause: frame.cause, closed: closing.is_some() };
                 }
             }
-            Next::Frame(Err(_)) => return Ended { cause: link.receiver.last_event(), closed: closing.is_some() },
-            Next::Time if closing.is_some() => return Ended { cause: link.outbox.last_sent(), closed: true },
-            Next::Time => {
+            Wakeup::Frame(Err(_)) => {
+                return Disconnect { cause: link.receiver.last_event(), closed: closing.is_some() };
+            }
+            Wakeup::Time if closing.is_some() => return Disconnect { cause: link.outbox.last_sent(), closed: true },
+            Wakeup::Time => {
                 let now = host.now();
-                if now >= link.heard + link.timeout * 2 / 3 {
-                    return Ended { cause: link.outbox.last_sent(), closed: false };
+                if now >= link.last_heard + link.timeout * 2 / 3 {
+                    return Disconnect { cause: link.outbox.last_sent(), closed: false };
                 }
                 link.outbox.send(link.outbox.last_sent(), jute::encode_request(xid::PING, &Request::Ping));
-                link.sent = now;
+                link.last_send = now;
             }
         }
     }
@@ -196,19 +198,19 @@ fn send_calls(shared: &Shared, state: &mut SessionState, link: &mut Link) {
             continue;
         }
         let cause = call.cause;
-        link.outbox.send(cause, state.begin(call));
-        link.sent = shared.host.now();
+        link.outbox.send(cause, state.start_call(call));
+        link.last_send = shared.host.now();
     }
 }
 
-fn receive(shared: &Shared, state: &mut SessionState, frame: &host::Frame) -> Result<(), ()> {
+fn handle_frame(shared: &Shared, state: &mut SessionState, frame: &host::Frame) -> Result<(), ()> {
     let before = state.last_zxid;
-    let received = state.receive(frame.bytes.clone(), frame.cause).map_err(|_| ())?;
+    let received = state.handle_frame(frame.bytes.clone(), frame.cause).map_err(|_| ())?;
     let session = state.id;
     if state.last_zxid != before {
         shared.host.emit(frame.cause, EventKind::SessionView { session, zxid: state.last_zxid });
     }
-    if let Received::Fired(path, kind) = received {
+    if let ServerMessage::WatchEvent(path, kind) = received {
         let change = match kind {
             WatchKind::Created => ZnodeChange::Created,
             WatchKind::Deleted => ZnodeChange::Deleted,
@@ -216,7 +218,7 @@ fn receive(shared: &Shared, state: &mut SessionState, frame: &host::Frame) -> Re
         };
         let fired = EventKind::WatchFired { session, path: Name::new(&path), change };
         let cause = shared.host.emit(frame.cause, fired);
-        shared.tell(ClientEvent::Watch { path, kind, cause });
+        shared.push_event(ClientEvent::Watch { path, kind, cause });
     }
     Ok(())
 }

@@ -1,24 +1,22 @@
-//! Answers to four-letter words: plain text about a member, in ZooKeeper's own format.
+//! Responds to four-letter words, ZooKeeper's plain-text admin commands, in ZooKeeper's format.
 
 use std::fmt::Write;
 
 use crate::member::MemberConfig;
 use crate::server::Server;
 
-/// The version of ZooKeeper whose clients this server is compared with.
+/// The reported version. Compatibility is checked against the clients of this ZooKeeper release.
 const VERSION: &str = concat!("3.8.0-odradek-", env!("CARGO_PKG_VERSION"));
 
-/// Clients that `stat` lists: the answer must fit into a frame.
-const MOST_CLIENTS: usize = 10_000;
+/// Limits the output of `stat`, which must fit into one frame.
+const MAX_LISTED_CLIENTS: usize = 10_000;
 
-/// What a member is, while it serves clients.
+/// The role that a serving member reports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Mode {
-    /// The only member.
+    /// The only member of its ensemble.
     Standalone,
-    /// The leader of several.
     Leader,
-    /// One of the others.
     Follower,
 }
 
@@ -32,8 +30,9 @@ impl Mode {
     }
 }
 
-/// The answer to one word. Latencies are left out: the server's core has no clock. So are addresses: members know names.
-pub(super) fn answer(word: &str, server: &Server, config: &MemberConfig, mode: Mode) -> String {
+/// Builds the response to a command. Latencies are omitted because `Server` has no clock, and clients are listed by
+/// name because members do not know addresses.
+pub(super) fn respond(word: &str, server: &Server, config: &MemberConfig, mode: Mode) -> String {
     match word {
         "ruok" => "imok".to_owned(),
         "srvr" => format!("{}{}", version(), summary(server, mode)),
@@ -50,11 +49,11 @@ fn version() -> String {
 }
 
 fn clients(server: &Server) -> String {
-    let line = |client: crate::server::ConnectionState| {
+    let line = |client: crate::server::ConnectionStats| {
         let (peer, queued) = (client.peer, client.outstanding);
         format!(" /{peer}[1](queued={queued},recved={},sent={})\n", client.received, client.sent)
     };
-    server.connections().take(MOST_CLIENTS).map(line).collect()
+    server.connections().take(MAX_LISTED_CLIENTS).map(line).collect()
 }
 
 fn summary(server: &Server, mode: Mode) -> String {
@@ -93,7 +92,7 @@ fn metrics(server: &Server, config: &MemberConfig, mode: Mode) -> String {
 }
 
 fn configuration(config: &MemberConfig) -> String {
-    let (tick, limits) = (config.tick_time_ms, config.limits());
+    let (tick, limits) = (config.tick_time_ms, config.session_timeout_limits());
     let numbers = [
         ("tickTime", tick),
         ("minSessionTimeout", limits.min_timeout_ms),
@@ -112,38 +111,50 @@ mod tests {
     use trace::Name;
 
     use super::*;
-    use crate::server::Limits;
+    use crate::server::SessionTimeoutLimits;
     use crate::tree::Tree;
 
-    fn check(word: &str, mode: Mode, lines: &[&str]) {
-        let limits = Limits { min_timeout_ms: 4000, max_timeout_ms: 40_000 };
+    fn assert_response_has(word: &str, mode: Mode, lines: &[&str]) {
+        let limits = SessionTimeoutLimits { min_timeout_ms: 4000, max_timeout_ms: 40_000 };
         let mut server = Server::new(2, limits, Tree::default(), 1);
         server.on_accepted(7, Name::new("10.0.0.9"));
         let config = MemberConfig::new(2, BTreeMap::from([(2, Name::new("zk-2"))]));
-        let answer = answer(word, &server, &config, mode);
-        let length = (crate::framing::client().length)(answer.as_bytes());
-        assert_eq!(length, Ok(Some(answer.len())), "{word}: what is sent is one frame");
+        let response = respond(word, &server, &config, mode);
+        let length = (crate::framing::client().length)(response.as_bytes());
+        assert_eq!(length, Ok(Some(response.len())), "{word}: the response must be exactly one frame");
         for line in lines {
-            assert!(answer.lines().any(|answered| answered == *line), "{word}: no line {line:?} in {answer:?}");
+            assert!(response.lines().any(|actual| actual == *line), "{word}: no line {line:?} in {response:?}");
         }
     }
 
     #[test]
-    fn words_are_answered_as_zookeeper_does() {
-        check("ruok", Mode::Leader, &["imok"]);
+    fn supported_commands_respond_in_zookeepers_format() {
+        assert_response_has("ruok", Mode::Leader, &["imok"]);
         let named = |name: &str| format!("{name}{VERSION}");
         let summary = [&named("Zookeeper version: "), "Connections: 1", "Zxid: 0x0", "Mode: leader", "Node count: 3"];
-        check("srvr", Mode::Leader, &summary);
-        check("stat", Mode::Follower, &["Clients:", " /10.0.0.9[1](queued=0,recved=0,sent=0)", "Mode: follower"]);
-        check("mntr", Mode::Standalone, &["zk_server_state\tstandalone", "zk_peer_id\t2", "zk_znode_count\t3"]);
-        check("conf", Mode::Leader, &["tickTime=2000", "minSessionTimeout=4000", "serverId=2"]);
-        check("envi", Mode::Leader, &[&named("zookeeper.version=")]);
+        assert_response_has("srvr", Mode::Leader, &summary);
+        assert_response_has(
+            "stat",
+            Mode::Follower,
+            &["Clients:", " /10.0.0.9[1](queued=0,recved=0,sent=0)", "Mode: follower"],
+        );
+        assert_response_has(
+            "mntr",
+            Mode::Standalone,
+            &["zk_server_state\tstandalone", "zk_peer_id\t2", "zk_znode_count\t3"],
+        );
+        assert_response_has("conf", Mode::Leader, &["tickTime=2000", "minSessionTimeout=4000", "serverId=2"]);
+        assert_response_has("envi", Mode::Leader, &[&named("zookeeper.version=")]);
     }
 
     #[test]
-    fn words_that_are_not_served_are_refused_in_plain_text() {
+    fn unsupported_commands_are_rejected_in_plain_text() {
         for word in ["cons", "crst", "dirs", "dump", "hash", "isro", "lead", "srst", "wchc", "wchp", "wchs"] {
-            check(word, Mode::Leader, &[&format!("{word} is not executed because it is not in the whitelist.")]);
+            assert_response_has(
+                word,
+                Mode::Leader,
+                &[&format!("{word} is not executed because it is not in the whitelist.")],
+            );
         }
     }
 }

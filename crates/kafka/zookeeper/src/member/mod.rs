@@ -1,4 +1,4 @@
-//! One member of the ensemble: the shell around its cores.
+//! Configures and starts one member of the ensemble. `shell` does the I/O for the member's state machines.
 
 mod four_letter_words;
 mod leader_sessions;
@@ -12,50 +12,50 @@ use tokio::sync::mpsc;
 use trace::Name;
 
 use crate::framing;
-use crate::server::Limits;
+use crate::server::SessionTimeoutLimits;
 use shell::{Input, Member, Port};
 
-/// How a member is set up. All members of an ensemble have equal `members`, ports and limits.
+/// A member's configuration. All members of an ensemble must have the same `members`, ports and limits.
 #[derive(Clone, Debug)]
 pub struct MemberConfig {
-    /// The own id.
+    /// This member's id (`myid`).
     pub id: u32,
-    /// All members and their nodes, the own included. An odd number up to 7.
+    /// The node of each member, including this one. An odd number of members, at most 7.
     pub members: BTreeMap<u32, Name>,
-    /// Where clients connect.
+    /// The port for client connections (`clientPort`).
     pub client_port: u16,
-    /// Where followers connect.
+    /// The port on which the leader accepts followers.
     pub quorum_port: u16,
-    /// Where votes are received.
+    /// The port for election notifications.
     pub election_port: u16,
-    /// The unit of time, in milliseconds. Sessions last 2 to 20 of it.
+    /// The basic unit of time (`tickTime`). By default, session timeouts are 2 to 20 ticks.
     pub tick_time_ms: u32,
-    /// Ticks that discovery and synchronization may take.
+    /// The timeout for discovery and synchronization, in ticks (`initLimit`).
     pub init_limit: u32,
-    /// Ticks that a leader or follower may be silent.
+    /// How long a leader or follower may be silent, in ticks (`syncLimit`).
     pub sync_limit: u32,
-    /// The shortest session that a client gets, in milliseconds; none for two ticks.
+    /// The minimum session timeout (`minSessionTimeout`). `None` means 2 ticks.
     pub min_session_timeout_ms: Option<u32>,
-    /// The longest session that a client gets, in milliseconds; none for 20 ticks.
+    /// The maximum session timeout (`maxSessionTimeout`). `None` means 20 ticks.
     pub max_session_timeout_ms: Option<u32>,
-    /// Transactions between two snapshots.
+    /// The number of transactions between snapshots (`snapCount`).
     pub snap_count: u32,
-    /// The directory of log, snapshots and epochs.
+    /// The directory for the log, snapshots and epoch files (`dataDir`).
     pub data_dir: String,
-    /// Flaws switched on; no setting of ZooKeeper's.
+    /// The enabled flaws. Not a ZooKeeper setting.
     pub flaws: MemberFlaws,
 }
 
 /// Historical flaws of ensemble members. All are off by default.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct MemberFlaws {
-    /// A snapshot lacks the changes of the transaction that it is named after (ZOOKEEPER-3127): a member that restarts from it never
-    /// makes them.
+    /// A snapshot lacks the changes of the transaction that it is named after (ZOOKEEPER-3127). A member that restarts
+    /// from it never applies that transaction.
     pub snapshot_ahead_of_its_tree: bool,
 }
 
 impl MemberConfig {
-    /// Member `id` of `members` with ZooKeeper's sample configuration: ticks of 2 s, initLimit 10, syncLimit 5.
+    /// ZooKeeper's sample configuration for member `id`: `tickTime` 2 s, `initLimit` 10, `syncLimit` 5.
     pub fn new(id: u32, members: BTreeMap<u32, Name>) -> MemberConfig {
         MemberConfig {
             id,
@@ -74,18 +74,18 @@ impl MemberConfig {
         }
     }
 
-    /// The shortest and the longest session that a client gets.
-    pub(crate) fn limits(&self) -> Limits {
+    /// The range to which requested session timeouts are clamped.
+    pub(crate) fn session_timeout_limits(&self) -> SessionTimeoutLimits {
         let min_timeout_ms = self.min_session_timeout_ms.unwrap_or(self.tick_time_ms.saturating_mul(2));
         let max_timeout_ms = self.max_session_timeout_ms.unwrap_or(self.tick_time_ms.saturating_mul(20));
-        Limits { min_timeout_ms, max_timeout_ms: max_timeout_ms.max(min_timeout_ms) }
+        SessionTimeoutLimits { min_timeout_ms, max_timeout_ms: max_timeout_ms.max(min_timeout_ms) }
     }
 }
 
-/// A member's process. Never returns while its node lives; if its disk or a port fails it, it ends the process.
+/// Runs a member. The future never completes. The process exits if the disk fails or a port cannot be bound.
 ///
 /// # Panics
-/// If the configuration does not list the member itself, or no tick has a length.
+/// If `members` does not contain this member's id, or `tick_time_ms` is below 2.
 pub fn run_member(host: Host, config: MemberConfig) -> LocalBoxFuture<()> {
     Box::pin(async move {
         assert!(config.members.contains_key(&config.id), "member {} is not in its own ensemble", config.id);

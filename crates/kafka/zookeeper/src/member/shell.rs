@@ -1,5 +1,5 @@
-//! Moves bytes between a member's cores and the world. One task owns all state and takes one input after the other; other
-//! tasks only wait: for frames, for the disk, for connections.
+//! A member's event loop, which connects `Zab` and `Server` to the network and the disk. One task owns all state and
+//! handles inputs one at a time. The other tasks only wait for frames, the disk or connections.
 
 use std::io;
 use std::time::Duration;
@@ -12,28 +12,30 @@ use trace::{EventId, EventKind, Name};
 
 use super::MemberConfig;
 use super::four_letter_words::{self, Mode};
-use super::leader_sessions::{Duties, Waiter};
-use super::vote_sender::Courier;
+use super::leader_sessions::{LeaderSessions, PendingSync};
+use super::vote_sender::VoteSender;
 use crate::outbox::Outbox;
 use crate::server::{self, Server};
-use crate::storage::{Storage, SyncWork};
+use crate::storage::{FsyncJob, Storage};
 use crate::tree::{Applied, Tree};
 use crate::txn::{Action, Origin, Txn};
 use crate::types::{Zxid, fnv};
 use crate::zab::{self, Entry, Message, Zab};
 use crate::{Nanos, framing};
 
-/// How long one attempt to reach an elected leader may take.
+/// The timeout of one attempt to connect to the elected leader.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A timer that is this late shows that the process, not the world, stood still; then readers get time to catch up.
-const STOOD_STILL: Nanos = 100_000_000;
-const CATCH_UP: Duration = Duration::from_millis(5);
+/// A timer this late means that the process was paused. The reader tasks then get `CATCH_UP_DELAY` to deliver pending
+/// frames.
+const PAUSE_THRESHOLD: Nanos = 100_000_000;
+const CATCH_UP_DELAY: Duration = Duration::from_millis(5);
 
-/// Bytes of answers that may wait for one client.
-const MOST_WAITING: usize = 32 << 20;
+/// The maximum backlog of replies for one client.
+const MAX_QUEUED_BYTES: usize = 32 << 20;
 
-/// Transactions of so many bytes call for a snapshot, however few they are: all since the last but one are in memory.
+/// A snapshot is taken after this many transaction bytes, regardless of `snap_count`. This bounds memory, which holds
+/// all transactions since the second-to-last snapshot.
 const SNAPSHOT_BYTES: usize = 64 << 20;
 
 /// A port this member listens on.
@@ -44,20 +46,20 @@ pub(super) enum Port {
     Client,
 }
 
-/// What the member's task is told by its others.
+/// A message to the event loop from the member's other tasks.
 pub(super) enum Input {
     Accepted(Port, Connection),
     Frame(Port, u64, Frame),
-    /// A connection ended, as that event says.
+    /// A connection was closed, with the event that closed it.
     Closed(Port, u64, EventId),
-    /// An attempt to reach the leader, by its number.
+    /// The result of a numbered attempt to connect to the leader.
     Connected(u64, EventId, Option<Connection>),
-    /// An fsync of the log is done; the event is the last append it covers.
-    Synced(SyncWork, EventId),
+    /// An fsync of the log completed. The event is the last append that it covers.
+    Synced(FsyncJob, EventId),
     /// A snapshot up to this zxid is durable.
     SnapshotWritten(Zxid),
-    /// The disk failed.
-    Broken(EventId),
+    /// A write or fsync failed.
+    DiskFailed(EventId),
 }
 
 /// A member's whole state.
@@ -68,29 +70,30 @@ pub(super) struct Member {
     zab: Zab,
     server: Server,
     storage: Storage,
-    duties: Option<Duties>,
-    couriers: Map<u32, Courier>,
-    /// Open connections, of followers, to the leader and of clients, numbered together.
+    leader_sessions: Option<LeaderSessions>,
+    vote_senders: Map<u32, VoteSender>,
+    /// All open connections, on any port, by connection id.
     outboxes: Map<u64, Outbox>,
     next_connection: u64,
-    syncing: mpsc::UnboundedSender<(SyncWork, EventId)>,
+    fsync_queue: mpsc::UnboundedSender<(FsyncJob, EventId)>,
     last_append: EventId,
     last_delivered: EventId,
-    since_snapshot: u32,
+    txns_since_snapshot: u32,
     bytes_since_snapshot: usize,
-    /// The last durable snapshot: the log before it stays in memory until the next one, for followers slightly behind.
+    /// The zxid of the last durable snapshot. The log before it stays in memory until the next snapshot, for followers
+    /// that are slightly behind.
     snapshot: Zxid,
     session_ids: host::Entropy,
 }
 
 impl Member {
-    /// Recovers what the disk holds.
+    /// Recovers the member's state from disk.
     pub(super) async fn open(
         host: Host,
         config: MemberConfig,
         mailbox: mpsc::UnboundedSender<Input>,
     ) -> io::Result<Member> {
-        let (storage, durable, tree) = Storage::open(host.disk(), &config.data_dir).await?;
+        let (storage, persisted, tree) = Storage::open(host.disk(), &config.data_dir).await?;
         let cause = host.started();
         let snapshot = tree.last_zxid();
         host.emit(cause, EventKind::ZabSynchronized { zxid: snapshot.0 });
@@ -98,26 +101,26 @@ impl Member {
         let members = config.members.keys().copied().collect();
         let (init_limit, sync_limit) = (config.init_limit, config.sync_limit);
         let core = zab::Config { me: config.id, members, tick, init_limit, sync_limit };
-        let limits = config.limits();
+        let limits = config.session_timeout_limits();
         let first_tag = host.entropy("zookeeper-tags").random();
         let others = config.members.iter().filter(|(id, _)| **id != config.id);
-        let couriers = others
-            .map(|(id, node)| (*id, Courier::new(&host, Address { host: *node, port: config.election_port })))
+        let vote_senders = others
+            .map(|(id, node)| (*id, VoteSender::new(&host, Address { host: *node, port: config.election_port })))
             .collect();
-        let (syncing, queue) = mpsc::unbounded_channel();
+        let (fsync_queue, queue) = mpsc::unbounded_channel();
         host.spawn("fsync", sync_log(queue, mailbox.clone()));
         Ok(Member {
-            zab: Zab::new(core, durable, host.now().as_nanos(), cause),
+            zab: Zab::new(core, persisted, host.now().as_nanos(), cause),
             server: Server::new(config.id, limits, tree, first_tag),
             storage,
-            duties: None,
-            couriers,
+            leader_sessions: None,
+            vote_senders,
             outboxes: Map::new(),
             next_connection: 1,
-            syncing,
+            fsync_queue,
             last_append: cause,
             last_delivered: cause,
-            since_snapshot: 0,
+            txns_since_snapshot: 0,
             bytes_since_snapshot: 0,
             snapshot,
             session_ids: host.entropy("zookeeper-sessions"),
@@ -131,13 +134,13 @@ impl Member {
         self.host.now().as_nanos()
     }
 
-    /// Takes inputs until the disk fails.
+    /// Handles inputs and timers until the disk fails.
     pub(super) async fn run(mut self, mut inputs: mpsc::UnboundedReceiver<Input>) -> io::Result<()> {
         loop {
-            self.perform().await?;
+            self.run_effects().await?;
             while let Ok(input) = inputs.try_recv() {
-                self.handle(input)?;
-                self.perform().await?;
+                self.handle_input(input)?;
+                self.run_effects().await?;
                 if self.now() >= self.deadline() {
                     break;
                 }
@@ -145,41 +148,41 @@ impl Member {
             let now = self.now();
             let deadline = self.deadline();
             if now >= deadline {
-                // What came before a timer goes before it: a process that stood still has frames waiting that tell it
-                // who is alive.
-                if now > deadline.saturating_add(STOOD_STILL) {
-                    self.host.sleep(CATCH_UP).await;
+                // Handle queued inputs before the timer: after a pause, the waiting frames show which peers are still
+                // alive.
+                if now > deadline.saturating_add(PAUSE_THRESHOLD) {
+                    self.host.sleep(CATCH_UP_DELAY).await;
                 }
                 while let Ok(input) = inputs.try_recv() {
-                    self.handle(input)?;
-                    self.perform().await?;
+                    self.handle_input(input)?;
+                    self.run_effects().await?;
                 }
                 self.tick();
                 continue;
             }
             let waiting = inputs.recv();
             if let Ok(input) = self.host.timeout(Duration::from_nanos(deadline - now), waiting).await {
-                self.handle(input.expect("the member holds a sender itself"))?;
+                self.handle_input(input.expect("the member holds a sender itself"))?;
             }
         }
     }
 
     fn deadline(&self) -> Nanos {
-        let sessions = self.duties.as_ref().and_then(|duties| duties.sessions.deadline());
+        let sessions = self.leader_sessions.as_ref().and_then(|leader_sessions| leader_sessions.tracker.deadline());
         self.zab.deadline().min(sessions.unwrap_or(Nanos::MAX))
     }
 
     fn tick(&mut self) {
         let now = self.now();
         if now >= self.zab.deadline() {
-            // Whoever is found silent owes an answer to what was sent last.
+            // If a peer times out, the cause is the last frame sent to it.
             for (link, outbox) in &self.outboxes {
                 self.zab.on_sent(*link, outbox.last_sent());
             }
             self.zab.tick(now);
         }
-        let Some(duties) = &mut self.duties else { return };
-        for (session, cause) in duties.sessions.expire(now) {
+        let Some(leader_sessions) = &mut self.leader_sessions else { return };
+        for (session, cause) in leader_sessions.tracker.expire(now) {
             let origin = Origin { member: 0, tag: 0 };
             let action = Action::CloseSession { expired: true };
             let txn = Txn { time: self.host.wall(), session, origin, action };
@@ -187,11 +190,11 @@ impl Member {
         }
     }
 
-    fn handle(&mut self, input: Input) -> io::Result<()> {
+    fn handle_input(&mut self, input: Input) -> io::Result<()> {
         let now = self.now();
         match input {
             Input::Accepted(port, connection) => self.accept(port, connection),
-            Input::Frame(port, id, frame) => self.receive(port, id, frame),
+            Input::Frame(port, id, frame) => self.handle_frame(port, id, frame),
             Input::Closed(port, id, cause) => {
                 if self.outboxes.remove(&id).is_some() {
                     match port {
@@ -206,20 +209,20 @@ impl Member {
                 self.zab.on_connected(now, cause, attempt, id);
             }
             Input::Connected(attempt, cause, None) => self.zab.on_connect_failed(now, cause, attempt),
-            Input::Synced(work, cause) => {
-                if work.generation == self.storage.generation() {
-                    self.zab.on_synced(now, cause, work.last);
+            Input::Synced(job, cause) => {
+                if job.generation == self.storage.generation() {
+                    self.zab.on_synced(now, cause, job.last);
                 }
             }
             Input::SnapshotWritten(zxid) => {
-                self.storage.snapshot_written(zxid)?;
-                // A snapshot that came from the leader meanwhile may have replaced the log.
-                if self.zab.history().holds(self.snapshot) {
+                self.storage.on_snapshot_written(zxid)?;
+                // A snapshot from the leader may have replaced the log in the meantime.
+                if self.zab.history().contains(self.snapshot) {
                     self.zab.trim(self.snapshot);
                 }
                 self.snapshot = self.snapshot.max(zxid);
             }
-            Input::Broken(cause) => {
+            Input::DiskFailed(cause) => {
                 self.host.exit(cause);
                 return Err(io::Error::other("the disk failed"));
             }
@@ -244,17 +247,17 @@ impl Member {
         self.next_connection += 1;
         let Connection { sender, receiver, .. } = connection;
         self.outboxes.insert(id, Outbox::new(&self.host, sender, receiver.last_event()));
-        self.host.spawn("reader", read(port, id, receiver, self.mailbox.clone()));
+        self.host.spawn("reader", read_frames(port, id, receiver, self.mailbox.clone()));
         id
     }
 
-    fn receive(&mut self, port: Port, id: u64, Frame { bytes, cause }: Frame) {
+    fn handle_frame(&mut self, port: Port, id: u64, Frame { bytes, cause }: Frame) {
         if !self.outboxes.contains_key(&id) {
             return;
         }
         let now = self.now();
         if port == Port::Client {
-            // The member's id in front keeps the ids that members give apart.
+            // The member's id in the top byte keeps the session ids of different members distinct.
             let random: u64 = self.session_ids.random();
             let new_session = u64::from(self.config.id) << 56 | random >> 8;
             return self.server.on_frame(cause, id, bytes, new_session);
@@ -269,44 +272,45 @@ impl Member {
         }
     }
 
-    /// Does what the cores decided, until nothing is left to do.
-    async fn perform(&mut self) -> io::Result<()> {
+    /// Executes the effects of `Zab` and `Server` until none are left.
+    async fn run_effects(&mut self) -> io::Result<()> {
         loop {
-            let decided = self.zab.take_effects();
-            let answers = self.server.take_effects();
-            if decided.is_empty() && answers.is_empty() {
+            let zab_effects = self.zab.take_effects();
+            let server_effects = self.server.take_effects();
+            if zab_effects.is_empty() && server_effects.is_empty() {
                 break;
             }
-            for (cause, effect) in decided {
-                let done = self.perform_zab(cause, effect).await;
+            for (cause, effect) in zab_effects {
+                let done = self.run_zab_effect(cause, effect).await;
                 if done.is_err() {
-                    // As ZooKeeper does: what cannot be logged must not be acknowledged, and nothing else can be done.
+                    // Exit, as ZooKeeper does: a transaction that cannot be logged must not be acknowledged.
                     self.host.exit(cause);
                     return done;
                 }
             }
-            self.answer_syncs();
-            for (cause, effect) in answers {
-                self.perform_server(cause, effect);
+            self.complete_syncs();
+            for (cause, effect) in server_effects {
+                self.run_server_effect(cause, effect);
             }
         }
-        self.touch_own_sessions();
-        if let Some(work) = self.storage.sync_work() {
-            let _ = self.syncing.send((work, self.last_append));
+        self.touch_local_sessions();
+        if let Some(job) = self.storage.take_fsync_job() {
+            let _ = self.fsync_queue.send((job, self.last_append));
         }
         Ok(())
     }
 
-    async fn perform_zab(&mut self, cause: EventId, effect: zab::Effect) -> io::Result<()> {
+    async fn run_zab_effect(&mut self, cause: EventId, effect: zab::Effect) -> io::Result<()> {
         match effect {
-            zab::Effect::Notify(to, vote) => self.couriers[&to].send(cause, vote),
+            zab::Effect::Notify(to, vote) => self.vote_senders[&to].send(cause, vote),
             zab::Effect::Connect(leader, attempt) => self.connect(leader, attempt, cause),
             zab::Effect::Send(link, message) => self.send(link, cause, &message),
             zab::Effect::SendSnapshot(link) => {
                 let tree = self.server.tree();
                 let message = Message::Snap { zxid: tree.last_zxid(), state: tree.encode() }.encode();
-                if message.len() >= framing::QUORUM_MAXIMUM {
-                    // No frame can hold the tree. The link ends, since nothing that would follow makes sense without it.
+                if message.len() >= framing::MAX_QUORUM_FRAME_SIZE {
+                    // The tree does not fit into a frame. Close the link, because the following messages depend on the
+                    // snapshot.
                     self.outboxes.remove(&link);
                     self.zab.on_closed(self.now(), cause, link);
                 } else if let Some(outbox) = self.outboxes.get(&link) {
@@ -322,21 +326,23 @@ impl Member {
             }
             zab::Effect::Flush => self.storage.flush().await?,
             zab::Effect::Truncate(zxid) => self.storage.truncate(zxid).await?,
-            zab::Effect::InstallSnapshot(zxid, state) => self.install(cause, zxid, state).await?,
+            zab::Effect::InstallSnapshot(zxid, state) => self.install_snapshot(cause, zxid, state).await?,
             zab::Effect::Deliver(entry) => self.deliver(cause, &entry)?,
             zab::Effect::Role(role, epoch) => drop(self.host.emit(cause, EventKind::ZabRoleChanged { role, epoch })),
             zab::Effect::Proposed(zxid) => drop(self.host.emit(cause, EventKind::ZabProposed { zxid: zxid.0 })),
             zab::Effect::Serve => {
                 let (now, tick) = (self.now(), Nanos::from(self.config.tick_time_ms) * 1_000_000);
                 let leads = self.zab.is_leading();
-                self.duties = leads.then(|| Duties::new(tick, self.server.tree(), now, cause));
+                self.leader_sessions = leads.then(|| LeaderSessions::new(tick, self.server.tree(), now, cause));
             }
             zab::Effect::StopServing => {
-                self.duties = None;
+                self.leader_sessions = None;
                 self.server.stop_serving(cause);
             }
-            zab::Effect::FromFollower(link, member, message) => self.hear_follower(cause, link, member, message),
-            zab::Effect::FromLeader(message) => self.hear_leader(cause, message),
+            zab::Effect::FromFollower(link, member, message) => {
+                self.handle_follower_message(cause, link, member, message)
+            }
+            zab::Effect::FromLeader(message) => self.handle_leader_message(cause, message),
         }
         Ok(())
     }
@@ -356,13 +362,13 @@ impl Member {
         });
     }
 
-    async fn install(&mut self, cause: EventId, zxid: Zxid, state: bytes::Bytes) -> io::Result<()> {
+    async fn install_snapshot(&mut self, cause: EventId, zxid: Zxid, state: bytes::Bytes) -> io::Result<()> {
         let tree = Tree::decode(state.clone()).expect("a leader sends whole trees");
         assert!(tree.last_zxid() == zxid, "a snapshot says what it holds");
         self.storage.install(zxid, &state).await?;
         self.server.replace_tree(tree);
         self.snapshot = zxid;
-        (self.since_snapshot, self.bytes_since_snapshot) = (0, 0);
+        (self.txns_since_snapshot, self.bytes_since_snapshot) = (0, 0);
         self.host.emit(cause, EventKind::ZabSynchronized { zxid: zxid.0 });
         Ok(())
     }
@@ -372,27 +378,28 @@ impl Member {
         let cause = self.host.emit(cause, EventKind::ZabDelivered { zxid: entry.zxid.0, digest, tree });
         self.last_delivered = cause;
         let txn = Txn::decode(entry.payload.clone()).expect("leaders propose whole transactions");
-        let stale = self.config.flaws.snapshot_ahead_of_its_tree.then(|| self.server.tree().clone().named(entry.zxid));
+        let stale =
+            self.config.flaws.snapshot_ahead_of_its_tree.then(|| self.server.tree().clone().with_last_zxid(entry.zxid));
         let applied = self.server.deliver(cause, entry.zxid, &txn);
         if self.zab.is_leading() {
-            self.report(cause, entry.zxid, &txn, &applied);
+            self.emit_changes(cause, entry.zxid, &txn, &applied);
         }
         let now = self.now();
-        if let Some(duties) = &mut self.duties {
-            duties.delivered(&txn, &applied, now, cause);
+        if let Some(leader_sessions) = &mut self.leader_sessions {
+            leader_sessions.on_delivered(&txn, &applied, now, cause);
         }
-        self.since_snapshot += 1;
+        self.txns_since_snapshot += 1;
         self.bytes_since_snapshot += entry.payload.len();
         let early = self.host.buggify("zookeeper/snapshot-early", cause);
-        if early || self.since_snapshot >= self.config.snap_count || self.bytes_since_snapshot >= SNAPSHOT_BYTES {
-            (self.since_snapshot, self.bytes_since_snapshot) = (0, 0);
-            self.snapshot(cause, stale.as_ref())?;
+        if early || self.txns_since_snapshot >= self.config.snap_count || self.bytes_since_snapshot >= SNAPSHOT_BYTES {
+            (self.txns_since_snapshot, self.bytes_since_snapshot) = (0, 0);
+            self.start_snapshot(cause, stale.as_ref())?;
         }
         Ok(())
     }
 
-    /// Tells the trace what a transaction changed; its leader always delivers it first.
-    fn report(&self, cause: EventId, zxid: Zxid, txn: &Txn, applied: &Applied) {
+    /// Records a transaction's changes in the trace. Called on the leader, which always delivers a transaction first.
+    fn emit_changes(&self, cause: EventId, zxid: Zxid, txn: &Txn, applied: &Applied) {
         if applied.result.is_err() {
             return;
         }
@@ -413,29 +420,30 @@ impl Member {
         }
     }
 
-    /// Writes the tree as it is now (a flaw may write another one), while the member goes on.
-    fn snapshot(&mut self, cause: EventId, stale: Option<&Tree>) -> io::Result<()> {
+    /// Writes a snapshot of the current tree in the background. With the flaw enabled, writes `stale` instead.
+    fn start_snapshot(&mut self, cause: EventId, stale: Option<&Tree>) -> io::Result<()> {
         let tree = stale.unwrap_or(self.server.tree());
         let zxid = tree.last_zxid();
         let (path, bytes) = self.storage.begin_snapshot(tree)?;
         let (disk, mailbox) = (self.host.disk(), self.mailbox.clone());
         self.host.spawn("snapshot", async move {
             let written = disk.write_atomically(&path, &bytes).await;
-            let _ = mailbox.send(if written.is_ok() { Input::SnapshotWritten(zxid) } else { Input::Broken(cause) });
+            let _ = mailbox.send(if written.is_ok() { Input::SnapshotWritten(zxid) } else { Input::DiskFailed(cause) });
         });
         Ok(())
     }
 
-    fn perform_server(&mut self, cause: EventId, effect: server::Effect) {
+    fn run_server_effect(&mut self, cause: EventId, effect: server::Effect) {
         match effect {
             server::Effect::Send(connection, frame) => {
                 let Some(outbox) = self.outboxes.get(&connection) else { return };
-                if outbox.waiting() < MOST_WAITING {
+                if outbox.queued_bytes() < MAX_QUEUED_BYTES {
                     return outbox.send(cause, frame);
                 }
-                // It asks and does not listen. Its session lives on until it expires.
+                // The client sends requests but does not read the replies. Disconnect it; its session remains until it
+                // expires.
                 self.server.on_closed(connection);
-                self.outboxes.remove(&connection).expect("just found").cut();
+                self.outboxes.remove(&connection).expect("just found").close_discarding_queue();
             }
             server::Effect::Close(connection) => drop(self.outboxes.remove(&connection)),
             server::Effect::Submit { tag, session, action } => match self.zab.leader_link() {
@@ -452,12 +460,12 @@ impl Member {
             },
             server::Effect::Sync { tag } => match self.zab.leader_link() {
                 Some(link) => self.send(link, cause, &Message::Sync { tag }),
-                None => self.sync(Waiter { link: None, tag, cause }),
+                None => self.handle_sync(PendingSync { link: None, tag, cause }),
             },
-            server::Effect::Describe(connection, word) => {
-                let answer = four_letter_words::answer(word, &self.server, &self.config, self.mode());
+            server::Effect::FourLetterWord(connection, word) => {
+                let response = four_letter_words::respond(word, &self.server, &self.config, self.mode());
                 if let Some(outbox) = self.outboxes.get(&connection) {
-                    outbox.send(cause, answer.into());
+                    outbox.send(cause, response.into());
                 }
             }
         }
@@ -471,32 +479,33 @@ impl Member {
         }
     }
 
-    /// Proposes a client's request. If this member does not lead (any more), its clients are being dropped.
+    /// Proposes a client's request. Does nothing if this member no longer leads, since its clients are being
+    /// disconnected.
     fn propose(&mut self, cause: EventId, origin: Origin, session: u64, action: Action) {
         let (now, wall) = (self.now(), self.host.wall());
-        let Some(duties) = &mut self.duties else { return };
-        let txn = duties.transaction(origin, session, action, wall);
+        let Some(leader_sessions) = &mut self.leader_sessions else { return };
+        let txn = leader_sessions.build_txn(origin, session, action, wall);
         self.zab.propose(now, cause, txn.encode());
     }
 
     fn revalidate(&mut self, cause: EventId, session: u64, member: u32) -> Option<u32> {
         let now = self.now();
-        let duties = self.duties.as_mut()?;
-        Some(duties.revalidate(self.server.tree(), session, member, now, cause))
+        let leader_sessions = self.leader_sessions.as_mut()?;
+        Some(leader_sessions.revalidate(self.server.tree(), session, member, now, cause))
     }
 
-    fn sync(&mut self, waiter: Waiter) {
+    fn handle_sync(&mut self, pending: PendingSync) {
         let last = self.zab.last_proposed();
-        if let Some(duties) = &mut self.duties {
-            duties.sync(last, waiter);
+        if let Some(leader_sessions) = &mut self.leader_sessions {
+            leader_sessions.add_sync(last, pending);
         }
-        self.answer_syncs();
+        self.complete_syncs();
     }
 
-    fn answer_syncs(&mut self) {
+    fn complete_syncs(&mut self) {
         let delivered = self.zab.delivered();
-        let Some(duties) = &mut self.duties else { return };
-        for Waiter { link, tag, cause } in duties.synced(delivered) {
+        let Some(leader_sessions) = &mut self.leader_sessions else { return };
+        for PendingSync { link, tag, cause } in leader_sessions.take_completed_syncs(delivered) {
             let cause = cause.max(self.last_delivered);
             match link {
                 Some(link) => self.send(link, cause, &Message::Sync { tag }),
@@ -505,13 +514,13 @@ impl Member {
         }
     }
 
-    fn hear_follower(&mut self, cause: EventId, link: u64, member: u32, message: Message) {
+    fn handle_follower_message(&mut self, cause: EventId, link: u64, member: u32, message: Message) {
         let now = self.now();
         match message {
             Message::Ping { sessions } => {
-                let Some(duties) = &mut self.duties else { return };
+                let Some(leader_sessions) = &mut self.leader_sessions else { return };
                 for session in sessions {
-                    duties.sessions.touch(session, now, cause);
+                    leader_sessions.tracker.touch(session, now, cause);
                 }
             }
             Message::Request { tag, session, action } => self.propose(cause, Origin { member, tag }, session, action),
@@ -520,12 +529,12 @@ impl Member {
                     self.send(link, cause, &Message::Revalidate { tag, session, timeout_ms });
                 }
             }
-            Message::Sync { tag } => self.sync(Waiter { link: Some(link), tag, cause }),
+            Message::Sync { tag } => self.handle_sync(PendingSync { link: Some(link), tag, cause }),
             _ => panic!("Zab passes on only what concerns clients"),
         }
     }
 
-    fn hear_leader(&mut self, cause: EventId, message: Message) {
+    fn handle_leader_message(&mut self, cause: EventId, message: Message) {
         match message {
             Message::Ping { .. } => {
                 let sessions = self.server.take_touched().into_keys().collect();
@@ -539,17 +548,17 @@ impl Member {
         }
     }
 
-    /// A leader's own clients need no ping to be known alive.
-    fn touch_own_sessions(&mut self) {
+    /// Touches the sessions of the leader's own clients directly. Followers report theirs in pings.
+    fn touch_local_sessions(&mut self) {
         let now = self.now();
-        let Some(duties) = &mut self.duties else { return };
+        let Some(leader_sessions) = &mut self.leader_sessions else { return };
         for (session, cause) in self.server.take_touched() {
-            duties.sessions.touch(session, now, cause);
+            leader_sessions.tracker.touch(session, now, cause);
         }
     }
 }
 
-async fn read(port: Port, id: u64, mut receiver: FrameReceiver, mailbox: mpsc::UnboundedSender<Input>) {
+async fn read_frames(port: Port, id: u64, mut receiver: FrameReceiver, mailbox: mpsc::UnboundedSender<Input>) {
     while let Ok(frame) = receiver.next().await {
         if mailbox.send(Input::Frame(port, id, frame)).is_err() {
             return;
@@ -558,14 +567,14 @@ async fn read(port: Port, id: u64, mut receiver: FrameReceiver, mailbox: mpsc::U
     let _ = mailbox.send(Input::Closed(port, id, receiver.last_event()));
 }
 
-/// Makes the log durable, several appends at once: all that came while the disk was busy go into the next fsync.
-async fn sync_log(mut queue: mpsc::UnboundedReceiver<(SyncWork, EventId)>, mailbox: mpsc::UnboundedSender<Input>) {
-    while let Some((mut work, mut cause)) = queue.recv().await {
-        while let Ok((later, later_cause)) = queue.try_recv() {
-            work.merge(later);
-            cause = later_cause;
+/// Fsyncs the log with group commit: appends that arrive during one fsync are merged into the next.
+async fn sync_log(mut queue: mpsc::UnboundedReceiver<(FsyncJob, EventId)>, mailbox: mpsc::UnboundedSender<Input>) {
+    while let Some((mut job, mut cause)) = queue.recv().await {
+        while let Ok((newer, newer_cause)) = queue.try_recv() {
+            job.merge(newer);
+            cause = newer_cause;
         }
-        let input = if work.run().await.is_ok() { Input::Synced(work, cause) } else { Input::Broken(cause) };
+        let input = if job.run().await.is_ok() { Input::Synced(job, cause) } else { Input::DiskFailed(cause) };
         if mailbox.send(input).is_err() {
             return;
         }

@@ -1,4 +1,4 @@
-//! Carries votes to one other member. Only the newest vote matters: a newer one replaces what was not sent yet.
+//! Sends election votes to one other member. A new vote replaces one that has not been sent yet.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -20,25 +20,25 @@ struct Slot {
     filled: Notify,
 }
 
-/// The way to one other member's election port.
-pub(super) struct Courier(Rc<Slot>);
+/// A handle to the task that sends to one other member's election port.
+pub(super) struct VoteSender(Rc<Slot>);
 
-impl Courier {
-    /// Starts the task that connects when there is something to send.
-    pub(super) fn new(host: &Host, to: Address) -> Courier {
+impl VoteSender {
+    /// Spawns the sending task, which connects on demand.
+    pub(super) fn new(host: &Host, to: Address) -> VoteSender {
         let slot = Rc::new(Slot::default());
-        host.spawn("courier", carry(host.clone(), to, Rc::clone(&slot)));
-        Courier(slot)
+        host.spawn("courier", send_votes(host.clone(), to, Rc::clone(&slot)));
+        VoteSender(slot)
     }
 
-    /// Sends a vote. If it is lost, nobody notices: who is looking repeats its own, and is answered again.
+    /// Sends a vote without retrying. A loss is harmless: a looking member resends its own vote and gets another reply.
     pub(super) fn send(&self, cause: EventId, vote: Notification) {
         *self.0.vote.borrow_mut() = Some((cause, vote));
         self.0.filled.notify_one();
     }
 }
 
-async fn carry(host: Host, to: Address, slot: Rc<Slot>) {
+async fn send_votes(host: Host, to: Address, slot: Rc<Slot>) {
     let mut connection: Option<Connection> = None;
     loop {
         match &mut connection {
@@ -46,7 +46,7 @@ async fn carry(host: Host, to: Address, slot: Rc<Slot>) {
             Some(open) => {
                 let closed = tokio::select! {
                     biased;
-                    // The other side never sends here: whatever comes is the end.
+                    // The peer never sends on this connection, so any result means that it is closed.
                     _ = open.receiver.next() => true,
                     () = slot.filled.notified() => false,
                 };

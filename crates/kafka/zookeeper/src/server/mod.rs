@@ -1,5 +1,5 @@
-//! A member's clients: handshakes, requests in each session's order, watches. Writes go to the leader; reads are answered from
-//! the member's own tree, which may lag behind.
+//! Serves a member's clients: handshakes, per-session request ordering, and watches. Writes are forwarded to the
+//! leader. Reads use the member's own tree, which may be stale.
 
 mod prepare;
 mod replies;
@@ -19,88 +19,86 @@ use crate::tree::{Applied, Tree};
 use crate::txn::{Action, Txn};
 use crate::types::{ErrorCode, Zxid, password};
 use crate::watches::Watches;
-use replies::Kind;
+use replies::ReplyKind;
 
-/// A client's connection, numbered by the member; never reused.
+/// The id of a client connection, local to the member and never reused.
 pub(crate) type ConnectionId = u64;
 
-/// What the shell has to do, in order.
+/// An action for the shell. Effects must be executed in order.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) enum Effect {
     /// Send a frame to a client.
     Send(ConnectionId, Bytes),
-    /// Close a connection after what was sent.
+    /// Close a connection after its queued frames.
     Close(ConnectionId),
-    /// Have the leader propose this.
+    /// Submit this action to the leader for proposal.
     Submit { tag: u64, session: u64, action: Action },
-    /// Ask the leader whether this session is alive.
+    /// Check with the leader that this session is alive.
     Revalidate { tag: u64, session: u64 },
-    /// Ask the leader to say when all that is proposed by now is delivered.
+    /// Have the leader report when everything proposed so far is delivered.
     Sync { tag: u64 },
-    /// Answer this four-letter word and close.
-    Describe(ConnectionId, &'static str),
+    /// Send the response to this four-letter word.
+    FourLetterWord(ConnectionId, &'static str),
 }
 
-/// A request in a session's order.
-enum Pending {
-    /// At the leader.
-    Waiting(u64, i32, Kind),
-    /// Answered out of turn.
+/// An entry in a connection's queue, which keeps replies in request order.
+enum QueuedRequest {
+    /// Waiting for the leader. Holds the tag, the xid and the kind of reply.
+    Waiting(u64, i32, ReplyKind),
+    /// The reply is ready, but waits for earlier requests.
     Done(Bytes),
-    /// Answered as soon as all before it are.
+    /// A read, executed when it reaches the head of the queue.
     Read(EventId, i32, Request),
 }
 
 enum Phase {
     /// No connect request yet.
     New,
-    /// The leader is asked about the session.
-    Opening { tag: u64, session: u64, read_only: Option<bool>, early: VecDeque<(EventId, Bytes)> },
-    /// It has a session.
+    /// Waiting for the leader to create or revalidate the session.
+    Opening { tag: u64, session: u64, read_only: Option<bool>, early_frames: VecDeque<(EventId, Bytes)> },
+    /// The session is established.
     Open { session: u64 },
 }
 
 struct Connection {
     phase: Phase,
-    queue: VecDeque<Pending>,
+    queue: VecDeque<QueuedRequest>,
     credentials: Credentials,
     peer: Name,
     received: u64,
     sent: u64,
 }
 
-/// What is known of a connection.
-pub(crate) struct ConnectionState {
-    /// Who is at its other end.
+/// Statistics of one connection, for the four-letter words.
+pub(crate) struct ConnectionStats {
+    /// The client's node.
     pub(crate) peer: Name,
-    /// Requests that wait for their answer.
+    /// The number of requests without a reply yet.
     pub(crate) outstanding: usize,
-    /// Frames that came.
+    /// The number of frames received.
     pub(crate) received: u64,
-    /// Frames that went.
+    /// The number of frames sent.
     pub(crate) sent: u64,
 }
 
-/// What clients may ask for.
+/// The range to which requested session timeouts are clamped.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Limits {
-    /// The shortest session timeout in milliseconds.
+pub(crate) struct SessionTimeoutLimits {
     pub min_timeout_ms: u32,
-    /// The longest.
     pub max_timeout_ms: u32,
 }
 
 /// The state of one member as its clients see it.
 pub(crate) struct Server {
     me: u32,
-    limits: Limits,
+    limits: SessionTimeoutLimits,
     tree: Tree,
     watches: Watches,
     connections: Map<ConnectionId, Connection>,
     by_session: Map<u64, ConnectionId>,
     tags: Map<u64, ConnectionId>,
     next_tag: u64,
-    /// Sessions heard of, and the last sign of each.
+    /// The sessions that were active since the last `take_touched`, each with its latest event.
     touched: Map<u64, EventId>,
     effects: Vec<(EventId, Effect)>,
     received: u64,
@@ -108,8 +106,9 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// A member without clients. `first_tag` must differ between incarnations: transactions of an earlier one may still come.
-    pub(crate) fn new(me: u32, limits: Limits, tree: Tree, first_tag: u64) -> Server {
+    /// Creates a server without clients. `first_tag` must differ between incarnations, because transactions submitted
+    /// by an earlier one may still be delivered.
+    pub(crate) fn new(me: u32, limits: SessionTimeoutLimits, tree: Tree, first_tag: u64) -> Server {
         Server {
             me,
             limits,
@@ -126,14 +125,12 @@ impl Server {
         }
     }
 
-    /// The tree.
     pub(crate) fn tree(&self) -> &Tree {
         &self.tree
     }
 
-    /// The clients.
-    pub(crate) fn connections(&self) -> impl Iterator<Item = ConnectionState> + '_ {
-        self.connections.values().map(|connection| ConnectionState {
+    pub(crate) fn connections(&self) -> impl Iterator<Item = ConnectionStats> + '_ {
+        self.connections.values().map(|connection| ConnectionStats {
             peer: connection.peer,
             outstanding: connection.queue.len(),
             received: connection.received,
@@ -141,68 +138,67 @@ impl Server {
         })
     }
 
-    /// How many frames came from clients, and went to them, since the start.
+    /// The total numbers of client frames received and sent.
     pub(crate) fn traffic(&self) -> (u64, u64) {
         (self.received, self.sent)
     }
 
-    /// How many watches are set.
     pub(crate) fn watch_count(&self) -> usize {
         self.watches.len()
     }
 
-    /// Replaces the tree; there are no clients then.
+    /// Replaces the tree with a snapshot. No client may be connected.
     pub(crate) fn replace_tree(&mut self, tree: Tree) {
         assert!(self.connections.is_empty(), "no clients while synchronizing");
         self.tree = tree;
     }
 
-    /// Takes what is to be done, each with its cause.
+    /// Takes the pending effects, each with its cause.
     pub(crate) fn take_effects(&mut self) -> Vec<(EventId, Effect)> {
         std::mem::take(&mut self.effects)
     }
 
-    /// Takes the sessions heard of since the last time.
+    /// Takes the sessions that were active since the last call.
     pub(crate) fn take_touched(&mut self) -> Map<u64, EventId> {
         std::mem::take(&mut self.touched)
     }
 
-    fn effect(&mut self, cause: EventId, effect: Effect) {
+    fn push_effect(&mut self, cause: EventId, effect: Effect) {
         self.effects.push((cause, effect));
     }
 
     fn send(&mut self, cause: EventId, connection: ConnectionId, frame: Bytes) {
         if frame.len() > jute::MAXIMUM_FRAME + 4 {
-            // No client would take it; ZooKeeper's close the connection themselves.
+            // No client accepts a frame this large. ZooKeeper's clients would close the connection themselves.
             return self.close(cause, connection);
         }
         self.sent += 1;
         if let Some(state) = self.connections.get_mut(&connection) {
             state.sent += 1;
         }
-        self.effect(cause, Effect::Send(connection, frame));
+        self.push_effect(cause, Effect::Send(connection, frame));
     }
 
-    fn tag(&mut self, connection: ConnectionId) -> u64 {
+    fn new_tag(&mut self, connection: ConnectionId) -> u64 {
         let tag = self.next_tag;
         self.next_tag = self.next_tag.wrapping_add(1);
         self.tags.insert(tag, connection);
         tag
     }
 
-    /// A client connected, from `peer`.
+    /// Registers a new client connection.
     pub(crate) fn on_accepted(&mut self, connection: ConnectionId, peer: Name) {
         let (queue, credentials) = (VecDeque::new(), Credentials::default());
         let state = Connection { phase: Phase::New, queue, credentials, peer, received: 0, sent: 0 };
         self.connections.insert(connection, state);
     }
 
-    /// A connection ended. Its session lives on.
+    /// Removes a closed connection and its watches. The session stays open.
     pub(crate) fn on_closed(&mut self, connection: ConnectionId) {
-        let Some(gone) = self.connections.remove(&connection) else { return };
+        let Some(closed) = self.connections.remove(&connection) else { return };
         self.watches.remove(connection);
         self.tags.retain(|_, waiting| *waiting != connection);
-        if let Phase::Open { session } = gone.phase {
+        if let Phase::Open { session } = closed.phase {
             // A newer connection may have taken the session over.
             if self.by_session.get(&session) == Some(&connection) {
                 self.by_session.remove(&session);
@@ -212,10 +208,10 @@ impl Server {
 
     fn close(&mut self, cause: EventId, connection: ConnectionId) {
         self.on_closed(connection);
-        self.effect(cause, Effect::Close(connection));
+        self.push_effect(cause, Effect::Close(connection));
     }
 
-    /// Drops all clients: this member is no part of a quorum now.
+    /// Disconnects all clients, because this member is no longer part of a quorum.
     pub(crate) fn stop_serving(&mut self, cause: EventId) {
         let connections: Vec<ConnectionId> = self.connections.keys().copied().collect();
         for connection in connections {
@@ -224,7 +220,7 @@ impl Server {
         self.touched.clear();
     }
 
-    /// A frame came from a client. `new_session` is the id to give if it wants a new session.
+    /// Handles a client's frame. `new_session` is the id to assign if the frame requests a new session.
     pub(crate) fn on_frame(&mut self, cause: EventId, connection: ConnectionId, frame: Bytes, new_session: u64) {
         let Some(state) = self.connections.get_mut(&connection) else { return };
         self.received += 1;
@@ -234,30 +230,30 @@ impl Server {
         }
         match &mut state.phase {
             Phase::New if let Some(word) = jute::four_letter_word(&frame) => {
-                self.effect(cause, Effect::Describe(connection, word));
+                self.push_effect(cause, Effect::FourLetterWord(connection, word));
                 self.close(cause, connection);
             }
-            Phase::New => self.handshake(cause, connection, frame, new_session),
-            Phase::Opening { early, .. } => early.push_back((cause, frame)),
+            Phase::New => self.handle_connect_request(cause, connection, frame, new_session),
+            Phase::Opening { early_frames, .. } => early_frames.push_back((cause, frame)),
             Phase::Open { session } => {
                 let session = *session;
                 self.touched.insert(session, cause);
-                self.request(cause, connection, session, frame);
+                self.handle_request(cause, connection, session, frame);
             }
         }
     }
 
-    fn handshake(&mut self, cause: EventId, connection: ConnectionId, frame: Bytes, new_session: u64) {
+    fn handle_connect_request(&mut self, cause: EventId, connection: ConnectionId, frame: Bytes, new_session: u64) {
         let Ok(request) = ConnectRequest::decode(frame) else { return self.close(cause, connection) };
-        // Single system image: who has seen more than this member must go to another one.
+        // Single system image: a client that has seen a newer zxid than this member must try another member.
         if request.last_zxid_seen > self.tree.last_zxid().0 as i64 {
             return self.close(cause, connection);
         }
-        let tag = self.tag(connection);
+        let tag = self.new_tag(connection);
         let session = if request.session_id == 0 {
-            let wanted = u32::try_from(request.timeout).unwrap_or(0);
-            let timeout_ms = wanted.clamp(self.limits.min_timeout_ms, self.limits.max_timeout_ms);
-            self.effect(
+            let requested = u32::try_from(request.timeout).unwrap_or(0);
+            let timeout_ms = requested.clamp(self.limits.min_timeout_ms, self.limits.max_timeout_ms);
+            self.push_effect(
                 cause,
                 Effect::Submit { tag, session: new_session, action: Action::CreateSession { timeout_ms } },
             );
@@ -267,13 +263,13 @@ impl Server {
             if request.password[..] != password(session) {
                 return self.refuse_session(cause, connection, request.read_only.map(|_| false));
             }
-            self.effect(cause, Effect::Revalidate { tag, session });
+            self.push_effect(cause, Effect::Revalidate { tag, session });
             session
         };
         let state = self.connections.get_mut(&connection).expect("a frame came over it");
-        // Clients from before read-only mode neither send nor expect the byte.
+        // Clients that predate read-only mode neither send nor expect this byte.
         let read_only = request.read_only.map(|_| false);
-        state.phase = Phase::Opening { tag, session, read_only, early: VecDeque::new() };
+        state.phase = Phase::Opening { tag, session, read_only, early_frames: VecDeque::new() };
     }
 
     fn refuse_session(&mut self, cause: EventId, connection: ConnectionId, read_only: Option<bool>) {
@@ -285,7 +281,8 @@ impl Server {
 
     fn open_session(&mut self, cause: EventId, connection: ConnectionId, timeout_ms: u32) {
         let state = self.connections.get_mut(&connection).expect("only called for open connections");
-        let Phase::Opening { session, read_only, early, .. } = std::mem::replace(&mut state.phase, Phase::New) else {
+        let Phase::Opening { session, read_only, early_frames, .. } = std::mem::replace(&mut state.phase, Phase::New)
+        else {
             panic!("a session opens once");
         };
         state.phase = Phase::Open { session };
@@ -302,20 +299,22 @@ impl Server {
             read_only,
         };
         self.send(cause, connection, response.encode());
-        for (cause, frame) in early {
-            // The one before may have closed the connection.
+        for (cause, frame) in early_frames {
+            // An earlier request may have closed the connection.
             if self.connections.contains_key(&connection) {
-                self.request(cause, connection, session, frame);
+                self.handle_request(cause, connection, session, frame);
             }
         }
     }
 
-    /// The leader says whether a session is alive: its timeout, or 0.
+    /// Handles the leader's reply to a revalidation. `timeout_ms` is 0 if the session has ended.
     pub(crate) fn on_revalidated(&mut self, cause: EventId, tag: u64, timeout_ms: u32) {
         let Some(connection) = self.tags.remove(&tag) else { return };
         let state = self.connections.get(&connection).expect("a closed connection has no tags");
-        let Phase::Opening { tag: asked, read_only, .. } = state.phase else { panic!("a question has one answer") };
-        assert!(asked == tag, "a question has one answer");
+        let Phase::Opening { tag: expected_tag, read_only, .. } = state.phase else {
+            panic!("a question has one answer")
+        };
+        assert!(expected_tag == tag, "a question has one answer");
         if timeout_ms == 0 {
             self.refuse_session(cause, connection, read_only);
         } else {
@@ -323,60 +322,60 @@ impl Server {
         }
     }
 
-    fn request(&mut self, cause: EventId, connection: ConnectionId, session: u64, frame: Bytes) {
+    fn handle_request(&mut self, cause: EventId, connection: ConnectionId, session: u64, frame: Bytes) {
         let (header, request) = match jute::decode_request(frame) {
             Ok(request) => request,
             Err(RequestError::Header(_)) => return self.close(cause, connection),
             Err(RequestError::Body(header, _)) => {
-                return self.refuse(cause, connection, header.xid, ErrorCode::Marshalling);
+                return self.reply_with_error(cause, connection, header.xid, ErrorCode::Marshalling);
             }
             Err(RequestError::Unimplemented(header)) => {
-                return self.refuse(cause, connection, header.xid, ErrorCode::Unimplemented);
+                return self.reply_with_error(cause, connection, header.xid, ErrorCode::Unimplemented);
             }
         };
         let xid = header.xid;
         let credentials = self.connections[&connection].credentials.clone();
         match request {
             Request::Write(operation) => {
-                let kind = Kind::of(&operation);
+                let kind = ReplyKind::of(&operation);
                 match prepare::operation(operation, &credentials) {
                     Ok(operation) => {
                         let action = Action::One(operation, credentials);
                         self.submit(cause, connection, session, xid, kind, action);
                     }
-                    Err(error) => self.refuse(cause, connection, xid, error),
+                    Err(error) => self.reply_with_error(cause, connection, xid, error),
                 }
             }
             Request::SetAcl { path, acl, version } => match prepare::set_acl(path, &acl, version, &credentials) {
                 Ok(operation) => {
                     let action = Action::One(operation, credentials);
-                    self.submit(cause, connection, session, xid, Kind::Plain, action);
+                    self.submit(cause, connection, session, xid, ReplyKind::Plain, action);
                 }
-                Err(error) => self.refuse(cause, connection, xid, error),
+                Err(error) => self.reply_with_error(cause, connection, xid, error),
             },
             Request::Multi(operations) => {
-                let kind = Kind::Multi(operations.len());
+                let kind = ReplyKind::Multi(operations.len());
                 let action = Action::Multi(prepare::multi(operations, &credentials), credentials);
                 self.submit(cause, connection, session, xid, kind, action);
             }
             Request::CloseSession => {
                 let action = Action::CloseSession { expired: false };
-                self.submit(cause, connection, session, xid, Kind::Close, action);
+                self.submit(cause, connection, session, xid, ReplyKind::Close, action);
             }
             Request::Sync { path } => {
-                let tag = self.tag(connection);
-                self.queue(connection).push_back(Pending::Waiting(tag, xid, Kind::Sync(path)));
-                self.effect(cause, Effect::Sync { tag });
+                let tag = self.new_tag(connection);
+                self.queue_mut(connection).push_back(QueuedRequest::Waiting(tag, xid, ReplyKind::Sync(path)));
+                self.push_effect(cause, Effect::Sync { tag });
             }
             Request::Auth { scheme, auth, .. } => self.authenticate(cause, connection, xid, &scheme, auth.as_ref()),
             read => {
-                self.queue(connection).push_back(Pending::Read(cause, xid, read));
-                self.advance(connection);
+                self.queue_mut(connection).push_back(QueuedRequest::Read(cause, xid, read));
+                self.drain_queue(connection);
             }
         }
     }
 
-    /// As in ZooKeeper, this takes no turn: what is asked next is asked with the new credentials.
+    /// Bypasses the request queue, as in ZooKeeper, so the next request already uses the new credentials.
     fn authenticate(&mut self, cause: EventId, connection: ConnectionId, xid: i32, scheme: &str, auth: Option<&Bytes>) {
         let state = self.connections.get_mut(&connection).expect("a frame came over it");
         match state.credentials.authenticate(scheme, auth) {
@@ -388,44 +387,54 @@ impl Server {
         }
     }
 
-    fn queue(&mut self, connection: ConnectionId) -> &mut VecDeque<Pending> {
+    fn queue_mut(&mut self, connection: ConnectionId) -> &mut VecDeque<QueuedRequest> {
         &mut self.connections.get_mut(&connection).expect("only called for open connections").queue
     }
 
-    fn submit(&mut self, cause: EventId, connection: ConnectionId, session: u64, xid: i32, kind: Kind, action: Action) {
-        let tag = self.tag(connection);
-        self.queue(connection).push_back(Pending::Waiting(tag, xid, kind));
-        self.effect(cause, Effect::Submit { tag, session, action });
+    fn submit(
+        &mut self,
+        cause: EventId,
+        connection: ConnectionId,
+        session: u64,
+        xid: i32,
+        kind: ReplyKind,
+        action: Action,
+    ) {
+        let tag = self.new_tag(connection);
+        self.queue_mut(connection).push_back(QueuedRequest::Waiting(tag, xid, kind));
+        self.push_effect(cause, Effect::Submit { tag, session, action });
     }
 
-    /// Answers with an error, in turn.
-    fn refuse(&mut self, cause: EventId, connection: ConnectionId, xid: i32, error: ErrorCode) {
+    /// Queues an error reply behind the earlier requests.
+    fn reply_with_error(&mut self, cause: EventId, connection: ConnectionId, xid: i32, error: ErrorCode) {
         let frame = replies::error(xid, self.tree.last_zxid(), error);
-        self.queue(connection).push_back(Pending::Done(frame));
-        self.advance_because(cause, connection);
+        self.queue_mut(connection).push_back(QueuedRequest::Done(frame));
+        self.drain_queue_with_cause(cause, connection);
     }
 
-    fn advance(&mut self, connection: ConnectionId) {
-        self.advance_because(EventId::ROOT, connection);
+    fn drain_queue(&mut self, connection: ConnectionId) {
+        self.drain_queue_with_cause(EventId::ROOT, connection);
     }
 
-    /// Answers what is at the head of the queue, until something still waits for the leader. What waited for another request
-    /// is caused by that one's end, if it came later than the request itself.
-    fn advance_because(&mut self, cause: EventId, connection: ConnectionId) {
+    /// Replies to requests from the head of the queue, until one is still waiting for the leader. The cause of a read's
+    /// reply is the later of `cause` and the read's own arrival.
+    fn drain_queue_with_cause(&mut self, cause: EventId, connection: ConnectionId) {
         loop {
             let Some(state) = self.connections.get_mut(&connection) else { return };
-            if matches!(state.queue.front(), None | Some(Pending::Waiting(..))) {
+            if matches!(state.queue.front(), None | Some(QueuedRequest::Waiting(..))) {
                 return;
             }
             match state.queue.pop_front().expect("checked") {
-                Pending::Waiting(..) => unreachable!("checked"),
-                Pending::Done(frame) => self.send(cause, connection, frame),
-                Pending::Read(asked, xid, request) => self.read(asked.max(cause), connection, xid, request),
+                QueuedRequest::Waiting(..) => unreachable!("checked"),
+                QueuedRequest::Done(frame) => self.send(cause, connection, frame),
+                QueuedRequest::Read(request_cause, xid, request) => {
+                    self.handle_read(request_cause.max(cause), connection, xid, request)
+                }
             }
         }
     }
 
-    /// A transaction is committed.
+    /// Applies a committed transaction, fires watches, and replies if the request came from a local client.
     pub(crate) fn deliver(&mut self, cause: EventId, zxid: Zxid, txn: &Txn) -> Applied {
         let applied = self.tree.apply(zxid, txn);
         for change in &applied.changes {
@@ -436,7 +445,7 @@ impl Server {
         if txn.origin.member == self.me
             && let Some(connection) = self.tags.remove(&txn.origin.tag)
         {
-            self.answer(cause, connection, zxid, txn, &applied);
+            self.complete_write(cause, connection, zxid, txn, &applied);
         }
         if matches!(txn.action, Action::CloseSession { .. })
             && applied.result.is_ok()
@@ -447,7 +456,7 @@ impl Server {
         applied
     }
 
-    fn answer(&mut self, cause: EventId, connection: ConnectionId, zxid: Zxid, txn: &Txn, applied: &Applied) {
+    fn complete_write(&mut self, cause: EventId, connection: ConnectionId, zxid: Zxid, txn: &Txn, applied: &Applied) {
         if let Action::CreateSession { timeout_ms } = txn.action {
             return match applied.result {
                 Ok(_) => self.open_session(cause, connection, timeout_ms),
@@ -462,7 +471,7 @@ impl Server {
         }
     }
 
-    /// All that was proposed when the client asked for a sync is delivered.
+    /// Completes a `sync`, once everything proposed before it is delivered.
     pub(crate) fn on_synced(&mut self, cause: EventId, tag: u64) {
         let Some(connection) = self.tags.remove(&tag) else { return };
         self.complete(cause, connection, tag, replies::synced);
@@ -473,18 +482,19 @@ impl Server {
         cause: EventId,
         connection: ConnectionId,
         tag: u64,
-        reply: impl FnOnce(&Tree, i32, &Kind) -> Bytes,
+        reply: impl FnOnce(&Tree, i32, &ReplyKind) -> Bytes,
     ) {
         let state = self.connections.get_mut(&connection).expect("a closed connection has no tags");
-        let waits = |pending: &&mut Pending| matches!(pending, Pending::Waiting(waiting, ..) if *waiting == tag);
+        let waits =
+            |pending: &&mut QueuedRequest| matches!(pending, QueuedRequest::Waiting(waiting, ..) if *waiting == tag);
         let pending = state.queue.iter_mut().find(waits).expect("a request waits until it is answered");
-        let Pending::Waiting(_, xid, kind) = &*pending else { unreachable!("just found") };
+        let QueuedRequest::Waiting(_, xid, kind) = &*pending else { unreachable!("just found") };
         let frame = reply(&self.tree, *xid, kind);
-        *pending = Pending::Done(frame);
-        self.advance_because(cause, connection);
+        *pending = QueuedRequest::Done(frame);
+        self.drain_queue_with_cause(cause, connection);
     }
 
-    fn read(&mut self, cause: EventId, connection: ConnectionId, xid: i32, request: Request) {
+    fn handle_read(&mut self, cause: EventId, connection: ConnectionId, xid: i32, request: Request) {
         let zxid = self.tree.last_zxid();
         let frame = match request {
             Request::Ping => replies::empty(xid::PING, zxid),

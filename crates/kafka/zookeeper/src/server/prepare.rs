@@ -1,5 +1,5 @@
-//! What can be said of a write before it is proposed: its mode, its path's form, its access control list. What depends on the
-//! tree is decided where the transaction is applied.
+//! Validates a write before it is proposed: the create mode, the path syntax and the ACL. Checks that depend on the
+//! tree run when the transaction is applied.
 
 use wire::jute::{self, Acl};
 
@@ -8,14 +8,14 @@ use crate::path::{has_parent, is_valid};
 use crate::txn::Operation;
 use crate::types::{CreateMode, ErrorCode};
 
-/// Modes that ZooKeeper knows and this server does not: containers, and znodes with a time to live.
+/// The create modes of container and TTL znodes, which this server does not support.
 const UNIMPLEMENTED_MODES: std::ops::RangeInclusive<i32> = 4..=6;
 
-/// What the tree is to do.
+/// Validates a client's operation and converts it to a tree operation.
 pub(super) fn operation(operation: jute::Operation, credentials: &Credentials) -> Result<Operation, ErrorCode> {
-    use jute::Operation as Asked;
+    use jute::Operation as Requested;
     Ok(match operation {
-        Asked::Create { path, data, acl, flags } | Asked::Create2 { path, data, acl, flags } => {
+        Requested::Create { path, data, acl, flags } | Requested::Create2 { path, data, acl, flags } => {
             let mode = CreateMode::from_flag(flags).ok_or(match UNIMPLEMENTED_MODES.contains(&flags) {
                 true => ErrorCode::Unimplemented,
                 false => ErrorCode::BadArguments,
@@ -25,19 +25,20 @@ pub(super) fn operation(operation: jute::Operation, credentials: &Credentials) -
             }
             Operation::Create { path, data, acl: AccessControl::resolve(&acl, credentials)?, mode }
         }
-        Asked::Delete { path, version } => Operation::Delete { path, version },
-        Asked::SetData { path, data, version } => Operation::SetData { path, data, version },
-        Asked::Check { path, version } => Operation::Check { path, version },
+        Requested::Delete { path, version } => Operation::Delete { path, version },
+        Requested::SetData { path, data, version } => Operation::SetData { path, data, version },
+        Requested::Check { path, version } => Operation::Check { path, version },
     })
 }
 
-/// What the tree is to do for all of a multi. One that cannot be done fails in its turn: an earlier one may fail before it.
+/// Converts the operations of a multi. An invalid one becomes `Refused` and fails only when applied, because an earlier
+/// one may fail first.
 pub(super) fn multi(operations: Vec<jute::Operation>, credentials: &Credentials) -> Vec<Operation> {
-    let prepare = |asked| operation(asked, credentials).unwrap_or_else(Operation::Refused);
+    let prepare = |requested| operation(requested, credentials).unwrap_or_else(Operation::Refused);
     operations.into_iter().map(prepare).collect()
 }
 
-/// The same for an access control list.
+/// Validates a `setACL` request and converts it to a tree operation.
 pub(super) fn set_acl(
     path: String,
     acl: &[Acl],

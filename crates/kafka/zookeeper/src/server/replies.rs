@@ -1,4 +1,4 @@
-//! The frames a member answers with.
+//! Builds the reply and watch event frames that a member sends to clients.
 
 use bytes::Bytes;
 use wire::jute::{
@@ -10,24 +10,24 @@ use crate::tree::{Failure, Outcome, Tree};
 use crate::types::{ErrorCode, WatchKind, Zxid};
 use crate::watches::{Watcher, Watches};
 
-/// How a write is answered.
+/// The form of the reply to a request that goes through the leader.
 #[derive(Clone, PartialEq, Debug)]
-pub(super) enum Kind {
-    /// Without a stat.
+pub(super) enum ReplyKind {
+    /// The operation's usual result, which for `create` has no stat.
     Plain,
-    /// `create2`: with the stat of what was created.
+    /// `create2`: the result includes the new znode's stat.
     WithStat,
-    /// One answer for each of so many operations. As in ZooKeeper, `create2` is answered as `create` there.
+    /// One result for each of this many operations. As in ZooKeeper, a `create2` in a multi gets a `create` result.
     Multi(usize),
-    /// Nothing to say.
+    /// `closeSession`: an empty reply.
     Close,
-    /// The path again.
+    /// `sync`: the reply repeats the path.
     Sync(String),
 }
 
-impl Kind {
-    pub(super) fn of(operation: &Operation) -> Kind {
-        if matches!(operation, Operation::Create2 { .. }) { Kind::WithStat } else { Kind::Plain }
+impl ReplyKind {
+    pub(super) fn of(operation: &Operation) -> ReplyKind {
+        if matches!(operation, Operation::Create2 { .. }) { ReplyKind::WithStat } else { ReplyKind::Plain }
     }
 }
 
@@ -44,7 +44,7 @@ pub(super) fn empty(xid: i32, zxid: Zxid) -> Bytes {
     ok(xid, zxid, &Response::Empty)
 }
 
-pub(super) fn watched(xid: i32, zxid: Zxid) -> Bytes {
+pub(super) fn watch_added(xid: i32, zxid: Zxid) -> Bytes {
     ok(xid, zxid, &Response::AddWatch)
 }
 
@@ -59,19 +59,20 @@ pub(super) fn event(kind: WatchKind, path: &str) -> Bytes {
     jute::encode_event(&WatcherEvent { event_type: event.code(), state, path: path.to_owned() })
 }
 
-/// The answer to a write, built right after its transaction was applied.
-pub(super) fn write(xid: i32, zxid: Zxid, kind: &Kind, result: &Result<Vec<Outcome>, Failure>) -> Bytes {
+/// Builds the reply to a write, right after its transaction was applied.
+pub(super) fn write(xid: i32, zxid: Zxid, kind: &ReplyKind, result: &Result<Vec<Outcome>, Failure>) -> Bytes {
     let response = match (result, kind) {
-        (Ok(_), Kind::Close) => Response::Empty,
-        (Ok(outcomes), Kind::Multi(_)) => {
-            Response::Multi(outcomes.iter().map(|outcome| operation(outcome, &Kind::Plain)).collect())
+        (Ok(_), ReplyKind::Close) => Response::Empty,
+        (Ok(outcomes), ReplyKind::Multi(_)) => {
+            Response::Multi(outcomes.iter().map(|outcome| operation(outcome, &ReplyKind::Plain)).collect())
         }
         (Ok(outcomes), kind) => match &outcomes[0] {
             Outcome::AclSet(stat) => Response::SetAcl { stat: (*stat).into() },
             outcome => Response::Write(operation(outcome, kind)),
         },
-        // As ZooKeeper says it: the culprit's error, OK before it, RuntimeInconsistency behind it, and no error in the header.
-        (Err(failure), Kind::Multi(count)) if is_operations(failure.error) => {
+        // As in ZooKeeper: OK before the failed operation, then its error, then `RuntimeInconsistency`. The header has
+        // no error.
+        (Err(failure), ReplyKind::Multi(count)) if is_operation_error(failure.error) => {
             let code = |index| match index {
                 index if index < failure.index => 0,
                 index if index == failure.index => failure.error.code(),
@@ -84,14 +85,14 @@ pub(super) fn write(xid: i32, zxid: Zxid, kind: &Kind, result: &Result<Vec<Outco
     ok(xid, zxid, &response)
 }
 
-/// Whether an error is an operation's own, not the whole request's.
-fn is_operations(error: ErrorCode) -> bool {
+/// Whether an error concerns one operation rather than the whole request.
+fn is_operation_error(error: ErrorCode) -> bool {
     !matches!(error, ErrorCode::SessionExpired | ErrorCode::SessionMoved)
 }
 
-fn operation(outcome: &Outcome, kind: &Kind) -> OperationResult {
+fn operation(outcome: &Outcome, kind: &ReplyKind) -> OperationResult {
     match outcome {
-        Outcome::Created(path, stat) if *kind == Kind::WithStat => {
+        Outcome::Created(path, stat) if *kind == ReplyKind::WithStat => {
             OperationResult::Create2 { path: path.clone(), stat: (*stat).into() }
         }
         Outcome::Created(path, _) => OperationResult::Create { path: path.clone() },
@@ -102,12 +103,12 @@ fn operation(outcome: &Outcome, kind: &Kind) -> OperationResult {
     }
 }
 
-pub(super) fn synced(tree: &Tree, xid: i32, kind: &Kind) -> Bytes {
-    let Kind::Sync(path) = kind else { panic!("only a sync is answered by the leader's word") };
+pub(super) fn synced(tree: &Tree, xid: i32, kind: &ReplyKind) -> Bytes {
+    let ReplyKind::Sync(path) = kind else { panic!("only a sync is answered by the leader's word") };
     ok(xid, tree.last_zxid(), &Response::Sync { path: path.clone() })
 }
 
-/// The answer to a read, from this member's tree; it sets the watch that was asked for.
+/// Builds the reply to a read from this member's tree, and sets the requested watch.
 pub(super) fn read(
     tree: &Tree,
     watches: &mut Watches,
@@ -116,13 +117,13 @@ pub(super) fn read(
     xid: i32,
     request: &Request,
 ) -> Bytes {
-    match answer(tree, watches, watcher, credentials, request) {
+    match read_response(tree, watches, watcher, credentials, request) {
         Ok(response) => ok(xid, tree.last_zxid(), &response),
         Err(code) => error(xid, tree.last_zxid(), code),
     }
 }
 
-fn answer(
+fn read_response(
     tree: &Tree,
     watches: &mut Watches,
     watcher: Watcher,
@@ -153,7 +154,7 @@ fn answer(
             Response::GetData { data: tree.get(path).expect("it has a stat").0, stat }
         }
         Request::Exists { path, .. } if path.contains('\0') => return Err(ErrorCode::BadArguments),
-        // Who may read nothing may still see what exists.
+        // `exists` does not require `READ` permission.
         Request::Exists { path, watch } => {
             if *watch {
                 watches.watch_data(watcher, path);
@@ -164,13 +165,13 @@ fn answer(
     })
 }
 
-/// What a data watch would have told a client that has seen all up to `seen`.
+/// The data watch event that a client has missed since the zxid `seen`, if any.
 pub(super) fn missed_data(tree: &Tree, seen: Zxid, path: &str) -> Option<WatchKind> {
     let Some(stat) = tree.stat(path) else { return Some(WatchKind::Deleted) };
     (stat.mzxid > seen.0).then_some(WatchKind::DataChanged)
 }
 
-/// What a child watch would have told a client that has seen all up to `seen`.
+/// The child watch event that a client has missed since the zxid `seen`, if any.
 pub(super) fn missed_children(tree: &Tree, seen: Zxid, path: &str) -> Option<WatchKind> {
     let Some(stat) = tree.stat(path) else { return Some(WatchKind::Deleted) };
     (stat.pzxid > seen.0).then_some(WatchKind::ChildrenChanged)

@@ -12,7 +12,7 @@ struct Fixture {
 
 impl Fixture {
     fn new() -> Fixture {
-        let limits = Limits { min_timeout_ms: 4000, max_timeout_ms: 40_000 };
+        let limits = SessionTimeoutLimits { min_timeout_ms: 4000, max_timeout_ms: 40_000 };
         Fixture { server: Server::new(1, limits, Tree::default(), 100), next: 1 }
     }
 
@@ -26,21 +26,21 @@ impl Fixture {
         self.effects()
     }
 
-    /// A client with session 55.
+    /// A server with one connected client, whose session id is 55.
     fn with_client() -> Fixture {
         let mut fixture = Fixture::new();
         let password = Bytes::from_static(&[0; 16]);
-        let asked = fixture.connect(APP, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
-        let Effect::Submit { tag, session: 55, action } = asked[0].clone() else { panic!("{asked:?}") };
+        let effects = fixture.connect(APP, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
+        let Effect::Submit { tag, session: 55, action } = effects[0].clone() else { panic!("{effects:?}") };
         fixture.deliver(55, tag, action);
-        let answer = fixture.effects();
-        let Effect::Send(APP, frame) = &answer[0] else { panic!("{answer:?}") };
+        let replied = fixture.effects();
+        let Effect::Send(APP, frame) = &replied[0] else { panic!("{replied:?}") };
         let response = ConnectResponse::decode(frame.clone()).unwrap();
         assert_eq!((response.session_id, response.timeout), (55, 6000));
         fixture
     }
 
-    fn ask(&mut self, xid: i32, request: Request) -> Vec<Effect> {
+    fn send(&mut self, xid: i32, request: Request) -> Vec<Effect> {
         self.server.on_frame(CAUSE, APP, jute::encode_request(xid, &request), 0);
         self.effects()
     }
@@ -60,8 +60,8 @@ fn get_data(path: &str, watch: bool) -> Request {
     Request::GetData { path: path.into(), watch }
 }
 
-/// The xids that were answered; -1 stands for a watch event.
-fn answered(effects: &[Effect]) -> Vec<i32> {
+/// The xids of the replies sent, with -1 for a watch event.
+fn reply_xids(effects: &[Effect]) -> Vec<i32> {
     let xid = |effect: &Effect| match effect {
         Effect::Send(APP, frame) => match jute::decode_reply(frame.clone()).unwrap() {
             Reply::Event { .. } => Some(-1),
@@ -77,57 +77,57 @@ fn submitted(effects: &[Effect]) -> (u64, Action) {
         Effect::Submit { tag, action, .. } => Some((*tag, action.clone())),
         _ => None,
     });
-    submit.expect("something for the leader")
+    submit.expect("expected a Submit effect")
 }
 
 #[test]
-fn a_read_behind_a_write_waits_for_it_and_a_read_before_it_does_not() {
+fn a_read_waits_only_for_earlier_writes() {
     let mut fixture = Fixture::with_client();
-    assert_eq!(answered(&fixture.ask(1, get_data("/", false))), [1]);
-    let (first, create_a) = submitted(&fixture.ask(2, create("/a")));
-    assert!(answered(&fixture.ask(3, get_data("/a", false))).is_empty());
-    let (second, create_b) = submitted(&fixture.ask(4, create("/b")));
-    assert!(answered(&fixture.ask(5, Request::Ping)).is_empty());
+    assert_eq!(reply_xids(&fixture.send(1, get_data("/", false))), [1]);
+    let (first, create_a) = submitted(&fixture.send(2, create("/a")));
+    assert!(reply_xids(&fixture.send(3, get_data("/a", false))).is_empty());
+    let (second, create_b) = submitted(&fixture.send(4, create("/b")));
+    assert!(reply_xids(&fixture.send(5, Request::Ping)).is_empty());
     fixture.deliver(55, first, create_a);
-    assert_eq!(answered(&fixture.effects()), [2, 3]);
+    assert_eq!(reply_xids(&fixture.effects()), [2, 3]);
     fixture.deliver(55, second, create_b);
-    assert_eq!(answered(&fixture.effects()), [4, -2]);
+    assert_eq!(reply_xids(&fixture.effects()), [4, -2]);
 }
 
 #[test]
-fn a_watch_event_goes_before_the_reply_that_shows_the_change() {
+fn a_watch_event_precedes_the_reply_that_shows_the_change() {
     let mut fixture = Fixture::with_client();
-    let (tag, action) = submitted(&fixture.ask(1, create("/a")));
+    let (tag, action) = submitted(&fixture.send(1, create("/a")));
     fixture.deliver(55, tag, action);
-    fixture.ask(2, get_data("/a", true));
+    fixture.send(2, get_data("/a", true));
     let set = Request::Write(Operation::SetData { path: "/a".into(), data: None, version: -1 });
-    let (tag, action) = submitted(&fixture.ask(3, set));
-    fixture.ask(4, get_data("/a", false));
+    let (tag, action) = submitted(&fixture.send(3, set));
+    fixture.send(4, get_data("/a", false));
     fixture.deliver(55, tag, action);
-    assert_eq!(answered(&fixture.effects()), [-1, 3, 4]);
+    assert_eq!(reply_xids(&fixture.effects()), [-1, 3, 4]);
 }
 
 #[test]
-fn a_sync_is_answered_in_turn() {
+fn a_sync_reply_waits_for_earlier_requests() {
     let mut fixture = Fixture::with_client();
-    let (write, action) = submitted(&fixture.ask(1, create("/a")));
-    let asked = fixture.ask(2, Request::Sync { path: "/a".into() });
-    let Effect::Sync { tag } = asked[0] else { panic!("{asked:?}") };
+    let (write, action) = submitted(&fixture.send(1, create("/a")));
+    let effects = fixture.send(2, Request::Sync { path: "/a".into() });
+    let Effect::Sync { tag } = effects[0] else { panic!("{effects:?}") };
     fixture.server.on_synced(CAUSE, tag);
-    assert!(answered(&fixture.effects()).is_empty(), "the write before it is not answered yet");
+    assert!(reply_xids(&fixture.effects()).is_empty(), "the sync must wait for the earlier write");
     fixture.deliver(55, write, action);
-    assert_eq!(answered(&fixture.effects()), [1, 2]);
+    assert_eq!(reply_xids(&fixture.effects()), [1, 2]);
 }
 
 #[test]
-fn who_has_seen_more_than_this_member_is_sent_away() {
+fn a_client_with_a_newer_zxid_is_disconnected() {
     let mut fixture = Fixture::with_client();
     let request = ConnectRequest { last_zxid_seen: Zxid::new(1, 9).0 as i64, ..ConnectRequest::default() };
     assert_eq!(fixture.connect(2, &request), [Effect::Close(2)]);
 }
 
 #[test]
-fn a_session_needs_its_password_and_the_leaders_word() {
+fn resuming_a_session_requires_its_password_and_revalidation() {
     let mut fixture = Fixture::with_client();
     let mut request =
         ConnectRequest { session_id: 55, password: Bytes::from_static(b"wrong"), ..ConnectRequest::default() };
@@ -135,8 +135,8 @@ fn a_session_needs_its_password_and_the_leaders_word() {
     let Effect::Send(2, frame) = &refused[0] else { panic!("{refused:?}") };
     assert_eq!(ConnectResponse::decode(frame.clone()).unwrap().session_id, 0);
     request.password = Bytes::copy_from_slice(&password(55));
-    let asked = fixture.connect(3, &request);
-    let Effect::Revalidate { tag, session: 55 } = asked[0] else { panic!("{asked:?}") };
+    let effects = fixture.connect(3, &request);
+    let Effect::Revalidate { tag, session: 55 } = effects[0] else { panic!("{effects:?}") };
     fixture.server.on_revalidated(CAUSE, tag, 6000);
     let opened = fixture.effects();
     assert!(matches!(opened[0], Effect::Close(APP)), "the session has one connection: {opened:?}");
@@ -146,7 +146,7 @@ fn a_session_needs_its_password_and_the_leaders_word() {
 }
 
 #[test]
-fn a_session_that_ends_loses_its_connection() {
+fn an_expired_session_closes_its_connection() {
     let mut fixture = Fixture::with_client();
     let zxid = Zxid::new(1, 9);
     let origin = Origin { member: 0, tag: 0 };
@@ -159,44 +159,44 @@ fn a_session_that_ends_loses_its_connection() {
 }
 
 #[test]
-fn watches_set_again_fire_for_what_was_missed_and_stand_for_the_rest() {
+fn set_watches_fires_missed_events_and_registers_the_other_watches() {
     let mut fixture = Fixture::with_client();
     for path in ["/changed", "/same", "/parent", "/parent/child"] {
-        let (tag, action) = submitted(&fixture.ask(1, create(path)));
+        let (tag, action) = submitted(&fixture.send(1, create(path)));
         fixture.deliver(55, tag, action);
     }
     fixture.effects();
     let paths = |paths: &[&str]| paths.iter().map(|path| (*path).to_owned()).collect::<Vec<_>>();
-    // Sessions and the four creations took 1:1 to 1:5: what was seen is up to the creation of /changed.
+    // The session and the four creations have the zxids 1:1 to 1:5. The client has seen up to the creation of /same.
     let request = Request::SetWatches {
         relative_zxid: Zxid::new(1, 3).0 as i64,
         data: paths(&["/changed", "/gone"]),
         exist: paths(&["/same", "/nothing"]),
         child: paths(&["/parent", "/changed"]),
     };
-    let sent = fixture.ask(-8, request);
+    let sent = fixture.send(-8, request);
     let events = Fixture::events(&sent);
     assert_eq!(events, [(2, "/gone".into()), (1, "/same".into()), (4, "/parent".into())]);
     assert_eq!(fixture.server.watches.len(), 3, "/changed twice, /nothing once");
 }
 
 #[test]
-fn what_cannot_be_served_is_refused_in_turn_and_garbage_closes() {
+fn invalid_requests_get_a_reply_and_a_bad_header_closes_the_connection() {
     let mut fixture = Fixture::with_client();
     let container = Request::Write(Operation::Create { path: "/c".into(), data: None, acl: Acl::open(), flags: 4 });
-    assert_eq!(answered(&fixture.ask(1, container)), [1]);
-    assert_eq!(answered(&fixture.ask(2, Request::SetAcl { path: "/".into(), acl: vec![], version: -1 })), [2]);
+    assert_eq!(reply_xids(&fixture.send(1, container)), [1]);
+    assert_eq!(reply_xids(&fixture.send(2, Request::SetAcl { path: "/".into(), acl: vec![], version: -1 })), [2]);
     fixture.server.on_frame(CAUSE, APP, Bytes::from_static(b"\0\0\0\x02xx"), 0);
     assert_eq!(fixture.effects(), [Effect::Close(APP)]);
 }
 
 #[test]
-fn a_failed_multi_is_answered_as_zookeeper_does() {
+fn a_failed_multi_returns_per_operation_errors_as_in_zookeeper() {
     let mut fixture = Fixture::with_client();
     let operations = ["/a", "/zookeeper", "/b"];
     let operations =
         operations.map(|path| Operation::Create { path: path.into(), data: None, acl: Acl::open(), flags: 0 }).to_vec();
-    let (tag, action) = submitted(&fixture.ask(1, Request::Multi(operations)));
+    let (tag, action) = submitted(&fixture.send(1, Request::Multi(operations)));
     fixture.deliver(55, tag, action);
     let results = Fixture::results(&fixture.effects());
     let codes = [0, ErrorCode::NodeExists.code(), ErrorCode::RuntimeInconsistency.code()];
@@ -204,22 +204,22 @@ fn a_failed_multi_is_answered_as_zookeeper_does() {
 }
 
 impl Fixture {
-    /// Asks, lets the leader propose what it must, and returns what came back.
-    fn served(&mut self, request: Request) -> Vec<Effect> {
-        let asked = self.ask(1, request);
-        let submit = asked.iter().find_map(|effect| match effect {
+    /// Sends a request, delivers its transaction if it has one, and returns the resulting effects.
+    fn round_trip(&mut self, request: Request) -> Vec<Effect> {
+        let effects = self.send(1, request);
+        let submit = effects.iter().find_map(|effect| match effect {
             Effect::Submit { tag, session, action } => Some((*tag, *session, action.clone())),
             _ => None,
         });
-        let Some((tag, session, action)) = submit else { return asked };
+        let Some((tag, session, action)) = submit else { return effects };
         self.deliver(session, tag, action);
         self.effects()
     }
 
-    /// Each request in turn, and the error it is answered with.
-    fn check(&mut self, cases: &[(Request, i32)]) {
+    /// Sends each request and asserts the error code of its reply.
+    fn assert_error_codes(&mut self, cases: &[(Request, i32)]) {
         for (request, expected) in cases {
-            let sent = self.served(request.clone());
+            let sent = self.round_trip(request.clone());
             let error = sent.iter().find_map(|effect| match effect {
                 Effect::Send(APP, frame) => match jute::decode_reply(frame.clone()).unwrap() {
                     Reply::Answer { header, .. } => Some(header.error),
@@ -244,9 +244,13 @@ impl Fixture {
 
     fn results(sent: &[Effect]) -> Vec<OperationResult> {
         let Effect::Send(APP, frame) = &sent[0] else { panic!("{sent:?}") };
-        let Reply::Answer { header, body } = jute::decode_reply(frame.clone()).unwrap() else { panic!("an answer") };
-        assert_eq!(header.error, 0, "what fails is said for each operation");
-        let Response::Multi(results) = Response::get(OpCode::Multi, body).unwrap() else { panic!("a multi") };
+        let Reply::Answer { header, body } = jute::decode_reply(frame.clone()).unwrap() else {
+            panic!("expected a reply")
+        };
+        assert_eq!(header.error, 0, "a multi reports errors per operation, not in the header");
+        let Response::Multi(results) = Response::get(OpCode::Multi, body).unwrap() else {
+            panic!("expected a multi response")
+        };
         results
     }
 }
@@ -264,7 +268,7 @@ fn auth(scheme: &str) -> Request {
 }
 
 #[test]
-fn requests_are_refused_by_a_znodes_list_until_the_client_shows_who_it_is() {
+fn acl_rejects_requests_until_the_connection_authenticates() {
     let mut fixture = Fixture::with_client();
     let path = || "/mine".to_owned();
     let get = get_data("/mine", false);
@@ -274,7 +278,7 @@ fn requests_are_refused_by_a_znodes_list_until_the_client_shows_who_it_is() {
     let get_acl = Request::GetAcl { path: path() };
     let mine = vec![acl(permission::ALL, "digest", "me:n2uO7gCPjc2LrOtmYJVrrlGgYp8=")];
     let (no_auth, invalid) = (ErrorCode::NoAuth.code(), ErrorCode::InvalidAcl.code());
-    fixture.check(&[
+    fixture.assert_error_codes(&[
         (Request::Write(create_with("/mine", vec![])), invalid),
         (Request::Write(create_with("/mine", vec![acl(permission::ALL, "auth", "")])), invalid),
         (create("/mine"), 0),
@@ -284,15 +288,15 @@ fn requests_are_refused_by_a_znodes_list_until_the_client_shows_who_it_is() {
         (get.clone(), 0),
         (get_acl.clone(), 0),
     ]);
-    // The credentials are the connection's, not the session's.
+    // Credentials belong to the connection, so they are lost on a reconnect.
     let password = Bytes::copy_from_slice(&password(55));
     let request = ConnectRequest { session_id: 55, password, ..ConnectRequest::default() };
     fixture.server.on_closed(APP);
-    let asked = fixture.connect(APP, &request);
-    let Effect::Revalidate { tag, .. } = asked[0] else { panic!("{asked:?}") };
+    let effects = fixture.connect(APP, &request);
+    let Effect::Revalidate { tag, .. } = effects[0] else { panic!("{effects:?}") };
     fixture.server.on_revalidated(CAUSE, tag, 6000);
     fixture.effects();
-    fixture.check(&[
+    fixture.assert_error_codes(&[
         (get.clone(), no_auth),
         (list(true), no_auth),
         (set.clone(), no_auth),
@@ -302,8 +306,8 @@ fn requests_are_refused_by_a_znodes_list_until_the_client_shows_who_it_is() {
         (Request::Write(Operation::Delete { path: "/mine/child".into(), version: -1 }), no_auth),
         (Request::Exists { path: path(), watch: false }, 0),
     ]);
-    assert!(fixture.server.watches.is_empty(), "who may not read may not watch");
-    fixture.check(&[
+    assert!(fixture.server.watches.is_empty(), "a rejected read must not set a watch");
+    fixture.assert_error_codes(&[
         (auth("digest"), 0),
         (get, 0),
         (list(false), 0),
@@ -314,29 +318,29 @@ fn requests_are_refused_by_a_znodes_list_until_the_client_shows_who_it_is() {
 }
 
 #[test]
-fn who_cannot_be_authenticated_is_told_and_sent_away() {
+fn failed_authentication_returns_auth_failed_and_closes_the_connection() {
     let mut fixture = Fixture::with_client();
-    let sent = fixture.ask(-4, auth("kerberos"));
+    let sent = fixture.send(-4, auth("kerberos"));
     let Effect::Send(APP, frame) = &sent[0] else { panic!("{sent:?}") };
-    let Reply::Answer { header, .. } = jute::decode_reply(frame.clone()).unwrap() else { panic!("an answer") };
+    let Reply::Answer { header, .. } = jute::decode_reply(frame.clone()).unwrap() else { panic!("expected a reply") };
     assert_eq!((header.xid, header.error), (xid::AUTH, ErrorCode::AuthFailed.code()));
     assert_eq!(sent[1], Effect::Close(APP));
 }
 
 #[test]
-fn what_follows_a_refused_authentication_is_dropped_even_if_it_came_before_the_session() {
+fn requests_buffered_behind_a_failed_authentication_are_dropped() {
     let mut fixture = Fixture::new();
     let password = Bytes::from_static(&[0; 16]);
-    let asked = fixture.connect(APP, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
-    let (tag, action) = submitted(&asked);
-    assert!(fixture.ask(-4, auth("kerberos")).is_empty(), "the session is not open yet");
-    assert!(fixture.ask(1, get_data("/", false)).is_empty());
+    let effects = fixture.connect(APP, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
+    let (tag, action) = submitted(&effects);
+    assert!(fixture.send(-4, auth("kerberos")).is_empty(), "the session is not open yet");
+    assert!(fixture.send(1, get_data("/", false)).is_empty());
     fixture.deliver(55, tag, action);
     assert_eq!(fixture.effects().last(), Some(&Effect::Close(APP)));
 }
 
 #[test]
-fn each_operation_of_a_multi_is_judged_in_its_turn() {
+fn a_multi_fails_at_its_first_invalid_operation() {
     let good = |path: &str| create_with(path, Acl::open());
     let bad_acl = || create_with("/acl", vec![]);
     let bad_mode = || Operation::Create { path: "/mode".into(), data: None, acl: Acl::open(), flags: 9 };
@@ -351,13 +355,13 @@ fn each_operation_of_a_multi_is_judged_in_its_turn() {
     ];
     for (operations, codes) in cases {
         let mut fixture = Fixture::with_client();
-        let results = Fixture::results(&fixture.served(Request::Multi(operations.clone())));
+        let results = Fixture::results(&fixture.round_trip(Request::Multi(operations.clone())));
         let expected: Vec<_> = codes.into_iter().map(OperationResult::Error).collect();
         assert_eq!(results, expected, "{operations:?}");
         assert_eq!(fixture.server.tree().stat("/a"), None, "all or nothing");
     }
     let mut fixture = Fixture::with_client();
-    assert_eq!(Fixture::results(&fixture.served(Request::Multi(vec![]))), []);
+    assert_eq!(Fixture::results(&fixture.round_trip(Request::Multi(vec![]))), []);
 }
 
 #[test]
@@ -368,12 +372,18 @@ fn an_added_watch_fires_until_it_is_removed() {
     let removal = |kind| Request::RemoveWatches { path: path(), kind };
     let (no_watcher, bad) = (ErrorCode::NoWatcher.code(), ErrorCode::BadArguments.code());
     let check_for = |kind| Request::CheckWatches { path: path(), kind };
-    fixture.check(&[(add(7), bad), (check_for(3), no_watcher), (add(1), 0), (check_for(3), 0), (check_for(9), bad)]);
+    fixture.assert_error_codes(&[
+        (add(7), bad),
+        (check_for(3), no_watcher),
+        (add(1), 0),
+        (check_for(3), 0),
+        (check_for(9), bad),
+    ]);
     for (created, event) in [("/a", 1), ("/a/b", 1)] {
-        assert_eq!(Fixture::events(&fixture.served(create(created))), [(event, created.to_owned())]);
+        assert_eq!(Fixture::events(&fixture.round_trip(create(created))), [(event, created.to_owned())]);
     }
-    fixture.check(&[(removal(2), no_watcher), (removal(3), 0), (removal(3), no_watcher)]);
-    assert!(Fixture::events(&fixture.served(create("/a/c"))).is_empty());
+    fixture.assert_error_codes(&[(removal(2), no_watcher), (removal(3), 0), (removal(3), no_watcher)]);
+    assert!(Fixture::events(&fixture.round_trip(create("/a/c"))).is_empty());
     let restored = Request::SetWatches2 {
         relative_zxid: 0,
         data: vec![],
@@ -382,22 +392,22 @@ fn an_added_watch_fires_until_it_is_removed() {
         persistent: vec![path()],
         recursive: vec![],
     };
-    fixture.check(&[(restored, 0)]);
-    assert_eq!(Fixture::events(&fixture.served(create("/a/d"))), [(4, "/a".to_owned())]);
+    fixture.assert_error_codes(&[(restored, 0)]);
+    assert_eq!(Fixture::events(&fixture.round_trip(create("/a/d"))), [(4, "/a".to_owned())]);
 }
 
 #[test]
-fn a_four_letter_word_is_answered_in_a_frames_place_and_only_at_the_start() {
+fn a_four_letter_word_is_accepted_only_as_the_first_frame() {
     let mut fixture = Fixture::with_client();
     fixture.server.on_accepted(2, Name::new("10.0.0.9"));
     fixture.server.on_frame(CAUSE, 2, Bytes::from_static(b"ruok"), 0);
-    assert_eq!(fixture.effects(), [Effect::Describe(2, "ruok"), Effect::Close(2)]);
+    assert_eq!(fixture.effects(), [Effect::FourLetterWord(2, "ruok"), Effect::Close(2)]);
     fixture.server.on_frame(CAUSE, APP, Bytes::from_static(b"ruok"), 0);
     assert_eq!(fixture.effects(), [Effect::Close(APP)]);
 }
 
 #[test]
-fn a_client_without_the_read_only_byte_is_answered_without_it() {
+fn connect_response_has_the_read_only_byte_only_if_the_request_does() {
     for read_only in [None, Some(false), Some(true)] {
         let mut fixture = Fixture::with_client();
         let password = Bytes::from_static(b"wrong");
@@ -409,7 +419,7 @@ fn a_client_without_the_read_only_byte_is_answered_without_it() {
 }
 
 #[test]
-fn hostile_frames_end_their_connection_or_are_refused_and_harm_no_other() {
+fn malformed_frames_affect_only_their_own_connection() {
     let framed = |body: &[u8]| Bytes::from([&(body.len() as i32).to_be_bytes(), body].concat());
     let request =
         |operation: i32, body: &[u8]| framed(&[&1i32.to_be_bytes(), &operation.to_be_bytes()[..], body].concat());
@@ -427,9 +437,9 @@ fn hostile_frames_end_their_connection_or_are_refused_and_harm_no_other() {
         request(7, &[&b"\0\0\0\x02/a"[..], &(-7i32).to_be_bytes()].concat()),
     ];
     let mut fixture = Fixture::with_client();
-    for (place, frame) in closes.into_iter().enumerate() {
+    for (index, frame) in closes.into_iter().enumerate() {
         for opened in [false, true] {
-            let connection = 10 + 2 * place as u64 + u64::from(opened);
+            let connection = 10 + 2 * index as u64 + u64::from(opened);
             fixture.server.on_accepted(connection, Name::new("10.0.0.9"));
             if opened {
                 fixture.server.on_frame(CAUSE, connection, ConnectRequest::default().encode(), connection);
@@ -448,11 +458,11 @@ fn hostile_frames_end_their_connection_or_are_refused_and_harm_no_other() {
         let zxid = fixture.server.tree().last_zxid();
         assert_eq!(fixture.effects(), [Effect::Send(APP, replies::error(1, zxid, error))], "{frame:?}");
     }
-    fixture.check(&[(get_data("/", false), 0)]);
+    fixture.assert_error_codes(&[(get_data("/", false), 0)]);
 }
 
 #[test]
-fn what_is_too_long_ends_its_connection() {
+fn an_oversized_request_or_reply_closes_the_connection() {
     let mut fixture = Fixture::with_client();
     let longest = jute::MAXIMUM_REQUEST;
     let long = |length: usize| Bytes::from([&(length as i32).to_be_bytes()[..], &vec![7; length]].concat());
@@ -461,13 +471,13 @@ fn what_is_too_long_ends_its_connection() {
         data: Some(Bytes::from(vec![7; length])),
         version: -1,
     };
-    fixture.check(&[(Request::Write(set(longest - 40)), 0), (get_data("/zookeeper", false), 0)]);
+    fixture.assert_error_codes(&[(Request::Write(set(longest - 40)), 0), (get_data("/zookeeper", false), 0)]);
     for name in 0..40 {
         let path = format!("/zookeeper/{}{name}", "x".repeat(120_000));
-        fixture.check(&[(create(&path), 0)]);
+        fixture.assert_error_codes(&[(create(&path), 0)]);
     }
     let list = Request::GetChildren { path: "/zookeeper".into(), watch: false };
-    assert_eq!(fixture.ask(1, list), [Effect::Close(APP)], "an answer that no client takes");
+    assert_eq!(fixture.send(1, list), [Effect::Close(APP)], "the reply exceeds the frame limit");
     fixture.server.on_accepted(2, Name::new("10.0.0.9"));
     fixture.server.on_frame(CAUSE, 2, long(longest + 1), 0);
     assert_eq!(fixture.effects(), [Effect::Close(2)]);

@@ -1,4 +1,4 @@
-//! Requests about watches.
+//! Handles the requests that restore, add, check and remove watches.
 
 use bytes::Bytes;
 use trace::EventId;
@@ -8,7 +8,7 @@ use super::{ConnectionId, Server, replies};
 use crate::types::{ErrorCode, WatchKind, Zxid};
 
 impl Server {
-    /// Sets a reconnected client's watches again; what it missed fires at once.
+    /// Restores the watches of a reconnected client. A watch whose event the client has missed fires at once.
     pub(super) fn set_watches(
         &mut self,
         cause: EventId,
@@ -36,7 +36,7 @@ impl Server {
         }
     }
 
-    /// The same for persistent ones. As in ZooKeeper, these tell nothing of what was missed.
+    /// Restores persistent watches. As in ZooKeeper, they do not fire for missed events.
     pub(super) fn set_persistent_watches(&mut self, connection: ConnectionId, plain: &[String], recursive: &[String]) {
         plain.iter().for_each(|path| self.watches.watch_persistently(connection, path));
         recursive.iter().for_each(|path| self.watches.watch_recursively(connection, path));
@@ -48,20 +48,20 @@ impl Server {
             Some(AddWatchMode::PersistentRecursive) => self.watches.watch_recursively(connection, path),
             None => return replies::error(xid, self.tree.last_zxid(), ErrorCode::BadArguments),
         }
-        replies::watched(xid, self.tree.last_zxid())
+        replies::watch_added(xid, self.tree.last_zxid())
     }
 
     pub(super) fn check_watches(&self, connection: ConnectionId, xid: i32, path: &str, kind: i32) -> Bytes {
         let found = WatcherType::from_code(kind).map(|types| self.watches.contains(connection, path, types));
-        self.found(xid, found)
+        self.lookup_reply(xid, found)
     }
 
     pub(super) fn remove_watches(&mut self, connection: ConnectionId, xid: i32, path: &str, kind: i32) -> Bytes {
         let found = WatcherType::from_code(kind).map(|types| self.watches.remove_from(connection, path, types));
-        self.found(xid, found)
+        self.lookup_reply(xid, found)
     }
 
-    fn found(&self, xid: i32, found: Option<bool>) -> Bytes {
+    fn lookup_reply(&self, xid: i32, found: Option<bool>) -> Bytes {
         let zxid = self.tree.last_zxid();
         match found {
             Some(true) => replies::empty(xid, zxid),

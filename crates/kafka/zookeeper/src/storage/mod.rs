@@ -1,5 +1,5 @@
-//! What a member keeps on its disk: log segments (`log.ZXID`, after that zxid), one snapshot (`snapshot.ZXID`), and the two
-//! epochs.
+//! Stores a member's state on disk: log segments (`log.ZXID`, with the entries after that zxid), one snapshot
+//! (`snapshot.ZXID`), and the accepted and current epochs.
 
 mod record;
 
@@ -11,54 +11,54 @@ use host::{Disk, File, Open};
 
 use crate::tree::Tree;
 use crate::types::Zxid;
-use crate::zab::{Durable, Entry, History};
+use crate::zab::{Entry, History, PersistentState};
 
 struct Segment {
-    /// All its entries come after this zxid.
+    /// All entries of the segment have a greater zxid.
     after: Zxid,
     path: String,
     file: File,
 }
 
-/// A member's disk.
+/// A member's data directory.
 pub(crate) struct Storage {
     disk: Disk,
     directory: String,
     segments: Vec<Segment>,
-    /// Where each entry's record ends: its zxid, the zxid its segment comes after, the position.
-    ends: VecDeque<(Zxid, Zxid, u64)>,
+    /// For each entry: its zxid, its segment's `after`, and the file position where its record ends.
+    record_ends: VecDeque<(Zxid, Zxid, u64)>,
     snapshot: Zxid,
     last: Zxid,
-    /// Segments with bytes that no [`SyncWork`] covers yet.
+    /// Segments with bytes that no [`FsyncJob`] covers yet.
     dirty: Vec<(Zxid, File)>,
     directory_dirty: bool,
     generation: u64,
 }
 
-/// Files to fsync, so that all up to `last` is durable.
-pub(crate) struct SyncWork {
+/// The files to fsync so that all entries up to `last` are durable.
+pub(crate) struct FsyncJob {
     disk: Disk,
     directory: Option<String>,
     files: Vec<(Zxid, File)>,
-    /// The last entry appended before.
+    /// The last entry that this job covers.
     pub(crate) last: Zxid,
-    /// [`Storage::generation`] when it was appended.
+    /// [`Storage::generation`] when the job was created.
     pub(crate) generation: u64,
 }
 
-impl SyncWork {
-    /// Takes over what `later` would do.
-    pub(crate) fn merge(&mut self, later: SyncWork) {
-        self.directory = self.directory.take().or(later.directory);
-        (self.last, self.generation) = (later.last, later.generation);
-        for (after, file) in later.files {
+impl FsyncJob {
+    /// Extends this job to cover `newer` as well.
+    pub(crate) fn merge(&mut self, newer: FsyncJob) {
+        self.directory = self.directory.take().or(newer.directory);
+        (self.last, self.generation) = (newer.last, newer.generation);
+        for (after, file) in newer.files {
             if self.files.iter().all(|(known, _)| *known != after) {
                 self.files.push((after, file));
             }
         }
     }
 
-    /// Makes it durable.
+    /// Fsyncs the files, then the directory if needed.
     pub(crate) async fn run(&self) -> io::Result<()> {
         for (_, file) in &self.files {
             file.sync().await?;
@@ -71,9 +71,9 @@ impl SyncWork {
 }
 
 impl Storage {
-    /// Recovers what the disk holds: the newest snapshot that is whole, the log behind it up to the first record that is not,
-    /// the epochs. All of it is durable when this returns.
-    pub(crate) async fn open(disk: Disk, directory: &str) -> io::Result<(Storage, Durable, Tree)> {
+    /// Recovers the newest valid snapshot, the log after it up to the first invalid record, and the epochs. All of them
+    /// are durable when this returns.
+    pub(crate) async fn open(disk: Disk, directory: &str) -> io::Result<(Storage, PersistentState, Tree)> {
         disk.create_dir_all(directory)?;
         let names: Vec<String> = disk.list(directory)?.into_iter().map(|entry| entry.name).collect();
         let tree = newest_snapshot(&disk, directory, &names)?;
@@ -82,7 +82,7 @@ impl Storage {
             disk,
             directory: directory.to_owned(),
             segments: Vec::new(),
-            ends: VecDeque::new(),
+            record_ends: VecDeque::new(),
             snapshot,
             last: snapshot,
             dirty: Vec::new(),
@@ -95,12 +95,12 @@ impl Storage {
         }
         storage.flush().await?;
         storage.disk.sync_dir(directory.rsplit_once('/').map_or("", |(parent, _)| parent)).await?;
-        let durable = Durable {
+        let persisted = PersistentState {
             accepted_epoch: storage.read_epoch("acceptedEpoch")?,
             current_epoch: storage.read_epoch("currentEpoch")?,
             history: History::new(snapshot, entries),
         };
-        Ok((storage, durable, tree))
+        Ok((storage, persisted, tree))
     }
 
     fn path(&self, name: &str) -> String {
@@ -110,9 +110,9 @@ impl Storage {
     fn recover_segments(&mut self, names: &[String]) -> io::Result<Vec<Entry>> {
         let mut entries: Vec<Entry> = Vec::new();
         let mut torn = false;
-        for after in numbered(names, "log.") {
+        for after in file_zxids(names, "log.") {
             let path = self.path(&segment_name(after));
-            // A segment that begins later than the log before it ends: the tail of that one was lost without a trace.
+            // A gap before this segment means that the tail of the previous one was lost entirely.
             torn |= after > self.last;
             if torn {
                 self.disk.delete(&path)?;
@@ -127,7 +127,7 @@ impl Storage {
                         break;
                     }
                     self.last = entry.zxid;
-                    self.ends.push_back((entry.zxid, after, record_end));
+                    self.record_ends.push_back((entry.zxid, after, record_end));
                     entries.push(entry);
                 }
                 end = record_end;
@@ -163,7 +163,7 @@ impl Storage {
     fn add_segment(&mut self, after: Zxid) -> io::Result<()> {
         let path = self.path(&segment_name(after));
         let file = self.disk.open(&path, Open::Create)?;
-        // A file of that name was left by a crash before it was used.
+        // A crash may have left an unused file with this name.
         file.set_len(0)?;
         self.directory_dirty = true;
         self.dirty.push((after, file.clone()));
@@ -171,13 +171,13 @@ impl Storage {
         Ok(())
     }
 
-    /// Appends an entry to the page cache; [`Storage::sync_work`] makes it durable.
+    /// Appends an entry to the page cache. Running the job from [`Storage::take_fsync_job`] makes it durable.
     pub(crate) fn append(&mut self, entry: &Entry) -> io::Result<()> {
         assert!(entry.zxid > self.last, "{} logged after {}", entry.zxid, self.last);
         let segment = self.segments.last().expect("there is always a segment");
         let record = record::encode(entry);
         let start = segment.file.append(&record)?;
-        self.ends.push_back((entry.zxid, segment.after, start + record.len() as u64));
+        self.record_ends.push_back((entry.zxid, segment.after, start + record.len() as u64));
         self.last = entry.zxid;
         if self.dirty.is_empty() {
             self.dirty.push((segment.after, segment.file.clone()));
@@ -185,22 +185,23 @@ impl Storage {
         Ok(())
     }
 
-    /// What to fsync for all appended so far, if anything is new.
-    pub(crate) fn sync_work(&mut self) -> Option<SyncWork> {
+    /// Returns a job that makes all appends so far durable, or `None` if there are no new ones.
+    pub(crate) fn take_fsync_job(&mut self) -> Option<FsyncJob> {
         if self.dirty.is_empty() {
             return None;
         }
         let directory = std::mem::take(&mut self.directory_dirty).then(|| self.directory.clone());
         let files = std::mem::take(&mut self.dirty);
-        Some(SyncWork { disk: self.disk.clone(), directory, files, last: self.last, generation: self.generation })
+        Some(FsyncJob { disk: self.disk.clone(), directory, files, last: self.last, generation: self.generation })
     }
 
-    /// Grows whenever the log's end is replaced: an fsync begun before says nothing about what stands there now.
+    /// Incremented whenever the log is truncated or replaced. An fsync from an older generation does not cover the new
+    /// entries.
     pub(crate) fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// Makes all durable now, also what an unfinished [`SyncWork`] was to do.
+    /// Fsyncs all segments now, including those that an unfinished [`FsyncJob`] covers.
     pub(crate) async fn flush(&mut self) -> io::Result<()> {
         self.dirty.clear();
         self.directory_dirty = false;
@@ -210,25 +211,25 @@ impl Storage {
         self.disk.sync_dir(&self.directory).await
     }
 
-    /// Cuts the log after `zxid`, durably.
+    /// Durably removes the entries after `zxid`.
     pub(crate) async fn truncate(&mut self, zxid: Zxid) -> io::Result<()> {
         assert!(zxid >= self.snapshot, "a snapshot holds only what is committed");
         self.generation += 1;
-        while self.ends.back().is_some_and(|(last, ..)| *last > zxid) {
-            self.ends.pop_back();
+        while self.record_ends.back().is_some_and(|(last, ..)| *last > zxid) {
+            self.record_ends.pop_back();
         }
-        // Later segments first: a crash in between must not leave a hole in the log.
+        // Delete the newest segments first, so that a crash cannot leave a gap in the log.
         while self.segments.len() > 1 && self.segments.last().is_some_and(|segment| segment.after > zxid) {
             let segment = self.segments.pop().expect("checked");
             self.disk.delete(&segment.path)?;
             self.disk.sync_dir(&self.directory).await?;
         }
         let segment = self.segments.last().expect("there is always a segment");
-        self.last = self.ends.back().map_or(self.snapshot, |(last, ..)| *last);
-        let end = match self.ends.back().filter(|(_, after, _)| *after == segment.after) {
+        self.last = self.record_ends.back().map_or(self.snapshot, |(last, ..)| *last);
+        let end = match self.record_ends.back().filter(|(_, after, _)| *after == segment.after) {
             Some((_, _, end)) => *end,
             None => {
-                // What the segment holds up to the snapshot is not indexed.
+                // Entries that the snapshot covers are not in `record_ends`, so scan the segment.
                 let decoded = record::decode(segment.file.read_at(0, segment.file.len() as usize)?);
                 decoded.iter().rev().find(|(entry, _)| entry.zxid <= self.last).map_or(0, |(_, end)| *end)
             }
@@ -237,23 +238,25 @@ impl Storage {
         self.flush().await
     }
 
-    /// Replaces log and snapshot by a state that ends at `zxid`, durably.
+    /// Durably replaces the log and the snapshot with the leader's snapshot at `zxid`.
     pub(crate) async fn install(&mut self, zxid: Zxid, state: &[u8]) -> io::Result<()> {
-        // Only who is behind gets a snapshot, so the old log lies before it: a crash in between recovers the new state.
+        // Only a lagging follower gets a snapshot, so the old log precedes it. After a crash in between, recovery finds
+        // the new state.
         assert!(self.last < zxid, "a snapshot to {zxid} would replace a log to {}", self.last);
         self.generation += 1;
         self.disk.write_atomically(&self.path(&snapshot_name(zxid)), &with_checksum(state)).await?;
         for segment in std::mem::take(&mut self.segments) {
             self.disk.delete(&segment.path)?;
         }
-        self.ends.clear();
+        self.record_ends.clear();
         self.last = zxid;
-        self.snapshot_written(zxid)?;
+        self.on_snapshot_written(zxid)?;
         self.add_segment(zxid)?;
         self.flush().await
     }
 
-    /// Begins a snapshot: where to write which bytes (atomically). The log goes on in a new segment.
+    /// Rolls the log to a new segment, and returns the path and content of a snapshot for the caller to write
+    /// atomically.
     pub(crate) fn begin_snapshot(&mut self, tree: &Tree) -> io::Result<(String, Vec<u8>)> {
         if self.segments.last().is_some_and(|segment| segment.after < self.last) {
             self.add_segment(self.last)?;
@@ -261,20 +264,20 @@ impl Storage {
         Ok((self.path(&snapshot_name(tree.last_zxid())), with_checksum(&tree.encode())))
     }
 
-    /// A snapshot up to `zxid` is durable: what it covers is deleted.
-    pub(crate) fn snapshot_written(&mut self, zxid: Zxid) -> io::Result<()> {
+    /// Deletes the older snapshots and the segments that the durable snapshot at `zxid` covers.
+    pub(crate) fn on_snapshot_written(&mut self, zxid: Zxid) -> io::Result<()> {
         let names: Vec<String> = self.disk.list(&self.directory)?.into_iter().map(|entry| entry.name).collect();
         self.snapshot = self.snapshot.max(zxid);
-        for older in numbered(&names, "snapshot.").into_iter().filter(|older| *older < self.snapshot) {
+        for older in file_zxids(&names, "snapshot.").into_iter().filter(|older| *older < self.snapshot) {
             self.disk.delete(&self.path(&snapshot_name(older)))?;
         }
         while self.segments.len() > 1 && self.segments[1].after <= self.snapshot {
             let segment = self.segments.remove(0);
             self.disk.delete(&segment.path)?;
-            self.ends.retain(|(_, after, _)| *after != segment.after);
+            self.record_ends.retain(|(_, after, _)| *after != segment.after);
         }
-        while self.ends.front().is_some_and(|(first, ..)| *first <= self.snapshot) {
-            self.ends.pop_front();
+        while self.record_ends.front().is_some_and(|(first, ..)| *first <= self.snapshot) {
+            self.record_ends.pop_front();
         }
         self.directory_dirty = true;
         Ok(())
@@ -290,7 +293,7 @@ fn snapshot_name(zxid: Zxid) -> String {
 }
 
 /// The zxids of the files with this prefix, ascending.
-fn numbered(names: &[String], prefix: &str) -> Vec<Zxid> {
+fn file_zxids(names: &[String], prefix: &str) -> Vec<Zxid> {
     let number = |name: &String| u64::from_str_radix(name.strip_prefix(prefix)?, 16).ok().map(Zxid);
     let mut zxids: Vec<Zxid> = names.iter().filter_map(number).collect();
     zxids.sort_unstable();
@@ -298,9 +301,9 @@ fn numbered(names: &[String], prefix: &str) -> Vec<Zxid> {
 }
 
 fn newest_snapshot(disk: &Disk, directory: &str, names: &[String]) -> io::Result<Tree> {
-    for zxid in numbered(names, "snapshot.").into_iter().rev() {
+    for zxid in file_zxids(names, "snapshot.").into_iter().rev() {
         let bytes = Bytes::from(disk.read(&format!("{directory}/{}", snapshot_name(zxid)))?);
-        let tree = checked(bytes).and_then(|state| Tree::decode(state).ok());
+        let tree = verify_checksum(bytes).and_then(|state| Tree::decode(state).ok());
         if let Some(tree) = tree.filter(|tree| tree.last_zxid() == zxid) {
             return Ok(tree);
         }
@@ -314,7 +317,7 @@ fn with_checksum(state: &[u8]) -> Vec<u8> {
     bytes
 }
 
-fn checked(bytes: Bytes) -> Option<Bytes> {
+fn verify_checksum(bytes: Bytes) -> Option<Bytes> {
     let crc = u32::from_be_bytes(*bytes.first_chunk()?);
     let state = bytes.slice(4..);
     (crc32c::crc32c(&state) == crc).then_some(state)

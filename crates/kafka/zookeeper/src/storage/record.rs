@@ -1,15 +1,14 @@
-//! The bytes of a log segment: length, CRC, zxid, payload, again and again.
+//! Encodes and decodes log segments. A segment is a sequence of records: length, CRC, zxid, payload.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
 use crate::types::Zxid;
 use crate::zab::Entry;
 
-const HEADER: usize = 4 + 4 + 8;
+const HEADER_SIZE: usize = 4 + 4 + 8;
 
-/// The record of an entry.
 pub(super) fn encode(entry: &Entry) -> Bytes {
-    let mut record = BytesMut::with_capacity(HEADER + entry.payload.len());
+    let mut record = BytesMut::with_capacity(HEADER_SIZE + entry.payload.len());
     record.put_u32(u32::try_from(entry.payload.len()).expect("a transaction fits into a frame"));
     record.put_u32(checksum(entry.zxid, &entry.payload));
     record.put_u64(entry.zxid.0);
@@ -21,13 +20,13 @@ fn checksum(zxid: Zxid, payload: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&zxid.0.to_be_bytes()), payload)
 }
 
-/// The entries that a segment begins with, each with the position where its record ends. What follows the last one is torn:
-/// a power loss may keep any part of what was not fsynced.
+/// Decodes the valid prefix of a segment, and returns each entry with the position where its record ends. The rest is a
+/// torn tail: a power loss may keep any part of the data that was not fsynced.
 pub(super) fn decode(mut segment: Bytes) -> Vec<(Entry, u64)> {
     let mut entries: Vec<(Entry, u64)> = Vec::new();
     let mut end = 0;
-    while let Some(entry) = next(&segment) {
-        let length = HEADER + entry.payload.len();
+    while let Some(entry) = decode_record(&segment) {
+        let length = HEADER_SIZE + entry.payload.len();
         if entries.last().is_some_and(|(last, _)| last.zxid >= entry.zxid) {
             break;
         }
@@ -38,17 +37,17 @@ pub(super) fn decode(mut segment: Bytes) -> Vec<(Entry, u64)> {
     entries
 }
 
-fn next(bytes: &Bytes) -> Option<Entry> {
+fn decode_record(bytes: &Bytes) -> Option<Entry> {
     let field =
         |at: usize| bytes.get(at..at + 4).map(|field| u32::from_be_bytes(field.try_into().expect("four bytes")));
     let (length, crc) = (field(0)? as usize, field(4)?);
     let zxid = Zxid(u64::from(field(8)?) << 32 | u64::from(field(12)?));
-    let end = HEADER.checked_add(length)?;
-    // No transaction is empty; a page of zeros, which a torn tail may be, would read as one.
+    let end = HEADER_SIZE.checked_add(length)?;
+    // Transactions are never empty. Without this check, a torn tail of zeros would parse as one.
     if length == 0 || end > bytes.len() {
         return None;
     }
-    let payload = bytes.slice(HEADER..end);
+    let payload = bytes.slice(HEADER_SIZE..end);
     (checksum(zxid, &payload) == crc).then_some(Entry { zxid, payload })
 }
 
@@ -68,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_tail_ends_the_log_before_it() {
+    fn decoding_stops_before_a_torn_tail() {
         let (entries, bytes) = segment(&[1, 2, 3]);
         let record = bytes.len() / 3;
         for length in 0..=bytes.len() {
@@ -80,18 +79,18 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_bit_ends_the_log_before_it() {
+    fn decoding_stops_before_a_corrupt_record() {
         let (entries, bytes) = segment(&[1, 2, 3]);
         let record = bytes.len() / 3;
         for position in 0..bytes.len() {
-            let mut rotten = bytes.clone();
-            rotten[position] ^= 1;
-            assert_eq!(decoded(&rotten), entries[..position / record], "flipped at {position}");
+            let mut corrupt = bytes.clone();
+            corrupt[position] ^= 1;
+            assert_eq!(decoded(&corrupt), entries[..position / record], "flipped at {position}");
         }
     }
 
     #[test]
-    fn a_zxid_that_goes_back_ends_the_log() {
+    fn decoding_stops_before_a_decreasing_zxid() {
         let (entries, bytes) = segment(&[1, 3, 2]);
         assert_eq!(decoded(&bytes), entries[..2]);
     }

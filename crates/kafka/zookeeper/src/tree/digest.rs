@@ -1,9 +1,9 @@
-//! A running hash of the tree, by which members are compared after every transaction.
+//! Maintains an incremental hash of the tree, used to compare members after every transaction.
 
 use std::collections::BTreeMap;
 
-/// The sum of the hashes of all znodes and sessions. It follows each change, since hashing a whole tree for every transaction would take
-/// too long.
+/// The sum of the hashes of all znodes and sessions. Updated on each change, because hashing the whole tree for every
+/// transaction would be too slow.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(super) struct Digest {
     sum: u64,
@@ -11,12 +11,11 @@ pub(super) struct Digest {
 }
 
 impl Digest {
-    /// The sum.
     pub(super) fn sum(&self) -> u64 {
         self.sum
     }
 
-    /// What is known under `key` has this hash now; none if it is gone.
+    /// Replaces the hash stored under `key`, or removes it for `None`.
     pub(super) fn set(&mut self, key: String, hash: Option<u64>) {
         let before = match hash {
             Some(hash) => self.parts.insert(key, hash),

@@ -2,37 +2,45 @@ use super::*;
 use crate::txn::Origin;
 use wire::jute::Id;
 
-struct World {
+struct Fixture {
     tree: Tree,
     next: u32,
 }
 
-impl World {
-    fn new(sessions: &[u64]) -> World {
-        let mut world = World { tree: Tree::default(), next: 1 };
+impl Fixture {
+    fn new(sessions: &[u64]) -> Fixture {
+        let mut fixture = Fixture { tree: Tree::default(), next: 1 };
         for session in sessions {
-            world.does(*session, Action::CreateSession { timeout_ms: 6000 }).result.expect("opens");
+            fixture
+                .apply_action(*session, Action::CreateSession { timeout_ms: 6000 })
+                .result
+                .expect("cannot open the session");
         }
-        world
+        fixture
     }
 
-    fn does(&mut self, session: u64, action: Action) -> Applied {
+    fn apply_action(&mut self, session: u64, action: Action) -> Applied {
         let zxid = Zxid::new(1, self.next);
         self.next += 1;
         self.tree.apply(zxid, &Txn { time: 100, session, origin: Origin { member: 1, tag: 0 }, action })
     }
 
-    fn one(&mut self, session: u64, operation: Operation) -> Result<Outcome, ErrorCode> {
-        self.one_as(&Credentials::default(), session, operation)
+    fn apply(&mut self, session: u64, operation: Operation) -> Result<Outcome, ErrorCode> {
+        self.apply_as(&Credentials::default(), session, operation)
     }
 
-    fn one_as(&mut self, who: &Credentials, session: u64, operation: Operation) -> Result<Outcome, ErrorCode> {
-        let applied = self.does(session, Action::One(operation, who.clone()));
+    fn apply_as(
+        &mut self,
+        credentials: &Credentials,
+        session: u64,
+        operation: Operation,
+    ) -> Result<Outcome, ErrorCode> {
+        let applied = self.apply_action(session, Action::One(operation, credentials.clone()));
         applied.result.map(|mut outcomes| outcomes.remove(0)).map_err(|failure| failure.error)
     }
 
     fn create(&mut self, path: &str, mode: CreateMode) -> Result<String, ErrorCode> {
-        match self.one(1, create(path, mode))? {
+        match self.apply(1, create(path, mode))? {
             Outcome::Created(path, stat) => {
                 assert_eq!(self.tree.stat(&path), Some(stat));
                 Ok(path)
@@ -54,15 +62,15 @@ fn set_acl(path: &str, acl: &AccessControl, version: i32) -> Operation {
     Operation::SetAcl { path: path.into(), acl: acl.clone(), version }
 }
 
-/// Who has shown to know this user's password.
+/// The credentials of a client that has authenticated with `user:password`.
 fn user(auth: &'static str) -> Credentials {
     let mut credentials = Credentials::default();
     credentials.authenticate("digest", Some(&Bytes::from_static(auth.as_bytes()))).unwrap();
     credentials
 }
 
-/// These permissions for everyone, and all for `owner`.
-fn owned(owner: &Credentials, permissions: i32) -> AccessControl {
+/// An ACL with `permissions` for everyone and all permissions for `owner`.
+fn acl_owned_by(owner: &Credentials, permissions: i32) -> AccessControl {
     let acl =
         |permissions, scheme: &str, id: &str| Acl { permissions, id: Id { scheme: scheme.into(), id: id.into() } };
     AccessControl::resolve(&[acl(permissions, "world", "anyone"), acl(permission::ALL, "auth", "")], owner).unwrap()
@@ -82,23 +90,23 @@ fn check(path: &str, version: i32) -> Operation {
 
 #[test]
 fn stats_count_versions_children_and_zxids() {
-    let mut world = World::new(&[1]);
-    world.create("/a", CreateMode::Persistent).unwrap(); // 1:2
-    world.create("/a/b", CreateMode::Persistent).unwrap(); // 1:3
-    world.one(1, set("/a", 0)).unwrap(); // 1:4
-    world.one(1, delete("/a/b", -1)).unwrap(); // 1:5
-    let stat = world.tree.stat("/a").unwrap();
+    let mut fixture = Fixture::new(&[1]);
+    fixture.create("/a", CreateMode::Persistent).unwrap(); // 1:2
+    fixture.create("/a/b", CreateMode::Persistent).unwrap(); // 1:3
+    fixture.apply(1, set("/a", 0)).unwrap(); // 1:4
+    fixture.apply(1, delete("/a/b", -1)).unwrap(); // 1:5
+    let stat = fixture.tree.stat("/a").unwrap();
     let zxid = |counter| Zxid::new(1, counter).0;
     assert_eq!((stat.czxid, stat.mzxid, stat.pzxid), (zxid(2), zxid(4), zxid(5)));
     assert_eq!((stat.version, stat.cversion, stat.num_children, stat.data_length), (1, 2, 0, 6));
 }
 
 #[test]
-fn operations_refuse_what_zookeeper_refuses() {
-    let mut world = World::new(&[1]);
-    world.create("/a", CreateMode::Persistent).unwrap();
-    world.create("/a/b", CreateMode::Persistent).unwrap();
-    world.create("/e", CreateMode::Ephemeral).unwrap();
+fn invalid_operations_fail_with_zookeepers_error_codes() {
+    let mut fixture = Fixture::new(&[1]);
+    fixture.create("/a", CreateMode::Persistent).unwrap();
+    fixture.create("/a/b", CreateMode::Persistent).unwrap();
+    fixture.create("/e", CreateMode::Ephemeral).unwrap();
     let cases = [
         (create("/a", CreateMode::Persistent), ErrorCode::NodeExists),
         (create("/x/y", CreateMode::Persistent), ErrorCode::NoNode),
@@ -128,42 +136,42 @@ fn operations_refuse_what_zookeeper_refuses() {
         (check("/a", 1), ErrorCode::BadVersion),
     ];
     for (op, error) in cases {
-        assert_eq!(world.one(1, op.clone()), Err(error), "{op:?}");
+        assert_eq!(fixture.apply(1, op.clone()), Err(error), "{op:?}");
     }
-    assert_eq!(world.one(9, check("/a", -1)), Err(ErrorCode::SessionExpired), "no such session");
+    assert_eq!(fixture.apply(9, check("/a", -1)), Err(ErrorCode::SessionExpired), "no such session");
 }
 
 #[test]
 fn sequential_names_are_never_reused() {
-    let mut world = World::new(&[1]);
-    world.create("/q", CreateMode::Persistent).unwrap();
-    assert_eq!(world.create("/q/n-", CreateMode::PersistentSequential).unwrap(), "/q/n-0000000000");
-    assert_eq!(world.create("/q/", CreateMode::EphemeralSequential).unwrap(), "/q/0000000001");
-    world.one(1, delete("/q/n-0000000000", -1)).unwrap();
-    assert_eq!(world.create("/q/n-", CreateMode::PersistentSequential).unwrap(), "/q/n-0000000002");
+    let mut fixture = Fixture::new(&[1]);
+    fixture.create("/q", CreateMode::Persistent).unwrap();
+    assert_eq!(fixture.create("/q/n-", CreateMode::PersistentSequential).unwrap(), "/q/n-0000000000");
+    assert_eq!(fixture.create("/q/", CreateMode::EphemeralSequential).unwrap(), "/q/0000000001");
+    fixture.apply(1, delete("/q/n-0000000000", -1)).unwrap();
+    assert_eq!(fixture.create("/q/n-", CreateMode::PersistentSequential).unwrap(), "/q/n-0000000002");
 }
 
 #[test]
-fn ephemerals_die_exactly_with_their_session() {
-    let mut world = World::new(&[1, 2]);
-    world.create("/a", CreateMode::Persistent).unwrap();
-    world.one(1, create("/a/one", CreateMode::Ephemeral)).unwrap();
-    world.one(2, create("/a/two", CreateMode::Ephemeral)).unwrap();
-    let applied = world.does(1, Action::CloseSession { expired: true });
+fn closing_a_session_deletes_only_its_own_ephemerals() {
+    let mut fixture = Fixture::new(&[1, 2]);
+    fixture.create("/a", CreateMode::Persistent).unwrap();
+    fixture.apply(1, create("/a/one", CreateMode::Ephemeral)).unwrap();
+    fixture.apply(2, create("/a/two", CreateMode::Ephemeral)).unwrap();
+    let applied = fixture.apply_action(1, Action::CloseSession { expired: true });
     assert_eq!(applied.changes.iter().map(|change| change.path.as_str()).collect::<Vec<_>>(), ["/a/one"]);
     assert_eq!(applied.changes[0].owner, 1);
-    assert_eq!(world.tree.children("/a").unwrap().0, ["two"]);
-    let again = world.does(1, Action::CloseSession { expired: true });
+    assert_eq!(fixture.tree.children("/a").unwrap().0, ["two"]);
+    let again = fixture.apply_action(1, Action::CloseSession { expired: true });
     assert_eq!(again.result, Err(Failure { index: 0, error: ErrorCode::SessionExpired }));
 }
 
 #[test]
-fn a_failed_multi_leaves_no_trace_but_its_zxid() {
-    let mut world = World::new(&[1]);
-    world.create("/a", CreateMode::Persistent).unwrap();
-    world.create("/a/old", CreateMode::Ephemeral).unwrap();
-    let before = world.tree.clone();
-    let applied = world.does(
+fn a_failed_multi_changes_only_the_last_zxid() {
+    let mut fixture = Fixture::new(&[1]);
+    fixture.create("/a", CreateMode::Persistent).unwrap();
+    fixture.create("/a/old", CreateMode::Ephemeral).unwrap();
+    let before = fixture.tree.clone();
+    let applied = fixture.apply_action(
         1,
         Action::Multi(
             vec![
@@ -179,14 +187,14 @@ fn a_failed_multi_leaves_no_trace_but_its_zxid() {
     );
     let error = ErrorCode::NoChildrenForEphemerals;
     assert_eq!(applied, Applied { result: Err(Failure { index: 5, error }), changes: vec![] });
-    let after = Tree { last_zxid: before.last_zxid, ..world.tree.clone() };
+    let after = Tree { last_zxid: before.last_zxid, ..fixture.tree.clone() };
     assert_eq!(after, before);
-    assert!(world.tree.last_zxid > before.last_zxid);
+    assert!(fixture.tree.last_zxid > before.last_zxid);
 }
 
 #[test]
 fn a_multi_sees_its_own_earlier_operations() {
-    let mut world = World::new(&[1]);
+    let mut fixture = Fixture::new(&[1]);
     let ops = vec![
         create("/a", CreateMode::Persistent),
         create("/a/b", CreateMode::Persistent),
@@ -194,26 +202,26 @@ fn a_multi_sees_its_own_earlier_operations() {
         check("/a", 1),
         delete("/a/b", 0),
     ];
-    let applied = world.does(1, Action::Multi(ops, Credentials::default()));
+    let applied = fixture.apply_action(1, Action::Multi(ops, Credentials::default()));
     assert_eq!(applied.result.unwrap().len(), 5);
     assert_eq!(applied.changes.len(), 4);
 }
 
 #[test]
-fn a_tree_survives_its_bytes() {
-    let mut world = World::new(&[1, 2]);
-    world.create("/a", CreateMode::Persistent).unwrap();
-    world.create("/a/b", CreateMode::EphemeralSequential).unwrap();
-    world.one(1, set("/a", -1)).unwrap();
-    let copy = Tree::decode(world.tree.encode()).unwrap();
-    assert_eq!(copy, world.tree);
-    assert_eq!(copy.digest(), world.tree.digest());
+fn a_tree_round_trips_through_a_snapshot() {
+    let mut fixture = Fixture::new(&[1, 2]);
+    fixture.create("/a", CreateMode::Persistent).unwrap();
+    fixture.create("/a/b", CreateMode::EphemeralSequential).unwrap();
+    fixture.apply(1, set("/a", -1)).unwrap();
+    let copy = Tree::decode(fixture.tree.encode()).unwrap();
+    assert_eq!(copy, fixture.tree);
+    assert_eq!(copy.digest(), fixture.tree.digest());
     assert_eq!(copy.ephemerals(1), ["/a/b0000000000"]);
 }
 
 #[test]
 fn each_operation_needs_its_permission_on_the_znode_or_its_parent() {
-    let (me, nobody) = (user("me:secret"), Credentials::default());
+    let (me, anonymous) = (user("me:secret"), Credentials::default());
     let open = AccessControl::default();
     // Everyone has all permissions but one.
     let cases = [
@@ -224,87 +232,88 @@ fn each_operation_needs_its_permission_on_the_znode_or_its_parent() {
         (permission::ADMIN, set_acl("/n", &open, -1)),
     ];
     for (missing, operation) in cases {
-        let mut world = World::new(&[1]);
-        world
-            .one_as(&me, 1, create_with("/n", CreateMode::Persistent, &owned(&me, permission::ALL & !missing)))
+        let mut fixture = Fixture::new(&[1]);
+        fixture
+            .apply_as(&me, 1, create_with("/n", CreateMode::Persistent, &acl_owned_by(&me, permission::ALL & !missing)))
             .unwrap();
-        world.one_as(&me, 1, create("/n/child", CreateMode::Persistent)).unwrap();
-        for stranger in [&nobody, &user("me:other")] {
-            assert_eq!(world.one_as(stranger, 1, operation.clone()), Err(ErrorCode::NoAuth), "{operation:?}");
+        fixture.apply_as(&me, 1, create("/n/child", CreateMode::Persistent)).unwrap();
+        for stranger in [&anonymous, &user("me:other")] {
+            assert_eq!(fixture.apply_as(stranger, 1, operation.clone()), Err(ErrorCode::NoAuth), "{operation:?}");
         }
-        assert!(world.one_as(&me, 1, operation.clone()).is_ok(), "{operation:?}");
+        assert!(fixture.apply_as(&me, 1, operation.clone()).is_ok(), "{operation:?}");
     }
-    let mut world = World::new(&[1]);
-    world.one_as(&me, 1, create_with("/n", CreateMode::Persistent, &owned(&me, permission::READ))).unwrap();
-    assert_eq!(world.tree.check_access("/n", permission::READ, &nobody), Ok(()));
-    assert_eq!(world.tree.check_access("/n", permission::WRITE, &nobody), Err(ErrorCode::NoAuth));
-    assert_eq!(world.tree.check_access("/x", permission::READ, &nobody), Err(ErrorCode::NoNode));
+    let mut fixture = Fixture::new(&[1]);
+    fixture.apply_as(&me, 1, create_with("/n", CreateMode::Persistent, &acl_owned_by(&me, permission::READ))).unwrap();
+    assert_eq!(fixture.tree.check_access("/n", permission::READ, &anonymous), Ok(()));
+    assert_eq!(fixture.tree.check_access("/n", permission::WRITE, &anonymous), Err(ErrorCode::NoAuth));
+    assert_eq!(fixture.tree.check_access("/x", permission::READ, &anonymous), Err(ErrorCode::NoNode));
 }
 
 #[test]
-fn of_several_errors_zookeepers_is_told() {
+fn error_precedence_matches_zookeeper() {
     let me = user("me:secret");
-    let mut world = World::new(&[1]);
-    world.one_as(&me, 1, create_with("/mine", CreateMode::Persistent, &owned(&me, 0))).unwrap();
+    let mut fixture = Fixture::new(&[1]);
+    fixture.apply_as(&me, 1, create_with("/mine", CreateMode::Persistent, &acl_owned_by(&me, 0))).unwrap();
     let cases = [
-        (create("/mine/../x", CreateMode::Persistent), ErrorCode::NoNode, "no parent before a bad path"),
-        (create("/mine/.", CreateMode::Persistent), ErrorCode::NoAuth, "not permitted before a bad path"),
-        (set("/mine", 7), ErrorCode::NoAuth, "not permitted before a wrong version"),
-        (delete("/mine/none", -1), ErrorCode::NoAuth, "not permitted before no znode"),
-        (set_acl("/mine", &AccessControl::default(), 7), ErrorCode::NoAuth, "not permitted before a wrong version"),
+        (create("/mine/../x", CreateMode::Persistent), ErrorCode::NoNode, "NoNode precedes BadArguments"),
+        (create("/mine/.", CreateMode::Persistent), ErrorCode::NoAuth, "NoAuth precedes BadArguments"),
+        (set("/mine", 7), ErrorCode::NoAuth, "NoAuth precedes BadVersion"),
+        (delete("/mine/none", -1), ErrorCode::NoAuth, "NoAuth precedes NoNode"),
+        (set_acl("/mine", &AccessControl::default(), 7), ErrorCode::NoAuth, "NoAuth precedes BadVersion"),
     ];
     for (operation, error, why) in cases {
-        assert_eq!(world.one(1, operation.clone()), Err(error), "{why}: {operation:?}");
+        assert_eq!(fixture.apply(1, operation.clone()), Err(error), "{why}: {operation:?}");
     }
 }
 
 #[test]
-fn a_list_has_a_version_of_its_own_and_changes_nothing_else() {
+fn set_acl_changes_only_the_acl_and_aversion() {
     let me = user("me:secret");
-    let mut world = World::new(&[1]);
-    world.create("/a", CreateMode::Persistent).unwrap();
-    let before = world.tree.stat("/a").unwrap();
-    let applied = world.does(1, Action::One(set_acl("/a", &owned(&me, permission::READ), 0), me.clone()));
+    let mut fixture = Fixture::new(&[1]);
+    fixture.create("/a", CreateMode::Persistent).unwrap();
+    let before = fixture.tree.stat("/a").unwrap();
+    let applied =
+        fixture.apply_action(1, Action::One(set_acl("/a", &acl_owned_by(&me, permission::READ), 0), me.clone()));
     let after = Stat { aversion: 1, ..before };
     assert_eq!(applied, Applied { result: Ok(vec![Outcome::AclSet(after)]), changes: vec![] });
-    assert_eq!(world.tree.stat("/a"), Some(after));
-    assert_eq!(world.one(1, set("/a", -1)), Err(ErrorCode::NoAuth));
-    assert_eq!(world.tree.acl("/a", &me).unwrap().len(), 2);
+    assert_eq!(fixture.tree.stat("/a"), Some(after));
+    assert_eq!(fixture.apply(1, set("/a", -1)), Err(ErrorCode::NoAuth));
+    assert_eq!(fixture.tree.acl("/a", &me).unwrap().len(), 2);
 }
 
 #[test]
-fn lists_survive_a_trees_bytes_and_take_none_if_all_are_open() {
+fn acls_round_trip_through_a_snapshot_and_open_acls_add_no_bytes() {
     let me = user("me:secret");
-    let mut world = World::new(&[1]);
-    world.create("/a", CreateMode::Persistent).unwrap();
-    let open = world.tree.encode().len();
-    world.one_as(&me, 1, set_acl("/a", &owned(&me, 1), -1)).unwrap();
-    let copy = Tree::decode(world.tree.encode()).unwrap();
-    assert_eq!(copy, world.tree);
+    let mut fixture = Fixture::new(&[1]);
+    fixture.create("/a", CreateMode::Persistent).unwrap();
+    let open = fixture.tree.encode().len();
+    fixture.apply_as(&me, 1, set_acl("/a", &acl_owned_by(&me, 1), -1)).unwrap();
+    let copy = Tree::decode(fixture.tree.encode()).unwrap();
+    assert_eq!(copy, fixture.tree);
     assert_eq!(copy.check_access("/a", permission::WRITE, &Credentials::default()), Err(ErrorCode::NoAuth));
-    world.one_as(&me, 1, set_acl("/a", &AccessControl::default(), -1)).unwrap();
-    assert_eq!(world.tree.encode().len(), open, "a snapshot from before there were lists is one of open znodes");
+    fixture.apply_as(&me, 1, set_acl("/a", &AccessControl::default(), -1)).unwrap();
+    assert_eq!(fixture.tree.encode().len(), open, "open ACLs must add no bytes to a snapshot");
     for cut in 0..open {
-        assert!(Tree::decode(world.tree.encode().slice(..cut)).is_err(), "cut at {cut}");
+        assert!(Tree::decode(fixture.tree.encode().slice(..cut)).is_err(), "cut at {cut}");
     }
 }
 
 #[test]
-fn no_data_is_not_empty_data() {
-    let mut world = World::new(&[1]);
+fn null_data_stays_distinct_from_empty_data() {
+    let mut fixture = Fixture::new(&[1]);
     for (path, data) in [("/none", None), ("/empty", Some(Bytes::new()))] {
         let (acl, mode) = (AccessControl::default(), CreateMode::Persistent);
-        world.one(1, Operation::Create { path: path.into(), data: data.clone(), acl, mode }).unwrap();
-        assert_eq!(world.tree.get(path).unwrap().0, data);
-        assert_eq!(Tree::decode(world.tree.encode()).unwrap().get(path).unwrap().0, data);
+        fixture.apply(1, Operation::Create { path: path.into(), data: data.clone(), acl, mode }).unwrap();
+        assert_eq!(fixture.tree.get(path).unwrap().0, data);
+        assert_eq!(Tree::decode(fixture.tree.encode()).unwrap().get(path).unwrap().0, data);
     }
 }
 
 #[test]
-fn a_created_znode_is_told_as_it_was_created() {
-    let mut world = World::new(&[1]);
+fn create_in_a_multi_returns_the_stat_at_creation() {
+    let mut fixture = Fixture::new(&[1]);
     let operations = vec![create("/a", CreateMode::Persistent), set("/a", 0), delete("/a", 1)];
-    let outcomes = world.does(1, Action::Multi(operations, Credentials::default())).result.unwrap();
+    let outcomes = fixture.apply_action(1, Action::Multi(operations, Credentials::default())).result.unwrap();
     let Outcome::Created(path, stat) = &outcomes[0] else { panic!("{outcomes:?}") };
     assert_eq!((path.as_str(), stat.version, stat.data_length), ("/a", 0, 1));
 }

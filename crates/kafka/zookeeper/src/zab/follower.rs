@@ -1,4 +1,5 @@
-//! A follower: presents itself, takes the leader's log, then appends, acknowledges and delivers what it is told.
+//! The follower's side of Zab: registers with the leader, synchronizes its log, then appends, acknowledges and delivers
+//! proposals.
 
 use trace::{EventId, ZabRole};
 
@@ -6,21 +7,21 @@ use super::{Config, Effect, Entry, LinkId, Message, State, Zab};
 use crate::Nanos;
 use crate::types::Zxid;
 
-/// How long a leader may be unreachable, or not yet know that it was elected.
-const CONNECT_LIMIT: Nanos = 5_000_000_000;
-const RETRY: Nanos = 200_000_000;
+/// How long a follower retries while the leader is unreachable or does not yet know that it was elected.
+const CONNECT_TIMEOUT: Nanos = 5_000_000_000;
+const CONNECT_BACKOFF: Nanos = 200_000_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Phase {
-    /// An attempt to connect is under way.
+    /// A connection attempt is in progress.
     Connecting,
-    /// The next attempt is at this time.
+    /// Backing off until this time.
     Waiting(Nanos),
-    /// `FollowerInfo` is sent.
+    /// `FollowerInfo` was sent.
     Discovery,
-    /// `AckEpoch` is sent.
+    /// `AckEpoch` was sent.
     Synchronization,
-    /// `NewLeader` is acknowledged: all that was sent until then is durable.
+    /// `NewLeader` was acknowledged, so all entries received before it are durable.
     Synchronized,
     /// The epoch is established.
     Broadcast,
@@ -33,37 +34,37 @@ pub(super) struct Follower {
     phase: Phase,
     epoch: u32,
     started: Nanos,
-    heard: Nanos,
-    /// The last event of the link, or attempt, to the leader: a timeout's cause.
+    last_heard: Nanos,
+    /// The last event of the link or connection attempt, used as the cause of a timeout.
     cause: EventId,
     acked: Zxid,
 }
 
 impl Follower {
-    fn limit(&self, config: &Config) -> Nanos {
+    fn timeout_at(&self, config: &Config) -> Nanos {
         match self.phase {
-            Phase::Connecting | Phase::Waiting(_) => self.started + CONNECT_LIMIT,
+            Phase::Connecting | Phase::Waiting(_) => self.started + CONNECT_TIMEOUT,
             Phase::Discovery | Phase::Synchronization | Phase::Synchronized => {
                 self.started + config.tick * Nanos::from(config.init_limit)
             }
-            Phase::Broadcast => self.heard + config.tick * Nanos::from(config.sync_limit),
+            Phase::Broadcast => self.last_heard + config.tick * Nanos::from(config.sync_limit),
         }
     }
 
-    pub(super) fn sent(&mut self, link: LinkId, event: EventId) {
+    pub(super) fn on_sent(&mut self, link: LinkId, event: EventId) {
         if self.link == Some(link) {
             self.cause = self.cause.max(event);
         }
     }
 
     pub(super) fn deadline(&self, config: &Config) -> Nanos {
-        let limit = self.limit(config);
+        let limit = self.timeout_at(config);
         if let Phase::Waiting(at) = self.phase { at.min(limit) } else { limit }
     }
 }
 
 impl Zab {
-    pub(super) fn follow(&mut self, now: Nanos, cause: EventId, leader: u32) {
+    pub(super) fn become_follower(&mut self, now: Nanos, cause: EventId, leader: u32) {
         self.attempts += 1;
         self.state = State::Following(Follower {
             leader,
@@ -72,11 +73,11 @@ impl Zab {
             phase: Phase::Connecting,
             epoch: 0,
             started: now,
-            heard: now,
+            last_heard: now,
             cause,
             acked: Zxid::ZERO,
         });
-        self.effect(cause, Effect::Connect(leader, self.attempts));
+        self.push_effect(cause, Effect::Connect(leader, self.attempts));
     }
 
     fn follower(&mut self) -> &mut Follower {
@@ -86,40 +87,40 @@ impl Zab {
         }
     }
 
-    /// The connection to the leader stands.
+    /// Handles a successful connection to the leader by sending `FollowerInfo`.
     pub fn on_connected(&mut self, now: Nanos, cause: EventId, attempt: u64, link: LinkId) {
         let (member, accepted_epoch) = (self.config.me, self.accepted_epoch);
         match &mut self.state {
             State::Following(follower) if follower.attempt == attempt && follower.phase == Phase::Connecting => {
                 follower.link = Some(link);
                 follower.phase = Phase::Discovery;
-                follower.heard = now;
-                self.effect(cause, Effect::Send(link, Message::FollowerInfo { member, accepted_epoch }));
+                follower.last_heard = now;
+                self.push_effect(cause, Effect::Send(link, Message::FollowerInfo { member, accepted_epoch }));
             }
-            _ => self.effect(cause, Effect::Close(link)),
+            _ => self.push_effect(cause, Effect::Close(link)),
         }
     }
 
-    /// The connection to the leader failed.
+    /// Handles a failed connection to the leader by scheduling a retry.
     pub fn on_connect_failed(&mut self, now: Nanos, cause: EventId, attempt: u64) {
         if let State::Following(follower) = &mut self.state
             && follower.attempt == attempt
             && follower.phase == Phase::Connecting
         {
-            follower.phase = Phase::Waiting(now + RETRY);
+            follower.phase = Phase::Waiting(now + CONNECT_BACKOFF);
             follower.cause = cause;
         }
     }
 
-    pub(super) fn follower_lost_link(&mut self, now: Nanos, cause: EventId) {
+    pub(super) fn on_leader_link_closed(&mut self, now: Nanos, cause: EventId) {
         let follower = self.follower();
         follower.link = None;
-        // A leader that does not know yet that it was elected closes the link: try again soon.
-        if follower.phase == Phase::Discovery && now < follower.started + CONNECT_LIMIT {
-            follower.phase = Phase::Waiting(now + RETRY);
+        // A leader that does not yet know that it was elected closes the link, so retry soon.
+        if follower.phase == Phase::Discovery && now < follower.started + CONNECT_TIMEOUT {
+            follower.phase = Phase::Waiting(now + CONNECT_BACKOFF);
             follower.cause = cause;
         } else {
-            self.look(now, cause);
+            self.become_looking(now, cause);
         }
     }
 
@@ -128,8 +129,8 @@ impl Zab {
         let attempt = self.attempts + 1;
         let follower = self.follower();
         let (leader, cause) = (follower.leader, follower.cause);
-        if now >= follower.limit(&config) {
-            return self.look(now, cause);
+        if now >= follower.timeout_at(&config) {
+            return self.become_looking(now, cause);
         }
         if let Phase::Waiting(at) = follower.phase
             && at <= now
@@ -137,82 +138,82 @@ impl Zab {
             follower.phase = Phase::Connecting;
             follower.attempt = attempt;
             self.attempts = attempt;
-            self.effect(cause, Effect::Connect(leader, attempt));
+            self.push_effect(cause, Effect::Connect(leader, attempt));
         }
     }
 
-    pub(super) fn follower_receives(&mut self, now: Nanos, cause: EventId, link: LinkId, message: Message) {
+    pub(super) fn handle_message_as_follower(&mut self, now: Nanos, cause: EventId, link: LinkId, message: Message) {
         let follower = self.follower();
-        follower.heard = now;
+        follower.last_heard = now;
         follower.cause = cause;
         let phase = follower.phase;
         match (phase, message) {
-            (Phase::Discovery, Message::LeaderInfo { epoch }) => self.accept_epoch(now, cause, link, epoch),
+            (Phase::Discovery, Message::LeaderInfo { epoch }) => self.handle_leader_info(now, cause, link, epoch),
             (Phase::Synchronization, Message::Diff) => {}
             (Phase::Synchronization, Message::Trunc { to }) => self.truncate(cause, to),
             (Phase::Synchronization, Message::Snap { zxid, state }) => {
                 self.history = super::History::new(zxid, []);
                 (self.delivered, self.synced) = (zxid, zxid);
-                self.effect(cause, Effect::InstallSnapshot(zxid, state));
+                self.push_effect(cause, Effect::InstallSnapshot(zxid, state));
             }
-            (Phase::Synchronization, Message::NewLeader { epoch }) => self.synchronized(now, cause, link, epoch),
+            (Phase::Synchronization, Message::NewLeader { epoch }) => self.handle_new_leader(now, cause, link, epoch),
             (Phase::Synchronization | Phase::Synchronized | Phase::Broadcast, Message::Proposal { zxid, payload }) => {
                 self.append(cause, Entry { zxid, payload })
             }
             (Phase::Synchronized, Message::UpToDate { committed }) => {
                 self.follower().phase = Phase::Broadcast;
                 let epoch = self.follower().epoch;
-                self.serve(cause, ZabRole::Following, epoch, committed);
+                self.start_serving(cause, ZabRole::Following, epoch, committed);
             }
             (Phase::Broadcast, Message::Commit { zxid }) => self.deliver_up_to(cause, zxid),
-            (_, message @ Message::Ping { .. }) => self.effect(cause, Effect::FromLeader(message)),
+            (_, message @ Message::Ping { .. }) => self.push_effect(cause, Effect::FromLeader(message)),
             (Phase::Broadcast, message @ (Message::Revalidate { .. } | Message::Sync { .. })) => {
-                self.effect(cause, Effect::FromLeader(message));
+                self.push_effect(cause, Effect::FromLeader(message));
             }
-            // Not a leader that speaks this protocol.
-            _ => self.look(now, cause),
+            // The leader violated the protocol.
+            _ => self.become_looking(now, cause),
         }
     }
 
-    fn accept_epoch(&mut self, now: Nanos, cause: EventId, link: LinkId, epoch: u32) {
+    fn handle_leader_info(&mut self, now: Nanos, cause: EventId, link: LinkId, epoch: u32) {
         if epoch < self.accepted_epoch {
-            return self.look(now, cause);
+            return self.become_looking(now, cause);
         }
-        let counts = epoch > self.accepted_epoch;
-        if counts {
+        let is_new_epoch = epoch > self.accepted_epoch;
+        if is_new_epoch {
             self.accepted_epoch = epoch;
-            self.effect(cause, Effect::AcceptEpoch(epoch));
+            self.push_effect(cause, Effect::AcceptEpoch(epoch));
         }
         let follower = self.follower();
         follower.epoch = epoch;
         follower.phase = Phase::Synchronization;
         let message =
-            Message::AckEpoch { current_epoch: counts.then_some(self.current_epoch), last: self.history.last() };
-        self.effect(cause, Effect::Send(link, message));
+            Message::AckEpoch { current_epoch: is_new_epoch.then_some(self.current_epoch), last: self.history.last() };
+        self.push_effect(cause, Effect::Send(link, message));
     }
 
     fn truncate(&mut self, cause: EventId, to: Zxid) {
         assert!(to >= self.delivered, "told to cut {to}, but {} is committed", self.delivered);
         self.history.truncate(to);
         self.synced = self.synced.min(to);
-        self.effect(cause, Effect::Truncate(to));
+        self.push_effect(cause, Effect::Truncate(to));
     }
 
-    fn synchronized(&mut self, now: Nanos, cause: EventId, link: LinkId, epoch: u32) {
+    fn handle_new_leader(&mut self, now: Nanos, cause: EventId, link: LinkId, epoch: u32) {
         if epoch != self.follower().epoch {
-            return self.look(now, cause);
+            return self.become_looking(now, cause);
         }
-        // First the history, then the epoch: a vote must not claim an epoch whose history it lacks.
+        // Persist the history before the epoch: a vote must not claim an epoch whose history the member lacks.
         self.flush(cause);
         self.enter_epoch(cause, epoch);
         let zxid = self.synced;
         let follower = self.follower();
         follower.phase = Phase::Synchronized;
         follower.acked = zxid;
-        self.effect(cause, Effect::Send(link, Message::Ack { zxid }));
+        self.push_effect(cause, Effect::Send(link, Message::Ack { zxid }));
     }
 
-    pub(super) fn follower_acks(&mut self, cause: EventId) {
+    pub(super) fn maybe_send_ack(&mut self, cause: EventId) {
         let zxid = self.synced;
         let follower = self.follower();
         if !matches!(follower.phase, Phase::Synchronized | Phase::Broadcast) || zxid <= follower.acked {
@@ -220,6 +221,6 @@ impl Zab {
         }
         follower.acked = zxid;
         let link = follower.link.expect("synchronized over a link");
-        self.effect(cause, Effect::Send(link, Message::Ack { zxid }));
+        self.push_effect(cause, Effect::Send(link, Message::Ack { zxid }));
     }
 }

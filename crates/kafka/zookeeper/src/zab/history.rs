@@ -1,4 +1,4 @@
-//! The part of the transaction log that is in memory: all since the last snapshot but one.
+//! The in-memory part of the transaction log: all entries since the second-to-last snapshot.
 
 use std::collections::VecDeque;
 
@@ -9,27 +9,27 @@ use crate::types::Zxid;
 /// A logged transaction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// Its zxid.
+    /// The transaction's position in the total order.
     pub zxid: Zxid,
-    /// Its content, which Zab does not look into.
+    /// The encoded transaction, which is opaque to Zab.
     pub payload: Bytes,
 }
 
-/// How a follower's log becomes the leader's.
+/// The method by which the leader synchronizes a follower's log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Plan {
-    /// It is a prefix: what comes after its last zxid is sent.
+pub enum SyncMode {
+    /// The follower's log is a prefix of the leader's. Send the missing entries.
     Diff,
-    /// It is cut after this zxid, and what comes after that is sent.
+    /// The logs diverge. Truncate the follower's after this zxid, then send the missing entries.
     Trunc(Zxid),
-    /// It is too old: the whole state is sent.
+    /// The follower is too far behind. Send a snapshot.
     Snap,
 }
 
-/// Consecutive entries after a base.
+/// Consecutive log entries after a base zxid.
 ///
-/// Two histories that hold the same zxid agree on all before it: an entry is only ever accepted from the leader of its epoch
-/// or by synchronizing with somebody who holds it, in order.
+/// Two histories that contain the same zxid agree on all earlier entries. This holds because entries are accepted only
+/// in order, either from the leader of their epoch or by synchronizing with a member that has them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct History {
     base: Zxid,
@@ -37,10 +37,10 @@ pub struct History {
 }
 
 impl History {
-    /// The history of `entries` after a state that ends at `base`.
+    /// Creates a history of `entries`, which follow a snapshot at `base`.
     ///
     /// # Panics
-    /// If they are out of order.
+    /// If the entries are out of order.
     pub fn new(base: Zxid, entries: impl IntoIterator<Item = Entry>) -> History {
         let mut history = History { base, entries: VecDeque::new() };
         entries.into_iter().for_each(|entry| history.push(entry));
@@ -52,7 +52,7 @@ impl History {
         self.base
     }
 
-    /// The last zxid.
+    /// The zxid of the last entry, or the base if there is none.
     pub fn last(&self) -> Zxid {
         self.entries.back().map_or(self.base, |entry| entry.zxid)
     }
@@ -60,14 +60,14 @@ impl History {
     /// Appends an entry.
     ///
     /// # Panics
-    /// If it does not come after the last one.
+    /// If its zxid is not greater than the last one.
     pub fn push(&mut self, entry: Entry) {
         assert!(entry.zxid > self.last(), "{} appended after {}", entry.zxid, self.last());
         self.entries.push_back(entry);
     }
 
-    /// Whether the history ends with `zxid` at some point of its own past.
-    pub fn holds(&self, zxid: Zxid) -> bool {
+    /// Whether `zxid` is the base or the zxid of an entry.
+    pub fn contains(&self, zxid: Zxid) -> bool {
         zxid == self.base || self.entries.binary_search_by_key(&zxid, |entry| entry.zxid).is_ok()
     }
 
@@ -80,32 +80,32 @@ impl History {
     /// Drops the entries after `zxid`.
     ///
     /// # Panics
-    /// If `zxid` is not held: two logs that should agree do not.
+    /// If the history does not contain `zxid`, which means that two logs have diverged illegally.
     pub fn truncate(&mut self, zxid: Zxid) {
-        assert!(self.holds(zxid), "cannot truncate to {zxid}: not in a log from {} to {}", self.base, self.last());
+        assert!(self.contains(zxid), "cannot truncate to {zxid}: not in a log from {} to {}", self.base, self.last());
         let keep = self.entries.partition_point(|entry| entry.zxid <= zxid);
         self.entries.truncate(keep);
     }
 
-    /// Forgets the entries up to `zxid`, which a snapshot covers.
+    /// Drops the entries up to `zxid`, which a snapshot covers.
     pub fn trim(&mut self, zxid: Zxid) {
-        assert!(self.holds(zxid), "a snapshot ends at an entry");
+        assert!(self.contains(zxid), "a snapshot ends at an entry");
         let drop = self.entries.partition_point(|entry| entry.zxid <= zxid);
         self.entries.drain(..drop);
         self.base = zxid;
     }
 
-    /// How to synchronize a follower whose log ends with `last`.
-    pub fn plan(&self, last: Zxid) -> Plan {
+    /// Chooses how to synchronize a follower whose log ends with `last`.
+    pub fn sync_mode(&self, last: Zxid) -> SyncMode {
         if last < self.base {
-            return Plan::Snap;
+            return SyncMode::Snap;
         }
-        if self.holds(last) {
-            return Plan::Diff;
+        if self.contains(last) {
+            return SyncMode::Diff;
         }
-        // Both logs agree up to the last entry of this one before the follower's: see the type's invariant.
+        // By the invariant of `History`, both logs agree up to this log's last entry before `last`.
         let keep = self.entries.partition_point(|entry| entry.zxid <= last);
-        Plan::Trunc(if keep == 0 { self.base } else { self.entries[keep - 1].zxid })
+        SyncMode::Trunc(if keep == 0 { self.base } else { self.entries[keep - 1].zxid })
     }
 }
 
@@ -118,28 +118,28 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_is_synchronized_by_the_least_that_suffices() {
+    fn sync_mode_is_the_cheapest_that_repairs_the_followers_log() {
         let zxid = Zxid::new;
         let leader = history(zxid(1, 4), &[zxid(1, 5), zxid(1, 6), zxid(3, 1)]);
         let cases = [
-            (zxid(1, 3), Plan::Snap),
-            (zxid(1, 4), Plan::Diff),
-            (zxid(1, 6), Plan::Diff),
-            (zxid(3, 1), Plan::Diff),
-            (zxid(1, 7), Plan::Trunc(zxid(1, 6))),
-            (zxid(2, 1), Plan::Trunc(zxid(1, 6))),
-            (zxid(3, 2), Plan::Trunc(zxid(3, 1))),
+            (zxid(1, 3), SyncMode::Snap),
+            (zxid(1, 4), SyncMode::Diff),
+            (zxid(1, 6), SyncMode::Diff),
+            (zxid(3, 1), SyncMode::Diff),
+            (zxid(1, 7), SyncMode::Trunc(zxid(1, 6))),
+            (zxid(2, 1), SyncMode::Trunc(zxid(1, 6))),
+            (zxid(3, 2), SyncMode::Trunc(zxid(3, 1))),
         ];
-        for (last, plan) in cases {
-            assert_eq!(leader.plan(last), plan, "{last}");
+        for (last, mode) in cases {
+            assert_eq!(leader.sync_mode(last), mode, "{last}");
         }
         let fresh = history(Zxid::ZERO, &[]);
-        assert_eq!(fresh.plan(Zxid::ZERO), Plan::Diff);
-        assert_eq!(fresh.plan(zxid(1, 1)), Plan::Trunc(Zxid::ZERO));
+        assert_eq!(fresh.sync_mode(Zxid::ZERO), SyncMode::Diff);
+        assert_eq!(fresh.sync_mode(zxid(1, 1)), SyncMode::Trunc(Zxid::ZERO));
     }
 
     #[test]
-    fn trimming_and_truncating_keep_what_is_between() {
+    fn trim_and_truncate_keep_the_entries_in_between() {
         let zxid = |counter| Zxid::new(1, counter);
         let mut log = history(Zxid::ZERO, &[zxid(1), zxid(2), zxid(3), zxid(4)]);
         log.truncate(zxid(3));

@@ -1,56 +1,56 @@
-//! A leader, from its election until it gives up.
+//! The leader's side of Zab, from its election until it steps down.
 
 use bytes::Bytes;
 use sorted::{Map, Set};
 use trace::{EventId, ZabRole};
 
-use super::{Effect, Entry, LinkId, Message, Plan, State, Zab};
+use super::{Effect, Entry, LinkId, Message, State, SyncMode, Zab};
 use crate::Nanos;
 use crate::types::Zxid;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Phase {
-    /// Waits for a quorum to present itself, then to accept the epoch.
+    /// Waiting for `FollowerInfo` and then `AckEpoch` from a quorum.
     Discovery,
-    /// Waits for a quorum to have the leader's log.
+    /// Waiting for a quorum to acknowledge `NewLeader`.
     Synchronization,
     /// The epoch is established.
     Broadcast,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Progress {
-    /// It presented itself.
-    Informed,
-    /// It accepted the epoch.
+enum LearnerProgress {
+    /// The follower has sent `FollowerInfo`.
+    Registered,
+    /// The follower has accepted the epoch.
     Accepted,
-    /// It gets the log and all proposals from here on.
+    /// The follower receives the log, and all proposals from now on.
     Synchronizing,
-    /// It has all that the leader had: its acknowledgements count.
+    /// The follower has acknowledged `NewLeader`, so its acks count towards a quorum.
     Synchronized,
-    /// It serves clients.
+    /// The follower was sent `UpToDate` and serves clients.
     Serving,
 }
 
-/// A follower as its leader sees it.
+/// The leader's state for one follower (ZooKeeper's `LearnerHandler`).
 struct Learner {
     member: u32,
     accepted_epoch: u32,
-    progress: Progress,
-    /// The last zxid in its log, before synchronization.
+    progress: LearnerProgress,
+    /// The last zxid in the follower's log before synchronization.
     last: Zxid,
     acked: Zxid,
-    /// Since when it owes an acknowledgement, if it does.
-    owes_since: Option<Nanos>,
-    since: Nanos,
-    heard: Nanos,
-    /// The last event of its link: the cause if it is found silent.
+    /// The time since which the leader has been waiting for an ack, if it is waiting.
+    ack_pending_since: Option<Nanos>,
+    connected_at: Nanos,
+    last_heard: Nanos,
+    /// The last event of the link, used as the cause of a timeout.
     cause: EventId,
 }
 
 pub(super) struct Leader {
     phase: Phase,
-    /// Proposed to followers; 0 while a quorum has not presented itself.
+    /// The new epoch, or 0 until a quorum has sent `FollowerInfo`.
     epoch: u32,
     started: Nanos,
     pub(super) next_tick: Nanos,
@@ -73,7 +73,7 @@ impl Leader {
         }
     }
 
-    pub(super) fn sent(&mut self, link: LinkId, event: EventId) {
+    pub(super) fn on_sent(&mut self, link: LinkId, event: EventId) {
         if let Some(learner) = self.learners.get_mut(&link) {
             learner.cause = learner.cause.max(event);
         }
@@ -85,7 +85,7 @@ impl Leader {
 }
 
 impl Zab {
-    pub(super) fn lead(&mut self, now: Nanos, cause: EventId) {
+    pub(super) fn become_leader(&mut self, now: Nanos, cause: EventId) {
         self.state = State::Leading(Leader {
             phase: Phase::Discovery,
             epoch: 0,
@@ -96,7 +96,7 @@ impl Zab {
             accepted: Set::new(),
             cause,
         });
-        self.propose_epoch(now, cause);
+        self.maybe_propose_epoch(now, cause);
     }
 
     fn leader(&mut self) -> &mut Leader {
@@ -106,60 +106,61 @@ impl Zab {
         }
     }
 
-    pub(super) fn leader_receives(&mut self, now: Nanos, cause: EventId, link: LinkId, message: Message) {
+    pub(super) fn handle_message_as_leader(&mut self, now: Nanos, cause: EventId, link: LinkId, message: Message) {
         if let Message::FollowerInfo { member, accepted_epoch } = message {
-            return self.follower_presents_itself(now, cause, link, member, accepted_epoch);
+            return self.handle_follower_info(now, cause, link, member, accepted_epoch);
         }
         let Some(learner) = self.leader().learners.get_mut(&link) else {
-            return self.effect(cause, Effect::Close(link));
+            return self.push_effect(cause, Effect::Close(link));
         };
-        learner.heard = now;
+        learner.last_heard = now;
         learner.cause = cause;
         let (member, progress) = (learner.member, learner.progress);
         match (progress, message) {
-            (Progress::Informed, Message::AckEpoch { current_epoch, last }) => {
-                learner.progress = Progress::Accepted;
+            (LearnerProgress::Registered, Message::AckEpoch { current_epoch, last }) => {
+                learner.progress = LearnerProgress::Accepted;
                 learner.last = last;
-                self.epoch_accepted(now, cause, link, current_epoch);
+                self.handle_ack_epoch(now, cause, link, current_epoch);
             }
-            (Progress::Synchronizing, Message::Ack { zxid }) => {
-                learner.progress = Progress::Synchronized;
+            (LearnerProgress::Synchronizing, Message::Ack { zxid }) => {
+                learner.progress = LearnerProgress::Synchronized;
                 learner.acked = zxid;
-                learner.owes_since = None;
-                self.follower_synchronized(now, cause, link);
+                learner.ack_pending_since = None;
+                self.handle_new_leader_ack(now, cause, link);
             }
-            (Progress::Synchronized | Progress::Serving, Message::Ack { zxid }) => {
+            (LearnerProgress::Synchronized | LearnerProgress::Serving, Message::Ack { zxid }) => {
                 learner.acked = learner.acked.max(zxid);
                 let last = self.history.last();
                 let learner = self.leader().learners.get_mut(&link).expect("looked up above");
-                learner.owes_since = (learner.acked < last).then_some(now);
+                learner.ack_pending_since = (learner.acked < last).then_some(now);
                 self.advance_commit(now, cause);
             }
-            (Progress::Serving, message @ (Message::Ping { .. } | Message::Request { .. })) => {
-                self.effect(cause, Effect::FromFollower(link, member, message));
+            (LearnerProgress::Serving, message @ (Message::Ping { .. } | Message::Request { .. })) => {
+                self.push_effect(cause, Effect::FromFollower(link, member, message));
             }
-            (Progress::Serving, message @ (Message::Revalidate { .. } | Message::Sync { .. })) => {
-                self.effect(cause, Effect::FromFollower(link, member, message));
+            (LearnerProgress::Serving, message @ (Message::Revalidate { .. } | Message::Sync { .. })) => {
+                self.push_effect(cause, Effect::FromFollower(link, member, message));
             }
             (_, Message::Ping { .. }) => {}
-            // Not a follower that speaks this protocol.
+            // The follower violated the protocol.
             _ => self.drop_learner(cause, link),
         }
     }
 
     fn drop_learner(&mut self, cause: EventId, link: LinkId) {
         self.leader().remove(cause, link);
-        self.effect(cause, Effect::Close(link));
+        self.push_effect(cause, Effect::Close(link));
     }
 
-    fn follower_presents_itself(&mut self, now: Nanos, cause: EventId, link: LinkId, member: u32, accepted: u32) {
+    fn handle_follower_info(&mut self, now: Nanos, cause: EventId, link: LinkId, member: u32, accepted: u32) {
         if member == self.config.me || !self.config.members.contains(&member) {
-            return self.effect(cause, Effect::Close(link));
+            return self.push_effect(cause, Effect::Close(link));
         }
         let epoch = self.leader().epoch;
         if epoch != 0 && accepted > epoch {
-            // It took part in a discovery that came to nothing, and may not go back: only a higher epoch lets it in again.
-            return self.look(now, cause);
+            // The follower accepted a higher epoch in a failed discovery and cannot go back. It can only rejoin in a
+            // new epoch.
+            return self.become_looking(now, cause);
         }
         for old in self.leader().links_where(|learner| learner.member == member) {
             self.drop_learner(cause, old);
@@ -167,26 +168,26 @@ impl Zab {
         let learner = Learner {
             member,
             accepted_epoch: accepted,
-            progress: Progress::Informed,
+            progress: LearnerProgress::Registered,
             last: Zxid::ZERO,
             acked: Zxid::ZERO,
-            owes_since: None,
-            since: now,
-            heard: now,
+            ack_pending_since: None,
+            connected_at: now,
+            last_heard: now,
             cause,
         };
         let leader = self.leader();
         leader.cause = cause;
         leader.learners.insert(link, learner);
         if epoch != 0 {
-            self.effect(cause, Effect::Send(link, Message::LeaderInfo { epoch }));
+            self.push_effect(cause, Effect::Send(link, Message::LeaderInfo { epoch }));
         } else {
-            self.propose_epoch(now, cause);
+            self.maybe_propose_epoch(now, cause);
         }
     }
 
-    /// Discovery, first half: an epoch higher than any that a quorum has accepted.
-    fn propose_epoch(&mut self, now: Nanos, cause: EventId) {
+    /// Discovery, step 1: once a quorum has registered, proposes an epoch higher than any that it has accepted.
+    fn maybe_propose_epoch(&mut self, now: Nanos, cause: EventId) {
         let (quorum, own, me) = (self.quorum(), self.accepted_epoch, self.config.me);
         let leader = self.leader();
         if leader.learners.len() + 1 < quorum {
@@ -197,16 +198,16 @@ impl Zab {
         leader.epoch = epoch;
         leader.accepted.insert(me);
         let links = leader.links();
-        // Durable first: this member must never accept the same epoch from somebody else.
+        // Persist first: this member must never accept the same epoch from another leader.
         self.accepted_epoch = epoch;
-        self.effect(cause, Effect::AcceptEpoch(epoch));
+        self.push_effect(cause, Effect::AcceptEpoch(epoch));
         for link in links {
-            self.effect(cause, Effect::Send(link, Message::LeaderInfo { epoch }));
+            self.push_effect(cause, Effect::Send(link, Message::LeaderInfo { epoch }));
         }
-        self.begin_synchronization(now, cause);
+        self.maybe_begin_synchronization(now, cause);
     }
 
-    fn epoch_accepted(&mut self, now: Nanos, cause: EventId, link: LinkId, current_epoch: Option<u32>) {
+    fn handle_ack_epoch(&mut self, now: Nanos, cause: EventId, link: LinkId, current_epoch: Option<u32>) {
         if self.leader().phase != Phase::Discovery {
             return self.synchronize(now, cause, link);
         }
@@ -214,16 +215,17 @@ impl Zab {
         let learner = &self.leader().learners[&link];
         let (member, last) = (learner.member, learner.last);
         if (current_epoch, last) > (self.current_epoch, self.history.last()) {
-            // A longer history: what it holds beyond this one may be committed.
-            return self.look(now, cause);
+            // The follower has a more recent history, whose extra entries may be committed.
+            return self.become_looking(now, cause);
         }
         self.leader().cause = cause;
         self.leader().accepted.insert(member);
-        self.begin_synchronization(now, cause);
+        self.maybe_begin_synchronization(now, cause);
     }
 
-    /// Discovery, second half: a quorum has accepted the epoch, and nobody in it has a longer history.
-    fn begin_synchronization(&mut self, now: Nanos, cause: EventId) {
+    /// Discovery, step 2: starts synchronization once a quorum has accepted the epoch and none of it has a more recent
+    /// history.
+    fn maybe_begin_synchronization(&mut self, now: Nanos, cause: EventId) {
         let quorum = self.quorum();
         let leader = self.leader();
         if leader.accepted.len() < quorum {
@@ -233,74 +235,74 @@ impl Zab {
         let epoch = leader.epoch;
         self.flush(cause);
         self.enter_epoch(cause, epoch);
-        for link in self.leader().links_where(|learner| learner.progress == Progress::Accepted) {
+        for link in self.leader().links_where(|learner| learner.progress == LearnerProgress::Accepted) {
             self.synchronize(now, cause, link);
         }
-        self.establish(now, cause);
+        self.maybe_establish_epoch(now, cause);
     }
 
     fn synchronize(&mut self, now: Nanos, cause: EventId, link: LinkId) {
         let epoch = self.leader().epoch;
         let learner = self.leader().learners.get_mut(&link).expect("only called for learners");
-        learner.progress = Progress::Synchronizing;
-        learner.owes_since = Some(now);
+        learner.progress = LearnerProgress::Synchronizing;
+        learner.ack_pending_since = Some(now);
         let from = learner.last;
-        let start = match self.history.plan(from) {
-            Plan::Diff => {
-                self.effect(cause, Effect::Send(link, Message::Diff));
+        let start = match self.history.sync_mode(from) {
+            SyncMode::Diff => {
+                self.push_effect(cause, Effect::Send(link, Message::Diff));
                 from
             }
-            Plan::Trunc(to) => {
-                self.effect(cause, Effect::Send(link, Message::Trunc { to }));
+            SyncMode::Trunc(to) => {
+                self.push_effect(cause, Effect::Send(link, Message::Trunc { to }));
                 to
             }
-            Plan::Snap => {
-                self.effect(cause, Effect::SendSnapshot(link));
+            SyncMode::Snap => {
+                self.push_effect(cause, Effect::SendSnapshot(link));
                 self.delivered
             }
         };
         let entries: Vec<Entry> = self.history.after(start).cloned().collect();
         for Entry { zxid, payload } in entries {
-            self.effect(cause, Effect::Send(link, Message::Proposal { zxid, payload }));
+            self.push_effect(cause, Effect::Send(link, Message::Proposal { zxid, payload }));
         }
-        self.effect(cause, Effect::Send(link, Message::NewLeader { epoch }));
+        self.push_effect(cause, Effect::Send(link, Message::NewLeader { epoch }));
     }
 
-    fn follower_synchronized(&mut self, now: Nanos, cause: EventId, link: LinkId) {
+    fn handle_new_leader_ack(&mut self, now: Nanos, cause: EventId, link: LinkId) {
         match self.leader().phase {
             Phase::Discovery => panic!("nobody is synchronized before the epoch is accepted"),
-            Phase::Synchronization => self.establish(now, cause),
+            Phase::Synchronization => self.maybe_establish_epoch(now, cause),
             Phase::Broadcast => {
-                self.up_to_date(cause, link);
+                self.send_up_to_date(cause, link);
                 self.advance_commit(now, cause);
             }
         }
     }
 
-    /// A quorum has the leader's log: all of it is committed, and new transactions may be proposed.
-    fn establish(&mut self, now: Nanos, cause: EventId) {
+    /// Once a quorum has the leader's log, commits all of it and starts the broadcast phase.
+    fn maybe_establish_epoch(&mut self, now: Nanos, cause: EventId) {
         let (quorum, half) = (self.quorum(), self.config.tick / 2);
         let leader = self.leader();
-        let synchronized = leader.links_where(|learner| learner.progress == Progress::Synchronized);
+        let synchronized = leader.links_where(|learner| learner.progress == LearnerProgress::Synchronized);
         if synchronized.len() + 1 < quorum {
             return;
         }
         leader.phase = Phase::Broadcast;
         leader.next_tick = now + half;
         let epoch = leader.epoch;
-        self.serve(cause, ZabRole::Leading, epoch, self.history.last());
+        self.start_serving(cause, ZabRole::Leading, epoch, self.history.last());
         for link in synchronized {
-            self.up_to_date(cause, link);
+            self.send_up_to_date(cause, link);
         }
     }
 
-    fn up_to_date(&mut self, cause: EventId, link: LinkId) {
+    fn send_up_to_date(&mut self, cause: EventId, link: LinkId) {
         let committed = self.delivered;
-        self.leader().learners.get_mut(&link).expect("only called for learners").progress = Progress::Serving;
-        self.effect(cause, Effect::Send(link, Message::UpToDate { committed }));
+        self.leader().learners.get_mut(&link).expect("only called for learners").progress = LearnerProgress::Serving;
+        self.push_effect(cause, Effect::Send(link, Message::UpToDate { committed }));
     }
 
-    /// Proposes a transaction. `None` if this member does not lead an established epoch.
+    /// Proposes a transaction. Returns `None` if this member does not lead an established epoch.
     pub fn propose(&mut self, now: Nanos, cause: EventId, payload: Bytes) -> Option<Zxid> {
         let last = self.history.last();
         let State::Leading(leader) = &mut self.state else { return None };
@@ -309,20 +311,20 @@ impl Zab {
         }
         let counter = if last.epoch() == leader.epoch { last.counter() } else { 0 };
         let Some(counter) = counter.checked_add(1) else {
-            // The counter is used up: a new epoch begins a new one.
-            self.look(now, cause);
+            // The zxid counter has overflowed. An election starts a new epoch, which resets it.
+            self.become_looking(now, cause);
             return None;
         };
         let zxid = Zxid::new(leader.epoch, counter);
-        let receives = |learner: &Learner| learner.progress >= Progress::Synchronizing;
+        let receives = |learner: &Learner| learner.progress >= LearnerProgress::Synchronizing;
         let links = leader.links_where(receives);
         for learner in leader.learners.values_mut().filter(|learner| receives(learner)) {
-            learner.owes_since.get_or_insert(now);
+            learner.ack_pending_since.get_or_insert(now);
         }
-        self.effect(cause, Effect::Proposed(zxid));
+        self.push_effect(cause, Effect::Proposed(zxid));
         self.append(cause, Entry { zxid, payload: payload.clone() });
         for link in links {
-            self.effect(cause, Effect::Send(link, Message::Proposal { zxid, payload: payload.clone() }));
+            self.push_effect(cause, Effect::Send(link, Message::Proposal { zxid, payload: payload.clone() }));
         }
         Some(zxid)
     }
@@ -332,21 +334,21 @@ impl Zab {
         self.history.last()
     }
 
-    /// Commits what a quorum, itself included, has made durable.
+    /// Commits the entries that are durable on a quorum. The leader's own log counts as one ack.
     pub(super) fn advance_commit(&mut self, _now: Nanos, cause: EventId) {
         let (quorum, synced, delivered) = (self.quorum(), self.synced, self.delivered);
         let leader = self.leader();
         if leader.phase != Phase::Broadcast {
             return;
         }
-        let counted = leader.learners.values().filter(|learner| learner.progress >= Progress::Synchronized);
+        let counted = leader.learners.values().filter(|learner| learner.progress >= LearnerProgress::Synchronized);
         let mut acked: Vec<Zxid> = counted.map(|learner| learner.acked).chain([synced]).collect();
         acked.sort_unstable_by(|a, b| b.cmp(a));
         let Some(commit) = acked.get(quorum - 1).copied().filter(|commit| *commit > delivered) else { return };
-        let links = leader.links_where(|learner| learner.progress == Progress::Serving);
+        let links = leader.links_where(|learner| learner.progress == LearnerProgress::Serving);
         self.deliver_up_to(cause, commit);
         for link in links {
-            self.effect(cause, Effect::Send(link, Message::Commit { zxid: commit }));
+            self.push_effect(cause, Effect::Send(link, Message::Commit { zxid: commit }));
         }
     }
 
@@ -361,34 +363,34 @@ impl Zab {
         leader.next_tick = now + half;
         leader.half_ticks += 1;
         let full_tick = leader.half_ticks.is_multiple_of(2);
-        let silent = leader.links_where(|learner| {
-            let serving = learner.progress == Progress::Serving;
+        let timed_out = leader.links_where(|learner| {
+            let serving = learner.progress == LearnerProgress::Serving;
             let late = |since: Nanos, limit: Nanos| now.saturating_sub(since) >= limit;
-            let owes = learner.owes_since.is_some_and(|since| late(since, sync));
-            if serving { late(learner.heard, sync) || owes } else { late(learner.since, init) }
+            let ack_overdue = learner.ack_pending_since.is_some_and(|since| late(since, sync));
+            if serving { late(learner.last_heard, sync) || ack_overdue } else { late(learner.connected_at, init) }
         });
-        for link in silent {
+        for link in timed_out {
             let cause = self.leader().learners[&link].cause;
             self.drop_learner(cause, link);
         }
         let leader = self.leader();
         let cause = leader.cause;
-        let serving = leader.links_where(|learner| learner.progress == Progress::Serving).len() + 1;
-        let gives_up = match leader.phase {
+        let serving = leader.links_where(|learner| learner.progress == LearnerProgress::Serving).len() + 1;
+        let steps_down = match leader.phase {
             Phase::Broadcast => full_tick && serving < quorum,
             Phase::Discovery | Phase::Synchronization => now.saturating_sub(leader.started) >= init,
         };
-        if gives_up {
-            return self.look(now, cause);
+        if steps_down {
+            return self.become_looking(now, cause);
         }
         let pinged: Vec<(LinkId, EventId)> = leader
             .learners
             .iter()
-            .filter(|(_, learner)| learner.progress >= Progress::Synchronizing)
+            .filter(|(_, learner)| learner.progress >= LearnerProgress::Synchronizing)
             .map(|(link, learner)| (*link, learner.cause))
             .collect();
         for (link, cause) in pinged {
-            self.effect(cause, Effect::Send(link, Message::Ping { sessions: Vec::new() }));
+            self.push_effect(cause, Effect::Send(link, Message::Ping { sessions: Vec::new() }));
         }
     }
 }

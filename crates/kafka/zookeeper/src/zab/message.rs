@@ -1,22 +1,22 @@
-//! What members say to each other, as frames in jute's primitives.
+//! The messages between members, and their encoding with Jute primitives.
 
 use bytes::Bytes;
 
 use crate::codec::{Decoder, Encoder, MALFORMED, Malformed};
-use crate::election::{Notification, Standing, Vote};
+use crate::election::{Notification, ServerState, Vote};
 use crate::txn::Action;
 use crate::types::Zxid;
 
-/// A message between a leader and its follower, or (NOTIFICATION) between any two members.
+/// A message between a leader and a follower. `Notification` is sent between any two members.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Message {
     /// Election: a vote.
     Notification(Notification),
-    /// Discovery: a follower presents itself.
+    /// Discovery: a follower registers with the leader.
     FollowerInfo {
-        /// Its id.
+        /// The follower's id.
         member: u32,
-        /// The highest epoch it has accepted.
+        /// The highest epoch that the follower has accepted.
         accepted_epoch: u32,
     },
     /// Discovery: the leader proposes an epoch.
@@ -24,80 +24,81 @@ pub enum Message {
         /// The new epoch.
         epoch: u32,
     },
-    /// Discovery: the follower will take part in no older epoch.
+    /// Discovery: the follower promises not to take part in an older epoch.
     AckEpoch {
-        /// The epoch of its last established leader; none if it accepted this epoch before, and must not count twice.
+        /// The follower's current epoch. `None` if it had already accepted the new epoch, and so must not count towards
+        /// the quorum.
         current_epoch: Option<u32>,
-        /// The last zxid in its log.
+        /// The last zxid in the follower's log.
         last: Zxid,
     },
     /// Synchronization: the follower's log is a prefix of the leader's.
     Diff,
-    /// Synchronization: cut the log after this zxid.
+    /// Synchronization: the follower must truncate its log.
     Trunc {
         /// The last zxid to keep.
         to: Zxid,
     },
-    /// Synchronization: replace everything.
+    /// Synchronization: the follower must replace its log and state with a snapshot.
     Snap {
-        /// The last zxid in the state.
+        /// The last zxid that the snapshot covers.
         zxid: Zxid,
-        /// The state.
+        /// The encoded tree.
         state: Bytes,
     },
-    /// Synchronization: the log is complete now.
+    /// Synchronization: the leader has sent its whole log.
     NewLeader {
         /// The leader's epoch.
         epoch: u32,
     },
     /// Synchronization: the epoch is established.
     UpToDate {
-        /// All up to here is committed.
+        /// The last committed zxid.
         committed: Zxid,
     },
-    /// Broadcast: append this.
+    /// Broadcast: the follower must append this transaction to its log.
     Proposal {
-        /// Its zxid.
+        /// The zxid that the leader assigned.
         zxid: Zxid,
-        /// The transaction.
+        /// The encoded transaction.
         payload: Bytes,
     },
-    /// All up to here is fsynced; the first one answers `NewLeader`.
+    /// A follower's cumulative acknowledgement. The first one acknowledges `NewLeader`.
     Ack {
-        /// The last zxid.
+        /// The last zxid that the follower has fsynced.
         zxid: Zxid,
     },
-    /// All up to here is committed.
+    /// Broadcast: the leader's cumulative commit.
     Commit {
-        /// The last zxid.
+        /// The last committed zxid.
         zxid: Zxid,
     },
-    /// A sign of life; a follower's carries the sessions heard of since its last one.
+    /// A heartbeat, sent by the leader and returned by the follower.
     Ping {
-        /// The sessions.
+        /// The sessions that were active on the follower since its last ping. Empty in the leader's ping.
         sessions: Vec<u64>,
     },
-    /// A follower's client wants a change.
+    /// A follower forwards a client's write to the leader.
     Request {
-        /// The follower's number for it.
+        /// The follower's id for the request.
         tag: u64,
-        /// The session.
+        /// The client's session id.
         session: u64,
-        /// The change.
+        /// The change to propose.
         action: Action,
     },
-    /// A client came with a session: is it alive? The answer has the session's timeout, 0 for no.
+    /// A follower checks whether a resumed session is alive. The leader replies with the same message type.
     Revalidate {
-        /// The follower's number for the question.
+        /// The follower's id for the request.
         tag: u64,
-        /// The session.
+        /// The id of the session to check.
         session: u64,
-        /// The session's timeout in milliseconds.
+        /// In the reply, the session's timeout, or 0 if the session has ended.
         timeout_ms: u32,
     },
-    /// A follower's client wants to see what is committed by now; the answer comes behind those commits.
+    /// A follower forwards a client's `sync`. The leader sends it back after the commits of all earlier proposals.
     Sync {
-        /// The follower's number for it.
+        /// The follower's id for the request.
         tag: u64,
     },
 }
@@ -122,7 +123,7 @@ const NAMES: [&str; 17] = [
     "SYNC",
 ];
 
-/// The name of a frame's message, and a number that tells it from its neighbours (a zxid's counter).
+/// Labels a frame for the trace: the message's name, and the counter of its zxid (0 if there is none to show).
 pub fn describe(frame: &[u8]) -> Option<(&'static str, i32)> {
     let kind = usize::from(*frame.get(4)?);
     let name = NAMES.get(kind).filter(|name| !name.is_empty())?;
@@ -134,13 +135,20 @@ pub fn describe(frame: &[u8]) -> Option<(&'static str, i32)> {
 }
 
 impl Message {
-    /// The frame of this message.
+    /// Encodes the message as a length-prefixed frame.
     pub fn encode(&self) -> Bytes {
         let mut frame = Encoder::frame();
         match self {
-            Message::Notification(said) => {
-                let Vote { epoch, zxid, leader } = said.vote;
-                frame.u8(1).u32(said.from).u8(said.standing as u8).u64(said.round).u32(epoch).u64(zxid.0).u32(leader)
+            Message::Notification(notification) => {
+                let Vote { epoch, zxid, leader } = notification.vote;
+                frame
+                    .u8(1)
+                    .u32(notification.from)
+                    .u8(notification.standing as u8)
+                    .u64(notification.round)
+                    .u32(epoch)
+                    .u64(zxid.0)
+                    .u32(leader)
             }
             Message::FollowerInfo { member, accepted_epoch } => frame.u8(2).u32(*member).u32(*accepted_epoch),
             Message::LeaderInfo { epoch } => frame.u8(3).u32(*epoch),
@@ -172,7 +180,7 @@ impl Message {
     /// Reads what [`Message::encode`] wrote.
     ///
     /// # Errors
-    /// If the bytes are no message.
+    /// If the frame is not a valid message.
     pub fn decode(frame: Bytes) -> Result<Message, Malformed> {
         let mut decoder = Decoder::from_frame(frame)?;
         let zxid = |decoder: &mut Decoder| decoder.u64().map(Zxid);
@@ -182,8 +190,8 @@ impl Message {
             2 => Message::FollowerInfo { member: decoder.u32()?, accepted_epoch: decoder.u32()? },
             3 => Message::LeaderInfo { epoch: decoder.u32()? },
             4 => {
-                let (counts, epoch) = (decoder.u8()? != 0, decoder.u32()?);
-                Message::AckEpoch { current_epoch: counts.then_some(epoch), last: zxid(decoder)? }
+                let (is_new_epoch, epoch) = (decoder.u8()? != 0, decoder.u32()?);
+                Message::AckEpoch { current_epoch: is_new_epoch.then_some(epoch), last: zxid(decoder)? }
             }
             5 => Message::Diff,
             6 => Message::Trunc { to: zxid(decoder)? },
@@ -205,9 +213,9 @@ impl Message {
 fn decode_notification(decoder: &mut Decoder) -> Result<Notification, Malformed> {
     let from = decoder.u32()?;
     let standing = match decoder.u8()? {
-        0 => Standing::Looking,
-        1 => Standing::Following,
-        2 => Standing::Leading,
+        0 => ServerState::Looking,
+        1 => ServerState::Following,
+        2 => ServerState::Leading,
         _ => return Err(MALFORMED),
     };
     let round = decoder.u64()?;
@@ -220,11 +228,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_message_survives_its_frame_and_has_a_name() {
+    fn every_message_round_trips_and_has_a_name() {
         let zxid = Zxid::new(3, 77);
         let vote = Vote { epoch: 3, zxid, leader: 2 };
         let messages = [
-            Message::Notification(Notification { from: 1, standing: Standing::Leading, round: 4, vote }),
+            Message::Notification(Notification { from: 1, standing: ServerState::Leading, round: 4, vote }),
             Message::FollowerInfo { member: 1, accepted_epoch: 2 },
             Message::LeaderInfo { epoch: 3 },
             Message::AckEpoch { current_epoch: None, last: zxid },

@@ -1,12 +1,16 @@
-//! Zab: one total order of transactions, kept by a leader and a quorum of its followers.
+//! Zab, the atomic broadcast protocol: a leader and a quorum of followers agree on one total order of transactions.
 //!
-//! Three phases, as in "Zab: High-performance broadcast for primary-backup systems" (Junqueira, Reed, Serafini, 2011) and
-//! ZooKeeper's Zab 1.0: *discovery* agrees on an epoch higher than any a quorum has accepted, and makes sure that nobody in it
-//! has a longer history than the leader; *synchronization* makes the quorum's logs the leader's; *broadcast* proposes, and
-//! commits in order what a quorum has fsynced.
+//! There are three phases, as in "Zab: High-performance broadcast for primary-backup systems" (Junqueira, Reed,
+//! Serafini, 2011) and ZooKeeper's Zab 1.0:
 //!
-//! Unlike ZooKeeper, a member's state only ever holds committed transactions: what is merely logged is delivered when the
-//! epoch is established. So cutting a log never rewinds a state, and a snapshot never has to be thrown away.
+//! 1. *Discovery* agrees on an epoch higher than any that a quorum has accepted, and checks that no member of the
+//!    quorum has a more recent history than the leader.
+//! 2. *Synchronization* makes the quorum's logs equal to the leader's.
+//! 3. *Broadcast* proposes transactions, and commits them in order once a quorum has fsynced them.
+//!
+//! Unlike in ZooKeeper, a member's state holds only committed transactions. Entries that are merely logged are
+//! delivered when the epoch is established. So truncating a log never rolls back the state, and a snapshot never has to
+//! be discarded.
 
 mod follower;
 mod history;
@@ -20,54 +24,56 @@ use sorted::Set;
 use trace::{EventId, ZabRole};
 
 use crate::Nanos;
-use crate::election::{Election, Notification, Outcome, Standing};
+use crate::election::{Election, Notification, Outcome, ServerState};
 use crate::types::Zxid;
 
-pub use history::{Entry, History, Plan};
+#[allow(deprecated)]
+pub use crate::compat::{Durable, Plan};
+pub use history::{Entry, History, SyncMode};
 pub use message::{Message, describe};
 
 use follower::Follower;
 use leader::Leader;
 
-/// A connection between a follower and its leader, numbered by each side for itself; never reused.
+/// The id of a connection between a follower and its leader. Each side assigns its own ids and never reuses them.
 pub type LinkId = u64;
 
-/// What a member has to know beforehand. Times are nanoseconds.
+/// A member's Zab settings. Times are nanoseconds.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// The own id.
+    /// This member's id.
     pub me: u32,
-    /// All members.
+    /// The ids of all members, including this one.
     pub members: Set<u32>,
-    /// The unit of the limits; pings go out every half of it.
+    /// The unit of the two limits. The leader pings every half tick.
     pub tick: Nanos,
-    /// Ticks that discovery and synchronization may take.
+    /// The timeout for discovery and synchronization, in ticks.
     pub init_limit: u32,
-    /// Ticks that a leader or follower may be silent.
+    /// How long a leader or follower may be silent, in ticks.
     pub sync_limit: u32,
 }
 
-/// What a member finds on its disk.
+/// The state that a member recovers from disk at startup.
 #[derive(Clone, Debug, Default)]
-pub struct Durable {
-    /// The highest epoch it has accepted from a prospective leader.
+pub struct PersistentState {
+    /// The highest epoch accepted from a prospective leader (`acceptedEpoch`).
     pub accepted_epoch: u32,
-    /// The last epoch it has synchronized to.
+    /// The epoch of the last leader that the member synchronized with (`currentEpoch`).
     pub current_epoch: u32,
-    /// The log since its snapshot, all fsynced.
+    /// The fsynced log entries after the snapshot.
     pub history: History,
 }
 
-/// What the shell has to do, in order, each awaited before the next.
+/// An action for the shell. Each effect must complete before the next one starts.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Effect {
-    /// Send the own vote to another member, instead of any older one it has not got yet.
+    /// Send this member's vote to another member, replacing any older vote that is still unsent.
     Notify(u32, Notification),
-    /// Connect to the leader; answer with `on_connected` or `on_connect_failed` and this attempt's number.
+    /// Connect to the leader, then call `on_connected` or `on_connect_failed` with this attempt's number.
     Connect(u32, u64),
     /// Send a message.
     Send(LinkId, Message),
-    /// Send the state as delivered so far, as `Message::Snap`.
+    /// Send the state after the last delivered transaction, as `Message::Snap`.
     SendSnapshot(LinkId),
     /// Close a link; no `on_closed` is expected.
     Close(LinkId),
@@ -75,23 +81,23 @@ pub enum Effect {
     AcceptEpoch(u32),
     /// Make the current epoch durable.
     EnterEpoch(u32),
-    /// Append to the log; `on_synced` follows once it is durable.
+    /// Append to the log, and call `on_synced` once the entry is durable.
     Append(Entry),
-    /// Make all that was appended durable now.
+    /// Fsync all appended entries now.
     Flush,
-    /// Cut the log after this zxid, durably.
+    /// Durably remove the log entries after this zxid.
     Truncate(Zxid),
-    /// Replace log and state, durably.
+    /// Durably replace the log and the state with this snapshot.
     InstallSnapshot(Zxid, Bytes),
     /// Apply a committed transaction.
     Deliver(Entry),
-    /// The role changed; the epoch is the established one, or the last accepted.
+    /// Report a role change, with the established epoch or, while looking, the last accepted one.
     Role(ZabRole, u32),
-    /// The leader proposed this.
+    /// Report that the leader proposed this zxid.
     Proposed(Zxid),
-    /// Serve clients from here on.
+    /// Start serving clients.
     Serve,
-    /// Drop all clients.
+    /// Disconnect all clients.
     StopServing,
     /// A message for the layer above, from a serving follower.
     FromFollower(LinkId, u32, Message),
@@ -105,7 +111,7 @@ enum State {
     Leading(Leader),
 }
 
-/// One member.
+/// One member's Zab state machine. Does no I/O: inputs are method calls, and outputs are [`Effect`]s.
 pub struct Zab {
     config: Config,
     accepted_epoch: u32,
@@ -113,7 +119,7 @@ pub struct Zab {
     history: History,
     /// The last transaction delivered.
     delivered: Zxid,
-    /// All up to here is durable.
+    /// The last zxid that is durable in the local log.
     synced: Zxid,
     election: Election,
     state: State,
@@ -123,15 +129,15 @@ pub struct Zab {
 }
 
 impl Zab {
-    /// A member that starts with what it finds on its disk, and looks for a leader.
-    pub fn new(config: Config, durable: Durable, now: Nanos, cause: EventId) -> Zab {
+    /// Creates a member from its recovered state and starts an election.
+    pub fn new(config: Config, persisted: PersistentState, now: Nanos, cause: EventId) -> Zab {
         let election = Election::new(config.me, config.members.clone());
-        let (delivered, synced) = (durable.history.base(), durable.history.last());
+        let (delivered, synced) = (persisted.history.base(), persisted.history.last());
         let mut zab = Zab {
             config,
-            accepted_epoch: durable.accepted_epoch,
-            current_epoch: durable.current_epoch,
-            history: durable.history,
+            accepted_epoch: persisted.accepted_epoch,
+            current_epoch: persisted.current_epoch,
+            history: persisted.history,
             delivered,
             synced,
             election,
@@ -140,16 +146,16 @@ impl Zab {
             attempts: 0,
             effects: Vec::new(),
         };
-        zab.look(now, cause);
+        zab.become_looking(now, cause);
         zab
     }
 
-    /// Takes what is to be done, each with its cause.
+    /// Takes the pending effects, each with its cause.
     pub fn take_effects(&mut self) -> Vec<(EventId, Effect)> {
         std::mem::take(&mut self.effects)
     }
 
-    fn effect(&mut self, cause: EventId, effect: Effect) {
+    fn push_effect(&mut self, cause: EventId, effect: Effect) {
         self.effects.push((cause, effect));
     }
 
@@ -162,12 +168,12 @@ impl Zab {
         self.serving
     }
 
-    /// Whether this member leads: what it delivers then, nobody has delivered before.
+    /// Whether this member is the leader, which delivers each transaction before any other member.
     pub fn is_leading(&self) -> bool {
         matches!(self.state, State::Leading(_))
     }
 
-    /// The link to the leader, while following a leader and serving.
+    /// The link to the leader, if this member is a follower that serves clients.
     pub fn leader_link(&self) -> Option<LinkId> {
         match &self.state {
             State::Following(follower) if self.serving => follower.link,
@@ -175,7 +181,7 @@ impl Zab {
         }
     }
 
-    /// The link to the leader, also while not serving yet.
+    /// The link to the leader, even before this follower serves clients.
     pub fn any_leader_link(&self) -> Option<LinkId> {
         if let State::Following(follower) = &self.state { follower.link } else { None }
     }
@@ -190,7 +196,7 @@ impl Zab {
         &self.history
     }
 
-    /// A durable snapshot covers all up to `zxid`.
+    /// Drops the entries up to `zxid` from memory, once a durable snapshot covers them.
     pub fn trim(&mut self, zxid: Zxid) {
         assert!(zxid <= self.delivered, "snapshots hold committed transactions");
         if zxid > self.history.base() {
@@ -198,7 +204,7 @@ impl Zab {
         }
     }
 
-    /// When [`Zab::tick`] has something to do.
+    /// The time at which [`Zab::tick`] must next be called.
     pub fn deadline(&self) -> Nanos {
         match &self.state {
             State::Looking => self.election.deadline(),
@@ -207,142 +213,147 @@ impl Zab {
         }
     }
 
-    /// Time passes.
+    /// Handles the timers of the current role.
     pub fn tick(&mut self, now: Nanos) {
         match &self.state {
             State::Looking => {
                 let outcome = self.election.tick(now);
-                self.proceed(now, self.election.cause(), outcome);
+                self.handle_election_outcome(now, self.election.cause(), outcome);
             }
             State::Following(_) => self.tick_follower(now),
             State::Leading(_) => self.tick_leader(now),
         }
     }
 
-    /// Gives leading or following up and begins an election.
-    fn look(&mut self, now: Nanos, cause: EventId) {
+    /// Stops leading or following, and starts an election.
+    fn become_looking(&mut self, now: Nanos, cause: EventId) {
         let links = match std::mem::replace(&mut self.state, State::Looking) {
             State::Looking => Vec::new(),
             State::Following(follower) => follower.link.into_iter().collect(),
             State::Leading(leader) => leader.links(),
         };
         for link in links {
-            self.effect(cause, Effect::Close(link));
+            self.push_effect(cause, Effect::Close(link));
         }
         if std::mem::replace(&mut self.serving, false) {
-            self.effect(cause, Effect::StopServing);
+            self.push_effect(cause, Effect::StopServing);
         }
-        self.effect(cause, Effect::Role(ZabRole::Looking, self.accepted_epoch));
+        self.push_effect(cause, Effect::Role(ZabRole::Looking, self.accepted_epoch));
         let outcome = self.election.start(now, cause, self.current_epoch, self.history.last());
-        self.proceed(now, cause, outcome);
+        self.handle_election_outcome(now, cause, outcome);
     }
 
-    /// The epoch is established: all up to `committed` is delivered, and clients are served.
-    fn serve(&mut self, cause: EventId, role: ZabRole, epoch: u32, committed: Zxid) {
+    /// Delivers the entries up to `committed` and starts serving clients, once the epoch is established.
+    fn start_serving(&mut self, cause: EventId, role: ZabRole, epoch: u32, committed: Zxid) {
         assert!(!self.serving, "a role begins once");
         self.serving = true;
-        self.effect(cause, Effect::Role(role, epoch));
+        self.push_effect(cause, Effect::Role(role, epoch));
         self.deliver_up_to(cause, committed);
-        self.effect(cause, Effect::Serve);
+        self.push_effect(cause, Effect::Serve);
     }
 
-    fn standing(&self) -> Standing {
+    fn server_state(&self) -> ServerState {
         match &self.state {
-            State::Looking => Standing::Looking,
-            State::Following(_) => Standing::Following,
-            State::Leading(_) => Standing::Leading,
+            State::Looking => ServerState::Looking,
+            State::Following(_) => ServerState::Following,
+            State::Leading(_) => ServerState::Leading,
         }
     }
 
     fn broadcast_vote(&mut self, cause: EventId) {
-        let notification = self.election.notification(self.standing());
+        let notification = self.election.notification(self.server_state());
         let others: Vec<u32> = self.config.members.iter().copied().filter(|id| *id != self.config.me).collect();
         for other in others {
-            self.effect(cause, Effect::Notify(other, notification));
+            self.push_effect(cause, Effect::Notify(other, notification));
         }
     }
 
-    fn proceed(&mut self, now: Nanos, cause: EventId, outcome: Outcome) {
+    fn handle_election_outcome(&mut self, now: Nanos, cause: EventId, outcome: Outcome) {
         match outcome {
             Outcome::Nothing => {}
             Outcome::Broadcast => self.broadcast_vote(cause),
             Outcome::Reply(to) => {
-                let notification = self.election.notification(self.standing());
-                self.effect(cause, Effect::Notify(to, notification));
+                let notification = self.election.notification(self.server_state());
+                self.push_effect(cause, Effect::Notify(to, notification));
             }
             Outcome::Decided(leader, decisive) if leader == self.config.me => {
-                self.lead(now, decisive);
+                self.become_leader(now, decisive);
                 self.broadcast_vote(decisive);
             }
             Outcome::Decided(leader, decisive) => {
-                self.follow(now, decisive, leader);
+                self.become_follower(now, decisive, leader);
                 self.broadcast_vote(decisive);
             }
         }
     }
 
-    /// Another member's vote came.
+    /// Handles another member's vote.
     pub fn on_notification(&mut self, now: Nanos, cause: EventId, notification: Notification) {
         if matches!(self.state, State::Looking) {
             let outcome = self.election.receive(now, cause, notification);
-            self.proceed(now, cause, outcome);
-        } else if notification.standing == Standing::Looking {
+            self.handle_election_outcome(now, cause, outcome);
+        } else if notification.standing == ServerState::Looking {
             let known = self.config.members.contains(&notification.from);
-            self.proceed(now, cause, if known { Outcome::Reply(notification.from) } else { Outcome::Nothing });
+            self.handle_election_outcome(
+                now,
+                cause,
+                if known { Outcome::Reply(notification.from) } else { Outcome::Nothing },
+            );
         }
     }
 
-    /// A message came over a link; the first one of a link that a follower opened is its `FollowerInfo`.
+    /// Handles a message from a link. The first message from a follower is `FollowerInfo`.
     pub fn on_message(&mut self, now: Nanos, cause: EventId, link: LinkId, message: Message) {
         match &self.state {
-            State::Leading(_) => self.leader_receives(now, cause, link, message),
+            State::Leading(_) => self.handle_message_as_leader(now, cause, link, message),
             State::Following(follower) if follower.link == Some(link) => {
-                self.follower_receives(now, cause, link, message);
+                self.handle_message_as_follower(now, cause, link, message);
             }
-            // Somebody takes this member for its leader, or the link is one given up.
-            State::Following(_) | State::Looking => self.effect(cause, Effect::Close(link)),
+            // The peer mistakes this member for its leader, or the link is stale.
+            State::Following(_) | State::Looking => self.push_effect(cause, Effect::Close(link)),
         }
     }
 
-    /// A link was closed by the other side, or broke.
+    /// Handles a link that broke or that the peer closed.
     pub fn on_closed(&mut self, now: Nanos, cause: EventId, link: LinkId) {
         match &mut self.state {
             State::Leading(leader) => leader.remove(cause, link),
-            State::Following(follower) if follower.link == Some(link) => self.follower_lost_link(now, cause),
+            State::Following(follower) if follower.link == Some(link) => self.on_leader_link_closed(now, cause),
             State::Following(_) | State::Looking => {}
         }
     }
 
-    /// This was sent over a link. If no answer comes, that is why a timeout fires.
+    /// Records the last event sent on a link, as the cause of a later timeout.
     pub fn on_sent(&mut self, link: LinkId, event: EventId) {
         match &mut self.state {
             State::Looking => {}
-            State::Following(follower) => follower.sent(link, event),
-            State::Leading(leader) => leader.sent(link, event),
+            State::Following(follower) => follower.on_sent(link, event),
+            State::Leading(leader) => leader.on_sent(link, event),
         }
     }
 
-    /// All up to `zxid` is durable now, by an fsync that began after the last `Truncate` or `InstallSnapshot`.
+    /// Handles a completed fsync up to `zxid`. The fsync must have begun after the last `Truncate` or
+    /// `InstallSnapshot`.
     ///
     /// # Panics
-    /// If the log ends before that.
+    /// If the log ends before `zxid`.
     pub fn on_synced(&mut self, now: Nanos, cause: EventId, zxid: Zxid) {
         assert!(zxid <= self.history.last(), "{zxid} is durable, but the log ends at {}", self.history.last());
         self.synced = self.synced.max(zxid);
         match &self.state {
             State::Looking => {}
-            State::Following(_) => self.follower_acks(cause),
+            State::Following(_) => self.maybe_send_ack(cause),
             State::Leading(_) => self.advance_commit(now, cause),
         }
     }
 
     fn append(&mut self, cause: EventId, entry: Entry) {
         self.history.push(entry.clone());
-        self.effect(cause, Effect::Append(entry));
+        self.push_effect(cause, Effect::Append(entry));
     }
 
     fn flush(&mut self, cause: EventId) {
-        self.effect(cause, Effect::Flush);
+        self.push_effect(cause, Effect::Flush);
         self.synced = self.history.last();
     }
 
@@ -350,7 +361,7 @@ impl Zab {
         assert!(epoch >= self.current_epoch, "epochs only grow: {epoch} after {}", self.current_epoch);
         if epoch != self.current_epoch {
             self.current_epoch = epoch;
-            self.effect(cause, Effect::EnterEpoch(epoch));
+            self.push_effect(cause, Effect::EnterEpoch(epoch));
         }
     }
 
@@ -360,7 +371,7 @@ impl Zab {
             self.history.after(self.delivered).take_while(|entry| entry.zxid <= zxid).cloned().collect();
         for entry in entries {
             self.delivered = entry.zxid;
-            self.effect(cause, Effect::Deliver(entry));
+            self.push_effect(cause, Effect::Deliver(entry));
         }
     }
 }

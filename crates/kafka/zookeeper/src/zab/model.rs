@@ -1,5 +1,5 @@
-//! Zab against a hostile world in memory: links that break and lose what was on the way, power losses between any two effects,
-//! disks that keep any prefix of what was not fsynced, votes that vanish.
+//! Tests Zab in an in-memory model with random faults: links that break and lose messages, power losses between any two
+//! effects, disks that keep any prefix of unsynced entries, and lost votes.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use trace::{EventId, ZabRole};
 
-use super::{Config, Durable, Effect, Entry, History, LinkId, Message, Zab};
+use super::{Config, Effect, Entry, History, LinkId, Message, PersistentState, Zab};
 use crate::Nanos;
 use crate::election::Notification;
 use crate::types::Zxid;
@@ -16,7 +16,7 @@ const CAUSE: EventId = EventId::ROOT;
 const MILLISECOND: Nanos = 1_000_000;
 const TICK: Nanos = 2000 * MILLISECOND;
 
-/// splitmix64
+/// A SplitMix64 generator.
 struct Random(u64);
 
 impl Random {
@@ -32,7 +32,7 @@ impl Random {
     }
 }
 
-/// A member's disk: a snapshot (how many transactions it covers), a log of which a prefix is durable, two epochs.
+/// A member's disk: a snapshot (zxid and transaction count), a log with a durable prefix, and the two epochs.
 #[derive(Default)]
 struct Disk {
     accepted: u32,
@@ -40,12 +40,12 @@ struct Disk {
     snapshot: (Zxid, usize),
     log: Vec<Entry>,
     durable: usize,
-    /// An fsync under way: up to which zxid, and how many entries. It counts for nothing once the log is replaced.
+    /// The last zxid and entry count of the fsync in progress. Cleared when the log is truncated or replaced.
     syncing: Option<(Zxid, usize)>,
 }
 
 impl Disk {
-    fn replaced(&mut self) {
+    fn on_log_replaced(&mut self) {
         self.durable = self.log.len();
         self.syncing = None;
     }
@@ -55,19 +55,19 @@ impl Disk {
 struct Node {
     zab: Option<Zab>,
     disk: Disk,
-    /// How many transactions its state holds.
+    /// The number of transactions in the node's state.
     delivered: usize,
     next_link: LinkId,
 }
 
-/// One end of a connection: the node and its own number for it.
-type End = (u32, LinkId);
+/// One end of a connection: the node's id and its link id.
+type Endpoint = (u32, LinkId);
 
 struct Connection {
-    ends: [End; 2],
-    /// To the end of the same index.
+    ends: [Endpoint; 2],
+    /// The messages in flight to the end with the same index.
     queues: [VecDeque<Message>; 2],
-    /// An end that has closed, or whose process died.
+    /// Whether each end has closed or crashed.
     closed: [bool; 2],
 }
 
@@ -78,17 +78,17 @@ struct World {
     connections: Vec<Connection>,
     votes: BTreeMap<(u32, u32), Notification>,
     connecting: Vec<(u32, u32, u64)>,
-    /// The total order, as far as anybody has delivered it.
+    /// The total order, up to the last transaction that any member has delivered.
     committed: Vec<Entry>,
     leaders: BTreeMap<u32, u32>,
     proposals: u64,
     crash_permille: u64,
-    /// What the run went through.
-    seen: Seen,
+    /// Counts the rare cases that the run reached.
+    coverage: Coverage,
 }
 
 #[derive(Default, Debug)]
-struct Seen {
+struct Coverage {
     truncations: usize,
     snapshots: usize,
     lost: usize,
@@ -108,7 +108,7 @@ impl World {
             leaders: BTreeMap::new(),
             proposals: 0,
             crash_permille,
-            seen: Seen::default(),
+            coverage: Coverage::default(),
         };
         (1..=members).for_each(|id| world.start(id));
         world
@@ -116,7 +116,7 @@ impl World {
 
     fn start(&mut self, id: u32) {
         let members = self.nodes.keys().copied().collect();
-        let node = self.nodes.get_mut(&id).expect("a member");
+        let node = self.nodes.get_mut(&id).expect("unknown member id");
         if node.zab.is_some() {
             return;
         }
@@ -125,20 +125,20 @@ impl World {
         node.delivered = disk.snapshot.1;
         let config = Config { me: id, members, tick: TICK, init_limit: 10, sync_limit: 5 };
         let history = History::new(disk.snapshot.0, disk.log.iter().cloned());
-        let durable = Durable { accepted_epoch: disk.accepted, current_epoch: disk.current, history };
+        let durable = PersistentState { accepted_epoch: disk.accepted, current_epoch: disk.current, history };
         node.zab = Some(Zab::new(config, durable, self.now, CAUSE));
-        self.perform(id);
+        self.run_effects(id);
     }
 
     fn crash(&mut self, id: u32, power_loss: bool) {
-        let node = self.nodes.get_mut(&id).expect("a member");
+        let node = self.nodes.get_mut(&id).expect("unknown member id");
         node.zab = None;
         node.disk.syncing = None;
-        self.seen.crashes += 1;
+        self.coverage.crashes += 1;
         if power_loss {
             let unsynced = (node.disk.log.len() - node.disk.durable) as u64;
             let kept = self.random.below(unsynced + 1);
-            self.seen.lost += (unsynced - kept) as usize;
+            self.coverage.lost += (unsynced - kept) as usize;
             node.disk.log.truncate(node.disk.durable + kept as usize);
         }
         for connection in &mut self.connections {
@@ -152,10 +152,10 @@ impl World {
         self.connecting.retain(|(from, ..)| *from != id);
     }
 
-    /// Does what a member decided; it may die anywhere in between.
-    fn perform(&mut self, id: u32) {
+    /// Executes a member's effects. The member may crash before any of them.
+    fn run_effects(&mut self, id: u32) {
         loop {
-            let Some(zab) = &mut self.nodes.get_mut(&id).expect("a member").zab else { return };
+            let Some(zab) = &mut self.nodes.get_mut(&id).expect("unknown member id").zab else { return };
             let effects = zab.take_effects();
             if effects.is_empty() {
                 return;
@@ -165,20 +165,20 @@ impl World {
                     let power_loss = self.random.chance(50);
                     return self.crash(id, power_loss);
                 }
-                self.effect(id, effect);
+                self.run_effect(id, effect);
             }
         }
     }
 
-    fn effect(&mut self, id: u32, effect: Effect) {
-        let node = self.nodes.get_mut(&id).expect("a member");
+    fn run_effect(&mut self, id: u32, effect: Effect) {
+        let node = self.nodes.get_mut(&id).expect("unknown member id");
         let disk = &mut node.disk;
         match effect {
             Effect::Notify(to, vote) => drop(self.votes.insert((id, to), vote)),
             Effect::Connect(leader, attempt) => self.connecting.push((id, leader, attempt)),
             Effect::Send(link, message) => self.send((id, link), message),
             Effect::SendSnapshot(link) => {
-                let zxid = node.zab.as_ref().expect("it acts").delivered();
+                let zxid = node.zab.as_ref().expect("the member is not running").delivered();
                 let state = Bytes::copy_from_slice(&(node.delivered as u64).to_be_bytes());
                 self.send((id, link), Message::Snap { zxid, state });
             }
@@ -192,17 +192,18 @@ impl World {
             Effect::Append(entry) => disk.log.push(entry),
             Effect::Flush => disk.durable = disk.log.len(),
             Effect::Truncate(zxid) => {
-                self.seen.truncations += 1;
+                self.coverage.truncations += 1;
                 disk.log.retain(|entry| entry.zxid <= zxid);
-                disk.replaced();
+                disk.on_log_replaced();
             }
             Effect::InstallSnapshot(zxid, state) => {
-                let count = u64::from_be_bytes(state[..].try_into().expect("a count")) as usize;
-                self.seen.snapshots += 1;
-                assert_eq!(self.committed[count - 1].zxid, zxid, "a snapshot holds what is committed");
+                let count =
+                    u64::from_be_bytes(state[..].try_into().expect("a snapshot must hold an 8-byte count")) as usize;
+                self.coverage.snapshots += 1;
+                assert_eq!(self.committed[count - 1].zxid, zxid, "a snapshot must end at a committed transaction");
                 disk.snapshot = (zxid, count);
                 disk.log.clear();
-                disk.replaced();
+                disk.on_log_replaced();
                 node.delivered = count;
             }
             Effect::Deliver(entry) => {
@@ -228,14 +229,14 @@ impl World {
         }
     }
 
-    fn find(&self, end: End) -> Option<(usize, usize)> {
+    fn find(&self, end: Endpoint) -> Option<(usize, usize)> {
         self.connections
             .iter()
             .enumerate()
             .find_map(|(index, connection)| (0..2).find(|side| connection.ends[*side] == end).map(|side| (index, side)))
     }
 
-    fn send(&mut self, from: End, message: Message) {
+    fn send(&mut self, from: Endpoint, message: Message) {
         if let Some((connection, side)) = self.find(from)
             && !self.connections[connection].closed[side]
         {
@@ -243,52 +244,52 @@ impl World {
         }
     }
 
-    fn with(&mut self, id: u32, act: impl FnOnce(&mut Zab, Nanos)) {
+    fn with_zab(&mut self, id: u32, act: impl FnOnce(&mut Zab, Nanos)) {
         let now = self.now;
-        if let Some(zab) = &mut self.nodes.get_mut(&id).expect("a member").zab {
+        if let Some(zab) = &mut self.nodes.get_mut(&id).expect("unknown member id").zab {
             act(zab, now);
-            self.perform(id);
+            self.run_effects(id);
         }
     }
 
     fn connect(&mut self, index: usize, fails: bool) {
         let (from, to, attempt) = self.connecting.remove(index);
         if fails || self.nodes[&to].zab.is_none() {
-            return self.with(from, |zab, now| zab.on_connect_failed(now, CAUSE, attempt));
+            return self.with_zab(from, |zab, now| zab.on_connect_failed(now, CAUSE, attempt));
         }
         let mut end = |id: u32| {
-            let node = self.nodes.get_mut(&id).expect("a member");
+            let node = self.nodes.get_mut(&id).expect("unknown member id");
             node.next_link += 1;
             (id, node.next_link)
         };
         let ends = [end(from), end(to)];
         self.connections.push(Connection { ends, queues: Default::default(), closed: [false; 2] });
-        self.with(from, |zab, now| zab.on_connected(now, CAUSE, attempt, ends[0].1));
+        self.with_zab(from, |zab, now| zab.on_connected(now, CAUSE, attempt, ends[0].1));
     }
 
-    /// Delivers the next message to one side of a connection, or tells it that the other has closed.
+    /// Delivers the next message to one side of a connection, or reports that the other side has closed.
     fn deliver(&mut self, index: usize, side: usize) {
         let connection = &mut self.connections[index];
         let (id, link) = connection.ends[side];
         if connection.closed[side] {
             connection.queues[side].clear();
         } else if let Some(message) = connection.queues[side].pop_front() {
-            self.with(id, |zab, now| zab.on_message(now, CAUSE, link, message));
+            self.with_zab(id, |zab, now| zab.on_message(now, CAUSE, link, message));
         } else if connection.closed[1 - side] {
             connection.closed[side] = true;
-            self.with(id, |zab, now| zab.on_closed(now, CAUSE, link));
+            self.with_zab(id, |zab, now| zab.on_closed(now, CAUSE, link));
         }
         self.connections.retain(|connection| connection.closed != [true; 2]);
     }
 
-    /// Begins an fsync, or ends the one under way.
+    /// Starts an fsync, or completes the one in progress.
     fn sync(&mut self, id: u32) {
-        let disk = &mut self.nodes.get_mut(&id).expect("a member").disk;
+        let disk = &mut self.nodes.get_mut(&id).expect("unknown member id").disk;
         match disk.syncing.take() {
             None => disk.syncing = disk.log.last().map(|last| (last.zxid, disk.log.len())),
             Some((zxid, entries)) => {
                 disk.durable = disk.durable.max(entries);
-                self.with(id, |zab, now| zab.on_synced(now, CAUSE, zxid));
+                self.with_zab(id, |zab, now| zab.on_synced(now, CAUSE, zxid));
             }
         }
     }
@@ -296,13 +297,13 @@ impl World {
     fn propose(&mut self, id: u32) {
         self.proposals += 1;
         let payload = Bytes::copy_from_slice(&self.proposals.to_be_bytes());
-        self.with(id, |zab, now| {
+        self.with_zab(id, |zab, now| {
             zab.propose(now, CAUSE, payload);
         });
     }
 
     fn snapshot(&mut self, id: u32) {
-        let node = self.nodes.get_mut(&id).expect("a member");
+        let node = self.nodes.get_mut(&id).expect("unknown member id");
         let Some(zab) = &mut node.zab else { return };
         let zxid = zab.delivered();
         zab.trim(zxid);
@@ -316,12 +317,12 @@ impl World {
         node.disk.snapshot = (zxid, node.delivered);
     }
 
-    fn member(&mut self) -> u32 {
+    fn random_member(&mut self) -> u32 {
         self.random.below(self.nodes.len() as u64) as u32 + 1
     }
 
-    /// Moves one thing that is on its way, if there is any.
-    fn move_something(&mut self, faults: bool) -> bool {
+    /// Advances a random vote, connection attempt or connection. Returns false if there is none.
+    fn deliver_random(&mut self, faults: bool) -> bool {
         let choices = self.votes.len() + self.connecting.len() + self.connections.len() * 2;
         if choices == 0 {
             return false;
@@ -331,7 +332,7 @@ impl World {
             let key = *self.votes.keys().nth(choice).expect("in range");
             let vote = self.votes.remove(&key).expect("in range");
             if !(faults && self.random.chance(5)) {
-                self.with(key.1, |zab, now| zab.on_notification(now, CAUSE, vote));
+                self.with_zab(key.1, |zab, now| zab.on_notification(now, CAUSE, vote));
             }
             return true;
         }
@@ -349,7 +350,7 @@ impl World {
     fn tick_all(&mut self, by: Nanos) {
         self.now += by;
         for id in 1..=self.nodes.len() as u32 {
-            self.with(id, |zab, now| {
+            self.with_zab(id, |zab, now| {
                 if zab.deadline() <= now {
                     zab.tick(now);
                 }
@@ -357,15 +358,15 @@ impl World {
         }
     }
 
-    fn chaos(&mut self) {
+    fn random_step(&mut self) {
         match self.random.below(1000) {
-            0..650 => drop(self.move_something(true)),
+            0..650 => drop(self.deliver_random(true)),
             650..760 => {
-                let id = self.member();
+                let id = self.random_member();
                 self.sync(id);
             }
             760..860 => {
-                let id = self.member();
+                let id = self.random_member();
                 self.propose(id);
             }
             860..960 => {
@@ -373,27 +374,27 @@ impl World {
                 self.tick_all(by);
             }
             960..970 => {
-                let id = self.member();
+                let id = self.random_member();
                 self.snapshot(id);
             }
             970..980 => {
-                let id = self.member();
+                let id = self.random_member();
                 let power_loss = self.random.chance(70);
                 if self.crash_permille > 0 {
                     self.crash(id, power_loss);
                 }
             }
             980..996 => {
-                let id = self.member();
+                let id = self.random_member();
                 self.start(id);
             }
             996..999 => self.break_connection(),
-            // A silence as long as the limits.
+            // A long silence, on the scale of the timeouts.
             _ => self.tick_all(3 * TICK),
         }
     }
 
-    /// A connection breaks, with all that was on its way.
+    /// Breaks a random connection and loses its messages in flight.
     fn break_connection(&mut self) {
         if self.connections.is_empty() {
             return;
@@ -402,11 +403,12 @@ impl World {
         let ends = self.connections[index].ends;
         self.connections.remove(index);
         for (id, link) in ends {
-            self.with(id, |zab, now| zab.on_closed(now, CAUSE, link));
+            self.with_zab(id, |zab, now| zab.on_closed(now, CAUSE, link));
         }
     }
 
-    /// Nothing fails any more: within half a minute a leader is established and everybody has everything.
+    /// Stops all faults, and runs until every member serves clients and has delivered a new transaction. Panics if that
+    /// never happens.
     fn heal(&mut self) {
         self.crash_permille = 0;
         for id in 1..=self.nodes.len() as u32 {
@@ -415,7 +417,7 @@ impl World {
         let known = self.committed.len();
         for _ in 0..60_000 {
             for _ in 0..4 {
-                self.move_something(false);
+                self.deliver_random(false);
             }
             for id in 1..=self.nodes.len() as u32 {
                 self.sync(id);
@@ -457,31 +459,31 @@ proptest! {
     ) {
         let mut world = World::new(members, seed, crash_permille);
         for _ in 0..steps {
-            world.chaos();
+            world.random_step();
         }
         world.heal();
     }
 }
 
-/// A model that never meets trouble proves nothing.
+/// Guards against a vacuous model that never reaches the hard cases.
 #[test]
-fn the_hostile_world_is_hostile() {
+fn random_steps_cover_truncation_snapshots_data_loss_and_leader_changes() {
     let mut worlds: Vec<World> = (0..40).map(|seed| World::new(3, seed, 2)).collect();
     for world in &mut worlds {
-        (0..3000).for_each(|_| world.chaos());
+        (0..3000).for_each(|_| world.random_step());
         world.heal();
     }
     let sum = |count: fn(&World) -> usize| worlds.iter().map(count).sum::<usize>();
-    assert!(sum(|world| world.seen.truncations) > 20, "logs are cut");
-    assert!(sum(|world| world.seen.snapshots) > 5, "snapshots are sent");
-    assert!(sum(|world| world.seen.lost) > 20, "unsynced entries are lost");
-    assert!(sum(|world| world.leaders.len()) > 100, "leaders change");
-    assert!(sum(|world| world.committed.len()) > 500, "transactions are committed");
+    assert!(sum(|world| world.coverage.truncations) > 20, "too few truncations");
+    assert!(sum(|world| world.coverage.snapshots) > 5, "too few snapshots sent");
+    assert!(sum(|world| world.coverage.lost) > 20, "too few unsynced entries lost");
+    assert!(sum(|world| world.leaders.len()) > 100, "too few leader changes");
+    assert!(sum(|world| world.committed.len()) > 500, "too few committed transactions");
 }
 
 #[test]
-fn a_quiet_ensemble_commits_what_is_proposed() {
+fn a_fault_free_ensemble_commits_after_one_election() {
     let mut world = World::new(3, 1, 0);
     world.heal();
-    assert_eq!(world.leaders.len(), 1, "one election is enough");
+    assert_eq!(world.leaders.len(), 1, "expected exactly one election");
 }

@@ -1,4 +1,4 @@
-//! Everything at once, drawn from a seed: the judge watches.
+//! Tests an ensemble under a seeded mix of crashes, power losses, partitions and pauses.
 
 use bytes::Bytes;
 use host::sim::Keep;
@@ -7,15 +7,16 @@ use zookeeper::{Client, CreateMode, ZkError};
 
 use crate::setup::{CAUSE, Ensemble, create, with_snapshots};
 
-/// What a client knows of the counter it raises by compare-and-set.
+/// The results of one client's compare-and-set increments.
 #[derive(Default)]
 struct Tally {
     acknowledged: Vec<i32>,
     unknown: u32,
 }
 
-/// Raises `/counter` from whatever a (possibly stale) read says, and keeps an ephemeral alive, until `stop` (s).
-async fn raise(ensemble: Ensemble, client: Client, name: String, stop: f64) -> Tally {
+/// Increments `/counter` by compare-and-set on possibly stale reads, and keeps an ephemeral alive, until `stop`
+/// (seconds).
+async fn increment_counter(ensemble: Ensemble, client: Client, name: String, stop: f64) -> Tally {
     let mut tally = Tally::default();
     while ensemble.now() < stop {
         let ephemeral = client.create(CAUSE, &format!("/live-{name}"), Bytes::new(), CreateMode::Ephemeral).await;
@@ -39,18 +40,18 @@ async fn raise(ensemble: Ensemble, client: Client, name: String, stop: f64) -> T
     tally
 }
 
-/// One fault after the other; two members may be away at once.
-async fn trouble(ensemble: Ensemble, stop: f64) {
+/// Injects random faults until `stop` (seconds). Faults overlap, so several members may be down at once.
+async fn inject_faults(ensemble: Ensemble, stop: f64) {
     let mut random = ensemble.world.entropy("test-faults");
     let world = &ensemble.world;
-    let everybody: Vec<Name> = world.nodes();
+    let all_nodes: Vec<Name> = world.nodes();
     while ensemble.now() < stop {
         ensemble.sleep(random.below(4000) as f64 / 1000.0).await;
         let member = ensemble.members[random.below(ensemble.members.len() as u64) as usize];
         let seconds = random.below(14_000) as f64 / 1000.0;
         let kind = random.below(6);
-        let again = ensemble.clone();
-        let other = everybody[random.below(everybody.len() as u64) as usize];
+        let handle = ensemble.clone();
+        let other = all_nodes[random.below(all_nodes.len() as u64) as usize];
         match kind {
             0 => _ = world.kill(member, CAUSE),
             1 => _ = world.power_loss(member, CAUSE, Keep::Random),
@@ -59,16 +60,16 @@ async fn trouble(ensemble: Ensemble, stop: f64) {
             _ => {}
         }
         let fault = match kind {
-            3 => Some(ensemble.cut("both", &[member], &everybody)),
+            3 => Some(ensemble.cut("both", &[member], &all_nodes)),
             4 => Some(ensemble.cut_links("one way", &[(member, other)])),
             _ => None,
         };
         let task = async move {
-            again.sleep(seconds).await;
+            handle.sleep(seconds).await;
             match (kind, fault) {
-                (0..3, _) if !again.world.is_up(member) => _ = again.world.start(member, CAUSE),
-                (_, Some(fault)) => again.world.heal(fault),
-                (5, _) if again.world.is_paused(other) => _ = again.world.resume(other, CAUSE),
+                (0..3, _) if !handle.world.is_up(member) => _ = handle.world.start(member, CAUSE),
+                (_, Some(fault)) => handle.world.heal(fault),
+                (5, _) if handle.world.is_paused(other) => _ = handle.world.resume(other, CAUSE),
                 _ => {}
             }
         };
@@ -85,30 +86,36 @@ fn run(seed: u64, members: u32) -> Vec<Event> {
         for index in 0..3 {
             let name = format!("app-{index}");
             let client = if index == 0 { first.clone() } else { ensemble.client(&name).await };
-            let (raising, sender) = (raise(ensemble.clone(), client, name, 90.0), sender.clone());
+            let (incrementing, sender) = (increment_counter(ensemble.clone(), client, name, 90.0), sender.clone());
             ensemble.world.spawn(async move {
-                let _ = sender.send(raising.await);
+                let _ = sender.send(incrementing.await);
             });
         }
-        trouble(ensemble.clone(), 60.0).await;
+        inject_faults(ensemble.clone(), 60.0).await;
         for _ in 0..3 {
-            tallies.push(done.recv().await.expect("a tally"));
+            tallies.push(done.recv().await.expect("a client task ended without a tally"));
         }
         let reader = ensemble.client("reader").await;
         while reader.sync(CAUSE, "/counter").await.is_err() {}
-        let version = reader.get_data(CAUSE, "/counter", false).await.expect("healed").value.1.version;
+        let version = reader
+            .get_data(CAUSE, "/counter", false)
+            .await
+            .expect("the read failed after all faults were healed")
+            .value
+            .1
+            .version;
         let mut acknowledged: Vec<i32> = tallies.iter().flat_map(|tally| tally.acknowledged.clone()).collect();
         let unknown: u32 = tallies.iter().map(|tally| tally.unknown).sum();
         acknowledged.sort_unstable();
-        let raised = acknowledged.len();
+        let increments = acknowledged.len();
         acknowledged.dedup();
-        assert_eq!(acknowledged.len(), raised, "no version is given twice");
-        assert!(acknowledged.last().is_some_and(|last| *last <= version), "what is acknowledged is there");
+        assert_eq!(acknowledged.len(), increments, "a version was acknowledged twice");
+        assert!(acknowledged.last().is_some_and(|last| *last <= version), "an acknowledged write was lost");
         assert!(
-            version as u32 <= raised as u32 + unknown,
-            "{version} versions, {raised} acknowledged, {unknown} unknown"
+            version as u32 <= increments as u32 + unknown,
+            "{version} versions, {increments} acknowledged, {unknown} unknown"
         );
-        assert!(raised > 100, "only {raised} writes got through");
+        assert!(increments > 100, "only {increments} writes got through");
     });
     let leaders = events
         .iter()
@@ -118,18 +125,18 @@ fn run(seed: u64, members: u32) -> Vec<Event> {
 }
 
 #[test]
-fn three_members_keep_their_word_in_any_trouble() {
+fn three_members_keep_acknowledged_writes_under_random_faults() {
     (0..12).for_each(|seed| drop(run(seed, 3)));
 }
 
 #[test]
-fn five_members_keep_their_word_in_any_trouble() {
+fn five_members_keep_acknowledged_writes_under_random_faults() {
     (100..104).for_each(|seed| drop(run(seed, 5)));
 }
 
 #[test]
 fn equal_seeds_give_equal_runs() {
-    assert!(run(7, 3) == run(7, 3), "the same events in the same order at the same times");
+    assert!(run(7, 3) == run(7, 3), "two runs with the same seed have different events");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Leaders come and go.
+//! Tests leader failover, and how members rejoin.
 
 use bytes::Bytes;
 use trace::{EventKind, ZabRole};
@@ -24,10 +24,10 @@ fn a_crashed_leader_is_replaced_within_seconds_and_sessions_survive() {
             ensemble.world.start(leader, CAUSE);
             ensemble.sleep(20.0).await;
             assert_eq!(ensemble.roles()[&leader].0, ZabRole::Following);
-            assert_eq!(ensemble.leader().await, second, "who comes back does not disturb");
+            assert_eq!(ensemble.leader().await, second, "the restarted member must not force an election");
             assert!(client.exists(CAUSE, "/e", false).await.unwrap().value.is_some());
         });
-        assert!(!events.iter().any(|event| matches!(event.kind, EventKind::SessionEnded { .. })), "no session ends");
+        assert!(!events.iter().any(|event| matches!(event.kind, EventKind::SessionEnded { .. })), "no session may end");
     }
 }
 
@@ -38,32 +38,32 @@ fn a_minority_makes_no_progress_and_drops_its_clients() {
         create(&client, "/n", CreateMode::Persistent).await;
         let leader = ensemble.leader().await;
         let others = ensemble.others(leader);
-        // The client can reach the leader only, the leader nobody else.
+        // Make the client connect to the leader, then isolate the leader from the other members.
         ensemble.cut("client", &["app".into()], &others);
         next(&client, |event| matches!(event, ClientEvent::Connected { .. }).then_some(())).await;
         ensemble.cut("leader", &[leader], &others);
         ensemble.sleep(15.0).await;
         let roles = ensemble.roles();
-        assert_eq!(roles[&leader].0, ZabRole::Looking, "it knows that it lost its quorum");
-        assert!(others.iter().any(|other| roles[other].0 == ZabRole::Leading), "the majority goes on");
+        assert_eq!(roles[&leader].0, ZabRole::Looking, "the isolated leader must step down");
+        assert!(others.iter().any(|other| roles[other].0 == ZabRole::Leading), "the majority must elect a leader");
         let events = ensemble.events();
         let (lost, _) = events
             .iter()
             .enumerate()
             .rfind(|(_, event)| event.node == leader && matches!(event.kind, EventKind::ZabRoleChanged { .. }))
-            .expect("it changed its role");
+            .expect("the old leader never changed its role");
         ensemble.sleep(20.0).await;
         let after = &ensemble.events()[lost..];
         assert!(
             !after.iter().any(|event| event.node == leader && matches!(event.kind, EventKind::ZabDelivered { .. }))
         );
         let back = |kind: &EventKind| matches!(kind, EventKind::SessionEstablished { .. });
-        assert!(!after.iter().any(|event| back(&event.kind)), "nobody serves the client");
+        assert!(!after.iter().any(|event| back(&event.kind)), "the minority must not serve the client");
     });
 }
 
 #[test]
-fn what_only_a_deposed_leader_logged_is_cut_and_what_was_acknowledged_stays() {
+fn a_deposed_leaders_uncommitted_write_is_discarded_and_acknowledged_writes_survive() {
     for seed in 0..4 {
         with_ensemble(3, seed, |ensemble| async move {
             let client = ensemble.client("app").await;
@@ -88,13 +88,13 @@ fn what_only_a_deposed_leader_logged_is_cut_and_what_was_acknowledged_stays() {
             let fresh = other.set_data(CAUSE, "/n", Bytes::from_static(b"new"), 1).await;
             assert!(fresh.is_ok(), "version 1 is the one that was acknowledged: {fresh:?}");
             ensemble.sleep(15.0).await;
-            assert_ne!(ensemble.roles()[&leader].0, ZabRole::Looking, "it is back");
+            assert_ne!(ensemble.roles()[&leader].0, ZabRole::Looking, "the old leader must rejoin");
         });
     }
 }
 
 #[test]
-fn a_leader_whose_followers_do_not_hear_it_is_replaced_although_it_hears_them() {
+fn a_leader_that_can_receive_but_not_send_is_replaced() {
     with_ensemble(3, 4, |ensemble| async move {
         let leader = ensemble.leader().await;
         let links: Vec<_> = ensemble.others(leader).into_iter().map(|other| (leader, other)).collect();
@@ -106,7 +106,7 @@ fn a_leader_whose_followers_do_not_hear_it_is_replaced_although_it_hears_them() 
 }
 
 #[test]
-fn five_members_lose_two_and_go_on() {
+fn five_members_accept_writes_after_two_crashes() {
     with_ensemble(5, 5, |ensemble| async move {
         let client = ensemble.client("app").await;
         create(&client, "/n", CreateMode::Persistent).await;
@@ -119,24 +119,24 @@ fn five_members_lose_two_and_go_on() {
 }
 
 #[test]
-fn a_member_far_behind_gets_a_snapshot_and_serves_what_was_written_meanwhile() {
+fn a_lagging_member_catches_up_from_a_snapshot_and_serves_the_missed_writes() {
     let events = with_snapshots(3, 6, 10, |ensemble| async move {
         let client = ensemble.client("app").await;
         create(&client, "/n", CreateMode::Persistent).await;
         let leader = ensemble.leader().await;
-        let away = ensemble.others(leader)[0];
-        ensemble.world.kill(away, CAUSE);
+        let lagging = ensemble.others(leader)[0];
+        ensemble.world.kill(lagging, CAUSE);
         let mut done = 0;
         while done < 60 {
             done += u32::from(client.set_data(CAUSE, "/n", Bytes::new(), -1).await.is_ok());
         }
-        ensemble.world.start(away, CAUSE);
+        ensemble.world.start(lagging, CAUSE);
         ensemble.sleep(5.0).await;
-        assert_eq!(ensemble.roles()[&away].0, ZabRole::Following);
-        for other in ensemble.others(away) {
+        assert_eq!(ensemble.roles()[&lagging].0, ZabRole::Following);
+        for other in ensemble.others(lagging) {
             ensemble.world.kill(other, CAUSE);
         }
-        ensemble.world.start(ensemble.others(away)[0], CAUSE);
+        ensemble.world.start(ensemble.others(lagging)[0], CAUSE);
         let (data, stat) = loop {
             if let Ok(reply) = client.get_data(CAUSE, "/n", false).await {
                 break reply.value;
@@ -145,7 +145,7 @@ fn a_member_far_behind_gets_a_snapshot_and_serves_what_was_written_meanwhile() {
         assert!(data.is_empty() && stat.version >= 60);
     });
     let snap = |kind: &EventKind| matches!(kind, EventKind::FrameSent(frame) if frame.api.as_str() == "SNAP");
-    assert!(events.iter().any(|event| snap(&event.kind)), "a snapshot was sent");
+    assert!(events.iter().any(|event| snap(&event.kind)), "no snapshot was sent");
 }
 
 #[test]

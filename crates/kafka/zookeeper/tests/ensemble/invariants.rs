@@ -1,28 +1,28 @@
-//! What must hold in every run, whatever happened.
+//! Checks the invariants that must hold in the trace of every run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use trace::{Event, EventId, EventKind, Name, ZabRole, ZnodeChange};
 
-/// Checks the order of transactions, the leaders of epochs, the views of sessions, and that nobody panicked.
-pub fn judge(events: &[Event]) {
+/// Asserts one order of transactions, one leader per epoch, monotonic session views, correct ephemerals, and no panics.
+pub fn assert_invariants(events: &[Event]) {
     let mut digests: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
     let mut last: BTreeMap<Name, u64> = BTreeMap::new();
     let mut order: Vec<u64> = Vec::new();
     let mut leaders: BTreeMap<u32, Name> = BTreeMap::new();
     let mut views: BTreeMap<u64, u64> = BTreeMap::new();
-    let mut sessions = Sessions::default();
+    let mut sessions = EphemeralChecker::default();
     for event in events {
         let node = event.node;
-        sessions.judge(event);
+        sessions.check(event);
         match &event.kind {
             EventKind::NodePanicked { message } => panic!("{node} panicked: {message}"),
             EventKind::ZabSynchronized { zxid } => drop(last.insert(node, *zxid)),
             EventKind::ZabDelivered { zxid, digest, tree } => {
                 let hashes = (*digest, *tree);
                 assert_eq!(*digests.entry(*zxid).or_insert(hashes), hashes, "{zxid:x} differs on {node}");
-                let before = last.insert(node, *zxid).expect("a member synchronizes before it delivers");
-                follow(&mut order, before, *zxid, node);
+                let before = last.insert(node, *zxid).expect("a member delivered before it synchronized");
+                assert_next_in_order(&mut order, before, *zxid, node);
             }
             EventKind::ZabRoleChanged { role: ZabRole::Leading, epoch } => {
                 assert_eq!(*leaders.entry(*epoch).or_insert(node), node, "epoch {epoch} has two leaders");
@@ -36,26 +36,27 @@ pub fn judge(events: &[Event]) {
     }
 }
 
-/// `zxid` comes right after `before` in the one order that all members share.
-fn follow(order: &mut Vec<u64>, before: u64, zxid: u64, node: Name) {
-    let next = if before == 0 { 0 } else { order.binary_search(&before).expect("delivered before") + 1 };
+/// Asserts that `zxid` directly follows `before` in the order that all members share.
+fn assert_next_in_order(order: &mut Vec<u64>, before: u64, zxid: u64, node: Name) {
+    let next =
+        if before == 0 { 0 } else { order.binary_search(&before).expect("the previous zxid was never delivered") + 1 };
     match order.get(next) {
         Some(known) => assert_eq!(*known, zxid, "{node} delivers {zxid:x} after {before:x}"),
         None => order.push(zxid),
     }
 }
 
-/// Ephemerals die exactly with their session.
+/// Checks that no ephemeral znode outlives its session.
 #[derive(Default)]
-struct Sessions {
-    /// The first delivery of the last transaction: only effects it caused are new.
+struct EphemeralChecker {
+    /// The newest zxid and the event of its first delivery. Changes with any other cause are redeliveries.
     first: (u64, EventId),
     ended: BTreeSet<u64>,
     ephemerals: BTreeMap<Name, u64>,
 }
 
-impl Sessions {
-    fn judge(&mut self, event: &Event) {
+impl EphemeralChecker {
+    fn check(&mut self, event: &Event) {
         if let EventKind::ZabDelivered { zxid, .. } = event.kind
             && zxid > self.first.0
         {
@@ -70,10 +71,10 @@ impl Sessions {
                 assert_eq!(self.ephemerals.insert(path, owner), None, "{path} is created twice");
             }
             EventKind::ZnodeChanged { path, change: ZnodeChange::Deleted, owner, .. } if owner != 0 => {
-                assert_eq!(self.ephemerals.remove(&path), Some(owner), "{path} is deleted once");
+                assert_eq!(self.ephemerals.remove(&path), Some(owner), "{path} is deleted twice, or has another owner");
             }
             EventKind::SessionEnded { session, .. } => {
-                assert!(self.ended.insert(session), "a session ends once");
+                assert!(self.ended.insert(session), "a session ends twice");
                 let left: Vec<&Name> =
                     self.ephemerals.iter().filter(|(_, owner)| **owner == session).map(|(path, _)| path).collect();
                 assert!(left.is_empty(), "{left:?} outlive their session");

@@ -1,6 +1,6 @@
-//! Whole ensembles in the simulator, under faults.
+//! Tests whole ensembles in the simulator, under faults.
 
-// The name that the other crates give it.
+// Use the same crate name as the rest of the workspace.
 extern crate odradek_zookeeper as zookeeper;
 
 mod chaos;

@@ -1,4 +1,4 @@
-//! Power losses, at any point, of any member or all.
+//! Tests power losses and disk faults, on one member or all.
 
 use bytes::Bytes;
 use host::sim::Keep;
@@ -6,8 +6,8 @@ use zookeeper::{Client, CreateMode, ZkError};
 
 use crate::setup::{CAUSE, create, with_snapshots};
 
-/// Writes 1, 2, 3... to `/n`, each if the one before is there, and remembers the last acknowledged.
-async fn write_on(client: &Client, acknowledged: &mut u32, rounds: u32) {
+/// Writes 1, 2, 3... to `/n`, repeating each value until it is acknowledged, and updates `acknowledged`.
+async fn write_sequence(client: &Client, acknowledged: &mut u32, rounds: u32) {
     for _ in 0..rounds {
         let next = *acknowledged + 1;
         let written = client.set_data(CAUSE, "/n", Bytes::from(next.to_string()), -1).await;
@@ -32,13 +32,13 @@ async fn read(client: &Client) -> u32 {
 #[test]
 fn a_power_loss_of_all_members_loses_nothing_acknowledged() {
     for seed in 0..6 {
-        // Snapshots every few transactions, so that power fails while they are written too.
+        // Take a snapshot every few transactions, so that power also fails while one is being written.
         with_snapshots(3, seed, 7, move |ensemble| async move {
             let client = ensemble.client("app").await;
             create(&client, "/n", CreateMode::Persistent).await;
             let mut acknowledged = 0;
             for round in 0..4 {
-                write_on(&client, &mut acknowledged, 10 + round * 3).await;
+                write_sequence(&client, &mut acknowledged, 10 + round * 3).await;
                 let keep = [Keep::None, Keep::Random, Keep::All][(seed as usize + round as usize) % 3];
                 for member in &ensemble.members {
                     ensemble.world.power_loss(*member, CAUSE, keep);
@@ -48,7 +48,7 @@ fn a_power_loss_of_all_members_loses_nothing_acknowledged() {
                     ensemble.world.start(*member, CAUSE);
                 }
                 let found = read(&client).await;
-                assert!(found >= acknowledged, "{found} is left of {acknowledged}");
+                assert!(found >= acknowledged, "read {found}, but {acknowledged} was acknowledged");
                 acknowledged = found;
             }
         });
@@ -66,16 +66,16 @@ fn members_that_lose_power_in_turn_lose_nothing_acknowledged() {
                 let victim = ensemble.members[(seed as usize + round) % 3];
                 let world = ensemble.world.clone();
                 ensemble.world.spawn(async move {
-                    // In the middle of the writes.
+                    // Cut the power in the middle of the writes.
                     world.sleep(40_000_000).await;
                     world.power_loss(victim, CAUSE, Keep::Random);
                     world.sleep(2_000_000_000).await;
                     world.start(victim, CAUSE);
                 });
-                write_on(&client, &mut acknowledged, 20).await;
+                write_sequence(&client, &mut acknowledged, 20).await;
                 ensemble.sleep(3.0).await;
                 let found = read(&client).await;
-                assert!(found >= acknowledged, "{found} is left of {acknowledged}");
+                assert!(found >= acknowledged, "read {found}, but {acknowledged} was acknowledged");
                 acknowledged = found;
             }
         });
@@ -83,7 +83,7 @@ fn members_that_lose_power_in_turn_lose_nothing_acknowledged() {
 }
 
 #[test]
-fn a_stalled_disk_of_one_member_stops_nobody_else() {
+fn a_stalled_follower_disk_does_not_block_writes() {
     with_snapshots(3, 20, 10_000, |ensemble| async move {
         let client = ensemble.client("app").await;
         create(&client, "/n", CreateMode::Persistent).await;
@@ -94,7 +94,7 @@ fn a_stalled_disk_of_one_member_stops_nobody_else() {
         let before = ensemble.now();
         let mut acknowledged = 0;
         while acknowledged < 20 {
-            write_on(&client, &mut acknowledged, 1).await;
+            write_sequence(&client, &mut acknowledged, 1).await;
         }
         assert!(ensemble.now() - before < 10.0, "took {} s", ensemble.now() - before);
         ensemble.world.heal(fault);
@@ -104,7 +104,7 @@ fn a_stalled_disk_of_one_member_stops_nobody_else() {
 }
 
 #[test]
-fn a_member_that_cannot_log_ends_and_comes_back_when_it_can() {
+fn a_member_exits_on_a_full_disk_and_rejoins_after_a_restart() {
     with_snapshots(3, 21, 10_000, |ensemble| async move {
         let client = ensemble.client("app").await;
         create(&client, "/n", CreateMode::Persistent).await;
@@ -113,9 +113,9 @@ fn a_member_that_cannot_log_ends_and_comes_back_when_it_can() {
         ensemble.world.disk_fault(fault, leader, host::sim::DiskFault::Full);
         let mut acknowledged = 0;
         while acknowledged < 20 {
-            write_on(&client, &mut acknowledged, 1).await;
+            write_sequence(&client, &mut acknowledged, 1).await;
         }
-        assert!(!ensemble.world.is_up(leader), "nothing it cannot log may be acknowledged");
+        assert!(!ensemble.world.is_up(leader), "a member that cannot write its log must exit");
         ensemble.world.heal(fault);
         ensemble.world.start(leader, CAUSE);
         ensemble.sleep(3.0).await;

@@ -1,13 +1,13 @@
-//! What clients may rely on.
+//! Tests the guarantees of the client API.
 
 use bytes::Bytes;
 use trace::EventKind;
 use zookeeper::{ClientEvent, CreateMode, ErrorCode, Op, OpResult, WatchKind, ZkError};
 
-use crate::setup::{CAUSE, connected, create, creation, next, with_ensemble};
+use crate::setup::{CAUSE, connected, create, create_op, next, with_ensemble};
 
 #[test]
-fn a_single_member_serves_alone() {
+fn a_standalone_member_serves_reads_and_writes() {
     with_ensemble(1, 1, |ensemble| async move {
         let client = ensemble.client("app").await;
         let path = create(&client, "/a", CreateMode::Persistent).await;
@@ -27,7 +27,7 @@ fn a_single_member_serves_alone() {
 }
 
 #[test]
-fn what_one_client_wrote_another_sees_after_a_sync() {
+fn a_write_is_visible_to_another_client_after_sync() {
     with_ensemble(3, 2, |ensemble| async move {
         let writer = ensemble.client("writer").await;
         let reader = ensemble.client("reader").await;
@@ -41,7 +41,7 @@ fn what_one_client_wrote_another_sees_after_a_sync() {
 }
 
 #[test]
-fn a_watch_event_comes_before_the_change_is_seen() {
+fn a_read_after_a_watch_event_sees_the_change() {
     let events = with_ensemble(3, 3, |ensemble| async move {
         let writer = ensemble.client("writer").await;
         let watcher = ensemble.client("watcher").await;
@@ -51,21 +51,21 @@ fn a_watch_event_comes_before_the_change_is_seen() {
             let seen = watcher.get_data(CAUSE, "/n", true).await.unwrap().value.1.version;
             writer.set_data(CAUSE, "/n", Bytes::new(), seen).await.unwrap();
             let read = watcher.get_data(CAUSE, "/n", false);
-            let told = next(&watcher, |event| match event {
+            let notified = next(&watcher, |event| match event {
                 ClientEvent::Watch { path, kind, .. } => Some((path.clone(), *kind)),
                 _ => None,
             });
-            assert_eq!(told.await, ("/n".into(), WatchKind::DataChanged));
-            assert!(read.await.unwrap().value.1.version > seen, "asked behind the event, it is seen");
+            assert_eq!(notified.await, ("/n".into(), WatchKind::DataChanged));
+            assert!(read.await.unwrap().value.1.version > seen, "a read after the watch event must see the change");
         }
     });
-    // Per session: no reply may show a zxid at which a watch had fired before the event was received.
+    // Each of the 20 writes fires the watch exactly once.
     let fired = events.iter().filter(|event| matches!(event.kind, EventKind::WatchFired { .. })).count();
     assert_eq!(fired, 20);
 }
 
 #[test]
-fn watches_tell_of_creation_deletion_and_children() {
+fn watches_fire_on_creation_deletion_and_child_changes() {
     with_ensemble(3, 4, |ensemble| async move {
         let client = ensemble.client("app").await;
         connected(&client).await;
@@ -74,31 +74,31 @@ fn watches_tell_of_creation_deletion_and_children() {
         create(&client, "/n", CreateMode::Persistent).await;
         client.get_children(CAUSE, "/n", true).await.unwrap();
         client.delete(CAUSE, "/n", -1).await.unwrap();
-        let mut told = Vec::new();
+        let mut notified = Vec::new();
         for _ in 0..3 {
             let event = |event: &ClientEvent| match event {
                 ClientEvent::Watch { path, kind, .. } => Some((path.clone(), *kind)),
                 _ => None,
             };
-            told.push(next(&client, event).await);
+            notified.push(next(&client, event).await);
         }
         let expected = [("/n", WatchKind::Created), ("/", WatchKind::ChildrenChanged), ("/n", WatchKind::Deleted)];
-        assert_eq!(told, expected.map(|(path, kind)| (path.to_owned(), kind)));
+        assert_eq!(notified, expected.map(|(path, kind)| (path.to_owned(), kind)));
     });
 }
 
 #[test]
-fn a_multi_does_all_or_nothing_and_names_the_culprit() {
+fn a_multi_is_atomic_and_reports_the_failed_operation() {
     with_ensemble(3, 5, |ensemble| async move {
         let client = ensemble.client("app").await;
         create(&client, "/epoch", CreateMode::Persistent).await;
         let check = |version| Op::Check { path: "/epoch".into(), version };
         let ops =
-            vec![check(0), creation("/a", CreateMode::Ephemeral), creation("/s-", CreateMode::PersistentSequential)];
+            vec![check(0), create_op("/a", CreateMode::Ephemeral), create_op("/s-", CreateMode::PersistentSequential)];
         let results = client.multi(CAUSE, ops).await.unwrap().value;
         let OpResult::Created(created) = &results[2] else { panic!("{results:?}") };
         assert_eq!((results[0].clone(), created.path.as_str()), (OpResult::Checked, "/s-0000000002"));
-        let ops = vec![creation("/b", CreateMode::Persistent), check(1), creation("/c", CreateMode::Persistent)];
+        let ops = vec![create_op("/b", CreateMode::Persistent), check(1), create_op("/c", CreateMode::Persistent)];
         let refused = client.multi(CAUSE, ops).await;
         assert_eq!(refused, Err(ZkError::Multi { index: 1, error: ErrorCode::BadVersion }));
         assert!(client.exists(CAUSE, "/b", false).await.unwrap().value.is_none());
@@ -106,7 +106,7 @@ fn a_multi_does_all_or_nothing_and_names_the_culprit() {
 }
 
 #[test]
-fn sequential_names_are_unique_over_clients_and_leaders() {
+fn sequential_names_are_unique_across_clients_and_leader_changes() {
     with_ensemble(3, 6, |ensemble| async move {
         let clients = [ensemble.client("one").await, ensemble.client("two").await];
         create(&clients[0], "/q", CreateMode::Persistent).await;

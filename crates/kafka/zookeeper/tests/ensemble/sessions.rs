@@ -1,4 +1,4 @@
-//! Sessions: how they live, move and end.
+//! Tests how sessions survive reconnects, close and expire.
 
 use bytes::Bytes;
 use trace::{Event, EventKind, Name};
@@ -15,7 +15,7 @@ fn ended(events: &[Event]) -> Vec<(u64, bool, u64)> {
 }
 
 #[test]
-fn an_ephemeral_dies_exactly_with_its_session_6_to_9_seconds_after_its_client() {
+fn an_ephemeral_is_deleted_when_its_dead_clients_session_expires() {
     for seed in 0..5 {
         let events = with_ensemble(3, seed, |ensemble| async move {
             let client = ensemble.client("app").await;
@@ -23,17 +23,21 @@ fn an_ephemeral_dies_exactly_with_its_session_6_to_9_seconds_after_its_client() 
             create(&client, "/e", CreateMode::Ephemeral).await;
             ensemble.sleep(20.0).await;
             other.sync(CAUSE, "/").await.unwrap();
-            assert!(other.exists(CAUSE, "/e", true).await.unwrap().value.is_some(), "its client lives");
+            assert!(
+                other.exists(CAUSE, "/e", true).await.unwrap().value.is_some(),
+                "the ephemeral must exist while its client is alive"
+            );
             ensemble.world.power_loss("app", CAUSE, host::sim::Keep::None);
             next(&other, |event| matches!(event, ClientEvent::Watch { .. }).then_some(())).await;
         });
         let died = events
             .iter()
             .find(|event| event.node == Name::new("app") && matches!(event.kind, EventKind::NodeStopped { .. }));
-        let died = died.expect("it lost power").at;
+        let died = died.expect("the client never stopped").at;
         let (session, expired, at) = ended(&events)[0];
         assert!(expired);
-        // Its last ping was up to 2 s before, the leader hears of followers' clients once a second.
+        // The client's last ping was up to 2 s before it died, and followers report their sessions to the leader once a
+        // second.
         assert!((4 * SECOND..9 * SECOND).contains(&(at - died)), "expired {} ms after", (at - died) / 1_000_000);
         let deleted = |event: &&Event| matches!(event.kind, EventKind::ZnodeChanged { change: trace::ZnodeChange::Deleted, owner, .. } if owner == session);
         assert_eq!(events.iter().filter(deleted).count(), 1);
@@ -78,7 +82,7 @@ fn a_paused_client_learns_on_resume_that_its_session_expired_and_opens_a_new_one
 }
 
 #[test]
-fn a_short_pause_costs_nothing() {
+fn a_short_client_pause_does_not_expire_the_session() {
     let events = with_ensemble(3, 4, |ensemble| async move {
         let client = ensemble.client("app").await;
         create(&client, "/e", CreateMode::Ephemeral).await;
@@ -94,7 +98,7 @@ fn a_short_pause_costs_nothing() {
 }
 
 #[test]
-fn a_client_that_reconnects_keeps_its_session_and_hears_what_its_watches_missed() {
+fn a_reconnecting_client_keeps_its_session_and_receives_missed_watch_events() {
     with_ensemble(3, 5, |ensemble| async move {
         let client = ensemble.client("app").await;
         let other = ensemble.client("other").await;
@@ -113,21 +117,21 @@ fn a_client_that_reconnects_keeps_its_session_and_hears_what_its_watches_missed(
             ClientEvent::Watch { path, .. } => Some(path.clone()),
             _ => None,
         };
-        assert_eq!(next(&client, path).await, "/n", "it fires for what happened meanwhile");
+        assert_eq!(next(&client, path).await, "/n", "the watch must fire for the missed change");
         create(&other, "/later", CreateMode::Persistent).await;
-        assert_eq!(next(&client, path).await, "/later", "it stands on the new member");
+        assert_eq!(next(&client, path).await, "/later", "the other watch must be restored on the new member");
     });
 }
 
 #[test]
-fn calls_made_while_disconnected_wait_and_calls_under_way_are_unknown() {
+fn on_disconnect_in_flight_calls_fail_and_new_calls_wait() {
     with_ensemble(3, 6, |ensemble| async move {
         let client = ensemble.client("app").await;
         create(&client, "/n", CreateMode::Persistent).await;
         let app = [Name::new("app")];
         let cut = ensemble.cut("cut", &app, &ensemble.members);
-        let under_way = client.set_data(CAUSE, "/n", Bytes::new(), -1).await;
-        assert_eq!(under_way, Err(ZkError::ConnectionLoss));
+        let in_flight = client.set_data(CAUSE, "/n", Bytes::new(), -1).await;
+        assert_eq!(in_flight, Err(ZkError::ConnectionLoss));
         let world = ensemble.world.clone();
         ensemble.world.spawn(async move {
             world.sleep(SECOND / 2).await;

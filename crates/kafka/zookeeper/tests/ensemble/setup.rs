@@ -1,4 +1,4 @@
-//! A world with an ensemble and clients, and what tests ask of it.
+//! Test helpers: a simulated world with an ensemble and its clients.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,15 +10,15 @@ use host::{Address, LocalBoxFuture};
 use trace::{Event, EventId, EventKind, Mode, Name, ZabRole};
 use zookeeper::{Client, ClientEvent, CreateMode, MemberConfig, Op, run_member};
 
-use crate::invariants::judge;
+use crate::invariants::assert_invariants;
 
-/// No event in particular: the test itself wants it.
+/// The cause of the actions that a test takes itself.
 pub const CAUSE: EventId = EventId::ROOT;
 /// The session timeout of the tests' clients.
 pub const TIMEOUT_MS: u32 = 6000;
 pub const SECOND: u64 = 1_000_000_000;
 
-/// An ensemble in a world.
+/// A running ensemble and its simulated world.
 #[derive(Clone)]
 pub struct Ensemble {
     pub world: World,
@@ -26,7 +26,7 @@ pub struct Ensemble {
     events: Rc<RefCell<Vec<Event>>>,
 }
 
-/// Runs `test` in a world with `members` members that have been started; then judges what happened.
+/// Starts `members` members, runs `test`, and asserts the invariants on the trace.
 pub fn with_ensemble<F>(members: u32, seed: u64, test: impl FnOnce(Ensemble) -> F + Send + 'static) -> Vec<Event>
 where
     F: Future<Output = ()> + 'static,
@@ -34,7 +34,7 @@ where
     with_snapshots(members, seed, 10_000, test)
 }
 
-/// The same with another number of transactions between snapshots.
+/// Like [`with_ensemble`], with a snapshot every `snap_count` transactions.
 pub fn with_snapshots<F>(
     members: u32,
     seed: u64,
@@ -52,8 +52,8 @@ where
             world.finish().events
         })
     };
-    let events = sim::run(options, run).expect("the test holds");
-    judge(&events);
+    let events = sim::run(options, run).expect("the simulation failed");
+    assert_invariants(&events);
     events
 }
 
@@ -68,7 +68,7 @@ impl Ensemble {
         Ensemble { world, members: names.into_values().collect(), events: Rc::default() }
     }
 
-    /// Starts a node with a client of all members.
+    /// Starts a node with a client that may connect to any member.
     pub async fn client(&self, node: &str) -> Client {
         let slot: Rc<RefCell<Option<Client>>> = Rc::default();
         let (filled, servers) = (Rc::clone(&slot), self.members.clone());
@@ -113,15 +113,16 @@ impl Ensemble {
         roles
     }
 
-    /// The established leader, as soon as there is one that a majority of all members follows or is.
+    /// Waits until a majority of the members is in one leader's epoch, and returns that leader.
     pub async fn leader(&self) -> Name {
         for _ in 0..600 {
             let roles = self.roles();
             let leader =
                 roles.iter().filter(|(_, (role, _))| *role == ZabRole::Leading).max_by_key(|(_, (_, epoch))| *epoch);
             if let Some((leader, (_, epoch))) = leader {
-                let with = roles.values().filter(|(role, of)| *role != ZabRole::Looking && of == epoch).count();
-                if with > self.members.len() / 2 {
+                let members_in_epoch =
+                    roles.values().filter(|(role, of)| *role != ZabRole::Looking && of == epoch).count();
+                if members_in_epoch > self.members.len() / 2 {
                     return *leader;
                 }
             }
@@ -152,25 +153,25 @@ impl Ensemble {
 
 /// Creates a znode and returns its path.
 pub async fn create(client: &Client, path: &str, mode: CreateMode) -> String {
-    client.create(CAUSE, path, Bytes::from_static(b"x"), mode).await.expect("creates").value.path
+    client.create(CAUSE, path, Bytes::from_static(b"x"), mode).await.expect("cannot create the znode").value.path
 }
 
-/// The operation that does the same.
-pub fn creation(path: &str, mode: CreateMode) -> Op {
+/// An operation that creates an empty znode, for a multi.
+pub fn create_op(path: &str, mode: CreateMode) -> Op {
     Op::Create { path: path.into(), data: Bytes::new(), mode }
 }
 
-/// The next event that `wanted` knows.
-pub async fn next<T>(client: &Client, wanted: impl Fn(&ClientEvent) -> Option<T>) -> T {
+/// Waits for the next event for which `select` returns a value.
+pub async fn next<T>(client: &Client, select: impl Fn(&ClientEvent) -> Option<T>) -> T {
     loop {
         let event = client.next_event().await;
-        if let Some(wanted) = wanted(&event) {
-            return wanted;
+        if let Some(value) = select(&event) {
+            return value;
         }
     }
 }
 
-/// The next session, and whether it is new.
+/// Waits for the next connection. Returns the session id and whether the session is new.
 pub async fn connected(client: &Client) -> (u64, bool) {
     next(client, |event| match event {
         ClientEvent::Connected { session, new, .. } => Some((*session, *new)),
