@@ -1,7 +1,8 @@
-//! Stands in for `rdkafka`: `rdkafka = { package = "odradek-rdkafka", ... }`.
+//! A replacement for the `rdkafka` crate: `rdkafka = { package = "odradek-rdkafka", ... }`.
 //!
-//! In a build with `--cfg madsim` it is Odradek's own client behind rdkafka's interface, with librdkafka's settings, defaults and error
-//! codes; it works on the simulated cluster that the code runs in. In any other build it is rdkafka itself.
+//! With `--cfg madsim`, this crate provides rdkafka's interface on top of Odradek's own client, with librdkafka's
+//! settings, defaults and error codes. The client connects to the simulated cluster that the code runs in. In any other
+//! build, this crate re-exports `rdkafka`.
 
 #[cfg(madsim)]
 mod simulated;
@@ -11,8 +12,8 @@ pub use rdkafka::*;
 #[cfg(madsim)]
 pub use simulated::*;
 
-/// Lets a task that was spawned call what blocks, such as `flush` or `BaseConsumer::poll`: in a simulation such a call needs a stack that
-/// can be left. A service's main task has one already.
+/// Awaits `future`. In a simulation, a spawned task needs this wrapper to make blocking calls, such as `flush` or
+/// `BaseConsumer::poll`. A service's main task does not need it.
 #[cfg(not(madsim))]
 pub async fn blocking<T>(future: impl Future<Output = T>) -> T {
     future.await

@@ -1,4 +1,4 @@
-//! Creates, enlarges and deletes topics.
+//! The admin client, which creates and deletes topics and adds partitions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,16 +8,16 @@ use trace::{EventId, Name};
 
 use super::client::{Client, ClientContext, DefaultClientContext};
 use super::config::{ClientConfig, FromClientConfig, FromClientConfigAndContext};
-use super::error::{KafkaResult, RDKafkaErrorCode, of_client};
+use super::error::{KafkaResult, RDKafkaErrorCode, client_error_code};
 use super::util::Timeout;
 
-/// How long an operation may take if its options do not say.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Applies when [`AdminOptions::request_timeout`] is not set.
+const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What became of a topic: its name, or that with an error.
+/// The result for one topic: its name, or its name and an error code.
 pub type TopicResult = Result<String, (String, RDKafkaErrorCode)>;
 
-/// Creates, enlarges and deletes topics.
+/// A client that creates and deletes topics and adds partitions.
 pub struct AdminClient<C: ClientContext = DefaultClientContext> {
     client: Client<C>,
 }
@@ -35,141 +35,148 @@ impl<C: ClientContext> FromClientConfigAndContext<C> for AdminClient<C> {
 }
 
 impl<C: ClientContext> AdminClient<C> {
-    /// Its part that asks about the cluster.
+    /// Returns the underlying client, which fetches metadata and watermarks.
     pub fn inner(&self) -> &Client<C> {
         &self.client
     }
 
-    /// Creates topics, one after the other.
+    /// Creates topics, one at a time.
     ///
     /// # Errors
-    /// None: each topic has a result of its own.
+    /// Never fails as a whole. Check the [`TopicResult`] of each topic.
     pub async fn create_topics<'a, I>(&self, topics: I, options: &AdminOptions) -> KafkaResult<Vec<TopicResult>>
     where
         I: IntoIterator<Item = &'a NewTopic<'a>>,
     {
-        let topics: Vec<::client::NewTopic> = topics.into_iter().map(NewTopic::described).collect();
-        let timeout = options.patience();
+        let topics: Vec<::client::NewTopic> = topics.into_iter().map(NewTopic::to_client_topic).collect();
+        let timeout = options.timeout();
         let creating = SendWrapper::new(async move {
             let mut results = Vec::new();
             for topic in topics {
                 let name = topic.name.to_string();
                 let created = self.client.admin().create_topics(EventId::ROOT, &[topic], timeout).await;
-                results.push(created.map(|_| name.clone()).map_err(|error| (name, of_client(error))));
+                results.push(created.map(|_| name.clone()).map_err(|error| (name, client_error_code(error))));
             }
             results
         });
         Ok(creating.await)
     }
 
-    /// Deletes topics, one after the other.
+    /// Deletes topics, one at a time.
     ///
     /// # Errors
-    /// None: each topic has a result of its own.
+    /// Never fails as a whole. Check the [`TopicResult`] of each topic.
     pub async fn delete_topics(&self, names: &[&str], options: &AdminOptions) -> KafkaResult<Vec<TopicResult>> {
         let names: Vec<Name> = names.iter().map(|name| Name::new(name)).collect();
-        let timeout = options.patience();
+        let timeout = options.timeout();
         let deleting = SendWrapper::new(async move {
             let mut results = Vec::new();
             for name in names {
                 let deleted = self.client.admin().delete_topics(EventId::ROOT, &[name], timeout).await;
-                results.push(deleted.map(|_| name.to_string()).map_err(|error| (name.to_string(), of_client(error))));
+                results.push(
+                    deleted.map(|_| name.to_string()).map_err(|error| (name.to_string(), client_error_code(error))),
+                );
             }
             results
         });
         Ok(deleting.await)
     }
 
-    /// Gives topics more partitions, one after the other.
+    /// Adds partitions to existing topics, one topic at a time.
     ///
     /// # Errors
-    /// None: each topic has a result of its own.
-    pub async fn create_partitions<'a, I>(&self, wanted: I, options: &AdminOptions) -> KafkaResult<Vec<TopicResult>>
+    /// Never fails as a whole. Check the [`TopicResult`] of each topic.
+    pub async fn create_partitions<'a, I>(
+        &self,
+        new_partitions: I,
+        options: &AdminOptions,
+    ) -> KafkaResult<Vec<TopicResult>>
     where
         I: IntoIterator<Item = &'a NewPartitions<'a>>,
     {
-        let wanted: Vec<(Name, u32)> = wanted
+        let new_partitions: Vec<(Name, u32)> = new_partitions
             .into_iter()
             .map(|it| (Name::new(it.topic_name), u32::try_from(it.new_partition_count).unwrap_or(0)))
             .collect();
-        let timeout = options.patience();
-        let enlarging = SendWrapper::new(async move {
+        let timeout = options.timeout();
+        let creating = SendWrapper::new(async move {
             let mut results = Vec::new();
-            for (name, count) in wanted {
+            for (name, count) in new_partitions {
                 let done = self.client.admin().create_partitions(EventId::ROOT, name, count, timeout).await;
-                results.push(done.map(|_| name.to_string()).map_err(|error| (name.to_string(), of_client(error))));
+                results
+                    .push(done.map(|_| name.to_string()).map_err(|error| (name.to_string(), client_error_code(error))));
             }
             results
         });
-        Ok(enlarging.await)
+        Ok(creating.await)
     }
 }
 
-/// How an operation is done.
+/// Options for an admin operation.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct AdminOptions {
-    patience: Option<Timeout>,
+    timeout: Option<Timeout>,
 }
 
 impl AdminOptions {
-    /// As librdkafka does it.
+    /// Creates the default options.
     pub fn new() -> AdminOptions {
         AdminOptions::default()
     }
 
-    /// How long brokers are asked again.
+    /// Sets how long the request for each topic is retried. The default is 60 seconds.
     #[must_use]
     pub fn request_timeout<T: Into<Timeout>>(self, timeout: Option<T>) -> AdminOptions {
-        AdminOptions { patience: timeout.map(Into::into) }
+        AdminOptions { timeout: timeout.map(Into::into) }
     }
 
-    /// How long a broker may take. It is asked again anyway.
+    /// Ignored in a simulation, where requests are retried until the request timeout.
     #[must_use]
     pub fn operation_timeout<T: Into<Timeout>>(self, _: Option<T>) -> AdminOptions {
         self
     }
 
-    fn patience(&self) -> Duration {
-        self.patience.map_or(PATIENCE, Timeout::duration)
+    fn timeout(&self) -> Duration {
+        self.timeout.map_or(DEFAULT_REQUEST_TIMEOUT, Timeout::duration)
     }
 }
 
-/// How many replicas a new topic has, and where.
+/// The replication factor or the replica assignment of a new topic.
 #[derive(Clone, Copy, Debug)]
 pub enum TopicReplication<'a> {
-    /// So many of each partition.
+    /// Every partition has this many replicas.
     Fixed(i32),
-    /// Each partition on these brokers.
+    /// The broker ids of each partition's replicas.
     Variable(&'a [&'a [i32]]),
 }
 
-/// A topic to be created.
+/// The specification of a topic for [`AdminClient::create_topics`].
 #[derive(Clone, Debug)]
 pub struct NewTopic<'a> {
-    /// Its name.
+    /// The name of the new topic.
     pub name: &'a str,
-    /// How many partitions.
+    /// The initial number of partitions.
     pub num_partitions: i32,
-    /// Its replicas.
+    /// The replication factor or the replica assignment.
     pub replication: TopicReplication<'a>,
-    /// Its settings.
+    /// Topic-level settings, as key-value pairs.
     pub config: Vec<(&'a str, &'a str)>,
 }
 
 impl<'a> NewTopic<'a> {
-    /// A topic without settings of its own.
+    /// Specifies a topic with the brokers' default settings.
     pub fn new(name: &'a str, num_partitions: i32, replication: TopicReplication<'a>) -> NewTopic<'a> {
         NewTopic { name, num_partitions, replication, config: Vec::new() }
     }
 
-    /// With this setting.
+    /// Adds a topic-level setting.
     #[must_use]
     pub fn set(mut self, key: &'a str, value: &'a str) -> NewTopic<'a> {
         self.config.push((key, value));
         self
     }
 
-    fn described(&self) -> ::client::NewTopic {
+    fn to_client_topic(&self) -> ::client::NewTopic {
         let (replication, assignment) = match self.replication {
             TopicReplication::Fixed(replicas) => (i16::try_from(replicas).unwrap_or(-1), None),
             TopicReplication::Variable(brokers) => (-1, Some(brokers.iter().map(|ids| ids.to_vec()).collect())),
@@ -181,17 +188,17 @@ impl<'a> NewTopic<'a> {
     }
 }
 
-/// A topic to be enlarged.
+/// The new partition count of a topic, for [`AdminClient::create_partitions`].
 #[derive(Clone, Debug)]
 pub struct NewPartitions<'a> {
-    /// Its name.
+    /// The name of an existing topic.
     pub topic_name: &'a str,
-    /// How many partitions it has then.
+    /// The total number of partitions after the operation.
     pub new_partition_count: usize,
 }
 
 impl<'a> NewPartitions<'a> {
-    /// So many partitions for this topic.
+    /// Specifies that the topic should grow to `new_partition_count` partitions in total.
     pub fn new(topic_name: &'a str, new_partition_count: usize) -> NewPartitions<'a> {
         NewPartitions { topic_name, new_partition_count }
     }

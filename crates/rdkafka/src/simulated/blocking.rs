@@ -1,5 +1,5 @@
-//! Calls that block, in a world with one thread. A task that may block runs on a stack of its own, which is left while the call waits and
-//! entered again when there is news, so that the rest of the cluster goes on.
+//! Implements blocking calls in the single-threaded simulation. A task that may block runs as a coroutine with its own
+//! stack. A blocking call suspends the coroutine until the task is woken, so the rest of the cluster keeps running.
 
 use std::cell::RefCell;
 use std::pin::{Pin, pin};
@@ -10,46 +10,47 @@ use corosensei::stack::DefaultStack;
 use corosensei::{Coroutine, CoroutineResult, Yielder};
 use send_wrapper::SendWrapper;
 
-/// How large such a stack may grow. Only what is used of it takes memory.
-const STACK: usize = 8 << 20;
+/// The maximum size of a coroutine's stack, in bytes. Only the used part takes memory.
+const STACK_SIZE: usize = 8 << 20;
 
-type Exit = NonNull<Yielder<Waker, ()>>;
+type YielderPtr = NonNull<Yielder<Waker, ()>>;
 
 thread_local! {
-    /// The way off the stack that is in use, and who wakes its task.
-    static CURRENT: RefCell<Option<(Exit, Waker)>> = const { RefCell::new(None) };
+    /// The running coroutine's yielder and its task's waker. `None` outside a coroutine.
+    static CURRENT: RefCell<Option<(YielderPtr, Waker)>> = const { RefCell::new(None) };
 }
 
-/// Lets a task that was spawned call what blocks, such as `flush` or `BaseConsumer::poll`. A service's main task may do so anyway.
+/// Wraps the future of a spawned task so that it can make blocking calls, such as `flush` or `BaseConsumer::poll`. A
+/// service's main task does not need this.
 pub fn blocking<T: 'static>(future: impl Future<Output = T> + 'static) -> impl Future<Output = T> + Send {
-    let stack = DefaultStack::new(STACK).expect("there is room for a stack");
-    // It may be larger than what can be moved onto another stack.
+    let stack = DefaultStack::new(STACK_SIZE).expect("there is room for a stack");
+    // The future may be too large to move onto the coroutine's stack.
     let future = Box::pin(future);
-    let coroutine = Coroutine::with_stack(stack, move |exit: &Yielder<Waker, ()>, mut waker: Waker| {
-        let exit = NonNull::from(exit);
+    let coroutine = Coroutine::with_stack(stack, move |yielder: &Yielder<Waker, ()>, mut waker: Waker| {
+        let yielder = NonNull::from(yielder);
         let mut future = future;
         loop {
-            CURRENT.set(Some((exit, waker.clone())));
+            CURRENT.set(Some((yielder, waker.clone())));
             if let Poll::Ready(value) = future.as_mut().poll(&mut Context::from_waker(&waker)) {
                 return value;
             }
-            waker = leave(exit);
+            waker = yield_to_executor(yielder);
         }
     });
-    SendWrapper::new(OnItsOwnStack { coroutine })
+    SendWrapper::new(CoroutineFuture { coroutine })
 }
 
-struct OnItsOwnStack<T> {
+struct CoroutineFuture<T> {
     coroutine: Coroutine<Waker, (), T>,
 }
 
-impl<T> Future for OnItsOwnStack<T> {
+impl<T> Future for CoroutineFuture<T> {
     type Output = T;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T> {
-        let outside = CURRENT.take();
+        let outer = CURRENT.take();
         let result = self.coroutine.resume(cx.waker().clone());
-        CURRENT.set(outside);
+        CURRENT.set(outer);
         match result {
             CoroutineResult::Yield(()) => Poll::Pending,
             CoroutineResult::Return(value) => Poll::Ready(value),
@@ -57,17 +58,18 @@ impl<T> Future for OnItsOwnStack<T> {
     }
 }
 
-/// Leaves the stack until its task is polled again.
-fn leave(exit: Exit) -> Waker {
-    // SAFETY: `exit` lives on the stack that this very call runs on: `CURRENT` names it only while that stack is in use.
-    unsafe { exit.as_ref() }.suspend(())
+/// Suspends the coroutine until its task is polled again, and returns the new waker.
+fn yield_to_executor(yielder: YielderPtr) -> Waker {
+    // SAFETY: `yielder` lives on the stack that this call runs on, because `CURRENT` holds it only while that coroutine
+    // is running.
+    unsafe { yielder.as_ref() }.suspend(())
 }
 
-/// Waits for a future in code that is not async.
+/// Runs a future to completion from synchronous code.
 ///
 /// # Panics
-/// If it has to wait in a task that may not block.
-pub(super) fn wait<T>(future: impl Future<Output = T>) -> T {
+/// If the future is pending and the task is not wrapped in [`blocking`].
+pub(super) fn block_on<T>(future: impl Future<Output = T>) -> T {
     let mut future = pin!(future);
     loop {
         let current = CURRENT.with_borrow(Clone::clone);
@@ -75,10 +77,10 @@ pub(super) fn wait<T>(future: impl Future<Output = T>) -> T {
         if let Poll::Ready(value) = future.as_mut().poll(&mut Context::from_waker(waker)) {
             return value;
         }
-        let Some((exit, _)) = current else {
+        let Some((yielder, _)) = current else {
             panic!("this call blocks, and a spawned task may not: spawn `rdkafka::blocking(...)` around it");
         };
-        let waker = leave(exit);
-        CURRENT.set(Some((exit, waker)));
+        let waker = yield_to_executor(yielder);
+        CURRENT.set(Some((yielder, waker)));
     }
 }

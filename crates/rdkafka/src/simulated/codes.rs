@@ -1,11 +1,11 @@
-//! librdkafka's error codes. Those from 0 up are Kafka's own.
+//! librdkafka's error codes. Codes from 0 up are those of the Kafka protocol.
 
 use std::error::Error;
 use std::fmt;
 
 macro_rules! codes {
     ($($name:ident = $code:literal,)*) => {
-        /// A code of librdkafka's.
+        /// An error code of librdkafka. Codes below -1 are local to the client; the others come from the broker.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[non_exhaustive]
         pub enum RDKafkaErrorCode {
@@ -13,7 +13,7 @@ macro_rules! codes {
         }
 
         impl RDKafkaErrorCode {
-            /// The code that this number stands for; `Unknown` if there is none.
+            /// Converts a numeric code. Unrecognized codes become `Unknown`.
             pub(crate) fn from_code(code: i32) -> RDKafkaErrorCode {
                 match code { $($code => RDKafkaErrorCode::$name,)* _ => RDKafkaErrorCode::Unknown }
             }

@@ -1,39 +1,39 @@
-//! Settings, and clients made of them.
+//! Client configuration, and the traits that create clients from it.
 
 use std::collections::BTreeMap;
-#[allow(clippy::disallowed_types, reason = "rdkafka's interface has it; nothing here walks it")]
+#[allow(clippy::disallowed_types, reason = "part of rdkafka's interface; its iteration order has no effect")]
 use std::collections::HashMap;
 
 use super::client::ClientContext;
 use super::error::KafkaResult;
 
-/// How much a client logs. Nothing here is logged.
+/// A syslog severity level. The simulated client does not log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum RDKafkaLogLevel {
-    /// Level 0.
+    /// The system is unusable.
     Emerg = 0,
-    /// Level 1.
+    /// Immediate action is needed.
     Alert = 1,
-    /// Level 2.
+    /// Critical conditions.
     Critical = 2,
-    /// Level 3.
+    /// Error conditions.
     Error = 3,
-    /// Level 4.
+    /// Warning conditions.
     Warning = 4,
-    /// Level 5.
+    /// Normal but significant conditions.
     Notice = 5,
-    /// Level 6.
+    /// Informational messages.
     Info = 6,
-    /// Level 7.
+    /// Debugging messages.
     Debug = 7,
 }
 
-/// A client's settings, by librdkafka's names.
+/// A client's settings, under librdkafka's names. Settings that do not apply to the simulated client are ignored.
 #[derive(Clone, Debug)]
 #[allow(clippy::disallowed_types, reason = "rdkafka's interface")]
 pub struct ClientConfig {
     settings: HashMap<String, String>,
-    /// How much the client logs.
+    /// The log level. Ignored in a simulation.
     pub log_level: RDKafkaLogLevel,
 }
 
@@ -44,52 +44,52 @@ impl Default for ClientConfig {
 }
 
 impl ClientConfig {
-    /// None.
+    /// Creates an empty configuration.
     pub fn new() -> ClientConfig {
         ClientConfig { settings: Default::default(), log_level: RDKafkaLogLevel::Info }
     }
 
-    /// All that were set.
+    /// Returns all settings that were set explicitly.
     #[allow(clippy::disallowed_types, reason = "rdkafka's interface")]
     pub fn config_map(&self) -> &HashMap<String, String> {
         &self.settings
     }
 
-    /// What was set; none if nothing was.
+    /// Returns the value of a setting that was set explicitly. Defaults are not returned.
     pub fn get(&self, key: &str) -> Option<&str> {
         self.settings.get(key).map(String::as_str)
     }
 
-    /// Sets one.
+    /// Sets a setting. Names and values are checked when a client is created.
     pub fn set<K: Into<String>, V: Into<String>>(&mut self, key: K, value: V) -> &mut ClientConfig {
         self.settings.insert(key.into(), value.into());
         self
     }
 
-    /// Forgets one.
+    /// Removes a setting, so that its default applies.
     pub fn remove(&mut self, key: &str) -> &mut ClientConfig {
         self.settings.remove(key);
         self
     }
 
-    /// Sets how much the client logs.
+    /// Sets the log level. Ignored in a simulation.
     pub fn set_log_level(&mut self, log_level: RDKafkaLogLevel) -> &mut ClientConfig {
         self.log_level = log_level;
         self
     }
 
-    /// A client with these settings.
+    /// Creates a producer, consumer or admin client with these settings.
     ///
     /// # Errors
-    /// If a setting is unknown or does not fit.
+    /// If a setting is unknown or has an invalid value.
     pub fn create<T: FromClientConfig>(&self) -> KafkaResult<T> {
         T::from_config(self)
     }
 
-    /// A client with these settings, and a context that hears of what happens to it.
+    /// Creates a client with these settings and a context for its callbacks.
     ///
     /// # Errors
-    /// If a setting is unknown or does not fit.
+    /// If a setting is unknown or has an invalid value.
     pub fn create_with_context<C: ClientContext, T: FromClientConfigAndContext<C>>(
         &self,
         context: C,
@@ -97,7 +97,7 @@ impl ClientConfig {
         T::from_config_and_context(self, context)
     }
 
-    pub(super) fn ordered(&self) -> BTreeMap<String, String> {
+    pub(super) fn sorted_settings(&self) -> BTreeMap<String, String> {
         self.settings.clone().into_iter().collect()
     }
 }
@@ -116,20 +116,20 @@ impl Extend<(String, String)> for ClientConfig {
     }
 }
 
-/// What can be made of settings alone.
+/// A client that can be created from a [`ClientConfig`] alone.
 pub trait FromClientConfig: Sized {
-    /// Makes it.
+    /// Creates the client with the default context.
     ///
     /// # Errors
-    /// If a setting is unknown or does not fit.
+    /// If a setting is unknown or has an invalid value.
     fn from_config(config: &ClientConfig) -> KafkaResult<Self>;
 }
 
-/// What can be made of settings and a context.
+/// A client that can be created from a [`ClientConfig`] and a context.
 pub trait FromClientConfigAndContext<C: ClientContext>: Sized {
-    /// Makes it.
+    /// Creates the client with the given context.
     ///
     /// # Errors
-    /// If a setting is unknown or does not fit.
+    /// If a setting is unknown or has an invalid value.
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<Self>;
 }

@@ -1,4 +1,4 @@
-//! What can go wrong, as rdkafka says it.
+//! rdkafka's error types, and the mapping from the errors of Odradek's client to librdkafka's codes.
 
 use std::error::Error;
 use std::fmt;
@@ -9,10 +9,10 @@ use wire::kafka::ErrorCode;
 
 pub use super::types::{RDKafkaConfRes, RDKafkaErrorCode};
 
-/// The result of a call.
+/// The result of a Kafka client call.
 pub type KafkaResult<T> = Result<T, KafkaError>;
 
-/// An error with more about it than its code.
+/// An error code with a description, and flags that say how to recover.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RDKafkaError {
     code: RDKafkaErrorCode,
@@ -40,32 +40,32 @@ impl RDKafkaError {
         RDKafkaError { requires_abort: true, ..self }
     }
 
-    /// Its code.
+    /// Returns the error code.
     pub fn code(&self) -> RDKafkaErrorCode {
         self.code
     }
 
-    /// The code's name.
+    /// Returns the name of the error code.
     pub fn name(&self) -> String {
         format!("{:?}", self.code)
     }
 
-    /// What it says.
+    /// Returns a human-readable description.
     pub fn string(&self) -> String {
         self.text.clone()
     }
 
-    /// Whether the client is of no more use.
+    /// Whether the client can no longer be used.
     pub fn is_fatal(&self) -> bool {
         self.fatal
     }
 
-    /// Whether another try may help.
+    /// Whether the operation may succeed if it is retried.
     pub fn is_retriable(&self) -> bool {
         self.retriable
     }
 
-    /// Whether the transaction has to be aborted.
+    /// Whether the current transaction must be aborted.
     pub fn txn_requires_abort(&self) -> bool {
         self.requires_abort
     }
@@ -86,9 +86,9 @@ macro_rules! errors {
         #[non_exhaustive]
         pub enum KafkaError {
             $($(#[$about])* $name($($type),*),)*
-            /// The client was dropped before the operation was over.
+            /// The client was dropped before the operation completed.
             Canceled,
-            /// Nothing came within the time given.
+            /// No message arrived before the timeout.
             NoMessageReceived,
         }
 
@@ -97,7 +97,7 @@ macro_rules! errors {
                 match self {
                     $(KafkaError::$name($($field),*) => {
                         f.write_str($text)?;
-                        $(write!(f, " {}", Said($field))?;)*
+                        $(write!(f, " {}", DebugAsDisplay($field))?;)*
                         Ok(())
                     })*
                     KafkaError::Canceled => f.write_str("the client was dropped"),
@@ -108,59 +108,59 @@ macro_rules! errors {
     };
 }
 
-/// Prints any part of an error.
-struct Said<'a, T>(&'a T);
+/// Displays an error's field in its `Debug` format.
+struct DebugAsDisplay<'a, T>(&'a T);
 
-impl<T: fmt::Debug> fmt::Display for Said<'_, T> {
+impl<T: fmt::Debug> fmt::Display for DebugAsDisplay<'_, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}", self.0)
     }
 }
 
 errors! {
-    /// An administrator's request could not be made.
+    /// An admin operation could not be created.
     AdminOpCreation(reason: String) "cannot create the admin operation:";
-    /// An administrator's request failed.
+    /// An admin operation failed.
     AdminOp(code: RDKafkaErrorCode) "admin operation error:";
-    /// A setting is unknown or does not fit: what is wrong, its name, its value.
+    /// A setting is unknown or invalid. Holds the kind of error, a description, the key and the value.
     ClientConfig(kind: RDKafkaConfRes, reason: String, key: String, value: String) "client config error:";
     /// The client could not be created.
     ClientCreation(reason: String) "client creation error:";
-    /// A commit failed.
+    /// An offset commit failed.
     ConsumerCommit(code: RDKafkaErrorCode) "consumer commit error:";
     /// The consumer could not be closed.
     ConsumerQueueClose(code: RDKafkaErrorCode) "consumer queue close error:";
-    /// Not all records have an outcome.
+    /// A flush timed out with records still in flight.
     Flush(code: RDKafkaErrorCode) "flush error:";
-    /// An error of the client as a whole.
+    /// An error that concerns the whole client.
     Global(code: RDKafkaErrorCode) "global error:";
-    /// The groups are not known.
+    /// The list of groups could not be fetched.
     GroupListFetch(code: RDKafkaErrorCode) "group list fetch error:";
-    /// Reading a partition failed.
+    /// Consuming from a partition failed.
     MessageConsumption(code: RDKafkaErrorCode) "message consumption error:";
-    /// The consumer cannot go on.
+    /// The consumer failed and cannot continue.
     MessageConsumptionFatal(code: RDKafkaErrorCode) "fatal message consumption error:";
-    /// A record was not written, or no one knows whether it was.
+    /// A record was not acknowledged. Depending on the code, it may still have been written.
     MessageProduction(code: RDKafkaErrorCode) "message production error:";
-    /// The metadata are not known.
+    /// Metadata or watermarks could not be fetched.
     MetadataFetch(code: RDKafkaErrorCode) "metadata fetch error:";
-    /// Offsets are not known.
+    /// Offsets could not be fetched.
     OffsetFetch(code: RDKafkaErrorCode) "offset fetch error:";
-    /// A partition is read up to its end.
+    /// The consumer reached the end of this partition.
     PartitionEOF(partition: i32) "end of partition";
     /// Partitions could not be paused or resumed.
     PauseResume(reason: String) "pause/resume error:";
     /// A rebalance failed.
     Rebalance(code: RDKafkaErrorCode) "rebalance error:";
-    /// A partition could not be read from there.
+    /// A seek failed.
     Seek(reason: String) "seek error:";
-    /// An offset does not fit.
+    /// An offset could not be set in a topic partition list.
     SetPartitionOffset(code: RDKafkaErrorCode) "set partition offset error:";
     /// An offset could not be stored.
     StoreOffset(code: RDKafkaErrorCode) "store offset error:";
     /// The consumer could not subscribe.
     Subscription(reason: String) "subscription error:";
-    /// A transaction failed.
+    /// A transactional operation failed.
     Transaction(error: RDKafkaError) "transaction error:";
 }
 
@@ -173,7 +173,7 @@ impl fmt::Debug for KafkaError {
 impl Error for KafkaError {}
 
 impl KafkaError {
-    /// The code, if the error has one.
+    /// Returns the error code, if this variant has one.
     pub fn rdkafka_error_code(&self) -> Option<RDKafkaErrorCode> {
         match self {
             KafkaError::AdminOp(code)
@@ -196,53 +196,53 @@ impl KafkaError {
     }
 }
 
-fn of_broker(error: ErrorCode) -> RDKafkaErrorCode {
+fn broker_error_code(error: ErrorCode) -> RDKafkaErrorCode {
     RDKafkaErrorCode::from_code(i32::from(error.code()))
 }
 
-/// librdkafka's code for an administrative request that failed.
-pub(super) fn of_client(error: ClientError) -> RDKafkaErrorCode {
+/// librdkafka's code for a failed admin or metadata request.
+pub(super) fn client_error_code(error: ClientError) -> RDKafkaErrorCode {
     match error {
         ClientError::TimedOut => RDKafkaErrorCode::OperationTimedOut,
-        ClientError::Broker(error) | ClientError::Topic { error, .. } => of_broker(error),
-        ClientError::Consumer { error, .. } => of_consumer(error),
+        ClientError::Broker(error) | ClientError::Topic { error, .. } => broker_error_code(error),
+        ClientError::Consumer { error, .. } => consumer_error_code(error),
         ClientError::Closed => RDKafkaErrorCode::BrokerDestroy,
     }
 }
 
-/// librdkafka's code for a partition that cannot be read on.
-pub(super) fn of_consumer(error: ConsumerError) -> RDKafkaErrorCode {
+/// librdkafka's code for an error that stops the consumption of a partition.
+pub(super) fn consumer_error_code(error: ConsumerError) -> RDKafkaErrorCode {
     match error {
         ConsumerError::NoOffset | ConsumerError::OutOfRange(_) => RDKafkaErrorCode::AutoOffsetReset,
         ConsumerError::LogTruncation { .. } => RDKafkaErrorCode::LogTruncation,
         ConsumerError::Corrupt(_) => RDKafkaErrorCode::BadMessage,
-        ConsumerError::Broker(error) => of_broker(error),
+        ConsumerError::Broker(error) => broker_error_code(error),
     }
 }
 
-/// librdkafka's code for a commit that failed.
-pub(super) fn of_commit(error: CommitError) -> RDKafkaErrorCode {
+/// librdkafka's code for a failed offset commit.
+pub(super) fn commit_error_code(error: CommitError) -> RDKafkaErrorCode {
     match error {
         CommitError::TimedOut => RDKafkaErrorCode::RequestTimedOut,
         CommitError::NotAMember => RDKafkaErrorCode::UnknownMemberId,
         CommitError::Rebalancing => RDKafkaErrorCode::RebalanceInProgress,
-        CommitError::Refused(error) => of_broker(error),
-        CommitError::Group(error) => of_group(error),
+        CommitError::Refused(error) => broker_error_code(error),
+        CommitError::Group(error) => group_error_code(error),
     }
 }
 
-/// librdkafka's code for a member that cannot go on.
-pub(super) fn of_group(error: GroupError) -> RDKafkaErrorCode {
+/// librdkafka's code for a fatal error of a group member.
+pub(super) fn group_error_code(error: GroupError) -> RDKafkaErrorCode {
     match error {
         GroupError::Fenced => RDKafkaErrorCode::FencedInstanceId,
-        GroupError::Refused(error) => of_broker(error),
+        GroupError::Refused(error) => broker_error_code(error),
         GroupError::NoGroup => RDKafkaErrorCode::UnknownGroup,
         GroupError::Closed => RDKafkaErrorCode::BrokerDestroy,
     }
 }
 
-/// librdkafka's code for a record that was not taken.
-pub(super) fn of_send(error: SendError) -> RDKafkaErrorCode {
+/// librdkafka's code for a record that the producer did not accept.
+pub(super) fn send_error_code(error: SendError) -> RDKafkaErrorCode {
     match error {
         SendError::Metadata(_) => RDKafkaErrorCode::MessageTimedOut,
         SendError::BufferExhausted => RDKafkaErrorCode::QueueFull,
@@ -253,12 +253,12 @@ pub(super) fn of_send(error: SendError) -> RDKafkaErrorCode {
     }
 }
 
-/// librdkafka's code for what the client's events call the error of a record.
-pub(super) fn of_outcome(name: Name) -> RDKafkaErrorCode {
-    let of_kafka = ErrorCode::ALL.iter().find(|error| error.name() == name.as_str());
-    match (of_kafka, name.as_str()) {
+/// librdkafka's code for a failed delivery, given the error's name as the client's events record it.
+pub(super) fn delivery_error_code(name: Name) -> RDKafkaErrorCode {
+    let kafka_error = ErrorCode::ALL.iter().find(|error| error.name() == name.as_str());
+    match (kafka_error, name.as_str()) {
         (Some(ErrorCode::RequestTimedOut), _) | (_, "DELIVERY_TIMEOUT") => RDKafkaErrorCode::MessageTimedOut,
-        (Some(error), _) => of_broker(*error),
+        (Some(error), _) => broker_error_code(*error),
         (None, "PRODUCER_CLOSED") => RDKafkaErrorCode::PurgeQueue,
         (None, _) => RDKafkaErrorCode::Fail,
     }

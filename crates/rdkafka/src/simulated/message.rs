@@ -1,4 +1,4 @@
-//! Records as services read and write them.
+//! Kafka records (messages, in rdkafka's terms), their headers and their timestamps.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -7,19 +7,19 @@ use std::str::{self, Utf8Error};
 use ::client::PolledRecord;
 use bytes::Bytes;
 
-/// When a record was made or appended, in ms.
+/// A record's timestamp, in milliseconds since the Unix epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Timestamp {
-    /// The record does not say.
+    /// The record has no timestamp.
     NotAvailable,
-    /// The producer's clock said so.
+    /// The time at which the producer created the record.
     CreateTime(i64),
-    /// The leader's clock said so.
+    /// The time at which the leader appended the record to its log.
     LogAppendTime(i64),
 }
 
 impl Timestamp {
-    /// In ms since 1970.
+    /// Returns the milliseconds since the Unix epoch, or `None` if the timestamp is not available.
     pub fn to_millis(self) -> Option<i64> {
         match self {
             Timestamp::NotAvailable | Timestamp::CreateTime(-1) | Timestamp::LogAppendTime(-1) => None,
@@ -27,7 +27,7 @@ impl Timestamp {
         }
     }
 
-    /// Now.
+    /// Returns the current time on the simulated machine's wall clock, as a `CreateTime`.
     pub fn now() -> Timestamp {
         Timestamp::CreateTime(super::node::host().wall())
     }
@@ -39,7 +39,7 @@ impl From<i64> for Timestamp {
     }
 }
 
-#[allow(clippy::disallowed_types, reason = "a service has its times in it; under madsim it is simulated")]
+#[allow(clippy::disallowed_types, reason = "services use SystemTime, which madsim simulates")]
 impl From<std::time::SystemTime> for Timestamp {
     fn from(at: std::time::SystemTime) -> Timestamp {
         let since = at.duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
@@ -47,49 +47,49 @@ impl From<std::time::SystemTime> for Timestamp {
     }
 }
 
-/// A header of a record.
+/// A record header: a key with an optional value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Header<'a, V> {
-    /// Its key.
+    /// The header's name, which need not be unique within a record.
     pub key: &'a str,
-    /// Its value.
+    /// The header's value, or `None` for null.
     pub value: Option<V>,
 }
 
-/// A record's headers.
+/// Read access to a record's headers.
 pub trait Headers {
-    /// How many there are.
+    /// Returns the number of headers.
     fn count(&self) -> usize;
 
-    /// One of them.
+    /// Returns the header at `index`.
     ///
     /// # Panics
-    /// If there are fewer.
-    fn get(&self, place: usize) -> Header<'_, &[u8]> {
-        self.try_get(place).unwrap_or_else(|| panic!("there is no header {place}"))
+    /// If `index` is out of bounds.
+    fn get(&self, index: usize) -> Header<'_, &[u8]> {
+        self.try_get(index).unwrap_or_else(|| panic!("there is no header {index}"))
     }
 
-    /// One of them, with its value as another type.
+    /// Returns the header at `index`, with its value converted to `V`.
     ///
     /// # Errors
-    /// If the value is none of that type.
+    /// If the conversion fails.
     ///
     /// # Panics
-    /// If there are fewer.
-    fn get_as<V: FromBytes + ?Sized>(&self, place: usize) -> Result<Header<'_, &V>, V::Error> {
-        self.try_get_as(place).unwrap_or_else(|| panic!("there is no header {place}"))
+    /// If `index` is out of bounds.
+    fn get_as<V: FromBytes + ?Sized>(&self, index: usize) -> Result<Header<'_, &V>, V::Error> {
+        self.try_get_as(index).unwrap_or_else(|| panic!("there is no header {index}"))
     }
 
-    /// One of them; none if there are fewer.
-    fn try_get(&self, place: usize) -> Option<Header<'_, &[u8]>>;
+    /// Like [`Headers::get`], but returns `None` if `index` is out of bounds.
+    fn try_get(&self, index: usize) -> Option<Header<'_, &[u8]>>;
 
-    /// One of them, with its value as another type; none if there are fewer.
-    fn try_get_as<V: FromBytes + ?Sized>(&self, place: usize) -> Option<Result<Header<'_, &V>, V::Error>> {
-        let Header { key, value } = self.try_get(place)?;
+    /// Like [`Headers::get_as`], but returns `None` if `index` is out of bounds.
+    fn try_get_as<V: FromBytes + ?Sized>(&self, index: usize) -> Option<Result<Header<'_, &V>, V::Error>> {
+        let Header { key, value } = self.try_get(index)?;
         Some(value.map(V::from_bytes).transpose().map(|value| Header { key, value }))
     }
 
-    /// All of them.
+    /// Iterates over the headers in order.
     fn iter(&self) -> HeadersIter<'_, Self>
     where
         Self: Sized,
@@ -98,7 +98,7 @@ pub trait Headers {
     }
 }
 
-/// Goes through headers.
+/// The iterator returned by [`Headers::iter`].
 pub struct HeadersIter<'a, H> {
     headers: &'a H,
     next: usize,
@@ -114,39 +114,39 @@ impl<'a, H: Headers> Iterator for HeadersIter<'a, H> {
     }
 }
 
-/// Headers of one's own.
+/// A list of headers that owns its data.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct OwnedHeaders {
     all: Vec<(String, Option<Bytes>)>,
 }
 
-/// The headers of a record that was read.
+/// The headers of a consumed record. In a simulation, the same type as [`OwnedHeaders`].
 pub type BorrowedHeaders = OwnedHeaders;
 
 impl OwnedHeaders {
-    /// None.
+    /// Creates an empty list of headers.
     pub fn new() -> OwnedHeaders {
         OwnedHeaders::default()
     }
 
-    /// None, with room for some.
+    /// Creates an empty list with room for `capacity` headers.
     pub fn new_with_capacity(capacity: usize) -> OwnedHeaders {
         OwnedHeaders { all: Vec::with_capacity(capacity) }
     }
 
-    /// These, and another one.
+    /// Appends a header. Existing headers with the same key are kept.
     #[must_use]
     pub fn insert<V: ToBytes + ?Sized>(mut self, header: Header<'_, &V>) -> OwnedHeaders {
         self.all.push((header.key.to_owned(), header.value.map(|value| Bytes::copy_from_slice(value.to_bytes()))));
         self
     }
 
-    /// As a record that was read has them.
+    /// Returns the headers as [`BorrowedHeaders`].
     pub fn as_borrowed(&self) -> &BorrowedHeaders {
         self
     }
 
-    /// A copy.
+    /// Returns an owned copy of the headers.
     pub fn detach(&self) -> OwnedHeaders {
         self.clone()
     }
@@ -161,44 +161,44 @@ impl Headers for OwnedHeaders {
         self.all.len()
     }
 
-    fn try_get(&self, place: usize) -> Option<Header<'_, &[u8]>> {
-        let (key, value) = self.all.get(place)?;
+    fn try_get(&self, index: usize) -> Option<Header<'_, &[u8]>> {
+        let (key, value) = self.all.get(index)?;
         Some(Header { key, value: value.as_deref() })
     }
 }
 
-/// A record.
+/// Read access to a Kafka record.
 pub trait Message {
-    /// What its headers are.
+    /// The type of the record's headers.
     type Headers: Headers;
 
-    /// Its key.
+    /// Returns the record's key, or `None` if it is null.
     fn key(&self) -> Option<&[u8]>;
-    /// Its value.
+    /// Returns the record's value, or `None` if it is null.
     fn payload(&self) -> Option<&[u8]>;
-    /// Its topic.
+    /// Returns the name of the record's topic.
     fn topic(&self) -> &str;
-    /// Its partition.
+    /// Returns the number of the record's partition.
     fn partition(&self) -> i32;
-    /// Its offset.
+    /// Returns the record's offset in its partition.
     fn offset(&self) -> i64;
-    /// Its timestamp.
+    /// Returns the record's timestamp.
     fn timestamp(&self) -> Timestamp;
-    /// Its headers.
+    /// Returns the record's headers, if it has any.
     fn headers(&self) -> Option<&Self::Headers>;
 
-    /// Its value as another type.
+    /// Returns the value converted to `P`, such as `str`.
     fn payload_view<P: ?Sized + FromBytes>(&self) -> Option<Result<&P, P::Error>> {
         self.payload().map(P::from_bytes)
     }
 
-    /// Its key as another type.
+    /// Returns the key converted to `K`, such as `str`.
     fn key_view<K: ?Sized + FromBytes>(&self) -> Option<Result<&K, K::Error>> {
         self.key().map(K::from_bytes)
     }
 }
 
-/// A record that belongs to no one else.
+/// A record that owns its data, and so can outlive its client.
 #[derive(Clone, Debug)]
 pub struct OwnedMessage {
     payload: Option<Vec<u8>>,
@@ -211,7 +211,7 @@ pub struct OwnedMessage {
 }
 
 impl OwnedMessage {
-    /// A record of these parts.
+    /// Creates a record from its parts.
     pub fn new(
         payload: Option<Vec<u8>>,
         key: Option<Vec<u8>>,
@@ -224,48 +224,48 @@ impl OwnedMessage {
         OwnedMessage { payload, key, topic, timestamp, partition, offset, headers }
     }
 
-    /// Takes its headers.
+    /// Removes and returns the headers.
     pub fn detach_headers(&mut self) -> Option<OwnedHeaders> {
         self.headers.take()
     }
 
-    /// With other headers.
+    /// Returns the record with its headers replaced.
     #[must_use]
     pub fn replace_headers(self, headers: Option<OwnedHeaders>) -> OwnedMessage {
         OwnedMessage { headers, ..self }
     }
 
-    /// With another value.
+    /// Returns the record with its value replaced.
     #[must_use]
     pub fn set_payload(self, payload: Option<Vec<u8>>) -> OwnedMessage {
         OwnedMessage { payload, ..self }
     }
 
-    /// With another key.
+    /// Returns the record with its key replaced.
     #[must_use]
     pub fn set_key(self, key: Option<Vec<u8>>) -> OwnedMessage {
         OwnedMessage { key, ..self }
     }
 
-    /// Of another topic.
+    /// Returns the record with its topic replaced.
     #[must_use]
     pub fn set_topic(self, topic: String) -> OwnedMessage {
         OwnedMessage { topic, ..self }
     }
 
-    /// With another timestamp.
+    /// Returns the record with its timestamp replaced.
     #[must_use]
     pub fn set_timestamp(self, timestamp: Timestamp) -> OwnedMessage {
         OwnedMessage { timestamp, ..self }
     }
 
-    /// In another partition.
+    /// Returns the record with its partition replaced.
     #[must_use]
     pub fn set_partition(self, partition: i32) -> OwnedMessage {
         OwnedMessage { partition, ..self }
     }
 
-    /// At another offset.
+    /// Returns the record with its offset replaced.
     #[must_use]
     pub fn set_offset(self, offset: i64) -> OwnedMessage {
         OwnedMessage { offset, ..self }
@@ -304,19 +304,19 @@ impl Message for OwnedMessage {
     }
 }
 
-/// A record that its client still has.
+/// A record that is borrowed from its client. Use [`BorrowedMessage::detach`] to keep it longer.
 pub struct BorrowedMessage<'a> {
     message: OwnedMessage,
-    /// The record as it was polled; none for one that was sent.
+    /// The record as the consumer polled it. `None` in a delivery report.
     pub(super) polled: Option<PolledRecord>,
     owner: PhantomData<&'a ()>,
 }
 
 impl<'a> BorrowedMessage<'a> {
     pub(super) fn polled(record: PolledRecord) -> BorrowedMessage<'a> {
-        // The one that names the sender is none of the service's.
-        let own = record.headers.iter().filter(|(key, _)| key.as_str() != ::client::ORIGIN_HEADER);
-        let headers: Vec<_> = own.map(|(key, value)| (key.to_string(), value.clone())).collect();
+        // Hide the header with which Odradek's client identifies the sender.
+        let user_headers = record.headers.iter().filter(|(key, _)| key.as_str() != ::client::ORIGIN_HEADER);
+        let headers: Vec<_> = user_headers.map(|(key, value)| (key.to_string(), value.clone())).collect();
         let message = OwnedMessage {
             payload: record.value.as_deref().map(<[u8]>::to_vec),
             key: record.key.as_deref().map(<[u8]>::to_vec),
@@ -333,17 +333,17 @@ impl<'a> BorrowedMessage<'a> {
         BorrowedMessage { message, polled: None, owner: PhantomData }
     }
 
-    /// How long its key is.
+    /// Returns the length of the key in bytes, or 0 if it is null.
     pub fn key_len(&self) -> usize {
         self.key().map_or(0, <[u8]>::len)
     }
 
-    /// How long its value is.
+    /// Returns the length of the value in bytes, or 0 if it is null.
     pub fn payload_len(&self) -> usize {
         self.payload().map_or(0, <[u8]>::len)
     }
 
-    /// A copy that belongs to no one else.
+    /// Returns a copy that can outlive the client.
     pub fn detach(&self) -> OwnedMessage {
         self.message.clone()
     }
@@ -387,14 +387,14 @@ impl Message for BorrowedMessage<'_> {
     }
 }
 
-/// What can be read from bytes.
+/// A type as which a key, value or header can be viewed without copying.
 pub trait FromBytes {
-    /// What is wrong with other bytes.
+    /// The error of a failed conversion.
     type Error;
-    /// Reads it.
+    /// Views `bytes` as this type.
     ///
     /// # Errors
-    /// If the bytes are something else.
+    /// If the bytes are not a valid value of the type.
     fn from_bytes(bytes: &[u8]) -> Result<&Self, Self::Error>;
 }
 
@@ -414,9 +414,9 @@ impl FromBytes for str {
     }
 }
 
-/// What can be written as bytes.
+/// A type that can be sent as a key, value or header.
 pub trait ToBytes {
-    /// The bytes.
+    /// Views the value as bytes.
     fn to_bytes(&self) -> &[u8];
 }
 

@@ -1,10 +1,10 @@
-//! The cluster as a client sees it.
+//! Cluster metadata, as returned by `fetch_metadata`.
 
 use ::client::Description;
 
 use super::types::RDKafkaRespErr;
 
-/// A broker.
+/// The id and address of a broker.
 #[derive(Clone, Debug)]
 pub struct MetadataBroker {
     id: i32,
@@ -13,23 +13,23 @@ pub struct MetadataBroker {
 }
 
 impl MetadataBroker {
-    /// Its id.
+    /// Returns the broker's id.
     pub fn id(&self) -> i32 {
         self.id
     }
 
-    /// Where it is.
+    /// Returns the broker's host name.
     pub fn host(&self) -> &str {
         &self.host
     }
 
-    /// Its port.
+    /// Returns the port on which the broker accepts clients.
     pub fn port(&self) -> i32 {
         self.port
     }
 }
 
-/// A partition.
+/// The leader and replicas of a partition.
 #[derive(Clone, Debug)]
 pub struct MetadataPartition {
     id: i32,
@@ -39,33 +39,33 @@ pub struct MetadataPartition {
 }
 
 impl MetadataPartition {
-    /// Its number.
+    /// Returns the partition's number.
     pub fn id(&self) -> i32 {
         self.id
     }
 
-    /// Its leader, or -1.
+    /// Returns the leader's broker id, or -1 if there is no leader.
     pub fn leader(&self) -> i32 {
         self.leader
     }
 
-    /// What is wrong with it.
+    /// Returns `LeaderNotAvailable` if the partition has no leader.
     pub fn error(&self) -> Option<RDKafkaRespErr> {
         (self.leader < 0).then_some(RDKafkaRespErr::LeaderNotAvailable)
     }
 
-    /// Its replicas.
+    /// Returns the broker ids of all replicas.
     pub fn replicas(&self) -> &[i32] {
         &self.replicas
     }
 
-    /// Its in-sync replicas.
+    /// Returns the broker ids of the in-sync replicas.
     pub fn isr(&self) -> &[i32] {
         &self.isr
     }
 }
 
-/// A topic.
+/// The name and partitions of a topic.
 #[derive(Clone, Debug)]
 pub struct MetadataTopic {
     name: String,
@@ -73,23 +73,23 @@ pub struct MetadataTopic {
 }
 
 impl MetadataTopic {
-    /// Its name.
+    /// Returns the topic's name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its partitions.
+    /// Returns the metadata of each partition.
     pub fn partitions(&self) -> &[MetadataPartition] {
         &self.partitions
     }
 
-    /// What is wrong with it.
+    /// Returns `UnknownTopicOrPartition` if the topic was not found.
     pub fn error(&self) -> Option<RDKafkaRespErr> {
         self.partitions.is_empty().then_some(RDKafkaRespErr::UnknownTopicOrPartition)
     }
 }
 
-/// The cluster.
+/// The brokers and topics of a cluster.
 #[derive(Clone, Debug)]
 pub struct Metadata {
     brokers: Vec<MetadataBroker>,
@@ -97,7 +97,7 @@ pub struct Metadata {
 }
 
 impl Metadata {
-    pub(super) fn new(described: &Description, asked: &[String]) -> Metadata {
+    pub(super) fn new(described: &Description, topic_names: &[String]) -> Metadata {
         let broker = |(id, address): (&i32, &host::Address)| MetadataBroker {
             id: *id,
             host: address.host.to_string(),
@@ -114,25 +114,28 @@ impl Metadata {
             let partitions = partitions.into_iter().flatten().map(partition).collect();
             MetadataTopic { name: name.clone(), partitions }
         };
-        Metadata { brokers: described.brokers.iter().map(broker).collect(), topics: asked.iter().map(topic).collect() }
+        Metadata {
+            brokers: described.brokers.iter().map(broker).collect(),
+            topics: topic_names.iter().map(topic).collect(),
+        }
     }
 
-    /// The broker that was asked.
+    /// Returns the id of the first broker in the list. In rdkafka, this is the broker that sent the metadata.
     pub fn orig_broker_id(&self) -> i32 {
         self.brokers.first().map_or(-1, MetadataBroker::id)
     }
 
-    /// The name of the broker that was asked.
+    /// Returns the host name of the first broker in the list. In rdkafka, this is the broker that sent the metadata.
     pub fn orig_broker_name(&self) -> &str {
         self.brokers.first().map_or("", MetadataBroker::host)
     }
 
-    /// All brokers.
+    /// Returns all brokers.
     pub fn brokers(&self) -> &[MetadataBroker] {
         &self.brokers
     }
 
-    /// The topics asked for.
+    /// Returns the requested topics.
     pub fn topics(&self) -> &[MetadataTopic] {
         &self.topics
     }

@@ -1,4 +1,4 @@
-//! rdkafka's interface over Odradek's client.
+//! Implements rdkafka's interface on top of Odradek's client.
 
 pub mod admin;
 mod blocking;

@@ -1,4 +1,4 @@
-//! The machine that the code runs on: rdkafka's interface has no place for it.
+//! Finds the simulated machine that the caller runs on, since rdkafka's interface has no parameter for it.
 
 use host::Host;
 

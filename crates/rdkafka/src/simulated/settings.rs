@@ -1,13 +1,13 @@
-//! librdkafka's settings: which there are, what they are by default, and which of Java's they are for the client behind this interface.
+//! Translates librdkafka's settings and defaults to the Java client's names, which Odradek's client uses.
 
 use std::collections::BTreeMap;
 
 use super::error::{KafkaError, KafkaResult, RDKafkaConfRes};
 
-/// A line each: name, whose it is, default (`-` for none), from librdkafka's CONFIGURATION.md 2.16.
-const ALL: &str = include_str!("settings.tsv");
+/// One setting per line: name, client type, default (`-` for none). From CONFIGURATION.md of librdkafka 2.16.
+const PROPERTIES: &str = include_str!("settings.tsv");
 
-/// Whose setting it is.
+/// The type of client that is being configured.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
     Producer,
@@ -15,8 +15,8 @@ pub(super) enum Role {
     Admin,
 }
 
-/// Librdkafka's names, and Java's.
-const NAMES: &[(&str, &str)] = &[
+/// Pairs of librdkafka's name and Java's name, for the settings of all clients.
+const COMMON_NAMES: &[(&str, &str)] = &[
     ("socket.timeout.ms", "request.timeout.ms"),
     ("request.timeout.ms", "request.timeout.ms"),
     ("retry.backoff.ms", "retry.backoff.ms"),
@@ -29,7 +29,7 @@ const NAMES: &[(&str, &str)] = &[
     ("allow.auto.create.topics", "allow.auto.create.topics"),
 ];
 
-const OF_PRODUCERS: &[(&str, &str)] = &[
+const PRODUCER_NAMES: &[(&str, &str)] = &[
     ("acks", "acks"),
     ("request.required.acks", "acks"),
     ("enable.idempotence", "enable.idempotence"),
@@ -48,7 +48,7 @@ const OF_PRODUCERS: &[(&str, &str)] = &[
     ("transaction.timeout.ms", "transaction.timeout.ms"),
 ];
 
-const OF_CONSUMERS: &[(&str, &str)] = &[
+const CONSUMER_NAMES: &[(&str, &str)] = &[
     ("group.id", "group.id"),
     ("group.instance.id", "group.instance.id"),
     ("session.timeout.ms", "session.timeout.ms"),
@@ -65,21 +65,21 @@ const OF_CONSUMERS: &[(&str, &str)] = &[
     ("client.rack", "client.rack"),
 ];
 
-/// Defaults that librdkafka's names do not give, under Java's.
-const DEFAULTS: &[(&str, &str)] = &[("request.timeout.ms", "60000")];
-const DEFAULTS_OF_PRODUCERS: &[(&str, &str)] =
+/// Defaults under Java's names. They override or complete those translated from `PROPERTIES`.
+const COMMON_DEFAULTS: &[(&str, &str)] = &[("request.timeout.ms", "60000")];
+const PRODUCER_DEFAULTS: &[(&str, &str)] =
     &[("buffer.memory", "1073741824"), ("retries", "2147483647"), ("max.request.size", "1000000")];
-const DEFAULTS_OF_CONSUMERS: &[(&str, &str)] = &[("enable.auto.commit", "false")];
+const CONSUMER_DEFAULTS: &[(&str, &str)] = &[("enable.auto.commit", "false")];
 
-/// A setting's default.
-pub(super) fn default(name: &str) -> Option<&'static str> {
-    let found = ALL.lines().map(|line| line.split('\t').collect::<Vec<_>>()).find(|fields| fields[0] == name)?;
+/// librdkafka's default for a setting, if it has one.
+pub(super) fn default_value(name: &str) -> Option<&'static str> {
+    let found = PROPERTIES.lines().map(|line| line.split('\t').collect::<Vec<_>>()).find(|fields| fields[0] == name)?;
     Some(found[2]).filter(|default| *default != "-")
 }
 
-/// Refuses a name that librdkafka does not know.
-pub(super) fn check(name: &str, value: &str) -> KafkaResult<()> {
-    let is_known = ALL.lines().any(|line| line.split('\t').next() == Some(name));
+/// Rejects a name that librdkafka does not know.
+pub(super) fn check_name(name: &str, value: &str) -> KafkaResult<()> {
+    let is_known = PROPERTIES.lines().any(|line| line.split('\t').next() == Some(name));
     let unknown = || {
         let reason = format!("No such configuration property: \"{name}\"");
         KafkaError::ClientConfig(RDKafkaConfRes::RD_KAFKA_CONF_UNKNOWN, reason, name.to_owned(), value.to_owned())
@@ -87,40 +87,41 @@ pub(super) fn check(name: &str, value: &str) -> KafkaResult<()> {
     if is_known { Ok(()) } else { Err(unknown()) }
 }
 
-/// The settings under Java's names.
+/// Translates the given settings, and librdkafka's defaults for the rest, to Java's names and values.
 ///
 /// # Errors
-/// On a name that librdkafka does not know.
-pub(super) fn translated(given: &BTreeMap<String, String>, role: Role) -> KafkaResult<BTreeMap<String, String>> {
-    given.iter().try_for_each(|(name, value)| check(name, value))?;
-    let (own, defaults): (&[_], &[_]) = match role {
-        Role::Producer => (OF_PRODUCERS, DEFAULTS_OF_PRODUCERS),
-        Role::Consumer => (OF_CONSUMERS, DEFAULTS_OF_CONSUMERS),
+/// If a name is unknown to librdkafka.
+pub(super) fn to_java_settings(given: &BTreeMap<String, String>, role: Role) -> KafkaResult<BTreeMap<String, String>> {
+    given.iter().try_for_each(|(name, value)| check_name(name, value))?;
+    let (role_names, defaults): (&[_], &[_]) = match role {
+        Role::Producer => (PRODUCER_NAMES, PRODUCER_DEFAULTS),
+        Role::Consumer => (CONSUMER_NAMES, CONSUMER_DEFAULTS),
         Role::Admin => (&[], &[]),
     };
     let mut settings: BTreeMap<String, String> = BTreeMap::new();
-    let names = || NAMES.iter().chain(own);
+    let names = || COMMON_NAMES.iter().chain(role_names);
     for (name, java) in names() {
-        if let Some(default) = default(name) {
-            settings.entry((*java).to_owned()).or_insert_with(|| value(java, default));
+        if let Some(default) = default_value(name) {
+            settings.entry((*java).to_owned()).or_insert_with(|| to_java_value(java, default));
         }
     }
-    settings.extend(DEFAULTS.iter().chain(defaults).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+    settings
+        .extend(COMMON_DEFAULTS.iter().chain(defaults).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
     for (name, java) in names() {
         if let Some(given) = given.get(*name) {
-            settings.insert((*java).to_owned(), value(java, given));
+            settings.insert((*java).to_owned(), to_java_value(java, given));
         }
     }
-    // A record may time out before a request does.
+    // librdkafka lets a record time out before its request does, so shorten the request timeout to fit.
     let millis = |name: &str| settings.get(name).and_then(|value| value.parse::<u64>().ok()).unwrap_or(0);
-    let left = millis("delivery.timeout.ms").saturating_sub(millis("linger.ms"));
-    if role == Role::Producer && left < millis("request.timeout.ms") {
-        settings.insert("request.timeout.ms".to_owned(), left.max(1).to_string());
+    let remaining = millis("delivery.timeout.ms").saturating_sub(millis("linger.ms"));
+    if role == Role::Producer && remaining < millis("request.timeout.ms") {
+        settings.insert("request.timeout.ms".to_owned(), remaining.max(1).to_string());
     }
     if settings.get("transactional.id").is_some_and(|id| !id.is_empty()) {
         settings.insert("enable.idempotence".to_owned(), "true".to_owned());
     }
-    // Asked for by name, idempotence narrows what else librdkafka does by default.
+    // As in librdkafka, enabling idempotence lowers the default limit of in-flight requests to 5.
     if settings.get("enable.idempotence").is_some_and(|value| value == "true") {
         let in_flight = "max.in.flight.requests.per.connection";
         if !given.contains_key(in_flight) && !given.contains_key("max.in.flight") {
@@ -130,20 +131,20 @@ pub(super) fn translated(given: &BTreeMap<String, String>, role: Role) -> KafkaR
     Ok(settings)
 }
 
-/// A value as Java has it.
-fn value(java: &str, value: &str) -> String {
+/// Translates a librdkafka value for the Java setting `java`.
+fn to_java_value(java: &str, value: &str) -> String {
     let value = value.trim();
-    let translated = match (java, value) {
+    let java_value = match (java, value) {
         ("auto.offset.reset", "smallest" | "beginning") => "earliest",
         ("auto.offset.reset", "largest" | "end") => "latest",
         ("auto.offset.reset", "error") => "none",
         ("enable.idempotence" | "allow.auto.create.topics", "1") => "true",
         ("enable.idempotence" | "allow.auto.create.topics", "0") => "false",
-        // Fractions of a millisecond are none here.
+        // Round down, since only whole milliseconds are supported.
         ("linger.ms", value) => value.split('.').next().unwrap_or(value),
         (_, value) => value,
     };
-    translated.to_owned()
+    java_value.to_owned()
 }
 
 #[cfg(test)]
@@ -158,24 +159,26 @@ mod tests {
 
     #[test]
     fn a_client_without_settings_has_librdkafkas_defaults() {
-        let producer = translated(&given(&[]), Role::Producer).expect("nothing is wrong");
-        let producer = ProducerConfig::from_settings(&producer).expect("they fit");
+        let producer = to_java_settings(&given(&[]), Role::Producer).expect("cannot translate the settings");
+        let producer = ProducerConfig::from_settings(&producer).expect("the client rejected the settings");
         assert_eq!((producer.acks, producer.enable_idempotence), (Acks::All, false));
         assert_eq!((producer.linger.as_millis(), producer.delivery_timeout.as_secs()), (5, 300));
-        let consumer = translated(&given(&[("group.id", "mail")]), Role::Consumer).expect("nothing is wrong");
-        let consumer = ConsumerConfig::from_settings(&consumer).expect("they fit");
+        let consumer =
+            to_java_settings(&given(&[("group.id", "mail")]), Role::Consumer).expect("cannot translate the settings");
+        let consumer = ConsumerConfig::from_settings(&consumer).expect("the client rejected the settings");
         assert_eq!(consumer.auto_offset_reset, OffsetReset::Latest);
-        assert_eq!(consumer.group.expect("it has one").session_timeout.as_secs(), 45);
+        assert_eq!(consumer.group.expect("no group settings").session_timeout.as_secs(), 45);
     }
 
     #[test]
-    fn settings_are_known_by_librdkafkas_names_and_others_refused() {
+    fn librdkafka_names_are_translated_and_unknown_names_are_rejected() {
         let settings =
             [("request.required.acks", "1"), ("message.timeout.ms", "90000"), ("enable.idempotence", "false")];
-        let producer = translated(&given(&settings), Role::Producer).expect("librdkafka knows them");
-        let producer = ProducerConfig::from_settings(&producer).expect("they fit");
+        let producer = to_java_settings(&given(&settings), Role::Producer).expect("cannot translate the settings");
+        let producer = ProducerConfig::from_settings(&producer).expect("the client rejected the settings");
         assert_eq!((producer.acks, producer.delivery_timeout.as_secs()), (Acks::Leader, 90));
-        let refused = translated(&given(&[("acks.of.all", "1")]), Role::Producer).expect_err("no one knows that");
+        let refused = to_java_settings(&given(&[("acks.of.all", "1")]), Role::Producer)
+            .expect_err("an unknown name must be rejected");
         assert!(refused.to_string().contains("No such configuration property"), "{refused}");
     }
 }

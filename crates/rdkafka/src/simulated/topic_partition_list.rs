@@ -1,7 +1,7 @@
-//! Partitions with offsets.
+//! Lists of topic partitions with offsets, as used to assign, seek and commit.
 
 use std::collections::BTreeMap;
-#[allow(clippy::disallowed_types, reason = "rdkafka's interface has it; nothing here walks it")]
+#[allow(clippy::disallowed_types, reason = "part of rdkafka's interface; its iteration order has no effect")]
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::Mutex;
@@ -18,25 +18,25 @@ const STORED: i64 = -1_000;
 const INVALID: i64 = -1_001;
 const TAIL_BASE: i64 = -2_000;
 
-/// A place in a partition.
+/// An absolute or logical position in a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Offset {
-    /// Its beginning.
+    /// The earliest available offset.
     Beginning,
-    /// Its end.
+    /// The offset after the last record.
     End,
-    /// What the group has committed.
+    /// The group's committed offset.
     Stored,
-    /// None.
+    /// No offset is set or known.
     Invalid,
-    /// This offset.
+    /// An absolute offset.
     Offset(i64),
-    /// So many records before its end.
+    /// This many records before the end.
     OffsetTail(i64),
 }
 
 impl Offset {
-    /// What librdkafka's number means.
+    /// Converts from librdkafka's integer representation.
     pub fn from_raw(raw: i64) -> Offset {
         match raw {
             BEGINNING => Offset::Beginning,
@@ -48,7 +48,8 @@ impl Offset {
         }
     }
 
-    /// librdkafka's number for it; none if it has none.
+    /// Converts to librdkafka's integer representation. Returns `None` for a negative `Offset`, or an `OffsetTail`
+    /// below 1.
     pub fn to_raw(self) -> Option<i64> {
         match self {
             Offset::Beginning => Some(BEGINNING),
@@ -61,7 +62,8 @@ impl Offset {
     }
 }
 
-/// One partition of a list. What elements of a list share can be changed through any of them, as in librdkafka.
+/// One partition of a list. The offset and metadata have interior mutability, because librdkafka lets any element
+/// handle change them.
 #[derive(Debug)]
 struct Entry {
     topic: String,
@@ -81,52 +83,52 @@ impl Clone for Entry {
     }
 }
 
-/// A partition of a list.
+/// A handle to one partition in a [`TopicPartitionList`].
 pub struct TopicPartitionListElem<'a> {
     entry: &'a Entry,
     metadata: String,
 }
 
 impl TopicPartitionListElem<'_> {
-    /// Its topic.
+    /// Returns the topic's name.
     pub fn topic(&self) -> &str {
         &self.entry.topic
     }
 
-    /// What is wrong with it: here nothing ever is.
+    /// Returns the error for this partition.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     pub fn error(&self) -> KafkaResult<()> {
         Ok(())
     }
 
-    /// Its number.
+    /// Returns the partition's number.
     pub fn partition(&self) -> i32 {
         self.entry.partition
     }
 
-    /// Its offset.
+    /// Returns the offset, or [`Offset::Invalid`] if none was set.
     pub fn offset(&self) -> Offset {
         Offset::from_raw(self.entry.offset.load(Ordering::Relaxed))
     }
 
-    /// Gives it another offset.
+    /// Sets this partition's offset in the list.
     ///
     /// # Errors
-    /// If there is no such offset.
+    /// If the offset is out of range for [`Offset::to_raw`].
     pub fn set_offset(&mut self, offset: Offset) -> KafkaResult<()> {
         let raw = offset.to_raw().ok_or(KafkaError::SetPartitionOffset(RDKafkaErrorCode::InvalidArgument))?;
         self.entry.offset.store(raw, Ordering::Relaxed);
         Ok(())
     }
 
-    /// What is noted beside it.
+    /// Returns the metadata string attached to the offset.
     pub fn metadata(&self) -> &str {
         &self.metadata
     }
 
-    /// Notes something beside it.
+    /// Attaches a metadata string to the offset. The simulated client does not commit it.
     pub fn set_metadata<M: AsRef<str>>(&mut self, metadata: M) {
         self.metadata = metadata.as_ref().to_owned();
         self.entry.metadata.lock().expect("no one panics with it").clone_from(&self.metadata);
@@ -146,27 +148,27 @@ impl fmt::Debug for TopicPartitionListElem<'_> {
     }
 }
 
-/// Partitions with offsets, in the order in which they were added.
+/// A list of topic partitions with offsets, in insertion order.
 #[derive(Clone, Default)]
 pub struct TopicPartitionList {
     entries: Vec<Entry>,
 }
 
 impl TopicPartitionList {
-    /// No partition.
+    /// Creates an empty list.
     pub fn new() -> TopicPartitionList {
         TopicPartitionList::default()
     }
 
-    /// No partition, with room for some.
+    /// Creates an empty list with room for `capacity` partitions.
     pub fn with_capacity(capacity: usize) -> TopicPartitionList {
         TopicPartitionList { entries: Vec::with_capacity(capacity) }
     }
 
-    /// These partitions.
+    /// Creates a list from a map, sorted by topic and partition.
     ///
     /// # Errors
-    /// If there is no such offset.
+    /// If an offset is out of range for [`Offset::to_raw`].
     #[allow(clippy::disallowed_types, reason = "rdkafka's interface")]
     pub fn from_topic_map(topics: &HashMap<(String, i32), Offset>) -> KafkaResult<TopicPartitionList> {
         let ordered: BTreeMap<_, _> = topics.iter().collect();
@@ -177,85 +179,85 @@ impl TopicPartitionList {
         Ok(list)
     }
 
-    /// How many partitions there are.
+    /// Returns the number of partitions.
     pub fn count(&self) -> usize {
         self.entries.len()
     }
 
-    /// For how many there is room.
+    /// Returns the number of partitions that fit without reallocating.
     pub fn capacity(&self) -> usize {
         self.entries.capacity()
     }
 
-    /// Adds a topic of which any partition may be meant.
+    /// Adds a topic with the partition -1, which means unassigned.
     pub fn add_topic_unassigned<'a>(&'a mut self, topic: &str) -> TopicPartitionListElem<'a> {
         self.add_partition(topic, -1)
     }
 
-    /// Adds a partition.
+    /// Adds a partition without an offset.
     pub fn add_partition<'a>(&'a mut self, topic: &str, partition: i32) -> TopicPartitionListElem<'a> {
         let (offset, metadata) = (AtomicI64::new(INVALID), Mutex::default());
         self.entries.push(Entry { topic: topic.to_owned(), partition, offset, metadata });
         element(self.entries.last().expect("just added"))
     }
 
-    /// Adds the partitions from `first` to `last`.
+    /// Adds the partitions from `first` to `last`, inclusive.
     pub fn add_partition_range(&mut self, topic: &str, first: i32, last: i32) {
         for partition in first..=last {
             self.add_partition(topic, partition);
         }
     }
 
-    /// Gives a partition of the list this offset.
+    /// Sets the offset of a partition that is in the list.
     ///
     /// # Errors
-    /// If the list has no such partition, or there is no such offset.
+    /// If the partition is not in the list, or the offset is out of range for [`Offset::to_raw`].
     pub fn set_partition_offset(&mut self, topic: &str, partition: i32, offset: Offset) -> KafkaResult<()> {
         let found = self.find_partition(topic, partition);
         found.ok_or(KafkaError::SetPartitionOffset(RDKafkaErrorCode::UnknownPartition))?.set_offset(offset)
     }
 
-    /// Adds a partition with this offset.
+    /// Adds a partition with an offset.
     ///
     /// # Errors
-    /// If there is no such offset.
+    /// If the offset is out of range for [`Offset::to_raw`].
     pub fn add_partition_offset(&mut self, topic: &str, partition: i32, offset: Offset) -> KafkaResult<()> {
         self.add_partition(topic, partition).set_offset(offset)
     }
 
-    /// A partition of the list.
+    /// Looks up a partition in the list.
     pub fn find_partition(&self, topic: &str, partition: i32) -> Option<TopicPartitionListElem<'_>> {
         self.entries.iter().find(|it| it.topic == topic && it.partition == partition).map(element)
     }
 
-    /// Gives all partitions this offset.
+    /// Sets the same offset on all partitions.
     ///
     /// # Errors
-    /// If there is no such offset.
+    /// If the offset is out of range for [`Offset::to_raw`].
     pub fn set_all_offsets(&mut self, offset: Offset) -> KafkaResult<()> {
         self.elements().into_iter().try_for_each(|mut element| element.set_offset(offset))
     }
 
-    /// All partitions.
+    /// Returns a handle to each partition.
     pub fn elements(&self) -> Vec<TopicPartitionListElem<'_>> {
         self.entries.iter().map(element).collect()
     }
 
-    /// All partitions of a topic.
+    /// Returns a handle to each partition of `topic`.
     pub fn elements_for_topic<'a>(&'a self, topic: &str) -> Vec<TopicPartitionListElem<'a>> {
         self.entries.iter().filter(|it| it.topic == topic).map(element).collect()
     }
 
-    /// All partitions as a map.
+    /// Returns the offsets by topic and partition.
     #[allow(clippy::disallowed_types, reason = "rdkafka's interface")]
     pub fn to_topic_map(&self) -> HashMap<(String, i32), Offset> {
         self.elements().iter().map(|it| ((it.topic().to_owned(), it.partition()), it.offset())).collect()
     }
 
-    pub(super) fn of(partitions: impl IntoIterator<Item = (Partition, Offset)>) -> TopicPartitionList {
+    pub(super) fn from_offsets(partitions: impl IntoIterator<Item = (Partition, Offset)>) -> TopicPartitionList {
         let mut list = TopicPartitionList::new();
         for (partition, offset) in partitions {
-            // Offsets of the cluster exist.
+            // Offsets from the cluster are always in range.
             let _ = list.add_partition_offset(partition.topic.as_str(), partition.index, offset);
         }
         list
@@ -265,8 +267,8 @@ impl TopicPartitionList {
         self.entries.iter().map(|it| Partition::new(&it.topic, it.partition)).collect()
     }
 
-    /// The offsets that can be committed.
-    pub(super) fn commits(&self) -> BTreeMap<Partition, CommitOffset> {
+    /// The absolute offsets in the list. Logical offsets cannot be committed, and are skipped.
+    pub(super) fn commit_offsets(&self) -> BTreeMap<Partition, CommitOffset> {
         let commit = |it: &Entry| match Offset::from_raw(it.offset.load(Ordering::Relaxed)) {
             Offset::Offset(offset) => {
                 Some((Partition::new(&it.topic, it.partition), CommitOffset { offset, leader_epoch: -1 }))
@@ -299,22 +301,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn offsets_survive_librdkafkas_numbers() {
+    fn offsets_round_trip_through_their_raw_values() {
         for offset in
             [Offset::Beginning, Offset::End, Offset::Stored, Offset::Invalid, Offset::Offset(7), Offset::OffsetTail(10)]
         {
-            assert_eq!(Offset::from_raw(offset.to_raw().expect("it has one")), offset);
+            assert_eq!(Offset::from_raw(offset.to_raw().expect("no raw value")), offset);
         }
         assert_eq!((Offset::Offset(-5).to_raw(), Offset::OffsetTail(0).to_raw()), (None, None));
     }
 
     #[test]
-    fn an_offset_is_set_through_any_element_of_the_list() {
+    fn setting_an_offset_on_an_element_updates_the_list() {
         let mut list = TopicPartitionList::new();
         list.add_partition_range("orders", 0, 2);
-        list.find_partition("orders", 1).expect("it was added").set_offset(Offset::Offset(9)).expect("it exists");
+        list.find_partition("orders", 1)
+            .expect("partition 1 is missing")
+            .set_offset(Offset::Offset(9))
+            .expect("invalid offset");
         assert_eq!(list.elements()[1].offset(), Offset::Offset(9));
-        assert!(list.set_partition_offset("orders", 3, Offset::End).is_err(), "there is no such partition");
-        assert_eq!(list.commits().len(), 1, "only that one can be committed");
+        assert!(list.set_partition_offset("orders", 3, Offset::End).is_err(), "partition 3 is not in the list");
+        assert_eq!(list.commit_offsets().len(), 1, "only partition 1 has an offset to commit");
     }
 }

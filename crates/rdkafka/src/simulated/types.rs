@@ -2,17 +2,17 @@
 
 pub use super::codes::RDKafkaErrorCode;
 
-/// An error code; librdkafka has a type of its own for the number.
+/// An error code. librdkafka has a separate C enum for it; in a simulation it is an alias.
 pub type RDKafkaRespErr = RDKafkaErrorCode;
 
-/// What is wrong with a setting.
+/// The result of validating a setting.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[allow(non_camel_case_types, reason = "these are librdkafka's names")]
 pub enum RDKafkaConfRes {
-    /// There is no such setting.
+    /// The setting's name is unknown.
     RD_KAFKA_CONF_UNKNOWN = -2,
-    /// The value does not fit.
+    /// The setting's value is invalid.
     RD_KAFKA_CONF_INVALID = -1,
-    /// Nothing.
+    /// The setting is valid.
     RD_KAFKA_CONF_OK = 0,
 }

@@ -1,28 +1,28 @@
-//! Small things around the clients.
+//! Timeouts, delivery opaques and other utility types.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-/// The version of librdkafka whose settings and defaults count here.
+/// Returns the librdkafka version whose settings and defaults are simulated, as a number and as a string.
 pub fn get_rdkafka_version() -> (i32, String) {
     (0x0210_00ff, "2.16.0 (simulated)".to_owned())
 }
 
-/// How long something may take.
+/// The timeout of an operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Timeout {
-    /// So long.
+    /// Time out after this duration.
     After(Duration),
-    /// As long as it takes.
+    /// Wait indefinitely, which in a simulation means one year.
     Never,
 }
 
 impl Timeout {
     pub(super) fn duration(self) -> Duration {
-        const FOR_EVER: Duration = Duration::from_secs(365 * 24 * 3_600);
+        const FOREVER: Duration = Duration::from_secs(365 * 24 * 3_600);
         match self {
-            Timeout::After(duration) => duration.min(FOR_EVER),
-            Timeout::Never => FOR_EVER,
+            Timeout::After(duration) => duration.min(FOREVER),
+            Timeout::Never => FOREVER,
         }
     }
 }
@@ -39,7 +39,7 @@ impl From<Option<Duration>> for Timeout {
     }
 }
 
-/// What a service may attach to a record, to have it back with the record's outcome.
+/// A value that can be attached to a record, and is passed back with the record's delivery report.
 pub trait IntoOpaque: Send + Sync + Sized + 'static {}
 
 impl IntoOpaque for () {}
@@ -47,9 +47,9 @@ impl IntoOpaque for usize {}
 impl<T: Send + Sync + 'static> IntoOpaque for Box<T> {}
 impl<T: Send + Sync + 'static> IntoOpaque for Arc<T> {}
 
-/// Which runtime rdkafka would start its tasks on; here the simulation's is the only one.
+/// Selects Tokio in rdkafka. In a simulation, tasks always run on the simulator's runtime.
 #[derive(Clone, Copy, Debug)]
 pub struct TokioRuntime;
 
-/// The runtime if none is named.
+/// The runtime that clients use unless another is specified.
 pub type DefaultRuntime = TokioRuntime;

@@ -1,12 +1,12 @@
-//! The consumer that is polled.
+//! The low-level consumer, which is polled with a blocking call.
 
 use std::rc::Rc;
 
 use send_wrapper::SendWrapper;
 
-use super::inner::{News, Reading};
+use super::inner::{ConsumerEvent, ConsumerInner};
 use super::{Consumer, ConsumerContext, DefaultConsumerContext, Rebalance};
-use crate::simulated::blocking::wait;
+use crate::simulated::blocking::block_on;
 use crate::simulated::client::Client;
 use crate::simulated::config::{ClientConfig, FromClientConfig, FromClientConfigAndContext};
 use crate::simulated::error::KafkaResult;
@@ -14,10 +14,10 @@ use crate::simulated::message::BorrowedMessage;
 use crate::simulated::node;
 use crate::simulated::util::Timeout;
 
-/// A consumer that is polled.
+/// A low-level consumer. Call [`BaseConsumer::poll`] regularly to receive records and run callbacks.
 pub struct BaseConsumer<C: ConsumerContext + 'static = DefaultConsumerContext> {
     client: Client<C>,
-    reading: SendWrapper<Rc<Reading>>,
+    inner: SendWrapper<Rc<ConsumerInner>>,
 }
 
 impl FromClientConfig for BaseConsumer {
@@ -28,46 +28,46 @@ impl FromClientConfig for BaseConsumer {
 
 impl<C: ConsumerContext + 'static> FromClientConfigAndContext<C> for BaseConsumer<C> {
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<BaseConsumer<C>> {
-        let (client, reading) = (Client::new(config, context)?, SendWrapper::new(Reading::new(config)?));
-        Ok(BaseConsumer { client, reading })
+        let (client, inner) = (Client::new(config, context)?, SendWrapper::new(ConsumerInner::new(config)?));
+        Ok(BaseConsumer { client, inner })
     }
 }
 
 impl<C: ConsumerContext + 'static> BaseConsumer<C> {
-    pub(super) fn own_client(&self) -> &Client<C> {
+    pub(super) fn base_client(&self) -> &Client<C> {
         &self.client
     }
 
-    pub(in crate::simulated) fn reading(&self) -> &Rc<Reading> {
-        &self.reading
+    pub(in crate::simulated) fn inner(&self) -> &Rc<ConsumerInner> {
+        &self.inner
     }
 
-    /// The next record; waits up to `timeout` for it. Blocks.
+    /// Returns the next record or error, or `None` if nothing arrives within `timeout`. Blocks.
     pub fn poll<T: Into<Timeout>>(&self, timeout: T) -> Option<KafkaResult<BorrowedMessage<'_>>> {
-        wait(node::host().timeout(timeout.into().duration(), self.next())).ok()
+        block_on(node::host().timeout(timeout.into().duration(), self.next())).ok()
     }
 
-    /// Polls for ever.
+    /// Returns an endless iterator that polls without a timeout.
     pub fn iter(&self) -> Iter<'_, C> {
         Iter(self)
     }
 
-    /// The next record, or what is wrong.
+    /// Waits for the next record or error, and runs the context's callbacks meanwhile.
     pub(super) async fn next(&self) -> KafkaResult<BorrowedMessage<'_>> {
         loop {
-            match self.reading.next().await {
-                News::Record(record) => return Ok(BorrowedMessage::polled(record)),
-                News::Error(error) => return Err(error),
-                News::Committed(result, offsets) => self.client.context().commit_callback(result, &offsets),
-                News::Gets(partitions) => {
+            match self.inner.next().await {
+                ConsumerEvent::Record(record) => return Ok(BorrowedMessage::polled(record)),
+                ConsumerEvent::Error(error) => return Err(error),
+                ConsumerEvent::Committed(result, offsets) => self.client.context().commit_callback(result, &offsets),
+                ConsumerEvent::Assign(partitions) => {
                     let rebalance = Rebalance::Assign(&partitions);
                     self.client.context().pre_rebalance(self, &rebalance);
                     self.client.context().post_rebalance(self, &rebalance);
                 }
-                News::GivesUp(partitions) => {
+                ConsumerEvent::Revoke(partitions) => {
                     let rebalance = Rebalance::Revoke(&partitions);
                     self.client.context().pre_rebalance(self, &rebalance);
-                    self.reading.commit_before_giving_up(&partitions).await;
+                    self.inner.commit_revoked(&partitions).await;
                     self.client.context().post_rebalance(self, &rebalance);
                 }
             }
@@ -83,11 +83,11 @@ impl<C: ConsumerContext + 'static> Consumer<C> for BaseConsumer<C> {
 
 impl<C: ConsumerContext + 'static> Drop for BaseConsumer<C> {
     fn drop(&mut self) {
-        self.reading.close();
+        self.inner.close();
     }
 }
 
-/// Polls for ever.
+/// The endless, blocking iterator returned by [`BaseConsumer::iter`].
 pub struct Iter<'a, C: ConsumerContext + 'static>(&'a BaseConsumer<C>);
 
 impl<'a, C: ConsumerContext + 'static> Iterator for Iter<'a, C> {

@@ -1,5 +1,5 @@
-//! Reads for a consumer as librdkafka does: one record at a time, with offsets that are stored when a record is handed out and committed in
-//! the background.
+//! Gives Odradek's consumer librdkafka's behaviour: records are returned one at a time, and their offsets are stored on
+//! delivery and committed in the background.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -12,165 +12,167 @@ use tokio::sync::{Mutex, Notify};
 use trace::{Name, Partition};
 
 use super::{CommitMode, RebalanceProtocol};
-use crate::simulated::blocking::wait;
+use crate::simulated::blocking::block_on;
 use crate::simulated::client::bootstrap;
 use crate::simulated::config::ClientConfig;
-use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaErrorCode, of_client, of_commit, of_consumer, of_group};
+use crate::simulated::error::{
+    KafkaError, KafkaResult, RDKafkaErrorCode, client_error_code, commit_error_code, consumer_error_code,
+    group_error_code,
+};
 use crate::simulated::message::BorrowedMessage;
 use crate::simulated::node;
-use crate::simulated::settings::{Role, default, translated};
+use crate::simulated::settings::{Role, default_value, to_java_settings};
 use crate::simulated::topic_partition_list::{Offset, TopicPartitionList};
 
-/// How long one poll of the client waits.
-const POLL: Duration = Duration::from_millis(500);
-/// How long a commit is tried.
-const COMMIT: Duration = Duration::from_secs(60);
-/// How long a consumer that goes waits for its coordinator.
-const GOODBYE: Duration = Duration::from_secs(5);
+/// The timeout of one poll of the underlying consumer, and the backoff after a group error.
+const POLL_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a commit is retried.
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(60);
+/// The timeout for leaving the group, for the commit on close, and for the offset lookup of a seek.
+const SHORT_TIMEOUT: Duration = Duration::from_secs(5);
 
 type Offsets = BTreeMap<Partition, CommitOffset>;
 
-/// What a consumer hears next.
-pub enum News {
-    /// A record.
+/// The result of one call of [`ConsumerInner::next`].
+pub enum ConsumerEvent {
     Record(PolledRecord),
-    /// Something is wrong.
     Error(KafkaError),
-    /// A commit that no one waited for is settled.
+    /// An asynchronous commit has completed.
     Committed(KafkaResult<()>, TopicPartitionList),
-    /// These partitions are its own from now on.
-    Gets(TopicPartitionList),
-    /// These will not be its own any more.
-    GivesUp(TopicPartitionList),
+    /// These partitions were assigned.
+    Assign(TopicPartitionList),
+    /// These partitions are being revoked, or were lost.
+    Revoke(TopicPartitionList),
 }
 
-/// A consumer's way to the cluster.
-pub struct Reading {
+/// The state behind a `BaseConsumer`, shared with its commit tasks.
+pub struct ConsumerInner {
     host: Host,
     pub kafka: Rc<::client::Consumer>,
     subscribed: RefCell<Vec<String>>,
-    /// What the client has returned and the service has not asked for.
-    ready: RefCell<VecDeque<PolledRecord>>,
-    /// What the service has in hand: when it asks for the next record it is done with this one.
-    in_hand: RefCell<Option<PolledRecord>>,
-    stores: bool,
-    commits: bool,
+    /// Records that were fetched but not yet delivered to the service.
+    buffered: RefCell<VecDeque<PolledRecord>>,
+    /// The last record delivered. It counts as processed when the service polls again.
+    current_record: RefCell<Option<PolledRecord>>,
+    auto_store: bool,
+    auto_commit: bool,
     stored: RefCell<Offsets>,
     committed: RefCell<Offsets>,
-    /// Commits that no one waits for, in their order.
-    queue: RefCell<VecDeque<Offsets>>,
-    queued: Notify,
-    settled: RefCell<VecDeque<(KafkaResult<()>, TopicPartitionList)>>,
-    /// Partitions whose errors were reported.
+    /// Asynchronous commits that have not started, oldest first.
+    commit_queue: RefCell<VecDeque<Offsets>>,
+    commit_queued: Notify,
+    commit_results: RefCell<VecDeque<(KafkaResult<()>, TopicPartitionList)>>,
+    /// Partitions whose current error was already reported.
     reported: RefCell<BTreeSet<Partition>>,
-    /// Partitions that are to be read from a place whose offset is not known yet.
-    places: RefCell<Vec<(Partition, Offset)>>,
-    one_at_a_time: Mutex<()>,
+    /// Seeks to apply before the next poll. A logical offset needs a lookup first.
+    pending_seeks: RefCell<Vec<(Partition, Offset)>>,
+    poll_lock: Mutex<()>,
     closed: Cell<bool>,
 }
 
-impl Reading {
-    /// Starts a client with these settings.
+impl ConsumerInner {
+    /// Creates the consumer and spawns its commit tasks.
     ///
     /// # Errors
-    /// If a setting is unknown or does not fit.
-    pub fn new(config: &ClientConfig) -> KafkaResult<Rc<Reading>> {
-        let settings = translated(&config.ordered(), Role::Consumer)?;
+    /// If a setting is unknown or has an invalid value.
+    pub fn new(config: &ClientConfig) -> KafkaResult<Rc<ConsumerInner>> {
+        let settings = to_java_settings(&config.sorted_settings(), Role::Consumer)?;
         let settings = ConsumerConfig::from_settings(&settings);
         let settings = settings.map_err(|error| KafkaError::ClientCreation(error.to_string()))?;
-        let is_on = |name: &str| config.get(name).or(default(name)).is_some_and(|value| matches!(value, "true" | "1"));
+        let is_on =
+            |name: &str| config.get(name).or(default_value(name)).is_some_and(|value| matches!(value, "true" | "1"));
         let interval = config.get("auto.commit.interval.ms").and_then(|value| value.parse().ok()).unwrap_or(5_000);
         let host = node::host();
-        let commits = is_on("enable.auto.commit") && interval > 0 && settings.group.is_some();
-        let reading = Rc::new(Reading {
+        let auto_commit = is_on("enable.auto.commit") && interval > 0 && settings.group.is_some();
+        let inner = Rc::new(ConsumerInner {
             kafka: Rc::new(::client::Consumer::new(host.clone(), bootstrap(config)?, settings)),
             subscribed: RefCell::default(),
-            ready: RefCell::default(),
-            in_hand: RefCell::default(),
-            stores: is_on("enable.auto.offset.store"),
-            commits,
+            buffered: RefCell::default(),
+            current_record: RefCell::default(),
+            auto_store: is_on("enable.auto.offset.store"),
+            auto_commit,
             stored: RefCell::default(),
             committed: RefCell::default(),
-            queue: RefCell::default(),
-            queued: Notify::new(),
-            settled: RefCell::default(),
+            commit_queue: RefCell::default(),
+            commit_queued: Notify::new(),
+            commit_results: RefCell::default(),
             reported: RefCell::default(),
-            places: RefCell::default(),
-            one_at_a_time: Mutex::new(()),
+            pending_seeks: RefCell::default(),
+            poll_lock: Mutex::new(()),
             closed: Cell::new(false),
             host: host.clone(),
         });
-        host.spawn("rdkafka commits", commit_one_after_the_other(Rc::downgrade(&reading), host.clone()));
-        if commits {
+        host.spawn("rdkafka commits", run_async_commits(Rc::downgrade(&inner), host.clone()));
+        if auto_commit {
             let every = Duration::from_millis(interval);
-            host.spawn("rdkafka auto-commit", commit_every(Rc::downgrade(&reading), host.clone(), every));
+            host.spawn("rdkafka auto-commit", run_auto_commit(Rc::downgrade(&inner), host.clone(), every));
         }
-        Ok(reading)
+        Ok(inner)
     }
 
-    /// What the consumer is to hear next.
-    pub async fn next(&self) -> News {
-        let _turn = self.one_at_a_time.lock().await;
-        if let Some(done) = self.in_hand.take() {
+    /// Waits for the next record, error, commit result or rebalance.
+    pub async fn next(&self) -> ConsumerEvent {
+        let _guard = self.poll_lock.lock().await;
+        if let Some(done) = self.current_record.take() {
             self.kafka.processed(&done);
         }
         loop {
-            if let Some((result, offsets)) = self.settled.borrow_mut().pop_front() {
-                return News::Committed(result, offsets);
+            if let Some((result, offsets)) = self.commit_results.borrow_mut().pop_front() {
+                return ConsumerEvent::Committed(result, offsets);
             }
-            if let Some(record) = { self.ready.borrow_mut().pop_front() } {
-                return News::Record(self.hand_out(record));
+            if let Some(record) = { self.buffered.borrow_mut().pop_front() } {
+                return ConsumerEvent::Record(self.deliver(record));
             }
-            self.find_places().await;
+            self.resolve_seeks().await;
             let is_member = !self.subscribed.borrow().is_empty();
             let polled = match is_member {
-                true => self.kafka.poll_group(POLL).await,
-                false => Ok(Polled::Records(self.kafka.poll(POLL).await)),
+                true => self.kafka.poll_group(POLL_TIMEOUT).await,
+                false => Ok(Polled::Records(self.kafka.poll(POLL_TIMEOUT).await)),
             };
             match polled {
                 Err(error) => {
-                    self.host.sleep(POLL).await;
-                    return News::Error(KafkaError::MessageConsumptionFatal(of_group(error)));
+                    self.host.sleep(POLL_TIMEOUT).await;
+                    return ConsumerEvent::Error(KafkaError::MessageConsumptionFatal(group_error_code(error)));
                 }
                 Ok(Polled::Records(records)) if records.is_empty() => {
-                    if let Some(error) = self.new_error() {
-                        return News::Error(error);
+                    if let Some(error) = self.next_unreported_error() {
+                        return ConsumerEvent::Error(error);
                     }
                 }
-                Ok(Polled::Records(records)) => self.ready.borrow_mut().extend(records),
-                Ok(Polled::Assigned(partitions)) => return News::Gets(list(&partitions)),
-                Ok(Polled::Revoking(partitions)) => return News::GivesUp(list(&partitions)),
+                Ok(Polled::Records(records)) => self.buffered.borrow_mut().extend(records),
+                Ok(Polled::Assigned(partitions)) => return ConsumerEvent::Assign(to_list(&partitions)),
+                Ok(Polled::Revoking(partitions)) => return ConsumerEvent::Revoke(to_list(&partitions)),
                 Ok(Polled::Lost(partitions)) => {
                     self.stored.borrow_mut().retain(|partition, _| !partitions.contains(partition));
-                    return News::GivesUp(list(&partitions));
+                    return ConsumerEvent::Revoke(to_list(&partitions));
                 }
             }
         }
     }
 
-    fn hand_out(&self, record: PolledRecord) -> PolledRecord {
+    fn deliver(&self, record: PolledRecord) -> PolledRecord {
         let (partition, next) = record.next();
-        if self.stores {
+        if self.auto_store {
             self.stored.borrow_mut().insert(partition, next);
         }
         host::act_on(record.cause);
-        self.in_hand.replace(Some(record.clone()));
+        self.current_record.replace(Some(record.clone()));
         record
     }
 
-    /// A partition that cannot be read on, once.
-    fn new_error(&self) -> Option<KafkaError> {
+    /// Returns a partition's error, once for as long as the partition keeps failing.
+    fn next_unreported_error(&self) -> Option<KafkaError> {
         let errors = self.kafka.errors();
         let mut reported = self.reported.borrow_mut();
         reported.retain(|partition| errors.iter().any(|(failing, _)| failing == partition));
         let (_, error) = errors.into_iter().find(|(partition, _)| reported.insert(*partition))?;
-        Some(KafkaError::MessageConsumption(of_consumer(error)))
+        Some(KafkaError::MessageConsumption(consumer_error_code(error)))
     }
 
-    /// Looks up offsets such as that of a partition's beginning.
-    async fn find_places(&self) {
-        for (partition, place) in self.places.take() {
-            let (spec, before) = match place {
+    /// Applies the pending seeks, looking up logical offsets. A failed lookup stays pending.
+    async fn resolve_seeks(&self) {
+        for (partition, target) in self.pending_seeks.take() {
+            let (spec, before) = match target {
                 Offset::Beginning => (OffsetSpec::Earliest, 0),
                 Offset::End => (OffsetSpec::Latest, 0),
                 Offset::OffsetTail(records) => (OffsetSpec::Latest, records),
@@ -180,12 +182,12 @@ impl Reading {
                 }
                 Offset::Stored | Offset::Invalid => continue,
             };
-            match self.kafka.offsets(&[partition], spec, GOODBYE).await {
+            match self.kafka.offsets(&[partition], spec, SHORT_TIMEOUT).await {
                 Ok(found) => {
                     let offset = found.get(&partition).map_or(0, |offset| (offset - before).max(0));
                     self.kafka.seek(self.host.started(), partition, offset);
                 }
-                Err(_) => self.places.borrow_mut().push((partition, place)),
+                Err(_) => self.pending_seeks.borrow_mut().push((partition, target)),
             }
         }
     }
@@ -207,9 +209,9 @@ impl Reading {
     pub fn unsubscribe(&self) {
         if !self.subscribed.take().is_empty() {
             let kafka = self.kafka.clone();
-            self.host.spawn("rdkafka goodbye", async move { kafka.unsubscribe(GOODBYE).await });
+            self.host.spawn("rdkafka goodbye", async move { kafka.unsubscribe(SHORT_TIMEOUT).await });
         }
-        self.ready.take();
+        self.buffered.take();
     }
 
     /// See [`Consumer::assign`](super::Consumer::assign).
@@ -219,15 +221,14 @@ impl Reading {
         self.seek(list);
     }
 
-    /// Reads partitions from these places on.
+    /// Queues a seek for each partition, and drops its buffered records.
     pub fn seek(&self, list: &TopicPartitionList) {
         let partitions = list.partitions();
-        self.ready.borrow_mut().retain(|record| !partitions.contains(&record.partition));
-        let places = partitions.into_iter().zip(list.elements()).map(|(partition, it)| (partition, it.offset()));
-        self.places.borrow_mut().extend(places);
+        self.buffered.borrow_mut().retain(|record| !partitions.contains(&record.partition));
+        let seeks = partitions.into_iter().zip(list.elements()).map(|(partition, it)| (partition, it.offset()));
+        self.pending_seeks.borrow_mut().extend(seeks);
     }
 
-    /// The topics subscribed to.
     pub fn subscription(&self) -> TopicPartitionList {
         let mut list = TopicPartitionList::new();
         for topic in self.subscribed.borrow().iter() {
@@ -236,12 +237,12 @@ impl Reading {
         list
     }
 
-    /// The service is done with this record: what to commit then.
-    pub fn done_with(&self, message: &BorrowedMessage<'_>) -> Offsets {
+    /// Marks a record as processed, and returns the offset to commit for it.
+    pub fn mark_processed(&self, message: &BorrowedMessage<'_>) -> Offsets {
         let Some(record) = &message.polled else { return Offsets::new() };
-        let is_in_hand = self.in_hand.borrow().as_ref().is_some_and(|it| it.next() == record.next());
-        if is_in_hand {
-            self.in_hand.take();
+        let is_current = self.current_record.borrow().as_ref().is_some_and(|it| it.next() == record.next());
+        if is_current {
+            self.current_record.take();
             self.kafka.processed(record);
         }
         Offsets::from([record.next()])
@@ -252,87 +253,87 @@ impl Reading {
         self.stored.borrow_mut().extend(offsets);
     }
 
-    /// What is stored.
+    /// The offsets stored for the next commit.
     pub fn stored(&self) -> Offsets {
         self.stored.borrow().clone()
     }
 
-    /// Commits; waits for that if so asked.
+    /// Commits and blocks, or queues the commit, depending on `mode`.
     pub fn commit(&self, offsets: Offsets, mode: CommitMode) -> KafkaResult<()> {
         if offsets.is_empty() {
             return Err(KafkaError::ConsumerCommit(RDKafkaErrorCode::NoOffset));
         }
         match mode {
-            CommitMode::Sync => wait(self.commit_now(offsets)),
+            CommitMode::Sync => block_on(self.commit_now(offsets)),
             CommitMode::Async => {
-                self.queue.borrow_mut().push_back(offsets);
-                self.queued.notify_one();
+                self.commit_queue.borrow_mut().push_back(offsets);
+                self.commit_queued.notify_one();
                 Ok(())
             }
         }
     }
 
     async fn commit_now(&self, offsets: Offsets) -> KafkaResult<()> {
-        let result = self.kafka.commit_sync(Some(offsets.clone()), COMMIT).await;
+        let result = self.kafka.commit_sync(Some(offsets.clone()), COMMIT_TIMEOUT).await;
         if result.is_ok() {
             self.committed.borrow_mut().extend(offsets);
         }
-        result.map_err(|error| KafkaError::ConsumerCommit(of_commit(error)))
+        result.map_err(|error| KafkaError::ConsumerCommit(commit_error_code(error)))
     }
 
-    /// What is stored and not committed.
+    /// The stored offsets that differ from the committed ones.
     fn uncommitted(&self) -> Offsets {
         let committed = self.committed.borrow();
         let is_new = |(partition, offset): &(&Partition, &CommitOffset)| committed.get(*partition) != Some(*offset);
         self.stored.borrow().iter().filter(is_new).map(|(partition, offset)| (*partition, *offset)).collect()
     }
 
-    /// Commits what is stored of partitions that others get.
-    pub async fn commit_before_giving_up(&self, partitions: &TopicPartitionList) {
+    /// Commits the stored offsets of revoked partitions if auto-commit is on, then drops their state.
+    pub async fn commit_revoked(&self, partitions: &TopicPartitionList) {
         let partitions = partitions.partitions();
-        let mut left = self.uncommitted();
-        left.retain(|partition, _| partitions.contains(partition));
-        if self.commits && !left.is_empty() {
-            let _ = self.commit_now(left).await;
+        let mut offsets = self.uncommitted();
+        offsets.retain(|partition, _| partitions.contains(partition));
+        if self.auto_commit && !offsets.is_empty() {
+            let _ = self.commit_now(offsets).await;
         }
         self.stored.borrow_mut().retain(|partition, _| !partitions.contains(partition));
         self.committed.borrow_mut().retain(|partition, _| !partitions.contains(partition));
-        self.ready.borrow_mut().retain(|record| !partitions.contains(&record.partition));
+        self.buffered.borrow_mut().retain(|record| !partitions.contains(&record.partition));
     }
 
-    /// What the group has committed.
-    pub fn committed(&self, of: &TopicPartitionList, timeout: Duration) -> KafkaResult<TopicPartitionList> {
-        let partitions = of.partitions();
-        let known = wait(self.kafka.committed(&partitions, timeout));
-        let known = known.map_err(|error| KafkaError::OffsetFetch(of_client(error)))?;
+    /// Fetches the group's committed offsets. Blocks.
+    pub fn committed(&self, list: &TopicPartitionList, timeout: Duration) -> KafkaResult<TopicPartitionList> {
+        let partitions = list.partitions();
+        let known = block_on(self.kafka.committed(&partitions, timeout));
+        let known = known.map_err(|error| KafkaError::OffsetFetch(client_error_code(error)))?;
         let offset = |partition| known.get(partition).map_or(Offset::Invalid, |it| Offset::Offset(it.offset));
-        Ok(TopicPartitionList::of(partitions.iter().map(|partition| (*partition, offset(partition)))))
+        Ok(TopicPartitionList::from_offsets(partitions.iter().map(|partition| (*partition, offset(partition)))))
     }
 
-    /// The first record of each partition with the timestamp that stands as its offset, or a later one.
-    pub fn offsets_for_times(&self, of: &TopicPartitionList, timeout: Duration) -> KafkaResult<TopicPartitionList> {
+    /// See [`Consumer::offsets_for_times`](super::Consumer::offsets_for_times).
+    pub fn offsets_for_times(&self, list: &TopicPartitionList, timeout: Duration) -> KafkaResult<TopicPartitionList> {
         let mut found = Vec::new();
-        for (partition, wanted) in of.commits() {
-            let asked = wait(self.kafka.offsets(&[partition], OffsetSpec::Timestamp(wanted.offset), timeout));
-            let asked = asked.map_err(|error| KafkaError::OffsetFetch(of_client(error)))?;
-            let offset = asked.get(&partition).copied().filter(|offset| *offset >= 0);
+        for (partition, timestamp) in list.commit_offsets() {
+            let listed = block_on(self.kafka.offsets(&[partition], OffsetSpec::Timestamp(timestamp.offset), timeout));
+            let listed = listed.map_err(|error| KafkaError::OffsetFetch(client_error_code(error)))?;
+            let offset = listed.get(&partition).copied().filter(|offset| *offset >= 0);
             found.push((partition, offset.map_or(Offset::End, Offset::Offset)));
         }
-        Ok(TopicPartitionList::of(found))
+        Ok(TopicPartitionList::from_offsets(found))
     }
 
-    /// How far the service has read.
+    /// The offset of the next record to deliver, for each assigned partition.
     pub fn position(&self) -> TopicPartitionList {
-        let ready = self.ready.borrow();
+        let buffered = self.buffered.borrow();
         let position = |partition: Partition| {
-            let next = ready.iter().find(|record| record.partition == partition).map(|record| record.offset);
+            let next = buffered.iter().find(|record| record.partition == partition).map(|record| record.offset);
             let next = next.or(self.kafka.position(partition));
             (partition, next.map_or(Offset::Invalid, Offset::Offset))
         };
-        TopicPartitionList::of(self.kafka.assignment().into_iter().map(position))
+        TopicPartitionList::from_offsets(self.kafka.assignment().into_iter().map(position))
     }
 
-    /// How the group hands partitions over.
+    /// See [`Consumer::rebalance_protocol`](super::Consumer::rebalance_protocol).
     pub fn protocol(&self) -> RebalanceProtocol {
         match self.kafka.group_metadata() {
             Some(_) => RebalanceProtocol::Eager,
@@ -340,54 +341,55 @@ impl Reading {
         }
     }
 
-    /// The service has dropped its consumer: what is stored is committed, and the group left.
+    /// Called when the consumer is dropped. In the background, commits the stored offsets if auto-commit is on, and
+    /// leaves the group.
     pub fn close(self: &Rc<Self>) {
         if self.closed.replace(true) {
             return;
         }
-        let reading = self.clone();
+        let inner = self.clone();
         self.host.spawn("rdkafka goodbye", async move {
-            let left = reading.uncommitted();
-            if reading.commits && !left.is_empty() {
-                let _ = reading.host.timeout(GOODBYE, reading.commit_now(left)).await;
+            let offsets = inner.uncommitted();
+            if inner.auto_commit && !offsets.is_empty() {
+                let _ = inner.host.timeout(SHORT_TIMEOUT, inner.commit_now(offsets)).await;
             }
-            if !reading.subscribed.borrow().is_empty() {
-                reading.kafka.unsubscribe(GOODBYE).await;
+            if !inner.subscribed.borrow().is_empty() {
+                inner.kafka.unsubscribe(SHORT_TIMEOUT).await;
             }
         });
     }
 }
 
-fn list(partitions: &[Partition]) -> TopicPartitionList {
-    TopicPartitionList::of(partitions.iter().map(|partition| (*partition, Offset::Invalid)))
+fn to_list(partitions: &[Partition]) -> TopicPartitionList {
+    TopicPartitionList::from_offsets(partitions.iter().map(|partition| (*partition, Offset::Invalid)))
 }
 
-async fn commit_one_after_the_other(reading: Weak<Reading>, host: Host) {
-    const LOOK: Duration = Duration::from_secs(1);
-    while let Some(reading) = reading.upgrade() {
-        let next = reading.queue.borrow_mut().pop_front();
+async fn run_async_commits(inner: Weak<ConsumerInner>, host: Host) {
+    const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
+    while let Some(inner) = inner.upgrade() {
+        let next = inner.commit_queue.borrow_mut().pop_front();
         match next {
             Some(offsets) => {
-                let places = offsets.iter().map(|(partition, it)| (*partition, Offset::Offset(it.offset)));
-                let places = TopicPartitionList::of(places);
-                let result = reading.commit_now(offsets).await;
-                reading.settled.borrow_mut().push_back((result, places));
+                let list = offsets.iter().map(|(partition, it)| (*partition, Offset::Offset(it.offset)));
+                let list = TopicPartitionList::from_offsets(list);
+                let result = inner.commit_now(offsets).await;
+                inner.commit_results.borrow_mut().push_back((result, list));
             }
             None => {
-                let _ = host.timeout(LOOK, reading.queued.notified()).await;
+                let _ = host.timeout(IDLE_TIMEOUT, inner.commit_queued.notified()).await;
             }
         }
     }
 }
 
-async fn commit_every(reading: Weak<Reading>, host: Host, interval: Duration) {
+async fn run_auto_commit(inner: Weak<ConsumerInner>, host: Host, interval: Duration) {
     loop {
         host.sleep(interval).await;
-        let Some(reading) = reading.upgrade() else { return };
-        let left = reading.uncommitted();
-        if !left.is_empty() {
-            reading.queue.borrow_mut().push_back(left);
-            reading.queued.notify_one();
+        let Some(inner) = inner.upgrade() else { return };
+        let offsets = inner.uncommitted();
+        if !offsets.is_empty() {
+            inner.commit_queue.borrow_mut().push_back(offsets);
+            inner.commit_queued.notify_one();
         }
     }
 }

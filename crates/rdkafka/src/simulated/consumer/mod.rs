@@ -1,4 +1,4 @@
-//! Consumers: one that is polled, and one whose records are a stream.
+//! Kafka consumers: the polled [`BaseConsumer`] and the asynchronous [`StreamConsumer`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,225 +17,226 @@ pub mod stream_consumer;
 pub use base_consumer::BaseConsumer;
 pub use stream_consumer::{MessageStream, StreamConsumer};
 
-/// What happens to a member's partitions.
+/// A change of a consumer's assignment.
 #[derive(Clone, Debug)]
 pub enum Rebalance<'a> {
-    /// It gets these.
+    /// These partitions are assigned to the consumer.
     Assign(&'a TopicPartitionList),
-    /// It gives these up.
+    /// These partitions are revoked from the consumer.
     Revoke(&'a TopicPartitionList),
     /// The rebalance failed.
     Error(KafkaError),
 }
 
-/// Hears of what happens to a consumer.
+/// Callbacks for a consumer's rebalances and commits. They run while the consumer is being polled.
 pub trait ConsumerContext: ClientContext + Sized {
-    /// Partitions are about to come or go: what was done with them can still be committed.
+    /// Called before a rebalance. On a revocation, offsets of the revoked partitions can still be committed here.
     #[allow(unused_variables)]
     fn pre_rebalance(&self, base_consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {}
 
-    /// Partitions have come or gone.
+    /// Called after partitions were assigned or revoked.
     #[allow(unused_variables)]
     fn post_rebalance(&self, base_consumer: &BaseConsumer<Self>, rebalance: &Rebalance<'_>) {}
 
-    /// A commit is settled.
+    /// Called with the result of an asynchronous or periodic commit.
     #[allow(unused_variables)]
     fn commit_callback(&self, result: KafkaResult<()>, offsets: &TopicPartitionList) {}
 
-    /// How often a consumer is polled at least.
+    /// The interval at which rdkafka polls its main queue. Ignored in a simulation.
     fn main_queue_min_poll_interval(&self) -> Timeout {
         Timeout::After(Duration::from_secs(1))
     }
 }
 
-/// A context that ignores everything.
+/// A [`ConsumerContext`] whose callbacks do nothing.
 #[derive(Clone, Debug, Default)]
 pub struct DefaultConsumerContext;
 
 impl ClientContext for DefaultConsumerContext {}
 impl ConsumerContext for DefaultConsumerContext {}
 
-/// Whether a commit is waited for.
+/// Whether a commit call waits for the result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CommitMode {
-    /// It is. Blocks.
+    /// Block until the commit has completed.
     Sync = 0,
-    /// It is not.
+    /// Return at once. The result goes to [`ConsumerContext::commit_callback`].
     Async = 1,
 }
 
-/// Who a consumer is in its group.
+/// A consumer's identity in its group, which a producer needs to commit offsets in a transaction.
 #[derive(Clone, Debug)]
 pub struct ConsumerGroupMetadata {
     pub(super) group: ::client::GroupMetadata,
 }
 
-/// How a group hands partitions over.
+/// The protocol by which a group reassigns partitions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RebalanceProtocol {
-    /// There is no group.
+    /// The consumer is not in a group.
     None,
-    /// Each member gives up all.
+    /// Every member revokes all its partitions in a rebalance.
     Eager,
-    /// Each gives up what others get.
+    /// Members revoke only the partitions that move.
     Cooperative,
 }
 
-/// What all consumers can.
+/// The operations that all consumers support.
 pub trait Consumer<C = DefaultConsumerContext>
 where
     C: ConsumerContext + 'static,
 {
-    /// The consumer that does the work.
+    /// Returns the consumer that implements the operations.
     #[doc(hidden)]
     fn base(&self) -> &BaseConsumer<C>;
 
-    /// Its part that asks about the cluster.
+    /// Returns the underlying client, which fetches metadata and watermarks.
     fn client(&self) -> &Client<C> {
-        self.base().own_client()
+        self.base().base_client()
     }
 
-    /// Its context.
+    /// Returns the context that the consumer was created with.
     fn context(&self) -> &Arc<C> {
         self.client().context()
     }
 
-    /// Who it is in its group.
+    /// Returns the consumer's identity in its group, for `send_offsets_to_transaction`.
     fn group_metadata(&self) -> Option<ConsumerGroupMetadata> {
-        self.base().reading().kafka.group_metadata().map(|group| ConsumerGroupMetadata { group })
+        self.base().inner().kafka.group_metadata().map(|group| ConsumerGroupMetadata { group })
     }
 
-    /// Becomes a member of its group, which shares out these topics. A name that begins with `^` is a pattern.
+    /// Joins the consumer's group and subscribes to these topics. A name that starts with `^` is a pattern; in a
+    /// simulation, the first pattern replaces all other names.
     ///
     /// # Errors
-    /// If it has no `group.id`.
+    /// If the consumer has no `group.id`.
     fn subscribe(&self, topics: &[&str]) -> KafkaResult<()> {
-        self.base().reading().subscribe(topics)
+        self.base().inner().subscribe(topics)
     }
 
-    /// Leaves its group.
+    /// Ends the subscription and leaves the group.
     fn unsubscribe(&self) {
-        self.base().reading().unsubscribe();
+        self.base().inner().unsubscribe();
     }
 
-    /// Reads exactly these partitions.
+    /// Assigns partitions manually, replacing any subscription or earlier assignment.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn assign(&self, assignment: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().reading().assign(assignment);
+        self.base().inner().assign(assignment);
         Ok(())
     }
 
-    /// Reads nothing.
+    /// Clears the assignment.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn unassign(&self) -> KafkaResult<()> {
         self.assign(&TopicPartitionList::new())
     }
 
-    /// Reads a partition from this offset on.
+    /// Moves a partition's position to `offset`. The seek takes effect at the next poll, and the timeout is ignored.
     ///
     /// # Errors
-    /// If there is no such offset.
+    /// If the offset is out of range for [`Offset::to_raw`].
     fn seek<T: Into<Timeout>>(&self, topic: &str, partition: i32, offset: Offset, _: T) -> KafkaResult<()> {
         let mut list = TopicPartitionList::new();
         list.add_partition_offset(topic, partition, offset)?;
-        self.base().reading().seek(&list);
+        self.base().inner().seek(&list);
         Ok(())
     }
 
-    /// Reads partitions from these offsets on.
+    /// Like [`Consumer::seek`], for every partition in the list.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn seek_partitions<T: Into<Timeout>>(&self, list: TopicPartitionList, _: T) -> KafkaResult<TopicPartitionList> {
-        self.base().reading().seek(&list);
+        self.base().inner().seek(&list);
         Ok(list)
     }
 
-    /// Commits these offsets.
+    /// Commits these offsets. Each is the offset of the next record to consume.
     ///
     /// # Errors
-    /// If [`CommitMode::Sync`] was asked for and the commit fails.
+    /// If the list has no absolute offset, or a [`CommitMode::Sync`] commit fails.
     fn commit(&self, offsets: &TopicPartitionList, mode: CommitMode) -> KafkaResult<()> {
-        self.base().reading().commit(offsets.commits(), mode)
+        self.base().inner().commit(offsets.commit_offsets(), mode)
     }
 
-    /// Commits what is stored.
+    /// Commits the stored offsets.
     ///
     /// # Errors
-    /// If [`CommitMode::Sync`] was asked for and the commit fails.
+    /// If no offset is stored, or a [`CommitMode::Sync`] commit fails.
     fn commit_consumer_state(&self, mode: CommitMode) -> KafkaResult<()> {
-        let stored = self.base().reading().stored();
-        self.base().reading().commit(stored, mode)
+        let stored = self.base().inner().stored();
+        self.base().inner().commit(stored, mode)
     }
 
-    /// Commits that this record and all before it are done with.
+    /// Commits the offset after this record, which also covers all earlier records of its partition.
     ///
     /// # Errors
-    /// If [`CommitMode::Sync`] was asked for and the commit fails.
+    /// If a [`CommitMode::Sync`] commit fails.
     fn commit_message(&self, message: &BorrowedMessage<'_>, mode: CommitMode) -> KafkaResult<()> {
-        let next = self.base().reading().done_with(message);
-        self.base().reading().commit(next, mode)
+        let next = self.base().inner().mark_processed(message);
+        self.base().inner().commit(next, mode)
     }
 
-    /// Stores that all up to this offset is done with; a later commit commits it.
+    /// Stores `offset + 1` for a later commit, marking the records up to `offset` as processed.
     ///
     /// # Errors
-    /// None.
+    /// If `offset` is below -1.
     fn store_offset(&self, topic: &str, partition: i32, offset: i64) -> KafkaResult<()> {
         let mut list = TopicPartitionList::new();
         list.add_partition_offset(topic, partition, Offset::Offset(offset + 1))?;
         self.store_offsets(&list)
     }
 
-    /// Stores that this record and all before it are done with; a later commit commits it.
+    /// Stores the offset after this record for a later commit. Use it with `enable.auto.offset.store=false`.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn store_offset_from_message(&self, message: &BorrowedMessage<'_>) -> KafkaResult<()> {
-        let next = self.base().reading().done_with(message);
-        self.base().reading().store(next);
+        let next = self.base().inner().mark_processed(message);
+        self.base().inner().store(next);
         Ok(())
     }
 
-    /// Stores these offsets; a later commit commits them.
+    /// Stores these offsets for a later commit. Each is the offset of the next record to consume.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn store_offsets(&self, offsets: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().reading().store(offsets.commits());
+        self.base().inner().store(offsets.commit_offsets());
         Ok(())
     }
 
-    /// The topics that it is subscribed to.
+    /// Returns the subscribed topics.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn subscription(&self) -> KafkaResult<TopicPartitionList> {
-        Ok(self.base().reading().subscription())
+        Ok(self.base().inner().subscription())
     }
 
-    /// The partitions that it reads.
+    /// Returns the assigned partitions.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn assignment(&self) -> KafkaResult<TopicPartitionList> {
-        let all = self.base().reading().kafka.assignment();
-        Ok(TopicPartitionList::of(all.into_iter().map(|partition| (partition, Offset::Invalid))))
+        let all = self.base().inner().kafka.assignment();
+        Ok(TopicPartitionList::from_offsets(all.into_iter().map(|partition| (partition, Offset::Invalid))))
     }
 
-    /// Whether its partitions are others' already.
+    /// Whether the consumer lost its assignment involuntarily. Always false in a simulation.
     fn assignment_lost(&self) -> bool {
         false
     }
 
-    /// What its group has committed of its partitions. Blocks.
+    /// Fetches the group's committed offsets for the assigned partitions. Blocks.
     ///
     /// # Errors
-    /// If the coordinator does not answer in time.
+    /// If the coordinator does not respond in time.
     fn committed<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<TopicPartitionList>
     where
         Self: Sized,
@@ -243,54 +244,59 @@ where
         self.committed_offsets(self.assignment()?, timeout)
     }
 
-    /// What its group has committed of these partitions. Blocks.
+    /// Fetches the group's committed offsets for these partitions. Blocks.
     ///
     /// # Errors
-    /// If the coordinator does not answer in time.
+    /// If the coordinator does not respond in time.
     fn committed_offsets<T: Into<Timeout>>(
         &self,
-        of: TopicPartitionList,
+        partitions: TopicPartitionList,
         timeout: T,
     ) -> KafkaResult<TopicPartitionList> {
-        self.base().reading().committed(&of, timeout.into().duration())
+        self.base().inner().committed(&partitions, timeout.into().duration())
     }
 
-    /// The first record of each of its partitions with this timestamp or a later one. Blocks.
+    /// For each assigned partition, fetches the offset of the first record at or after `timestamp`. Blocks.
     ///
     /// # Errors
-    /// If a leader does not answer in time.
+    /// If a leader does not respond in time.
     fn offsets_for_timestamp<T: Into<Timeout>>(&self, timestamp: i64, timeout: T) -> KafkaResult<TopicPartitionList>
     where
         Self: Sized,
     {
-        let mut wanted = self.assignment()?;
-        wanted.set_all_offsets(Offset::Offset(timestamp))?;
-        self.offsets_for_times(wanted, timeout)
+        let mut timestamps = self.assignment()?;
+        timestamps.set_all_offsets(Offset::Offset(timestamp))?;
+        self.offsets_for_times(timestamps, timeout)
     }
 
-    /// The first record of each of these partitions with the timestamp that stands as its offset, or a later one. Blocks.
+    /// Like [`Consumer::offsets_for_timestamp`], with each partition's timestamp passed in its offset field. A
+    /// partition without such a record gets [`Offset::End`]. Blocks.
     ///
     /// # Errors
-    /// If a leader does not answer in time.
-    fn offsets_for_times<T: Into<Timeout>>(&self, of: TopicPartitionList, timeout: T) -> KafkaResult<TopicPartitionList>
+    /// If a leader does not respond in time.
+    fn offsets_for_times<T: Into<Timeout>>(
+        &self,
+        partitions: TopicPartitionList,
+        timeout: T,
+    ) -> KafkaResult<TopicPartitionList>
     where
         Self: Sized,
     {
-        self.base().reading().offsets_for_times(&of, timeout.into().duration())
+        self.base().inner().offsets_for_times(&partitions, timeout.into().duration())
     }
 
-    /// How far it has read its partitions.
+    /// Returns the offset of the next record to consume, for each assigned partition.
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn position(&self) -> KafkaResult<TopicPartitionList> {
-        Ok(self.base().reading().position())
+        Ok(self.base().inner().position())
     }
 
-    /// The brokers, and this topic or all topics. Blocks.
+    /// Fetches the brokers and the metadata of `topic`, or of all topics for `None`. Blocks.
     ///
     /// # Errors
-    /// If no broker answers in time.
+    /// If no broker responds in time.
     fn fetch_metadata<T: Into<Timeout>>(&self, topic: Option<&str>, timeout: T) -> KafkaResult<Metadata>
     where
         Self: Sized,
@@ -298,10 +304,10 @@ where
         self.client().fetch_metadata(topic, timeout)
     }
 
-    /// Where a partition begins and ends. Blocks.
+    /// Fetches a partition's low and high watermarks, which are its earliest and latest offsets. Blocks.
     ///
     /// # Errors
-    /// If its leader does not answer in time.
+    /// If the partition's leader does not respond in time.
     fn fetch_watermarks<T: Into<Timeout>>(&self, topic: &str, partition: i32, timeout: T) -> KafkaResult<(i64, i64)>
     where
         Self: Sized,
@@ -309,26 +315,26 @@ where
         self.client().fetch_watermarks(topic, partition, timeout)
     }
 
-    /// Returns no records of these partitions until [`Consumer::resume`].
+    /// Pauses consumption of these partitions until [`Consumer::resume`].
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn pause(&self, partitions: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().reading().kafka.pause(&partitions.partitions());
+        self.base().inner().kafka.pause(&partitions.partitions());
         Ok(())
     }
 
-    /// Undoes [`Consumer::pause`].
+    /// Resumes consumption of partitions after [`Consumer::pause`].
     ///
     /// # Errors
-    /// None.
+    /// Never fails in a simulation.
     fn resume(&self, partitions: &TopicPartitionList) -> KafkaResult<()> {
-        self.base().reading().kafka.resume(&partitions.partitions());
+        self.base().inner().kafka.resume(&partitions.partitions());
         Ok(())
     }
 
-    /// How its group hands partitions over.
+    /// Returns the group's rebalance protocol. In a simulation, a group member always reports `Eager`.
     fn rebalance_protocol(&self) -> RebalanceProtocol {
-        self.base().reading().protocol()
+        self.base().inner().protocol()
     }
 }

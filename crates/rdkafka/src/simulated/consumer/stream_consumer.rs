@@ -1,4 +1,4 @@
-//! The consumer whose records are a stream.
+//! The asynchronous consumer, which yields records as a stream.
 
 use std::marker::PhantomData;
 use std::pin::Pin;
@@ -14,13 +14,13 @@ use crate::simulated::error::{KafkaError, KafkaResult};
 use crate::simulated::message::BorrowedMessage;
 use crate::simulated::util::DefaultRuntime;
 
-/// A consumer whose records are a stream.
+/// An asynchronous consumer. Receive records with [`StreamConsumer::recv`] or [`StreamConsumer::stream`].
 pub struct StreamConsumer<C = DefaultConsumerContext, R = DefaultRuntime>
 where
     C: ConsumerContext + 'static,
 {
     base: BaseConsumer<C>,
-    of: PhantomData<fn() -> R>,
+    marker: PhantomData<fn() -> R>,
 }
 
 impl<R> FromClientConfig for StreamConsumer<DefaultConsumerContext, R> {
@@ -31,20 +31,20 @@ impl<R> FromClientConfig for StreamConsumer<DefaultConsumerContext, R> {
 
 impl<C: ConsumerContext + 'static, R> FromClientConfigAndContext<C> for StreamConsumer<C, R> {
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<Self> {
-        Ok(StreamConsumer { base: BaseConsumer::from_config_and_context(config, context)?, of: PhantomData })
+        Ok(StreamConsumer { base: BaseConsumer::from_config_and_context(config, context)?, marker: PhantomData })
     }
 }
 
 impl<C: ConsumerContext + 'static, R> StreamConsumer<C, R> {
-    /// All records from now on.
+    /// Returns a stream of the consumer's records.
     pub fn stream(&self) -> MessageStream<'_, C> {
         MessageStream { base: &self.base, next: None }
     }
 
-    /// The next record.
+    /// Waits for the next record.
     ///
     /// # Errors
-    /// If a partition cannot be read on, or the consumer cannot go on.
+    /// If consuming from a partition fails, or the consumer has a fatal error.
     pub async fn recv(&self) -> Result<BorrowedMessage<'_>, KafkaError> {
         SendWrapper::new(self.base.next()).await
     }
@@ -58,7 +58,7 @@ impl<C: ConsumerContext + 'static, R> Consumer<C> for StreamConsumer<C, R> {
 
 type Next<'a> = SendWrapper<Pin<Box<dyn Future<Output = KafkaResult<BorrowedMessage<'a>>> + 'a>>>;
 
-/// All records of a consumer from some moment on. It never ends.
+/// The endless stream of records returned by [`StreamConsumer::stream`].
 pub struct MessageStream<'a, C: ConsumerContext + 'static> {
     base: &'a BaseConsumer<C>,
     next: Option<Next<'a>>,

@@ -1,4 +1,4 @@
-//! The producers that report to a context: when they are polled, or by themselves.
+//! The producers that pass delivery reports to a [`ProducerContext`], either when polled or automatically.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use send_wrapper::SendWrapper;
 
-use super::inner::{Fate, Sending};
+use super::inner::{ProducerInner, SendResult};
 use super::{DefaultProducerContext, NoCustomPartitioner, Partitioner, Producer, ProducerContext, Transacting};
-use crate::simulated::blocking::wait;
+use crate::simulated::blocking::block_on;
 use crate::simulated::client::Client;
 use crate::simulated::config::{ClientConfig, FromClientConfig, FromClientConfigAndContext};
 use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
@@ -18,60 +18,61 @@ use crate::simulated::message::{BorrowedMessage, OwnedHeaders, OwnedMessage, Tim
 use crate::simulated::node;
 use crate::simulated::util::{IntoOpaque, Timeout};
 
-/// What became of a record: the record as it is stored, or why no one knows, with the record.
+/// A delivery report: the record with its partition and offset, or the error with the record. After some errors, such
+/// as a timeout, the record may still have been written.
 pub type DeliveryResult<'a> = Result<BorrowedMessage<'a>, (KafkaError, BorrowedMessage<'a>)>;
 
-/// A record to be sent, with something to have back with its outcome.
+/// A record for [`BaseProducer::send`] or [`ThreadedProducer::send`].
 #[derive(Debug)]
 pub struct BaseRecord<'a, K: ToBytes + ?Sized = (), P: ToBytes + ?Sized = (), D: IntoOpaque = ()> {
-    /// Where to.
+    /// The destination topic.
     pub topic: &'a str,
-    /// The partition; without one the partitioner chooses.
+    /// The destination partition. With `None`, the partitioner chooses.
     pub partition: Option<i32>,
-    /// Its value.
+    /// The record's value, or `None` for null.
     pub payload: Option<&'a P>,
-    /// Its key.
+    /// The record's key, or `None` for null.
     pub key: Option<&'a K>,
-    /// Its timestamp in ms; the simulated client stamps it when it sends it.
+    /// The timestamp in milliseconds. The simulated client writes the time of sending instead.
     pub timestamp: Option<i64>,
-    /// Its headers.
+    /// The record's headers, if any.
     pub headers: Option<OwnedHeaders>,
-    /// What comes back with the outcome.
+    /// A value that is passed back with the delivery report.
     pub delivery_opaque: D,
 }
 
 impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized, D: IntoOpaque> BaseRecord<'a, K, P, D> {
-    /// An empty record to this topic, with this attached.
+    /// Creates an empty record for `topic`, with a value to pass back in the delivery report.
     pub fn with_opaque_to(topic: &'a str, delivery_opaque: D) -> Self {
         let (partition, payload, key, timestamp, headers) = (None, None, None, None, None);
         BaseRecord { topic, partition, payload, key, timestamp, headers, delivery_opaque }
     }
 
-    /// To this partition.
+    /// Sets the destination partition.
     #[must_use]
     pub fn partition(self, partition: i32) -> Self {
         BaseRecord { partition: Some(partition), ..self }
     }
 
-    /// With this value.
+    /// Sets the record's value.
     #[must_use]
     pub fn payload(self, payload: &'a P) -> Self {
         BaseRecord { payload: Some(payload), ..self }
     }
 
-    /// With this key.
+    /// Sets the record's key.
     #[must_use]
     pub fn key(self, key: &'a K) -> Self {
         BaseRecord { key: Some(key), ..self }
     }
 
-    /// With this timestamp.
+    /// Sets the timestamp, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn timestamp(self, timestamp: i64) -> Self {
         BaseRecord { timestamp: Some(timestamp), ..self }
     }
 
-    /// With these headers.
+    /// Sets the record's headers.
     #[must_use]
     pub fn headers(self, headers: OwnedHeaders) -> Self {
         BaseRecord { headers: Some(headers), ..self }
@@ -91,23 +92,23 @@ impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized, D: IntoOpaque> BaseRecord<'a,
 }
 
 impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized> BaseRecord<'a, K, P, ()> {
-    /// An empty record to this topic.
+    /// Creates an empty record for `topic`.
     pub fn to(topic: &'a str) -> Self {
         BaseRecord::with_opaque_to(topic, ())
     }
 }
 
-/// A record that was not taken, and why.
-type NotTaken<'a, K, P, D> = (KafkaError, BaseRecord<'a, K, P, D>);
+/// The error of `send`, which returns the record to the caller.
+type RejectedRecord<'a, K, P, D> = (KafkaError, BaseRecord<'a, K, P, D>);
 
-/// An outcome that the context has not heard of.
-type Report<D> = (Fate, OwnedMessage, D);
+/// A delivery report that has not been passed to the context yet.
+type Report<D> = (SendResult, OwnedMessage, D);
 
 fn report<C: ProducerContext<Part>, Part: Partitioner>(
     context: &C,
-    (fate, message, opaque): Report<C::DeliveryOpaque>,
+    (outcome, message, opaque): Report<C::DeliveryOpaque>,
 ) {
-    let result = match fate {
+    let result = match outcome {
         Ok((partition, offset)) => Ok(BorrowedMessage::sent(message.set_partition(partition).set_offset(offset))),
         Err(code) => Err((KafkaError::MessageProduction(code), BorrowedMessage::sent(message))),
     };
@@ -116,16 +117,16 @@ fn report<C: ProducerContext<Part>, Part: Partitioner>(
 
 type Reports<D> = Rc<RefCell<VecDeque<Report<D>>>>;
 
-/// A producer that reports when it is polled.
+/// A low-level producer. Call [`BaseProducer::poll`] regularly to receive delivery reports.
 pub struct BaseProducer<C = DefaultProducerContext, Part = NoCustomPartitioner>
 where
     Part: Partitioner,
     C: ProducerContext<Part> + 'static,
 {
     client: Client<C>,
-    sending: SendWrapper<Sending>,
+    inner: SendWrapper<ProducerInner>,
     reports: SendWrapper<Reports<C::DeliveryOpaque>>,
-    of: PhantomData<fn() -> Part>,
+    marker: PhantomData<fn() -> Part>,
 }
 
 impl FromClientConfig for BaseProducer<DefaultProducerContext> {
@@ -136,13 +137,13 @@ impl FromClientConfig for BaseProducer<DefaultProducerContext> {
 
 impl<C: ProducerContext<Part> + 'static, Part: Partitioner> FromClientConfigAndContext<C> for BaseProducer<C, Part> {
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<Self> {
-        let (client, sending) = (Client::new(config, context)?, SendWrapper::new(Sending::new(config)?));
-        Ok(BaseProducer { client, sending, reports: SendWrapper::new(Reports::default()), of: PhantomData })
+        let (client, inner) = (Client::new(config, context)?, SendWrapper::new(ProducerInner::new(config)?));
+        Ok(BaseProducer { client, inner, reports: SendWrapper::new(Reports::default()), marker: PhantomData })
     }
 }
 
 impl<C: ProducerContext<Part> + 'static, Part: Partitioner> BaseProducer<C, Part> {
-    /// Sends a record. The context hears of its outcome when the producer is polled.
+    /// Queues a record for sending. The context receives the delivery report during a later `poll` or `flush`.
     ///
     /// # Errors
     /// If the queue is full.
@@ -150,7 +151,7 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> BaseProducer<C, Part
     pub fn send<'a, K, P>(
         &self,
         record: BaseRecord<'a, K, P, C::DeliveryOpaque>,
-    ) -> Result<(), NotTaken<'a, K, P, C::DeliveryOpaque>>
+    ) -> Result<(), RejectedRecord<'a, K, P, C::DeliveryOpaque>>
     where
         K: ToBytes + ?Sized,
         P: ToBytes + ?Sized,
@@ -159,38 +160,38 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> BaseProducer<C, Part
         self.enqueue(record, move |report| reports.borrow_mut().push_back(report))
     }
 
-    /// Sends a record; `done` gets its outcome.
+    /// Queues a record, and calls `done` with its delivery report.
     #[allow(clippy::result_large_err, reason = "rdkafka's interface")]
     fn enqueue<'a, K, P>(
         &self,
         record: BaseRecord<'a, K, P, C::DeliveryOpaque>,
         done: impl FnOnce(Report<C::DeliveryOpaque>) + 'static,
-    ) -> Result<(), NotTaken<'a, K, P, C::DeliveryOpaque>>
+    ) -> Result<(), RejectedRecord<'a, K, P, C::DeliveryOpaque>>
     where
         K: ToBytes + ?Sized,
         P: ToBytes + ?Sized,
     {
         let message = record.message();
-        match self.sending.send(&message) {
+        match self.inner.send(&message) {
             Err(error) => Err((error, record)),
-            Ok(fate) => {
+            Ok(outcome) => {
                 let opaque = record.delivery_opaque;
-                self.sending.spawn(async move { done((fate.await, message, opaque)) });
+                self.inner.spawn(async move { done((outcome.await, message, opaque)) });
                 Ok(())
             }
         }
     }
 
-    /// Reports outcomes to the context; waits up to `timeout` for the first. Blocks.
+    /// Passes pending delivery reports to the context, waiting up to `timeout` for the first. Blocks.
     pub fn poll<T: Into<Timeout>>(&self, timeout: T) {
         let (host, timeout) = (node::host(), timeout.into().duration());
-        let some = async {
-            while self.reports.borrow().is_empty() && self.sending.open() > 0 {
+        let first_report = async {
+            while self.reports.borrow().is_empty() && self.inner.in_flight() > 0 {
                 host.sleep(std::time::Duration::from_millis(1)).await;
             }
         };
         if self.reports.borrow().is_empty() && !timeout.is_zero() {
-            let _ = wait(host.timeout(timeout, some));
+            let _ = block_on(host.timeout(timeout, first_report));
         }
         self.report_all();
     }
@@ -208,21 +209,21 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> Producer<C, Part> fo
     }
 
     fn transacting(&self) -> Transacting<'_> {
-        Transacting::new(&self.sending)
+        Transacting::new(&self.inner)
     }
 
     fn in_flight_count(&self) -> i32 {
-        i32::try_from(self.sending.open() + self.reports.borrow().len()).unwrap_or(i32::MAX)
+        i32::try_from(self.inner.in_flight() + self.reports.borrow().len()).unwrap_or(i32::MAX)
     }
 
     fn flush<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
-        let is_done = wait(self.sending.flush(timeout.into().duration()));
+        let is_done = block_on(self.inner.flush(timeout.into().duration()));
         self.report_all();
         if is_done { Ok(()) } else { Err(KafkaError::Flush(RDKafkaErrorCode::OperationTimedOut)) }
     }
 }
 
-/// A producer that reports by itself. Cloning shares it.
+/// A producer that passes delivery reports to its context without being polled. Clones share the same producer.
 pub struct ThreadedProducer<C, Part: Partitioner = NoCustomPartitioner>
 where
     C: ProducerContext<Part> + 'static,
@@ -247,7 +248,7 @@ where
 }
 
 impl<C: ProducerContext<Part> + 'static, Part: Partitioner> ThreadedProducer<C, Part> {
-    /// Sends a record. The context hears of its outcome.
+    /// Queues a record for sending. The context receives the delivery report automatically.
     ///
     /// # Errors
     /// If the queue is full.
@@ -255,7 +256,7 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> ThreadedProducer<C, 
     pub fn send<'a, K, P>(
         &self,
         record: BaseRecord<'a, K, P, C::DeliveryOpaque>,
-    ) -> Result<(), NotTaken<'a, K, P, C::DeliveryOpaque>>
+    ) -> Result<(), RejectedRecord<'a, K, P, C::DeliveryOpaque>>
     where
         K: ToBytes + ?Sized,
         P: ToBytes + ?Sized,
@@ -264,7 +265,7 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> ThreadedProducer<C, 
         self.producer.enqueue(record, move |outcome| report::<C, Part>(&context, outcome))
     }
 
-    /// Lets the client work, which it does by itself.
+    /// Does nothing: the simulated producer does not need to be polled.
     pub fn poll<T: Into<Timeout>>(&self, _: T) {}
 }
 

@@ -1,4 +1,4 @@
-//! The producer whose sends are futures.
+//! The asynchronous producer, which returns each delivery result as a future.
 
 use std::marker::PhantomData;
 use std::pin::Pin;
@@ -11,9 +11,9 @@ use host::LocalBoxFuture;
 use send_wrapper::SendWrapper;
 
 use super::base_producer::DeliveryResult;
-use super::inner::Sending;
+use super::inner::ProducerInner;
 use super::{NoCustomPartitioner, Partitioner, Producer, ProducerContext, Transacting};
-use crate::simulated::blocking::wait;
+use crate::simulated::blocking::block_on;
 use crate::simulated::client::{Client, ClientContext, DefaultClientContext};
 use crate::simulated::config::{ClientConfig, FromClientConfig, FromClientConfigAndContext};
 use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
@@ -21,54 +21,54 @@ use crate::simulated::message::{OwnedHeaders, OwnedMessage, Timestamp, ToBytes};
 use crate::simulated::node;
 use crate::simulated::util::{DefaultRuntime, Timeout};
 
-/// A record to be sent.
+/// A record for [`FutureProducer::send`].
 #[derive(Debug)]
 pub struct FutureRecord<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized> {
-    /// Where to.
+    /// The destination topic.
     pub topic: &'a str,
-    /// The partition; without one the partitioner chooses.
+    /// The destination partition. With `None`, the partitioner chooses.
     pub partition: Option<i32>,
-    /// Its value.
+    /// The record's value, or `None` for null.
     pub payload: Option<&'a P>,
-    /// Its key.
+    /// The record's key, or `None` for null.
     pub key: Option<&'a K>,
-    /// Its timestamp in ms; the simulated client stamps it when it sends it.
+    /// The timestamp in milliseconds. The simulated client writes the time of sending instead.
     pub timestamp: Option<i64>,
-    /// Its headers.
+    /// The record's headers, if any.
     pub headers: Option<OwnedHeaders>,
 }
 
 impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized> FutureRecord<'a, K, P> {
-    /// An empty record to this topic.
+    /// Creates an empty record for `topic`.
     pub fn to(topic: &'a str) -> FutureRecord<'a, K, P> {
         FutureRecord { topic, partition: None, payload: None, key: None, timestamp: None, headers: None }
     }
 
-    /// To this partition.
+    /// Sets the destination partition.
     #[must_use]
     pub fn partition(self, partition: i32) -> Self {
         FutureRecord { partition: Some(partition), ..self }
     }
 
-    /// With this value.
+    /// Sets the record's value.
     #[must_use]
     pub fn payload(self, payload: &'a P) -> Self {
         FutureRecord { payload: Some(payload), ..self }
     }
 
-    /// With this key.
+    /// Sets the record's key.
     #[must_use]
     pub fn key(self, key: &'a K) -> Self {
         FutureRecord { key: Some(key), ..self }
     }
 
-    /// With this timestamp.
+    /// Sets the timestamp, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn timestamp(self, timestamp: i64) -> Self {
         FutureRecord { timestamp: Some(timestamp), ..self }
     }
 
-    /// With these headers.
+    /// Sets the record's headers.
     #[must_use]
     pub fn headers(self, headers: OwnedHeaders) -> Self {
         FutureRecord { headers: Some(headers), ..self }
@@ -87,37 +87,38 @@ impl<'a, K: ToBytes + ?Sized, P: ToBytes + ?Sized> FutureRecord<'a, K, P> {
     }
 }
 
-/// Where a record is.
+/// The position and timestamp of a delivered record.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Delivery {
-    /// Its partition.
+    /// The partition that the record was written to.
     pub partition: i32,
-    /// Its offset.
+    /// The record's offset, or -1 if it is unknown, as with `acks=0`.
     pub offset: i64,
-    /// Its timestamp.
+    /// The timestamp that the record was given, or else the time at which it was queued.
     pub timestamp: Timestamp,
 }
 
-/// What became of a record: where it is, or why no one knows, with the record.
+/// The position of a delivered record, or the error with the record. After some errors, such as a timeout, the record
+/// may still have been written.
 pub type OwnedDeliveryResult = Result<Delivery, (KafkaError, OwnedMessage)>;
 
-/// What will have become of a record.
+/// The future of a record's delivery result, returned by [`FutureProducer::send_result`].
 pub struct DeliveryFuture {
-    fate: SendWrapper<LocalBoxFuture<OwnedDeliveryResult>>,
+    outcome: SendWrapper<LocalBoxFuture<OwnedDeliveryResult>>,
 }
 
 impl Future for DeliveryFuture {
     type Output = Result<OwnedDeliveryResult, Canceled>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        self.fate.as_mut().poll(cx).map(Ok)
+        self.outcome.as_mut().poll(cx).map(Ok)
     }
 }
 
 /// The context of a [`FutureProducer`].
 #[derive(Clone, Debug)]
 pub struct FutureProducerContext<C: ClientContext + 'static> {
-    _own: C,
+    _wrapped: C,
 }
 
 impl<C: ClientContext + 'static> ClientContext for FutureProducerContext<C> {}
@@ -128,20 +129,20 @@ impl<C: ClientContext + 'static, Part: Partitioner> ProducerContext<Part> for Fu
     fn delivery(&self, _: &DeliveryResult<'_>, (): ()) {}
 }
 
-/// A producer whose sends are futures. Cloning shares it.
+/// An asynchronous producer. Clones share the same producer.
 pub struct FutureProducer<C = DefaultClientContext, R = DefaultRuntime, Part = NoCustomPartitioner>
 where
     Part: Partitioner,
     C: ClientContext + 'static,
 {
     client: Arc<Client<FutureProducerContext<C>>>,
-    sending: Arc<SendWrapper<Sending>>,
-    of: PhantomData<fn() -> (R, Part)>,
+    inner: Arc<SendWrapper<ProducerInner>>,
+    marker: PhantomData<fn() -> (R, Part)>,
 }
 
 impl<C: ClientContext + 'static, R, Part: Partitioner> Clone for FutureProducer<C, R, Part> {
     fn clone(&self) -> Self {
-        FutureProducer { client: self.client.clone(), sending: self.sending.clone(), of: PhantomData }
+        FutureProducer { client: self.client.clone(), inner: self.inner.clone(), marker: PhantomData }
     }
 }
 
@@ -153,41 +154,41 @@ impl<R> FromClientConfig for FutureProducer<DefaultClientContext, R> {
 
 impl<C: ClientContext + 'static, R> FromClientConfigAndContext<C> for FutureProducer<C, R> {
     fn from_config_and_context(config: &ClientConfig, context: C) -> KafkaResult<Self> {
-        let client = Arc::new(Client::new(config, FutureProducerContext { _own: context })?);
-        let sending = Arc::new(SendWrapper::new(Sending::new(config)?));
-        Ok(FutureProducer { client, sending, of: PhantomData })
+        let client = Arc::new(Client::new(config, FutureProducerContext { _wrapped: context })?);
+        let inner = Arc::new(SendWrapper::new(ProducerInner::new(config)?));
+        Ok(FutureProducer { client, inner, marker: PhantomData })
     }
 }
 
 impl<C: ClientContext + 'static, R, Part: Partitioner> FutureProducer<C, R, Part> {
-    /// Sends a record, and waits for what becomes of it. While the queue is full it waits for room, for `queue_timeout` at most.
+    /// Sends a record and waits for its delivery result. If the queue is full, waits up to `queue_timeout` for room.
     ///
     /// # Errors
-    /// If the record was not written, or no one knows whether it was.
+    /// If the record was not acknowledged. After some errors, such as a timeout, it may still have been written.
     pub async fn send<K, P, T>(&self, record: FutureRecord<'_, K, P>, queue_timeout: T) -> OwnedDeliveryResult
     where
         K: ToBytes + ?Sized,
         P: ToBytes + ?Sized,
         T: Into<Timeout>,
     {
-        const RETRY: Duration = Duration::from_millis(100);
-        let (message, patience) = (record.message(), queue_timeout.into().duration());
+        const RETRY_BACKOFF: Duration = Duration::from_millis(100);
+        let (message, max_wait) = (record.message(), queue_timeout.into().duration());
         drop(record);
-        let sending = SendWrapper::new(async move {
+        let delivery = SendWrapper::new(async move {
             let host = node::host();
-            let deadline = host.now() + patience;
+            let deadline = host.now() + max_wait;
             loop {
                 match self.enqueue(&message) {
-                    Ok(fate) => return fate.await,
+                    Ok(outcome) => return outcome.await,
                     Err(error) if host.now() >= deadline => return Err((error, message)),
-                    Err(_) => host.sleep(RETRY).await,
+                    Err(_) => host.sleep(RETRY_BACKOFF).await,
                 }
             }
         });
-        sending.await
+        delivery.await
     }
 
-    /// Sends a record; the future says what becomes of it.
+    /// Queues a record without waiting, and returns the future of its delivery result.
     ///
     /// # Errors
     /// If the queue is full.
@@ -201,18 +202,18 @@ impl<C: ClientContext + 'static, R, Part: Partitioner> FutureProducer<C, R, Part
         P: ToBytes + ?Sized,
     {
         match self.enqueue(&record.message()) {
-            Ok(fate) => Ok(DeliveryFuture { fate: SendWrapper::new(fate) }),
+            Ok(outcome) => Ok(DeliveryFuture { outcome: SendWrapper::new(outcome) }),
             Err(error) => Err((error, record)),
         }
     }
 
-    /// Lets the client work, which it does by itself.
+    /// Does nothing: the simulated producer does not need to be polled.
     pub fn poll<T: Into<Timeout>>(&self, _: T) {}
 
     fn enqueue(&self, message: &OwnedMessage) -> Result<LocalBoxFuture<OwnedDeliveryResult>, KafkaError> {
-        let (fate, message) = (self.sending.send(message)?, message.clone());
+        let (outcome, message) = (self.inner.send(message)?, message.clone());
         Ok(Box::pin(async move {
-            match fate.await {
+            match outcome.await {
                 Ok((partition, offset)) => Ok(Delivery {
                     partition,
                     offset,
@@ -234,15 +235,15 @@ where
     }
 
     fn transacting(&self) -> Transacting<'_> {
-        Transacting::new(&self.sending)
+        Transacting::new(&self.inner)
     }
 
     fn in_flight_count(&self) -> i32 {
-        i32::try_from(self.sending.open()).unwrap_or(i32::MAX)
+        i32::try_from(self.inner.in_flight()).unwrap_or(i32::MAX)
     }
 
     fn flush<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
-        match wait(self.sending.flush(timeout.into().duration())) {
+        match block_on(self.inner.flush(timeout.into().duration())) {
             true => Ok(()),
             false => Err(KafkaError::Flush(RDKafkaErrorCode::OperationTimedOut)),
         }

@@ -1,4 +1,4 @@
-//! Hands records to the client in the order in which they came, and learns what became of each.
+//! Forwards records to Odradek's producer in the order they were sent, and returns the result of each.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -13,62 +13,67 @@ use trace::{EventId, Name};
 
 use crate::simulated::client::bootstrap;
 use crate::simulated::config::ClientConfig;
-use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaErrorCode, of_outcome, of_send};
+use crate::simulated::error::{KafkaError, KafkaResult, RDKafkaErrorCode, delivery_error_code, send_error_code};
 use crate::simulated::message::{Message, OwnedMessage};
 use crate::simulated::node;
-use crate::simulated::settings::{Role, default, translated};
+use crate::simulated::settings::{Role, default_value, to_java_settings};
 
 thread_local! {
-    /// The next record's number of each machine, over all its processes: a record is known by it. A run has a thread of its own.
-    static NEXT: RefCell<BTreeMap<Name, u64>> = const { RefCell::new(BTreeMap::new()) };
+    /// Each machine's next record number. The numbers identify records, so they continue across restarts. Thread-local
+    /// because each run has its own thread.
+    static NEXT_RECORD_NUMBER: RefCell<BTreeMap<Name, u64>> = const { RefCell::new(BTreeMap::new()) };
 }
 
-/// What became of a record: its partition and offset, or why there is none.
-pub type Fate = Result<(i32, i64), RDKafkaErrorCode>;
+/// A record's partition and offset, or its delivery error.
+pub type SendResult = Result<(i32, i64), RDKafkaErrorCode>;
 
 struct Job {
     record: Record,
-    fate: oneshot::Sender<Fate>,
-    open: Open,
+    reply: oneshot::Sender<SendResult>,
+    in_flight: InFlightGuard,
 }
 
-/// A producer's way to the cluster.
-pub struct Sending {
+/// The send queue and the client behind each of the producer types.
+pub struct ProducerInner {
     host: Host,
     kafka: Rc<::client::Producer>,
     jobs: mpsc::UnboundedSender<Job>,
-    open: Rc<Cell<usize>>,
-    most: usize,
+    in_flight: Rc<Cell<usize>>,
+    max_in_flight: usize,
 }
 
-impl Sending {
-    /// Starts a client with these settings.
+impl ProducerInner {
+    /// Creates the producer and spawns its forwarding task.
     ///
     /// # Errors
-    /// If a setting is unknown or does not fit.
-    pub fn new(config: &ClientConfig) -> KafkaResult<Sending> {
-        const MOST: &str = "queue.buffering.max.messages";
-        let settings = translated(&config.ordered(), Role::Producer)?;
+    /// If a setting is unknown or has an invalid value.
+    pub fn new(config: &ClientConfig) -> KafkaResult<ProducerInner> {
+        const MAX_MESSAGES: &str = "queue.buffering.max.messages";
+        let settings = to_java_settings(&config.sorted_settings(), Role::Producer)?;
         let settings =
             ProducerConfig::from_settings(&settings).map(|it| ProducerConfig { splits_batches: false, ..it });
         let settings = settings.map_err(|error| KafkaError::ClientCreation(error.to_string()))?;
-        let most = config.get(MOST).or(default(MOST)).and_then(|value| value.parse().ok()).unwrap_or(usize::MAX);
+        let max_in_flight = config
+            .get(MAX_MESSAGES)
+            .or(default_value(MAX_MESSAGES))
+            .and_then(|value| value.parse().ok())
+            .unwrap_or(usize::MAX);
         let (host, bootstrap) = (node::host(), bootstrap(config)?);
         let kafka = Rc::new(::client::Producer::new(host.clone(), bootstrap, settings));
         let (jobs, queue) = mpsc::unbounded_channel();
         host.spawn("rdkafka producer", forward(host.clone(), kafka.clone(), queue));
-        Ok(Sending { host, kafka, jobs, open: Rc::default(), most })
+        Ok(ProducerInner { host, kafka, jobs, in_flight: Rc::default(), max_in_flight })
     }
 
-    /// Hands a record over.
+    /// Queues a record, and returns the future of its result.
     ///
     /// # Errors
-    /// `QueueFull` if too many have no outcome yet.
-    pub fn send(&self, message: &OwnedMessage) -> Result<impl Future<Output = Fate> + 'static, KafkaError> {
-        if self.open.get() >= self.most {
+    /// `QueueFull` if `queue.buffering.max.messages` records are in flight.
+    pub fn send(&self, message: &OwnedMessage) -> Result<impl Future<Output = SendResult> + 'static, KafkaError> {
+        if self.in_flight.get() >= self.max_in_flight {
             return Err(KafkaError::MessageProduction(RDKafkaErrorCode::QueueFull));
         }
-        let number = NEXT.with_borrow_mut(|next| {
+        let number = NEXT_RECORD_NUMBER.with_borrow_mut(|next| {
             let next = next.entry(self.host.name()).or_default();
             *next += 1;
             *next - 1
@@ -79,77 +84,77 @@ impl Sending {
         record.value = message.payload().map(Bytes::copy_from_slice);
         record.headers = message.headers().cloned().unwrap_or_default().into_pairs();
         record.cause = host::acting_on().unwrap_or(EventId::ROOT);
-        let (fate, receiver) = oneshot::channel();
-        // The queue lives as long as the process.
-        let _ = self.jobs.send(Job { record, fate, open: Open::new(&self.open) });
+        let (reply, receiver) = oneshot::channel();
+        // The receiver lives as long as the process.
+        let _ = self.jobs.send(Job { record, reply, in_flight: InFlightGuard::new(&self.in_flight) });
         Ok(async move { receiver.await.unwrap_or(Err(RDKafkaErrorCode::BrokerDestroy)) })
     }
 
-    /// The client that does the work.
+    /// The underlying producer.
     pub fn kafka(&self) -> &::client::Producer {
         &self.kafka
     }
 
-    /// How many records have no outcome yet.
-    pub fn open(&self) -> usize {
-        self.open.get()
+    /// The number of records without a result yet.
+    pub fn in_flight(&self) -> usize {
+        self.in_flight.get()
     }
 
-    /// Waits until all have one; false if some have none in time.
+    /// Waits until every record has a result. Returns false on a timeout.
     pub async fn flush(&self, timeout: Duration) -> bool {
-        const STEP: Duration = Duration::from_millis(1);
+        const POLL_INTERVAL: Duration = Duration::from_millis(1);
         let done = async {
-            while self.open.get() > 0 {
-                self.host.sleep(STEP).await;
+            while self.in_flight.get() > 0 {
+                self.host.sleep(POLL_INTERVAL).await;
             }
-            // What waits for the last outcome has its turn.
-            self.host.sleep(STEP).await;
+            // Let the task that awaits the last result run.
+            self.host.sleep(POLL_INTERVAL).await;
         };
         self.host.timeout(timeout, done).await.is_ok()
     }
 
-    /// Runs something on the machine of this producer.
+    /// Spawns a task on this producer's machine.
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
         self.host.spawn("rdkafka delivery", future);
     }
 }
 
-/// A record without an outcome.
-struct Open(Rc<Cell<usize>>);
+/// Counts one record as in flight until it is dropped.
+struct InFlightGuard(Rc<Cell<usize>>);
 
-impl Open {
-    fn new(all: &Rc<Cell<usize>>) -> Open {
-        all.set(all.get() + 1);
-        Open(all.clone())
+impl InFlightGuard {
+    fn new(count: &Rc<Cell<usize>>) -> InFlightGuard {
+        count.set(count.get() + 1);
+        InFlightGuard(count.clone())
     }
 }
 
-impl Drop for Open {
+impl Drop for InFlightGuard {
     fn drop(&mut self) {
         self.0.set(self.0.get() - 1);
     }
 }
 
 async fn forward(host: Host, kafka: Rc<::client::Producer>, mut queue: mpsc::UnboundedReceiver<Job>) {
-    while let Some(Job { record, fate, open }) = queue.recv().await {
+    while let Some(Job { record, reply, in_flight }) = queue.recv().await {
         match kafka.send_reported(record).await {
-            Err(error) => drop(fate.send(Err(of_send(error)))),
+            Err(error) => drop(reply.send(Err(send_error_code(error)))),
             Ok(delivery) => {
                 host.spawn("rdkafka outcome", async move {
-                    let fate_of = |it: ::client::Delivery| {
+                    let to_result = |it: ::client::Delivery| {
                         host::act_on(it.cause);
                         match it.outcome {
                             Outcome::Acked { offset } => Ok((it.partition.index, offset)),
-                            Outcome::Failed { error } | Outcome::Unknown { error } => Err(of_outcome(error)),
+                            Outcome::Failed { error } | Outcome::Unknown { error } => Err(delivery_error_code(error)),
                         }
                     };
-                    let known = delivery.await.map_or(Err(RDKafkaErrorCode::BrokerDestroy), fate_of);
-                    let _ = fate.send(known);
-                    drop(open);
+                    let result = delivery.await.map_or(Err(RDKafkaErrorCode::BrokerDestroy), to_result);
+                    let _ = reply.send(result);
+                    drop(in_flight);
                 });
             }
         }
     }
-    // As librdkafka does when its handle is destroyed: what is on its way may still arrive.
+    // The producer was dropped. As with librdkafka, records in flight may still be delivered.
     kafka.flush().await;
 }

@@ -1,4 +1,5 @@
-//! Producers: one whose sends are futures, and two that report to a context.
+//! Kafka producers. [`FutureProducer`] returns delivery results as futures; [`BaseProducer`] and [`ThreadedProducer`]
+//! pass them to a [`ProducerContext`].
 
 use std::sync::Arc;
 
@@ -18,23 +19,23 @@ pub use future_producer::{DeliveryFuture, FutureProducer, FutureRecord};
 #[doc(hidden)]
 pub use transactions::Transacting;
 
-/// Hears what became of records.
+/// Callbacks for a producer's delivery reports.
 pub trait ProducerContext<Part: Partitioner = NoCustomPartitioner>: ClientContext {
-    /// What a service attaches to its records.
+    /// The type of the value that is attached to each record and passed back to [`ProducerContext::delivery`].
     type DeliveryOpaque: IntoOpaque;
 
-    /// A record has its outcome.
+    /// Called once for each record, when its delivery has succeeded or failed.
     fn delivery(&self, delivery_result: &DeliveryResult<'_>, delivery_opaque: Self::DeliveryOpaque);
 
-    /// A partitioner of the service's own. It is not asked here: the setting `partitioner` counts.
+    /// Returns a custom partitioner. Ignored in a simulation, where only the `partitioner` setting applies.
     fn get_custom_partitioner(&self) -> Option<&Part> {
         None
     }
 }
 
-/// Chooses partitions.
+/// A custom partitioner. Never called in a simulation.
 pub trait Partitioner {
-    /// The partition of a record with this key.
+    /// Returns the partition for a record with this key.
     fn partition(
         &self,
         topic_name: &str,
@@ -44,7 +45,7 @@ pub trait Partitioner {
     ) -> i32;
 }
 
-/// None but librdkafka's own.
+/// The default [`Partitioner`] type, which leaves the choice to the `partitioner` setting.
 #[derive(Clone, Debug)]
 pub struct NoCustomPartitioner {}
 
@@ -54,7 +55,7 @@ impl Partitioner for NoCustomPartitioner {
     }
 }
 
-/// A context that ignores everything.
+/// A [`ProducerContext`] that ignores delivery reports.
 #[derive(Clone, Debug, Default)]
 pub struct DefaultProducerContext;
 
@@ -66,66 +67,67 @@ impl ProducerContext for DefaultProducerContext {
     fn delivery(&self, _: &DeliveryResult<'_>, (): ()) {}
 }
 
-/// What to throw away; see [`Producer::purge`].
+/// Selects the records that [`Producer::purge`] discards. Ignored in a simulation.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PurgeConfig {
     _private: (),
 }
 
 impl PurgeConfig {
-    /// What waits to be sent.
+    /// Selects the records that have not been sent yet.
     #[must_use]
     pub fn queue(self) -> PurgeConfig {
         self
     }
 
-    /// What is on its way.
+    /// Selects the records that were sent but not yet acknowledged.
     #[must_use]
     pub fn inflight(self) -> PurgeConfig {
         self
     }
 
-    /// Without waiting for the outcomes.
+    /// Makes the purge return without waiting for it to complete.
     #[must_use]
     pub fn non_blocking(self) -> PurgeConfig {
         self
     }
 }
 
-/// What all producers can.
+/// The operations that all producers support.
 pub trait Producer<C = DefaultProducerContext, Part = NoCustomPartitioner>
 where
     Part: Partitioner,
     C: ProducerContext<Part>,
 {
-    /// Its part that asks about the cluster.
+    /// Returns the underlying client, which fetches metadata and watermarks.
     fn client(&self) -> &Client<C>;
 
-    /// Its context.
+    /// Returns the context that the producer was created with.
     fn context(&self) -> &Arc<C> {
         self.client().context()
     }
 
-    /// How many records have no outcome yet.
+    /// Returns the number of records whose delivery result has not been reported yet.
     fn in_flight_count(&self) -> i32;
 
-    /// Waits until all records have their outcome. Blocks.
+    /// Waits until the delivery of every record has succeeded or failed. Blocks.
     ///
     /// # Errors
-    /// If some have none in time.
+    /// If records are still in flight at the timeout.
     fn flush<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()>;
 
-    /// Throws records away. Nothing is thrown away here: what was handed over gets its outcome.
+    /// Discards pending records in rdkafka. Does nothing in a simulation, where every record gets its normal delivery
+    /// result.
     fn purge(&self, _: PurgeConfig) {}
 
-    /// Its part that works in transactions.
+    /// Returns the implementation of the transactional calls.
     #[doc(hidden)]
     fn transacting(&self) -> Transacting<'_>;
 
-    /// Begins to work in transactions, as the only producer with its `transactional.id`. Blocks.
+    /// Prepares the producer for transactions, and fences earlier producers with the same `transactional.id`. Blocks.
     ///
     /// # Errors
-    /// If it is not settled in time, or refused.
+    /// If the request times out or is rejected.
     fn init_transactions<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
         self.transacting().init(timeout.into().duration())
     }
@@ -133,28 +135,28 @@ where
     /// Begins a transaction.
     ///
     /// # Errors
-    /// If this is no time for it.
+    /// If the producer's state does not allow it, for example because a transaction is already open.
     fn begin_transaction(&self) -> KafkaResult<()> {
         self.transacting().begin()
     }
 
-    /// Commits a group's offsets with the transaction. Blocks.
+    /// Adds a consumer group's offsets to the transaction, so that they are committed with it. Blocks.
     ///
     /// # Errors
-    /// If it is not settled in time, or refused.
+    /// If the request times out or is rejected.
     fn send_offsets_to_transaction<T: Into<Timeout>>(
         &self,
         offsets: &TopicPartitionList,
         cgm: &ConsumerGroupMetadata,
         timeout: T,
     ) -> KafkaResult<()> {
-        self.transacting().send_offsets(&offsets.commits(), &cgm.group, timeout.into().duration())
+        self.transacting().send_offsets(&offsets.commit_offsets(), &cgm.group, timeout.into().duration())
     }
 
-    /// Commits the transaction, when every record has its outcome. Blocks.
+    /// Flushes all records, then commits the transaction. Blocks.
     ///
     /// # Errors
-    /// If it is not settled in time, refused, or the transaction can only be aborted.
+    /// If the request times out or is rejected, or the transaction has failed and must be aborted.
     fn commit_transaction<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
         self.transacting().end(true, timeout.into().duration())
     }
@@ -162,7 +164,7 @@ where
     /// Aborts the transaction. Blocks.
     ///
     /// # Errors
-    /// If it is not settled in time, or refused.
+    /// If the request times out or is rejected.
     fn abort_transaction<T: Into<Timeout>>(&self, timeout: T) -> KafkaResult<()> {
         self.transacting().end(false, timeout.into().duration())
     }
