@@ -1,4 +1,4 @@
-//! A cluster for a test: the scenario, the services in it, and what must hold.
+//! Configures and runs a test: the scenario, the user's services, the checks and the seeds.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -11,32 +11,32 @@ use sim::{Body, Broken, Check, Guests, Outcome, RunOptions};
 use trace::Mode;
 
 use crate::checks::Facts;
-use crate::failure::{Found, tell};
+use crate::failure::{FailedRun, render_failure};
 use crate::files::{read, read_properties};
-use crate::watchdog::watch;
+use crate::watchdog::start_watchdog;
 
-/// Repeats this seed alone.
-const SEED: &str = "ODRADEK_SEED";
+/// The environment variable that restricts a test to one seed.
+const SEED_VARIABLE: &str = "ODRADEK_SEED";
 
-/// Where cargo puts what it builds: this test is there.
-fn target() -> PathBuf {
+/// Finds Cargo's target folder among the ancestors of the test binary.
+fn target_dir() -> PathBuf {
     let test = std::env::current_exe().unwrap_or_default();
     let found = test.ancestors().find(|folder| folder.join("CACHEDIR.TAG").exists());
     found.map_or_else(|| "target".into(), Path::to_owned)
 }
 
-/// Ends the test with an error that may quote the scenario.
-fn refuse(error: &dyn std::fmt::Display) -> ! {
+/// Fails the test with an error. Escapes control characters, since the error may quote the scenario.
+fn panic_with(error: &dyn std::fmt::Display) -> ! {
     panic!("{}", state::printable(&error.to_string()))
 }
 
-/// Writes to standard error itself, because the test harness hides what a passing test prints with `eprintln!`.
+/// Writes directly to standard error, because the test harness hides what a passing test prints with `eprintln!`.
 fn warn(warning: &Diagnostic) {
     let line = format!("warning: {}\n", state::printable(&warning.to_string()));
     let _ = std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes());
 }
 
-/// A file of Kafka's, and the path in the scenario that its settings went to.
+/// A Kafka properties file, and the path in the scenario to which its settings were applied.
 #[derive(Clone)]
 struct PropertiesFile {
     file: String,
@@ -44,21 +44,21 @@ struct PropertiesFile {
     properties: Properties,
 }
 
-/// A cluster for a test. What is wrong with it ends the test with a message.
+/// A simulated Kafka cluster that runs your services in a test. An invalid configuration fails the test with a panic.
 #[derive(Clone)]
 pub struct Cluster {
     file: PathBuf,
     text: String,
     options: Options,
     properties: Vec<PropertiesFile>,
-    guests: Guests,
+    user_services: Guests,
     seeds: Range<u64>,
     out: PathBuf,
-    patience: Duration,
+    hang_timeout: Duration,
 }
 
 impl Cluster {
-    /// The cluster of a scenario file, relative to the package's folder.
+    /// Creates a cluster from a scenario file. A relative path starts at the package's folder.
     ///
     /// # Panics
     /// If the file cannot be read.
@@ -67,45 +67,45 @@ impl Cluster {
         Cluster::new(file.to_owned(), read(file))
     }
 
-    /// The cluster of a scenario's text.
+    /// Creates a cluster from the TOML text of a scenario.
     pub fn from_toml(text: impl Into<String>) -> Cluster {
         Cluster::new("cluster.toml".into(), text.into())
     }
 
     fn new(file: PathBuf, text: String) -> Cluster {
-        let (options, guests) = (Options::default(), Guests::default());
-        let patience = Duration::from_secs(60);
+        let (options, user_services) = (Options::default(), Guests::default());
+        let hang_timeout = Duration::from_secs(60);
         Cluster {
             file,
             text,
             options,
             properties: Vec::new(),
-            guests,
+            user_services,
             seeds: 0..20,
-            out: target().join("odradek"),
-            patience,
+            out: target_dir().join("odradek"),
+            hang_timeout,
         }
     }
 
-    /// Changes the scenario, as `--set` does: `cluster.brokers=5`.
+    /// Overrides one key of the scenario, like the `--set` option: `cluster.brokers=5`.
     #[must_use]
     pub fn set(mut self, change: impl Into<String>) -> Cluster {
         self.options.set.push(change.into());
         self
     }
 
-    /// Takes the settings of a file of Kafka's own, as `--properties` does: `server.properties` for the cluster, or
-    /// `producer.orders=producer.properties` for a service. A setting that is not applied and may change the result is a warning
-    /// on standard error.
+    /// Applies the settings of a Kafka properties file, like the `--properties` option: `server.properties` for the
+    /// cluster, or `producer.orders=producer.properties` for a service. Prints a warning on standard error for each
+    /// setting that is not applied but could change the result.
     ///
     /// # Panics
-    /// If the file cannot be read, or Kafka would refuse a line of it.
+    /// If the file cannot be read, or has a line that Kafka would reject.
     #[must_use]
     pub fn properties(mut self, file: &str) -> Cluster {
         let (destination, file) = Destination::split(file);
         let properties = Properties::parse(&read_properties(Path::new(file)), destination.scope);
         let properties = properties.unwrap_or_else(|(line, problem)| {
-            refuse(&Diagnostic::of_file(&format!("{file}:{line}"), problem.message, problem.help.as_deref()))
+            panic_with(&Diagnostic::of_file(&format!("{file}:{line}"), problem.message, problem.help.as_deref()))
         });
         if !properties.not_simulated.is_empty() {
             println!("{file}: not simulated: {}", properties.not_simulated.join(", "));
@@ -116,19 +116,22 @@ impl Cluster {
         self
     }
 
-    /// Runs this code in place of the scenario's producer or consumer of that name, on each of its machines. It is called again when a
-    /// machine comes back. What must survive its process belongs outside of it, as in a database.
+    /// Runs your service instead of the scenario's producer or consumer called `name`, on each of its machines.
+    ///
+    /// `body` is called again whenever a machine restarts. Keep state that must survive a restart outside the service,
+    /// as you would in a database.
     #[must_use]
     pub fn service<F>(mut self, name: &str, body: impl Fn() -> F + Send + Sync + 'static) -> Cluster
     where
         F: Future<Output = ()> + 'static,
     {
         let body: Body = Arc::new(move |_| Box::pin(rdkafka::blocking(body())));
-        self.guests.services.insert(name.to_owned(), body);
+        self.user_services.services.insert(name.to_owned(), body);
         self
     }
 
-    /// Demands something of what the services [said that they did](crate::did).
+    /// Adds a named check of the facts that the services report with [`did`](crate::did). The check runs at the end of
+    /// each run.
     #[must_use]
     pub fn expect(
         mut self,
@@ -136,76 +139,84 @@ impl Cluster {
         check: impl Fn(Facts<'_>) -> Result<(), Broken> + Send + Sync + 'static,
     ) -> Cluster {
         let judge: sim::Judgement = Arc::new(move |facts| check(Facts(facts)).err().into_iter().collect());
-        self.guests.checks.push(Check { name: name.to_owned(), judge });
+        self.user_services.checks.push(Check { name: name.to_owned(), judge });
         self
     }
 
-    /// The seeds that [`Cluster::test`] runs; 0 to 19 if not said.
+    /// Sets the seeds that [`Cluster::test`] runs. The default is `0..20`.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Cluster {
         self.seeds = seeds;
         self
     }
 
-    /// Where a failing run is kept; `odradek` in cargo's target folder if not said.
+    /// Sets the folder in which failing runs are saved. The default is `odradek` in Cargo's target folder.
     #[must_use]
     pub fn out(mut self, folder: impl Into<PathBuf>) -> Cluster {
         self.out = folder.into();
         self
     }
 
-    /// For how long, in real time, the simulated clock may stand still before the test ends: a minute if not said.
+    /// Sets the timeout for hung services. If the simulated clock does not advance for this long in real time, the test
+    /// process exits. The default is one minute.
     #[must_use]
-    pub fn patience(mut self, patience: Duration) -> Cluster {
-        self.patience = patience;
+    pub fn patience(mut self, hang_timeout: Duration) -> Cluster {
+        self.hang_timeout = hang_timeout;
         self
     }
 
-    /// Runs one seed.
+    /// Runs one seed and returns its outcome, with a full trace.
     ///
     /// # Panics
-    /// If the scenario is wrong, or a service's spawned task panics.
+    /// If the scenario is invalid, or a task that a service spawned panics.
     pub fn run(&self, seed: u64) -> Outcome {
         self.warn_of_conflicts();
         self.run_plan(&self.plan(seed), Mode::Full).unwrap_or_else(|error| panic!("seed {seed}: {error}"))
     }
 
-    /// Runs all seeds, as many at once as there are cores.
+    /// Runs all seeds in parallel, with one thread per core. The environment variable `ODRADEK_SEED` selects a single
+    /// seed instead.
     ///
     /// # Panics
-    /// At the first seed that fails: with its story, the cause, a smaller plan that fails the same way, and how to repeat it.
-    /// Also if there is no seed.
+    /// At the first seed that fails. The message has the story of a smaller run that fails the same way, the cause, and
+    /// the command to repeat it. Also panics if the range of seeds is empty, or if two runs of the first seed differ.
     pub fn test(&self) {
-        let seeds = match std::env::var(SEED) {
+        let seeds = match std::env::var(SEED_VARIABLE) {
             Ok(seed) => {
-                let seed = seed.trim().parse().unwrap_or_else(|_| panic!("{SEED}={seed} is no seed: a whole number"));
+                let seed = seed
+                    .trim()
+                    .parse()
+                    .unwrap_or_else(|_| panic!("{SEED_VARIABLE}={seed} is not a valid seed: expected a whole number"));
                 seed..seed + 1
             }
             Err(_) => self.seeds.clone(),
         };
-        assert!(!seeds.is_empty(), "the seeds {seeds:?} hold no seed, so nothing would be tested; the end is excluded");
+        assert!(
+            !seeds.is_empty(),
+            "the seed range {seeds:?} is empty, so nothing would be tested; the end is exclusive"
+        );
         self.warn_of_conflicts();
-        self.is_deterministic(seeds.start);
+        self.assert_deterministic(seeds.start);
         if let Some(found) = self.first_failure(seeds) {
-            panic!("{}", state::printable(&tell(self, found, &self.out)));
+            panic!("{}", state::printable(&render_failure(self, found, &self.out)));
         }
     }
 
-    /// The failing run with the lowest seed.
-    fn first_failure(&self, seeds: Range<u64>) -> Option<Found> {
+    /// Finds the failing run with the lowest seed.
+    fn first_failure(&self, seeds: Range<u64>) -> Option<FailedRun> {
         let (next, failed) = (AtomicU64::new(seeds.start), AtomicU64::new(seeds.end));
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let work = || {
-            let mut own: Option<Found> = None;
+            let mut failure: Option<FailedRun> = None;
             loop {
                 let seed = next.fetch_add(1, Ordering::Relaxed);
                 if seed >= failed.load(Ordering::Relaxed) {
-                    return own;
+                    return failure;
                 }
                 let plan = self.plan(seed);
                 if let Some(signature) = self.signature(&plan) {
                     failed.fetch_min(seed, Ordering::Relaxed);
-                    own = Some(Found { plan, signature });
+                    failure = Some(FailedRun { plan, signature });
                 }
             }
         };
@@ -219,33 +230,34 @@ impl Cluster {
         })
     }
 
-    /// Runs one seed twice: a service that asks the machine for the time, or walks a map in random order, cannot be tested so.
-    fn is_deterministic(&self, seed: u64) {
+    /// Runs one seed twice and compares the runs. A service that reads the real clock or iterates over a map in random
+    /// order cannot be tested.
+    fn assert_deterministic(&self, seed: u64) {
         let plan = self.plan(seed);
         let run = || self.run_plan(&plan, Mode::Full);
         let (Ok(first), Ok(second)) = (run(), run()) else { return };
         if first.record.fingerprint == second.record.fingerprint {
             return;
         }
-        let places = first.events.iter().zip(&second.events);
-        let parted = places.clone().find(|(one, other)| one != other);
-        let what = parted.map_or("one run goes on where the other ends".to_owned(), |(one, other)| {
-            format!("once   {}\nagain  {}", state::line(one), state::line(other))
+        let pairs = first.events.iter().zip(&second.events);
+        let divergence = pairs.clone().find(|(one, other)| one != other);
+        let difference = divergence.map_or("one run ends before the other".to_owned(), |(one, other)| {
+            format!("first   {}\nsecond  {}", state::line(one), state::line(other))
         });
         panic!(
-            "seed {seed} ran twice, and not the same way. Something in a service is left to chance: the machine's clock, a thread, \
-             a random number that is not drawn from `rand` under madsim. Here the runs part:\n{what}"
+            "seed {seed} is not deterministic: two runs differ. A service may use the real clock, a thread, or \
+             random numbers that do not come from `rand` under madsim. The first difference:\n{difference}"
         );
     }
 
     fn scenario(&self) -> Scenario {
         Scenario::parse_with(&self.file.display().to_string(), &self.text, &self.options).unwrap_or_else(|mut error| {
             self.properties.iter().for_each(|it| it.properties.cite(&it.file, &it.path, &mut error));
-            refuse(&error)
+            panic_with(&error)
         })
     }
 
-    /// Warns of what the properties files say and the scenario does not do.
+    /// Warns about settings in the properties files that conflict with the scenario.
     fn warn_of_conflicts(&self) {
         for PropertiesFile { file, path, properties } in &self.properties {
             properties.conflicts(file, path, &self.scenario()).iter().for_each(warn);
@@ -254,35 +266,35 @@ impl Cluster {
 
     pub(crate) fn plan(&self, seed: u64) -> Plan {
         let file = self.file.display().to_string();
-        let plan = self.scenario().resolve(seed, None).unwrap_or_else(|error| refuse(&error));
-        for name in self.guests.services.keys() {
+        let plan = self.scenario().resolve(seed, None).unwrap_or_else(|error| panic_with(&error));
+        for name in self.user_services.services.keys() {
             let known: Vec<&str> = plan.clients().map(|(client, _)| client).collect();
-            let there_are = known.join(", ");
+            let available = known.join(", ");
             assert!(
                 known.contains(&name.as_str()),
-                "{file} has no producer or consumer `{name}`: there are {there_are}"
+                "{file} has no producer or consumer `{name}`; available: {available}"
             );
         }
         plan
     }
 
-    /// The scenario's file.
+    /// The path of the scenario file.
     pub(crate) fn file(&self) -> &Path {
         &self.file
     }
 
-    /// Whether this service is the test's own.
-    pub(crate) fn runs(&self, service: &str) -> bool {
-        self.guests.services.contains_key(service)
+    /// Whether the test supplies the code for this producer or consumer.
+    pub(crate) fn has_user_service(&self, service: &str) -> bool {
+        self.user_services.services.contains_key(service)
     }
 
     pub(crate) fn run_plan(&self, plan: &Plan, trace: Mode) -> Result<Outcome, sim::RunError> {
         let options = RunOptions { trace, ..RunOptions::default() };
-        let _running = watch(plan.seed, options.progress.clone(), self.patience);
-        sim::run_plan_with(plan, &options, &self.guests)
+        let _watchdog = start_watchdog(plan.seed, options.progress.clone(), self.hang_timeout);
+        sim::run_plan_with(plan, &options, &self.user_services)
     }
 
-    /// Under which name a failing run is filed; none if it passes.
+    /// Runs a plan and returns the signature of its failure, or `None` if it passes.
     pub(crate) fn signature(&self, plan: &Plan) -> Option<String> {
         match self.run_plan(plan, Mode::None) {
             Ok(outcome) => outcome.record.signature(),

@@ -14,7 +14,7 @@
 //!
 //! `ODRADEK_SEED=7 cargo test NAME` repeats one seed.
 
-// It runs around the simulation, with files of its own.
+// This crate runs outside the simulation, so it may use real files and threads.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 #[cfg(madsim)]
@@ -37,8 +37,8 @@ pub use sim::{Broken, Fact, Outcome};
 
 use std::fmt::Display;
 
-/// Says what the service did: `did("invoiced", order.id)`. The checks of a test read it, and it stands in the trace. Does nothing outside
-/// a simulation.
+/// Reports a fact, which is an effect of the service: `did("invoiced", order.id)`. The fact appears in the trace, and
+/// the test's checks can read it. Does nothing outside a simulation.
 pub fn did(what: &str, id: impl Display) {
     #[cfg(madsim)]
     if let (Some(host), Some(cause)) = (host::current(), host::acting_on()) {

@@ -1,4 +1,5 @@
-//! Code that loops without awaiting stops the simulated clock. No one can end its thread, so the test's process ends.
+//! Detects a service that hangs. Code that loops without awaiting stops the simulated clock, and its thread cannot be
+//! killed, so the watchdog exits the test process.
 
 use std::io::Write;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
@@ -6,18 +7,19 @@ use std::time::Duration;
 
 use sim::Progress;
 
-/// Ends the process if this run's simulated clock stands still for so long, unless the sender is dropped before.
-pub fn watch(seed: u64, progress: Progress, patience: Duration) -> Sender<()> {
-    let (running, over) = channel();
+/// Exits the process if the run's simulated clock does not advance for `hang_timeout` of real time. Drop the returned
+/// sender to stop the watchdog.
+pub fn start_watchdog(seed: u64, progress: Progress, hang_timeout: Duration) -> Sender<()> {
+    let (running, finished) = channel();
     std::thread::spawn(move || {
         let mut reached = None;
-        while over.recv_timeout(patience) == Err(RecvTimeoutError::Timeout) {
+        while finished.recv_timeout(hang_timeout) == Err(RecvTimeoutError::Timeout) {
             let now = progress.reached();
             if reached.replace(now) == Some(now) {
-                // What `eprintln` writes is captured by the test, and lost with it.
+                // The test harness captures the output of `eprintln!`, which would be lost on exit.
                 let _ = writeln!(
                     std::io::stderr(),
-                    "seed {seed} hangs: the simulated clock has stood at {:.3} s for {patience:?}. A service loops without awaiting, or waits \
+                    "seed {seed} hangs: the simulated clock has been stuck at {:.3} s for {hang_timeout:?}. A service loops without awaiting, or waits \
                      for a thread, a lock or a socket of this machine.\nagain: ODRADEK_SEED={seed} cargo test",
                     now.as_secs_f64()
                 );

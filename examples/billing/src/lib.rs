@@ -7,14 +7,14 @@ use rdkafka::consumer::{Consumer, StreamConsumer};
 use rdkafka::message::Message;
 use rdkafka::producer::{FutureProducer, FutureRecord};
 
-/// Where the brokers are: in the test the scenario's, elsewhere those of the configuration.
+/// The brokers of the test scenario. A real service would read these from its configuration.
 const BROKERS: &str = "broker-1:9092,broker-2:9092,broker-3:9092";
 
-/// Where orders and invoices are kept.
+/// Storage for orders and invoices that survives a restart of the services.
 pub trait Database {
-    /// The number of the next order.
+    /// Allocates the next order number.
     fn next_order(&self) -> u64;
-    /// Keeps an invoice; false if there was one already for this order.
+    /// Stores an invoice. Returns false if the order already has one.
     fn add_invoice(&self, order: &str) -> bool;
 }
 
@@ -32,7 +32,9 @@ pub async fn shop(database: impl Database) {
     }
 }
 
-/// Writes an invoice for each order, as one writes it first: librdkafka commits by itself.
+/// Writes an invoice for each order, but has a bug. By default, librdkafka stores a record's offset as soon as it
+/// returns the record. If it auto-commits that offset and the service crashes before writing the invoice, the order is
+/// lost.
 pub async fn careless_billing(database: impl Database) {
     let kafka: StreamConsumer = settings().create().expect("the settings are right");
     kafka.subscribe(&["orders"]).expect("it has a group");
@@ -42,7 +44,8 @@ pub async fn careless_billing(database: impl Database) {
     }
 }
 
-/// Writes an invoice for each order. What librdkafka commits by itself is only what has its invoice.
+/// Writes an invoice for each order. Stores each offset only after writing the invoice, so auto-commit never skips an
+/// order.
 pub async fn billing(database: impl Database) {
     let kafka: StreamConsumer =
         settings().set("enable.auto.offset.store", "false").create().expect("the settings are right");
@@ -63,7 +66,7 @@ fn settings() -> ClientConfig {
 
 async fn write_invoice(database: &impl Database, message: &impl Message) {
     let Some(Ok(order)) = message.payload_view::<str>() else { return };
-    // The printer takes its time.
+    // Simulate the time that it takes to produce an invoice.
     tokio::time::sleep(Duration::from_millis(200)).await;
     if database.add_invoice(order) {
         odradek::did("invoiced", order);

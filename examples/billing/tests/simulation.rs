@@ -1,4 +1,4 @@
-//! Whether each order gets one invoice while machines die.
+//! Tests that each order gets exactly one invoice while machines crash.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -7,7 +7,7 @@ use billing::Database;
 use odradek::Cluster;
 
 thread_local! {
-    /// Each run has a thread of its own: this lives as long as the run, and survives the services' processes.
+    /// Each run has its own thread, so this state lasts for one run and survives restarts of the services.
     static ORDERS: Cell<u64> = const { Cell::new(0) };
     static INVOICES: RefCell<BTreeSet<String>> = const { RefCell::new(BTreeSet::new()) };
 }
@@ -40,14 +40,14 @@ fn billing_that_leaves_commits_to_librdkafka_forgets_orders() {
     let test = || cluster().service("billing", || billing::careless_billing(Tables)).seeds(0..200).test();
     let failure = std::panic::catch_unwind(test).expect_err("a seed fails").downcast::<String>().unwrap();
     assert!(failure.contains("and never invoiced"), "{failure}");
-    // The manual quotes this failure.
+    // Check that the output quoted in the guide is up to date.
     let sample = include_str!("../../../docs/your-service.md").split("```text\n").nth(1).unwrap();
     for part in sample.split("```").next().unwrap().split("...").flat_map(str::lines) {
         assert!(failure.contains(part), "docs/your-service.md has `{part}`, which is not in:\n{failure}");
     }
 }
 
-/// `SEEDS=1000 cargo test -p billing` runs more of them.
-fn seeds(few: u64) -> u64 {
-    std::env::var("SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(few)
+/// The number of seeds to run. Override it with `SEEDS=1000 cargo test -p billing`.
+fn seeds(default: u64) -> u64 {
+    std::env::var("SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(default)
 }
