@@ -2,12 +2,12 @@
 //! interleave only where they await, as in simulation.
 
 mod disk;
-mod door;
+mod gate;
 mod limits;
 mod links;
 mod net;
 mod recorder;
-mod wires;
+mod local;
 mod world;
 
 use std::cell::{Cell, RefCell};
@@ -31,7 +31,7 @@ use trace::{ConnectFailure, EventId, EventKind, Name, StopReason};
 use crate::network::ListenerKind;
 use crate::panic::{catch, catch_poll, install_hook};
 use crate::{Address, Connection, Entropy, Framing, Host, LocalBoxFuture, Time};
-use door::Door;
+use gate::Door;
 use links::Links;
 
 pub use crate::sim::Latency;

@@ -17,9 +17,9 @@ use tokio::time::Instant;
 use trace::{CloseReason, ConnectFailure, EventId, EventKind, FrameInfo, Name, Protocol};
 
 use super::Process;
-use super::door::Door;
+use super::gate::Door;
 use super::limits::{LINGER, SEND_BUFFER, Slot, Slots};
-use super::wires::{Hold, next_connection};
+use super::local::{Hold, next_connection};
 use crate::network::{Labels, ReceiverKind, SenderKind, assert_one_frame};
 use crate::{Address, Connection, Frame, FrameReceiver, FrameSender, Framing};
 

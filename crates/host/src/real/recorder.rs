@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use super::wires::Wires;
+use super::local::Wires;
 use trace::{Event, EventId, EventKind, Mode, Name, Recorder};
 
 /// A recorder that nodes on several threads share. Times count from its creation.

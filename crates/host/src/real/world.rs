@@ -17,7 +17,7 @@ use tokio::sync::Notify;
 use tokio::task::LocalSet;
 use trace::{Event, EventId, EventKind, Mode, Name, Recorder, StopReason};
 
-use super::door::Door;
+use super::gate::Door;
 use super::links::{Harm, Hit, LinkFault};
 use super::{Addresses, End, Limits, NodeOptions, Process, RealHost, SharedRecorder};
 use crate::panic::{catch, catch_poll, install_hook, message};
