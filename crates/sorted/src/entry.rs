@@ -1,19 +1,19 @@
-/// The place of a key in a map, which may be empty.
+/// A view into one entry of a [`Map`](crate::Map), which may be vacant or occupied.
 #[derive(Debug)]
 pub struct Entry<'a, K, V> {
     pub(crate) entries: &'a mut Vec<(K, V)>,
-    /// Where the key is, or where it belongs.
-    pub(crate) place: Result<usize, usize>,
+    /// `Ok` with the key's index, or `Err` with the index at which to insert it.
+    pub(crate) position: Result<usize, usize>,
     pub(crate) key: K,
 }
 
 impl<'a, K, V> Entry<'a, K, V> {
-    /// The key's value, or else this one.
+    /// Returns the key's value, after inserting `value` if the entry is vacant.
     pub fn or_insert(self, value: V) -> &'a mut V {
         self.or_insert_with(|| value)
     }
 
-    /// The key's value, or else the default.
+    /// Returns the key's value, after inserting the default if the entry is vacant.
     pub fn or_default(self) -> &'a mut V
     where
         V: Default,
@@ -21,19 +21,19 @@ impl<'a, K, V> Entry<'a, K, V> {
         self.or_insert_with(V::default)
     }
 
-    /// The key's value, or else the one that `make` returns.
+    /// Returns the key's value, after inserting the result of `make` if the entry is vacant.
     pub fn or_insert_with(self, make: impl FnOnce() -> V) -> &'a mut V {
         self.or_insert_with_key(|_| make())
     }
 
-    /// The key's value, or else the one that `make` returns for the key.
+    /// Like [`Entry::or_insert_with`], but passes the key to `make`.
     pub fn or_insert_with_key(self, make: impl FnOnce(&K) -> V) -> &'a mut V {
-        let Entry { entries, place, key } = self;
-        let at = place.unwrap_or_else(|at| {
+        let Entry { entries, position, key } = self;
+        let index = position.unwrap_or_else(|index| {
             let value = make(&key);
-            entries.insert(at, (key, value));
-            at
+            entries.insert(index, (key, value));
+            index
         });
-        &mut entries[at].1
+        &mut entries[index].1
     }
 }

@@ -1,6 +1,6 @@
-//! Maps and sets in the order of their keys, each in one vector.
+//! Provides an ordered map and an ordered set, each stored in one sorted vector.
 //!
-//! They have the names and meanings of the standard library's `BTreeMap` and `BTreeSet`. The README says when to use which.
+//! Their methods have the names and semantics of `BTreeMap` and `BTreeSet`. The README says when to use which.
 
 mod entry;
 mod map;

@@ -9,168 +9,168 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::entry::Entry;
 
-/// A map in the order of its keys.
+/// An ordered map stored in one vector, sorted by key. Inserting or removing a key moves all later entries.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Map<K, V> {
     entries: Vec<(K, V)>,
 }
 
 impl<K, V> Map<K, V> {
-    /// An empty map.
+    /// Creates an empty map without allocating.
     pub const fn new() -> Map<K, V> {
         Map { entries: Vec::new() }
     }
 
-    /// How many keys there are.
+    /// Returns the number of entries.
     pub const fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Whether there is none.
+    /// Returns whether the map has no entries.
     pub const fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// Removes all.
+    /// Removes all entries.
     pub fn clear(&mut self) {
         self.entries.clear();
     }
 
-    /// Keys with their values.
+    /// Iterates over the entries in key order.
     pub fn iter(&self) -> Iter<'_, K, V> {
         Iter(self.entries.iter())
     }
 
-    /// Keys with their values, which may change.
+    /// Iterates over the entries in key order, with mutable values.
     pub fn iter_mut(&mut self) -> impl DoubleEndedIterator<Item = (&K, &mut V)> + ExactSizeIterator {
         self.entries.iter_mut().map(|(key, value)| (&*key, value))
     }
 
-    /// The keys.
+    /// Iterates over the keys in ascending order.
     pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + ExactSizeIterator + Clone {
         self.entries.iter().map(|(key, _)| key)
     }
 
-    /// The values, by their keys.
+    /// Iterates over the values in key order.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + ExactSizeIterator + Clone {
         self.entries.iter().map(|(_, value)| value)
     }
 
-    /// The values, which may change.
+    /// Iterates mutably over the values in key order.
     pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> + ExactSizeIterator {
         self.entries.iter_mut().map(|(_, value)| value)
     }
 
-    /// The keys, taken out.
+    /// Consumes the map and yields its keys in ascending order.
     pub fn into_keys(self) -> impl DoubleEndedIterator<Item = K> + ExactSizeIterator {
         self.entries.into_iter().map(|(key, _)| key)
     }
 
-    /// The values, taken out.
+    /// Consumes the map and yields its values in key order.
     pub fn into_values(self) -> impl DoubleEndedIterator<Item = V> + ExactSizeIterator {
         self.entries.into_iter().map(|(_, value)| value)
     }
 
-    /// The lowest key.
+    /// Returns the entry with the smallest key.
     pub fn first_key_value(&self) -> Option<(&K, &V)> {
         self.entries.first().map(|(key, value)| (key, value))
     }
 
-    /// The highest key.
+    /// Returns the entry with the largest key.
     pub fn last_key_value(&self) -> Option<(&K, &V)> {
         self.entries.last().map(|(key, value)| (key, value))
     }
 
-    /// Keeps what `keep` says.
+    /// Keeps only the entries for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         self.entries.retain_mut(|(key, value)| keep(key, value));
     }
 }
 
 impl<K: Ord, V> Map<K, V> {
-    /// Where `key` is, or where it belongs.
-    fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
+    /// Returns `Ok` with the index of `key`, or `Err` with the index at which to insert it.
+    fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,
     {
         self.entries.binary_search_by(|(other, _)| other.borrow().cmp(key))
     }
 
-    /// The value of `key`.
+    /// Returns the value of `key`, found by binary search.
     pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| &self.entries[at].1)
+        self.search(key).ok().map(|index| &self.entries[index].1)
     }
 
-    /// The value of `key`, which may change.
+    /// Returns a mutable reference to the value of `key`.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| &mut self.entries[at].1)
+        self.search(key).ok().map(|index| &mut self.entries[index].1)
     }
 
-    /// Whether `key` is there.
+    /// Returns whether the map contains `key`.
     pub fn contains_key<Q: Ord + ?Sized>(&self, key: &Q) -> bool
     where
         K: Borrow<Q>,
     {
-        self.place(key).is_ok()
+        self.search(key).is_ok()
     }
 
-    /// Gives `key` this value, and returns the one that it had.
+    /// Sets the value of `key`, and returns the previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        match self.place_to_insert(&key) {
-            Ok(at) => Some(mem::replace(&mut self.entries[at].1, value)),
-            Err(at) => {
-                self.entries.insert(at, (key, value));
+        match self.search_for_insert(&key) {
+            Ok(index) => Some(mem::replace(&mut self.entries[index].1, value)),
+            Err(index) => {
+                self.entries.insert(index, (key, value));
                 None
             }
         }
     }
 
-    /// As [`Map::place`], at once for a key behind all others.
-    fn place_to_insert(&self, key: &K) -> Result<usize, usize> {
-        if self.entries.last().is_none_or(|(last, _)| last < key) { Err(self.len()) } else { self.place(key) }
+    /// Like [`Map::search`], but takes constant time for a key that is greater than all others.
+    fn search_for_insert(&self, key: &K) -> Result<usize, usize> {
+        if self.entries.last().is_none_or(|(last, _)| last < key) { Err(self.len()) } else { self.search(key) }
     }
 
-    /// The place of `key`, which may be empty.
+    /// Returns the entry of `key`, to insert or update its value in place.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        Entry { place: self.place_to_insert(&key), entries: &mut self.entries, key }
+        Entry { position: self.search_for_insert(&key), entries: &mut self.entries, key }
     }
 
-    /// Takes `key` out, and returns its value.
+    /// Removes `key` and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| self.entries.remove(at).1)
+        self.search(key).ok().map(|index| self.entries.remove(index).1)
     }
 
-    /// Takes out all from `key` on.
+    /// Removes and returns all entries with keys greater than or equal to `key`.
     pub fn split_off<Q: Ord + ?Sized>(&mut self, key: &Q) -> Map<K, V>
     where
         K: Borrow<Q>,
     {
-        let at = self.place(key).unwrap_or_else(|at| at);
-        Map { entries: self.entries.split_off(at) }
+        let index = self.search(key).unwrap_or_else(|index| index);
+        Map { entries: self.entries.split_off(index) }
     }
 
-    /// The keys in `range`. One that ends before it starts is empty.
+    /// Iterates over the entries with keys in `range`. A range that ends before it starts is empty.
     pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> Iter<'_, K, V>
     where
         K: Borrow<Q>,
     {
         let start = match range.start_bound() {
-            Bound::Included(key) => self.place(key).unwrap_or_else(|at| at),
-            Bound::Excluded(key) => self.place(key).map_or_else(|at| at, |at| at + 1),
+            Bound::Included(key) => self.search(key).unwrap_or_else(|index| index),
+            Bound::Excluded(key) => self.search(key).map_or_else(|index| index, |index| index + 1),
             Bound::Unbounded => 0,
         };
         let end = match range.end_bound() {
-            Bound::Included(key) => self.place(key).map_or_else(|at| at, |at| at + 1),
-            Bound::Excluded(key) => self.place(key).unwrap_or_else(|at| at),
+            Bound::Included(key) => self.search(key).map_or_else(|index| index, |index| index + 1),
+            Bound::Excluded(key) => self.search(key).unwrap_or_else(|index| index),
             Bound::Unbounded => self.len(),
         };
         Iter(self.entries[start..end.max(start)].iter())
@@ -206,12 +206,12 @@ impl<K: Ord, V> Extend<(K, V)> for Map<K, V> {
 }
 
 impl<K: Ord, V> FromIterator<(K, V)> for Map<K, V> {
-    /// Sorts once: a request may name very many, in any order.
-    fn from_iter<I: IntoIterator<Item = (K, V)>>(all: I) -> Map<K, V> {
-        let mut entries: Vec<(K, V)> = all.into_iter().collect();
+    /// Sorts once instead of inserting one by one, because a request may list very many keys in any order.
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(iter: I) -> Map<K, V> {
+        let mut entries: Vec<(K, V)> = iter.into_iter().collect();
         if !entries.is_sorted_by(|(a, _), (b, _)| a < b) {
             crate::sort::sort_by(&mut entries, |(a, _), (b, _)| a.cmp(b));
-            // The last of equal keys counts.
+            // Among equal keys the last value wins.
             entries.dedup_by(|later, earlier| {
                 let equal = later.0 == earlier.0;
                 if equal {
@@ -225,8 +225,8 @@ impl<K: Ord, V> FromIterator<(K, V)> for Map<K, V> {
 }
 
 impl<K: Ord, V, const N: usize> From<[(K, V); N]> for Map<K, V> {
-    fn from(all: [(K, V); N]) -> Map<K, V> {
-        all.into_iter().collect()
+    fn from(array: [(K, V); N]) -> Map<K, V> {
+        array.into_iter().collect()
     }
 }
 
@@ -248,7 +248,7 @@ impl<'a, K, V> IntoIterator for &'a Map<K, V> {
     }
 }
 
-/// Keys with their values, in order.
+/// An iterator over the entries of a [`Map`], in key order.
 #[derive(Debug)]
 pub struct Iter<'a, K, V>(slice::Iter<'a, (K, V)>);
 
@@ -286,13 +286,13 @@ impl<K: Serialize, V: Serialize> Serialize for Map<K, V> {
 
 impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Deserialize<'de> for Map<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Map<K, V>, D::Error> {
-        deserializer.deserialize_map(Entries(PhantomData))
+        deserializer.deserialize_map(MapVisitor(PhantomData))
     }
 }
 
-struct Entries<K, V>(PhantomData<Map<K, V>>);
+struct MapVisitor<K, V>(PhantomData<Map<K, V>>);
 
-impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for Entries<K, V> {
+impl<'de, K: Deserialize<'de> + Ord, V: Deserialize<'de>> Visitor<'de> for MapVisitor<K, V> {
     type Value = Map<K, V>;
 
     fn expecting(&self, f: &mut Formatter<'_>) -> std::fmt::Result {

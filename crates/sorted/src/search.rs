@@ -1,4 +1,4 @@
-/// As [`slice::partition_point`], and quickest for a point near the end: most questions about a log are about its tail.
+/// Like [`slice::partition_point`], but fastest for a point near the end, where most lookups in a log are.
 #[inline]
 pub fn partition_point_near_end<T>(sorted: &[T], is_before: impl Fn(&T) -> bool) -> usize {
     let (mut end, mut step) = (sorted.len(), 1);
@@ -15,7 +15,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_point_of_every_short_slice_is_found() {
+    fn finds_every_partition_point_of_short_slices() {
         for length in 0..70 {
             let sorted: Vec<usize> = (0..length).collect();
             (0..=length).for_each(|point| assert_eq!(partition_point_near_end(&sorted, |it| *it < point), point));

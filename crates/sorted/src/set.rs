@@ -4,64 +4,64 @@ use std::{slice, vec};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A set in the order of its items.
+/// An ordered set stored in one sorted vector. Inserting or removing an item moves all later items.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Set<T> {
     items: Vec<T>,
 }
 
 impl<T> Set<T> {
-    /// An empty set.
+    /// Creates an empty set without allocating.
     pub const fn new() -> Set<T> {
         Set { items: Vec::new() }
     }
 
-    /// How many items there are.
+    /// Returns the number of items.
     pub const fn len(&self) -> usize {
         self.items.len()
     }
 
-    /// Whether there is none.
+    /// Returns whether the set has no items.
     pub const fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
 
-    /// Removes all.
+    /// Removes all items.
     pub fn clear(&mut self) {
         self.items.clear();
     }
 
-    /// The items.
+    /// Iterates over the items in ascending order.
     pub fn iter(&self) -> slice::Iter<'_, T> {
         self.items.iter()
     }
 
-    /// The lowest item.
+    /// Returns the smallest item.
     pub fn first(&self) -> Option<&T> {
         self.items.first()
     }
 
-    /// The highest item.
+    /// Returns the largest item.
     pub fn last(&self) -> Option<&T> {
         self.items.last()
     }
 
-    /// Keeps what `keep` says.
+    /// Keeps only the items for which `keep` returns true.
     pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
         self.items.retain(keep);
     }
 }
 
 impl<T: Ord> Set<T> {
-    /// Whether `item` is there.
+    /// Returns whether the set contains `item`.
     pub fn contains<Q: Ord + ?Sized>(&self, item: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        self.place(item).is_ok()
+        self.search(item).is_ok()
     }
 
-    fn place<Q: Ord + ?Sized>(&self, item: &Q) -> Result<usize, usize>
+    fn search<Q: Ord + ?Sized>(&self, item: &Q) -> Result<usize, usize>
     where
         T: Borrow<Q>,
     {
@@ -70,36 +70,36 @@ impl<T: Ord> Set<T> {
 
     /// Adds `item`, and returns whether it is new.
     pub fn insert(&mut self, item: T) -> bool {
-        let place = if self.last().is_none_or(|last| *last < item) { Err(self.len()) } else { self.place(&item) };
-        if let Err(at) = place {
-            self.items.insert(at, item);
+        let position = if self.last().is_none_or(|last| *last < item) { Err(self.len()) } else { self.search(&item) };
+        if let Err(index) = position {
+            self.items.insert(index, item);
         }
-        place.is_err()
+        position.is_err()
     }
 
-    /// Takes `item` out, and returns whether it was there.
+    /// Removes `item`, and returns whether it was present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, item: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        let place = self.place(item);
-        if let Ok(at) = place {
-            self.items.remove(at);
+        let position = self.search(item);
+        if let Ok(index) = position {
+            self.items.remove(index);
         }
-        place.is_ok()
+        position.is_ok()
     }
 
-    /// Whether `other` has all of these.
+    /// Returns whether `other` contains every item of this set.
     pub fn is_subset(&self, other: &Set<T>) -> bool {
         self.iter().all(|item| other.contains(item))
     }
 
-    /// What `other` has as well.
+    /// Iterates over the items that are also in `other`, in ascending order.
     pub fn intersection(&self, other: &Set<T>) -> impl Iterator<Item = &T> {
         self.iter().filter(|item| other.contains(*item))
     }
 
-    /// What `other` has not.
+    /// Iterates over the items that are not in `other`, in ascending order.
     pub fn difference(&self, other: &Set<T>) -> impl Iterator<Item = &T> {
         self.iter().filter(|item| !other.contains(*item))
     }
@@ -132,9 +132,9 @@ impl<'a, T: Copy + Ord> Extend<&'a T> for Set<T> {
 }
 
 impl<T: Ord> FromIterator<T> for Set<T> {
-    /// Sorts once, as a map does.
-    fn from_iter<I: IntoIterator<Item = T>>(all: I) -> Set<T> {
-        let mut items: Vec<T> = all.into_iter().collect();
+    /// Sorts once instead of inserting one by one.
+    fn from_iter<I: IntoIterator<Item = T>>(iter: I) -> Set<T> {
+        let mut items: Vec<T> = iter.into_iter().collect();
         if !items.is_sorted_by(|a, b| a < b) {
             crate::sort::sort_by(&mut items, T::cmp);
             items.dedup();
@@ -144,8 +144,8 @@ impl<T: Ord> FromIterator<T> for Set<T> {
 }
 
 impl<T: Ord, const N: usize> From<[T; N]> for Set<T> {
-    fn from(all: [T; N]) -> Set<T> {
-        all.into_iter().collect()
+    fn from(array: [T; N]) -> Set<T> {
+        array.into_iter().collect()
     }
 }
 

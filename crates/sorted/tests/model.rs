@@ -1,4 +1,4 @@
-//! The standard library's collections are the model: whatever is done to both, they answer alike.
+//! Checks that `Map` and `Set` give the same results as `BTreeMap` and `BTreeSet` for any sequence of operations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -6,9 +6,9 @@ use std::ops::Bound;
 use odradek_sorted::{Map, Set};
 use proptest::prelude::*;
 
-/// What is done to a map, with keys of which few differ.
+/// One operation on a map. Keys come from a small range, so that they often collide.
 #[derive(Clone, Debug)]
-enum Step {
+enum Operation {
     Insert(u8, u8),
     Remove(u8),
     Add(u8),
@@ -17,15 +17,15 @@ enum Step {
     Extend(Vec<(u8, u8)>),
 }
 
-fn step() -> impl Strategy<Value = Step> {
+fn operation() -> impl Strategy<Value = Operation> {
     let key = 0..24_u8;
     prop_oneof![
-        4 => (key.clone(), any::<u8>()).prop_map(|(key, value)| Step::Insert(key, value)),
-        2 => key.clone().prop_map(Step::Remove),
-        2 => key.clone().prop_map(Step::Add),
-        1 => key.clone().prop_map(Step::Retain),
-        1 => key.clone().prop_map(Step::SplitOff),
-        1 => prop::collection::vec((key, any::<u8>()), 0..6).prop_map(Step::Extend),
+        4 => (key.clone(), any::<u8>()).prop_map(|(key, value)| Operation::Insert(key, value)),
+        2 => key.clone().prop_map(Operation::Remove),
+        2 => key.clone().prop_map(Operation::Add),
+        1 => key.clone().prop_map(Operation::Retain),
+        1 => key.clone().prop_map(Operation::SplitOff),
+        1 => prop::collection::vec((key, any::<u8>()), 0..6).prop_map(Operation::Extend),
     ]
 }
 
@@ -35,22 +35,22 @@ fn pairs<'a>(all: impl IntoIterator<Item = (&'a u8, &'a u8)>) -> Vec<(u8, u8)> {
 
 proptest! {
     #[test]
-    fn a_map_answers_as_the_standard_one(steps in prop::collection::vec(step(), 0..60), low in 0..24_u8, high in 0..24_u8) {
+    fn map_matches_btree_map_for_any_operations(operations in prop::collection::vec(operation(), 0..60), low in 0..24_u8, high in 0..24_u8) {
         let (mut map, mut model) = (Map::new(), BTreeMap::new());
-        for step in steps {
-            match step {
-                Step::Insert(key, value) => prop_assert_eq!(map.insert(key, value), model.insert(key, value)),
-                Step::Remove(key) => prop_assert_eq!(map.remove(&key), model.remove(&key)),
-                Step::Add(key) => {
+        for operation in operations {
+            match operation {
+                Operation::Insert(key, value) => prop_assert_eq!(map.insert(key, value), model.insert(key, value)),
+                Operation::Remove(key) => prop_assert_eq!(map.remove(&key), model.remove(&key)),
+                Operation::Add(key) => {
                     let (ours, theirs) = (map.entry(key).or_default(), model.entry(key).or_default());
                     (*ours, *theirs) = (ours.wrapping_add(1), theirs.wrapping_add(1));
                 }
-                Step::Retain(least) => {
-                    map.retain(|key, value| *key >= least || *value > 99);
-                    model.retain(|key, value| *key >= least || *value > 99);
+                Operation::Retain(min_key) => {
+                    map.retain(|key, value| *key >= min_key || *value > 99);
+                    model.retain(|key, value| *key >= min_key || *value > 99);
                 }
-                Step::SplitOff(key) => prop_assert_eq!(pairs(&map.split_off(&key)), pairs(&model.split_off(&key))),
-                Step::Extend(more) => {
+                Operation::SplitOff(key) => prop_assert_eq!(pairs(&map.split_off(&key)), pairs(&model.split_off(&key))),
+                Operation::Extend(more) => {
                     map.extend(more.iter().copied());
                     model.extend(more);
                 }
@@ -67,27 +67,27 @@ proptest! {
     }
 
     #[test]
-    fn a_set_answers_as_the_standard_one(a in prop::collection::vec(0..24_u8, 0..30), b in prop::collection::vec(0..24_u8, 0..30), gone in 0..24_u8) {
+    fn set_matches_btree_set_for_any_operations(a in prop::collection::vec(0..24_u8, 0..30), b in prop::collection::vec(0..24_u8, 0..30), removed in 0..24_u8) {
         let pairs: Vec<(u8, usize)> = a.iter().copied().zip(0..).collect();
         prop_assert!(pairs.iter().copied().collect::<Map<_, _>>().into_iter().eq(pairs.into_iter().collect::<BTreeMap<_, _>>()));
         let (mut set, mut model) = (Set::new(), BTreeSet::new());
         for item in a {
             prop_assert_eq!(set.insert(item), model.insert(item));
         }
-        prop_assert_eq!(set.remove(&gone), model.remove(&gone));
-        let (other, its_model): (Set<u8>, BTreeSet<u8>) = (b.iter().copied().collect(), b.iter().copied().collect());
-        prop_assert_eq!(set.is_subset(&other), model.is_subset(&its_model));
-        prop_assert!(set.intersection(&other).eq(model.intersection(&its_model)));
-        prop_assert!(set.difference(&other).eq(model.difference(&its_model)));
+        prop_assert_eq!(set.remove(&removed), model.remove(&removed));
+        let (other, other_model): (Set<u8>, BTreeSet<u8>) = (b.iter().copied().collect(), b.iter().copied().collect());
+        prop_assert_eq!(set.is_subset(&other), model.is_subset(&other_model));
+        prop_assert!(set.intersection(&other).eq(model.intersection(&other_model)));
+        prop_assert!(set.difference(&other).eq(model.difference(&other_model)));
         set.extend(&other);
-        model.extend(&its_model);
+        model.extend(&other_model);
         prop_assert!(set.iter().eq(&model));
         prop_assert_eq!(format!("{set:?}"), format!("{model:?}"));
     }
 }
 
 #[test]
-fn they_are_written_and_read_as_the_standard_ones() {
+fn map_and_set_serialize_like_btree_map_and_btree_set() {
     let model = BTreeMap::from([("b".to_owned(), BTreeSet::from([2, 1])), ("a".to_owned(), BTreeSet::new())]);
     let text = serde_json::to_string(&model).unwrap();
     let map: Map<String, Set<i32>> = serde_json::from_str(&text).unwrap();
