@@ -53,7 +53,7 @@ impl EventKind {
     }
 
     /// Whether it tells of a client: its node is one.
-    pub fn of_client(&self) -> bool {
+    pub fn is_client_event(&self) -> bool {
         use EventKind as K;
         matches!(
             self,
@@ -80,7 +80,7 @@ impl EventKind {
     }
 
     /// Whether a coordinator of groups or transactions tells it.
-    pub fn of_coordinator(&self) -> bool {
+    pub fn is_coordinator_event(&self) -> bool {
         use EventKind as K;
         matches!(
             self,

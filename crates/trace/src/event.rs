@@ -1,4 +1,4 @@
-//! One event, and the small values that events are made of.
+//! Defines [`Event`] and the small value types in its fields.
 
 use std::fmt;
 
@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{EventKind, Name};
 
-/// The place of an event in its run, from 1. [`EventId::ROOT`] stands for the start of the run.
+/// The position of an event in its run, from 1. [`EventId::ROOT`] represents the start of the run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct EventId(pub u64);
 
 impl EventId {
-    /// The cause of what nothing caused: the run itself.
+    /// The cause of events that no other event caused.
     pub const ROOT: EventId = EventId(0);
 }
 
@@ -22,22 +22,23 @@ impl fmt::Display for EventId {
     }
 }
 
-/// Something that happened, when, where and why. At most 80 bytes.
+/// One event of a run, with its time, node and cause. Takes at most 80 bytes.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Event {
-    /// Its place in the run.
+    /// The event's position in the run, from 1 and without gaps.
     pub id: EventId,
-    /// Simulated time (on real sockets: time since the start), in nanoseconds.
+    /// Nanoseconds since the start of the run: simulated time, or real time on real sockets.
     pub at: u64,
-    /// The node it happened on; the world itself (faults, phases, violations) has the name `world`.
+    /// The node that the event happened on, or `world` for faults, phases and violations.
     pub node: Name,
-    /// The event that made it happen: the frame received, the fault begun; for a timeout, the request it waited for.
+    /// The earlier event that caused this one, such as a received frame or a fault. For a timeout, the request that
+    /// timed out.
     pub cause: EventId,
-    /// What happened.
+    /// The kind of event, with its data.
     pub kind: EventKind,
 }
 
-/// A topic's partition.
+/// A topic partition. Displayed and serialized as `topic/index`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Partition {
     /// The topic's name.
@@ -47,7 +48,7 @@ pub struct Partition {
 }
 
 impl Partition {
-    /// Partition `index` of `topic`.
+    /// Creates partition `index` of `topic`, and interns the topic's name.
     pub fn new(topic: &str, index: i32) -> Partition {
         Partition { topic: Name::new(topic), index }
     }
@@ -89,29 +90,31 @@ impl<'de> Deserialize<'de> for Partition {
     }
 }
 
-/// Up to 8 broker ids (1 to 255) in order: replicas, preferred leader first, or an ISR.
+/// An ordered list of up to 8 broker ids (1 to 255), such as an ISR or a partition's replicas with the preferred leader
+/// first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct BrokerList([u8; 8]);
 
 impl BrokerList {
-    /// How many brokers a list can hold; scenarios with a larger replication factor are refused.
+    /// The maximum number of brokers in a list. Scenarios with a larger replication factor are rejected.
     pub const CAPACITY: usize = 8;
 
-    /// The list of `ids`.
+    /// Creates a list of `ids`, in the given order.
     ///
     /// # Panics
-    /// If there are more than [`BrokerList::CAPACITY`] or one is outside 1 to 255: a scenario checks both.
+    /// If there are more than [`BrokerList::CAPACITY`] ids, or one is outside 1 to 255. Scenario validation checks
+    /// both.
     pub fn new(ids: impl IntoIterator<Item = i32>) -> BrokerList {
         let mut list = BrokerList::default();
-        for (place, id) in ids.into_iter().enumerate() {
-            assert!(place < Self::CAPACITY, "more than {} brokers in a list", Self::CAPACITY);
+        for (index, id) in ids.into_iter().enumerate() {
+            assert!(index < Self::CAPACITY, "more than {} brokers in a list", Self::CAPACITY);
             assert!((1..=255).contains(&id), "broker id {id} outside 1..=255");
-            list.0[place] = id as u8;
+            list.0[index] = id as u8;
         }
         list
     }
 
-    /// The ids in order.
+    /// Iterates over the ids in list order.
     pub fn iter(&self) -> impl Iterator<Item = i32> + '_ {
         self.0.iter().take_while(|id| **id != 0).map(|id| i32::from(*id))
     }
@@ -122,18 +125,18 @@ impl BrokerList {
         self.iter().any(|member| member == id)
     }
 
-    /// How many there are.
+    /// Returns the number of brokers.
     #[inline]
     pub fn len(&self) -> usize {
         self.iter().count()
     }
 
-    /// Whether there is none.
+    /// Returns whether the list has no brokers.
     pub fn is_empty(&self) -> bool {
         self.0[0] == 0
     }
 
-    /// The same brokers in ascending order, for comparing sets.
+    /// Returns the ids in ascending order, to compare lists as sets.
     pub fn sorted(&self) -> BrokerList {
         let mut ids: Vec<i32> = self.iter().collect();
         ids.sort_unstable();
@@ -142,7 +145,7 @@ impl BrokerList {
 }
 
 impl fmt::Display for BrokerList {
-    /// `1,2,3`; `none` without any.
+    /// Writes `1,2,3`, or `none` for an empty list.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_empty() {
             return f.pad("none");
@@ -175,12 +178,12 @@ impl<'de> Deserialize<'de> for BrokerList {
     }
 }
 
-/// The name of the broker with this id: `broker-1`.
+/// Returns the node name of the broker with this id, such as `broker-1`.
 pub fn broker_name(id: i32) -> Name {
     Name::new(&format!("broker-{id}"))
 }
 
-/// The id of the broker with this name, if it is one.
+/// Returns the broker id in a node name such as `broker-1`, or `None` for other nodes.
 #[inline]
 pub fn broker_id(node: Name) -> Option<i32> {
     node.as_str().strip_prefix("broker-")?.parse().ok()

@@ -1,4 +1,5 @@
-//! Trace files: JSON lines, a header first, optionally compressed with zstd. Format: docs/trace-format.md.
+//! Reads and writes trace files: a header and events as JSON lines, optionally compressed with zstd
+//! (docs/trace-format.md).
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 
@@ -6,16 +7,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Event, EventId};
 
-/// The schema this build writes. Older ones stay readable.
+/// The schema version that this build writes. Older versions stay readable.
 pub const SCHEMA_VERSION: u32 = 1;
 
-/// The longest line that is read, in bytes. A line holds the whole plan, or the whole key and value of a record.
+/// The maximum length of a line that readers accept, in bytes. A line may hold the whole plan, or a record's key and
+/// value.
 pub const LINE_LIMIT: usize = 64 << 20;
 
 /// The first line of a trace file.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Header {
-    /// Always `odradek-trace`: what kind of file this is.
+    /// Identifies the file format. Always `odradek-trace`.
     pub format: String,
     /// The schema version of the lines that follow.
     pub schema: u32,
@@ -25,9 +27,9 @@ pub struct Header {
     pub seed: u64,
     /// The resolved plan, as TOML.
     pub plan: String,
-    /// The version of Odradek that wrote it.
+    /// The version of Odradek that wrote the trace.
     pub version: String,
-    /// The commit it was built from, or `unknown`.
+    /// The commit that this version was built from, or `unknown`.
     pub commit: String,
     /// How many events were dropped before the first one kept (ring mode).
     #[serde(default)]
@@ -39,89 +41,88 @@ impl Header {
     pub const FORMAT: &'static str = "odradek-trace";
 }
 
-/// What can be wrong with a trace file. Every message names the line.
+/// An error from reading a trace file. Every message includes the line number.
 #[derive(Debug, thiserror::Error)]
 pub enum TraceError {
-    /// It could not be read at all.
+    /// An I/O or decompression error.
     #[error("line {line}: cannot read: {source}")]
     Read {
-        /// The line that was wanted, from 1.
+        /// The number of the line being read, from 1.
         line: u64,
-        /// Why.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The file has no line.
+    /// The file is empty.
     #[error("line 1: the file is empty; a trace begins with a header line")]
     Empty,
-    /// The first line is no header.
+    /// The first line is not a trace header.
     #[error("line 1: this is no Odradek trace ({reason}); a trace begins with {{\"format\":\"odradek-trace\",...}}")]
     Foreign {
-        /// What is wrong with it.
+        /// The reason why the line is not a valid header.
         reason: String,
     },
-    /// The file is newer than this build.
+    /// The file's schema version is newer than this build supports.
     #[error(
         "line 1: the trace has schema {found}, this build reads up to {SCHEMA_VERSION}; read it with a newer odradek"
     )]
     TooNew {
-        /// The schema in the header.
+        /// The schema version in the header.
         found: u32,
     },
-    /// A line is broken.
+    /// A line is too long, or is not a valid event.
     #[error("line {line}, column {column}: {reason}")]
     Line {
-        /// The line, from 1.
+        /// The line number, from 1.
         line: u64,
         /// The column, from 1.
         column: usize,
-        /// What is wrong with it.
+        /// The reason why the line is invalid.
         reason: String,
     },
     /// The file ends in the middle of a line.
-    #[error(
-        "line {line}: the file ends in the middle of an event: it was cut off; the {complete} events before it are sound"
-    )]
+    #[error("line {line}: the file is truncated in the middle of an event; the {complete} events before it are intact")]
     Truncated {
-        /// The line, from 1.
+        /// The number of the incomplete line, from 1.
         line: u64,
-        /// How many whole events were read before.
+        /// The number of complete events before that line.
         complete: u64,
     },
-    /// An event claims a cause that had not happened.
+    /// An event's cause does not precede the event.
     #[error("line {line}: event {found} has event {cause} as its cause, which comes later")]
     CauseInFuture {
-        /// The line, from 1.
+        /// The line number, from 1.
         line: u64,
-        /// Its event id.
+        /// The id of the event on that line.
         found: EventId,
-        /// The cause it claims.
+        /// The id in the event's `cause` field.
         cause: EventId,
     },
-    /// An event is not the next one.
+    /// An event's id does not directly follow the previous id.
     #[error("line {line}: event {found} follows event {last}: lines are missing or out of order")]
     OutOfOrder {
-        /// The line, from 1.
+        /// The line number, from 1.
         line: u64,
-        /// Its event id.
+        /// The id of the event on that line.
         found: EventId,
-        /// The id before.
+        /// The id of the previous event.
         last: EventId,
     },
 }
 
-/// Writes a trace.
+/// Writes a trace file, plain or compressed. Call [`TraceWriter::finish`] to complete it.
 pub struct TraceWriter<W: Write> {
     out: Sink<W>,
 }
 
 enum Sink<W: Write> {
     Plain(io::BufWriter<W>),
-    /// The buffer comes first: an event is written in many small pieces, and each call of zstd costs more than its bytes.
+    /// Buffers in front of the encoder, because an event is written in many small pieces and each call of zstd has a
+    /// high fixed cost.
     Zstd(Box<io::BufWriter<zstd::Encoder<'static, W>>>),
 }
 
 impl<W: Write> Sink<W> {
-    fn all(&mut self) -> &mut dyn Write {
+    fn writer(&mut self) -> &mut dyn Write {
         match self {
             Sink::Plain(out) => out,
             Sink::Zstd(out) => out,
@@ -130,10 +131,10 @@ impl<W: Write> Sink<W> {
 }
 
 impl<W: Write> TraceWriter<W> {
-    /// Starts a file: writes `header`. `compressed` chooses zstd.
+    /// Starts a trace by writing `header`. With `compressed`, the whole file is compressed with zstd.
     ///
     /// # Errors
-    /// Those of `out`.
+    /// If writing to `out` fails.
     pub fn new(out: W, header: &Header, compressed: bool) -> io::Result<TraceWriter<W>> {
         let out = if compressed {
             Sink::Zstd(Box::new(io::BufWriter::with_capacity(1 << 16, zstd::Encoder::new(out, 1)?)))
@@ -148,37 +149,37 @@ impl<W: Write> TraceWriter<W> {
     /// Writes one event.
     ///
     /// # Errors
-    /// Those of the file.
+    /// If writing to the file fails.
     pub fn event(&mut self, event: &Event) -> io::Result<()> {
         self.line(event)
     }
 
-    /// Writes events that [`lines_of`] has made into lines, perhaps on another thread.
+    /// Writes events that [`lines_of`] has already serialized, possibly on another thread.
     ///
     /// # Errors
-    /// Those of the file.
+    /// If writing to the file fails.
     pub fn lines(&mut self, lines: &[u8]) -> io::Result<()> {
-        self.out.all().write_all(lines)
+        self.out.writer().write_all(lines)
     }
 
-    /// Hands all that was written so far to the file, so that it can be read while it grows.
+    /// Flushes buffered events, so that the file can be read while it grows.
     ///
     /// # Errors
-    /// Those of the file.
+    /// If writing to the file fails.
     pub fn flush(&mut self) -> io::Result<()> {
-        self.out.all().flush()
+        self.out.writer().flush()
     }
 
     fn line<T: Serialize>(&mut self, value: &T) -> io::Result<()> {
-        let out = self.out.all();
+        let out = self.out.writer();
         serde_json::to_writer(&mut *out, value)?;
         out.write_all(b"\n")
     }
 
-    /// Ends the file and gives back what it was written to.
+    /// Completes the file and returns the underlying writer. Without this call the end of the file may be missing.
     ///
     /// # Errors
-    /// Those of the file: without this call the end may be missing.
+    /// If writing to the file fails.
     pub fn finish(self) -> io::Result<W> {
         match self.out {
             Sink::Plain(out) => out.into_inner().map_err(io::IntoInnerError::into_error),
@@ -187,17 +188,17 @@ impl<W: Write> TraceWriter<W> {
     }
 }
 
-/// The lines of `events` in a trace.
+/// Serializes `events` as lines of a trace file.
 pub fn lines_of(events: &[Event]) -> Vec<u8> {
     let mut lines = Vec::new();
     for event in events {
-        serde_json::to_writer(&mut lines, event).expect("an event becomes JSON, and memory takes it");
+        serde_json::to_writer(&mut lines, event).expect("serializing an event to memory cannot fail");
         lines.push(b'\n');
     }
     lines
 }
 
-/// Reads a trace, plain or compressed (told by its first bytes), event by event.
+/// Iterates over the events of a trace file. Compression is detected from the first bytes.
 pub struct TraceReader<'a> {
     input: Box<dyn BufRead + Send + 'a>,
     header: Header,
@@ -211,10 +212,10 @@ pub struct TraceReader<'a> {
 const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 
 impl<'a> TraceReader<'a> {
-    /// Reads the header.
+    /// Creates a reader and reads the header.
     ///
     /// # Errors
-    /// [`TraceError`] where `input` is no trace that this build can read.
+    /// If `input` is not a trace that this build can read.
     pub fn new(input: impl Read + Send + 'a) -> Result<TraceReader<'a>, TraceError> {
         let at_start = |source| TraceError::Read { line: 1, source };
         let mut input = BufReader::with_capacity(1 << 16, input);
@@ -233,7 +234,7 @@ impl<'a> TraceReader<'a> {
         Ok(TraceReader { input, header, line: 1, last: EventId::ROOT, text, complete: 0 })
     }
 
-    /// The header.
+    /// Returns the header from the file's first line.
     pub fn header(&self) -> &Header {
         &self.header
     }
@@ -298,7 +299,7 @@ fn parse_header(text: &str) -> Result<Header, TraceError> {
     if value.get("format").and_then(|format| format.as_str()) != Some(Header::FORMAT) {
         return Err(foreign("no \"format\":\"odradek-trace\"".into()));
     }
-    // The schema decides before the other fields are read: a newer header may have others.
+    // Check the schema version first, because a newer header may have different fields.
     match value.get("schema").and_then(serde_json::Value::as_u64) {
         Some(found) if found > u64::from(SCHEMA_VERSION) => {
             Err(TraceError::TooNew { found: u32::try_from(found).unwrap_or(u32::MAX) })
@@ -308,7 +309,7 @@ fn parse_header(text: &str) -> Result<Header, TraceError> {
     }
 }
 
-/// serde_json appends "at line 1 column N"; the line is always 1 here, and we say both ourselves.
+/// Strips serde_json's suffix "at line 1 column N". Its line is always 1, and `TraceError` reports the real position.
 fn without_position(error: &serde_json::Error) -> String {
     let text = error.to_string();
     match text.rfind(" at line ") {
@@ -368,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn a_trace_reads_back_as_it_was_written_plain_and_compressed() {
+    fn plain_and_compressed_traces_round_trip() {
         for compressed in [false, true] {
             let bytes = file(compressed);
             let reader = TraceReader::new(bytes.as_slice()).unwrap();
@@ -378,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_made_apart_are_those_that_the_writer_makes() {
+    fn preserialized_lines_equal_the_writers_output() {
         for compressed in [false, true] {
             let mut writer = TraceWriter::new(Vec::new(), &header(), compressed).unwrap();
             events().chunks(2).for_each(|part| writer.lines(&lines_of(part)).unwrap());
@@ -387,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_file_says_on_which_line() {
+    fn truncated_file_error_names_the_line() {
         let bytes = file(false);
         let error = read(&bytes[..bytes.len() - 5]).unwrap_err();
         assert!(matches!(error, TraceError::Truncated { line: 4, complete: 2 }), "{error}");
@@ -397,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn foreign_empty_and_newer_files_are_told_apart() {
+    fn foreign_empty_and_newer_files_get_distinct_errors() {
         assert!(matches!(read(b"").unwrap_err(), TraceError::Empty));
         assert!(matches!(read(b"hello\n").unwrap_err(), TraceError::Foreign { .. }));
         assert!(matches!(read(&[0xff, 0xfe, b'\n']).unwrap_err(), TraceError::Foreign { .. }));
@@ -406,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_line_is_named_with_its_column() {
+    fn invalid_line_error_names_line_and_column() {
         let mut bytes = file(false);
         bytes.extend_from_slice(b"{\"id\":4,\"at\":\"noon\"}\n");
         let error = read(&bytes).unwrap_err().to_string();
@@ -414,7 +415,7 @@ mod tests {
     }
 
     #[test]
-    fn an_endless_line_is_refused_at_the_limit() {
+    fn endless_line_is_rejected_at_the_length_limit() {
         for (before, line) in [(Vec::new(), 1), (file(false), 5)] {
             let endless = before.as_slice().chain(io::repeat(b'a'));
             let error = TraceReader::new(endless).and_then(Iterator::collect::<Result<Vec<_>, _>>).unwrap_err();
@@ -424,14 +425,14 @@ mod tests {
     }
 
     #[test]
-    fn an_event_before_its_cause_is_noticed() {
+    fn event_before_its_cause_is_rejected() {
         let text = String::from_utf8(file(false)).unwrap().replace("\"cause\":1", "\"cause\":7");
         let error = read(text.as_bytes()).unwrap_err();
         assert!(matches!(error, TraceError::CauseInFuture { line: 3, .. }), "{error}");
     }
 
     #[test]
-    fn missing_lines_are_noticed() {
+    fn gap_in_event_ids_is_rejected() {
         let text = String::from_utf8(file(false)).unwrap();
         let without: Vec<&str> = text.lines().enumerate().filter(|(i, _)| *i != 2).map(|(_, line)| line).collect();
         let error = read((without.join("\n") + "\n").as_bytes()).unwrap_err();

@@ -1,33 +1,34 @@
-//! The fingerprint of a run: one number that differs as soon as two runs do.
+//! Computes the fingerprint of a run: a hash that differs whenever two runs differ.
 
 use std::hash::{Hash, Hasher};
 
 use crate::range::Member;
 use crate::{Event, EventId, EventKind, FrameInfo, Name, Partition};
 
-/// Folds events (never their ids, which are implied, nor record texts, which depend on the trace mode) into a hash.
+/// A running hash of events. Excludes event ids, which are implied, and record texts, which depend on the trace mode.
 #[derive(Clone, Default)]
-pub struct Fingerprint(Fold);
+pub struct Fingerprint(FoldHasher);
 
-/// Folds numbers by wide multiplications, as wyhash does (Wang Yi). Events consist of short fields, for which SipHash takes several times as
-/// long; and no one chooses them so that they collide.
+/// A hasher based on wide multiplications, like wyhash (Wang Yi). SipHash is several times slower on the short fields
+/// of events, and the input is not adversarial.
 #[derive(Clone)]
-struct Fold(u64);
+struct FoldHasher(u64);
 
-/// Odd numbers with as many ones as zeros, spread evenly.
+/// `FACTOR` and `START` are odd numbers with evenly spread bits.
 const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
 const START: u64 = 0xa076_1d64_78bd_642f;
 
-impl Default for Fold {
-    fn default() -> Fold {
-        Fold(START)
+impl Default for FoldHasher {
+    fn default() -> FoldHasher {
+        FoldHasher(START)
     }
 }
 
-impl Fold {
-    /// Most events are a record's, a batch's or a frame's. They are folded without a call, and short fields two at a time.
+impl FoldHasher {
+    /// Hashes an event's kind. Events of records, batches and frames are the most frequent, so they are hashed inline,
+    /// with short fields packed in pairs.
     #[inline(always)]
-    fn kind(self, kind: &EventKind) -> Fold {
+    fn kind(self, kind: &EventKind) -> FoldHasher {
         match *kind {
             EventKind::RecordSent { partition, sequence, key, text: _ } => {
                 self.record(1, partition, [sequence, key.into()])
@@ -65,30 +66,30 @@ impl Fold {
                     [base_offset as u64, high_watermark as u64, size, crc.into(), client.digest()],
                 )
             }
-            _ => self.any(kind),
+            _ => self.other_kind(kind),
         }
     }
 
     #[inline(always)]
-    fn record<const N: usize>(mut self, step: u32, partition: Partition, fields: [u64; N]) -> Fold {
-        // With the high bit no other kind begins alike.
-        self.write_u64(pair(partition.index, step | 1 << 31));
+    fn record<const N: usize>(mut self, tag: u32, partition: Partition, fields: [u64; N]) -> FoldHasher {
+        // The high bit keeps this prefix distinct from the discriminant of any other kind.
+        self.write_u64(pair(partition.index, tag | 1 << 31));
         partition.topic.hash(&mut self);
         fields.into_iter().for_each(|field| self.write_u64(field));
         self
     }
 
     #[inline(always)]
-    fn frame(mut self, step: u32, info: FrameInfo) -> Fold {
+    fn frame(mut self, tag: u32, info: FrameInfo) -> FoldHasher {
         let FrameInfo { connection, peer, api, correlation, bytes, protocol, response } = info;
-        let step = step | (protocol as u32) << 8 | u32::from(response) << 16;
-        let fields = [pair(correlation, step | 1 << 31), pair(connection as i32, bytes), peer.digest(), api.digest()];
+        let tag = tag | (protocol as u32) << 8 | u32::from(response) << 16;
+        let fields = [pair(correlation, tag | 1 << 31), pair(connection as i32, bytes), peer.digest(), api.digest()];
         fields.into_iter().for_each(|field| self.write_u64(field));
         self
     }
 
     #[inline(never)]
-    fn any(mut self, kind: &EventKind) -> Fold {
+    fn other_kind(mut self, kind: &EventKind) -> FoldHasher {
         kind.hash(&mut self);
         self
     }
@@ -99,7 +100,7 @@ fn pair(high: i32, low: u32) -> u64 {
     u64::from(high as u32) << 32 | u64::from(low)
 }
 
-impl Hasher for Fold {
+impl Hasher for FoldHasher {
     fn finish(&self) -> u64 {
         let mut last = self.clone();
         last.write_u64(START);
@@ -107,10 +108,10 @@ impl Hasher for Fold {
     }
 
     fn write(&mut self, bytes: &[u8]) {
-        // Four folds side by side: one alone would wait for each of its products.
+        // Four independent lanes, because a single one would have to wait for each multiplication.
         let (blocks, rest) = bytes.as_chunks::<32>();
         if !blocks.is_empty() {
-            let mut lanes = [0, 1, 2, 3].map(|lane| Fold(START.rotate_left(16 * lane)));
+            let mut lanes = [0, 1, 2, 3].map(|lane| FoldHasher(START.rotate_left(16 * lane)));
             for block in blocks {
                 let words = block.as_chunks::<8>().0;
                 lanes.iter_mut().zip(words).for_each(|(lane, word)| lane.write_u64(u64::from_le_bytes(*word)));
@@ -121,14 +122,14 @@ impl Hasher for Fold {
         words.iter().for_each(|word| self.write_u64(u64::from_le_bytes(*word)));
         let mut last = [0; 8];
         last[..rest.len()].copy_from_slice(rest);
-        // The length tells trailing zeros from none.
+        // Mixing in the length distinguishes trailing zeros from padding.
         self.write_u64(u64::from_le_bytes(last) ^ (bytes.len() as u64).rotate_right(8));
     }
 
     #[inline]
     fn write_u64(&mut self, value: u64) {
         let product = u128::from(self.0 ^ value) * u128::from(FACTOR);
-        // Something is added, since a product of 0 would forget all before.
+        // Adding a constant keeps a product of 0 from zeroing the state.
         self.0 = (product as u64 ^ (product >> 64) as u64).wrapping_add(START);
     }
 
@@ -154,15 +155,15 @@ impl Hasher for Fold {
 }
 
 impl Fingerprint {
-    /// Folds one event in full. A [`crate::Recorder`] folds less of those that continue a range.
+    /// Hashes one event in full. A [`crate::Recorder`] hashes fewer fields of an event that continues a range.
     pub fn event(&mut self, event: &Event) {
         self.parts(event.at, event.node, event.cause, &event.kind);
     }
 
-    /// Folds an event that is not put together yet.
+    /// Hashes the fields of an event that has not been constructed yet.
     #[inline(always)]
     pub(crate) fn parts(&mut self, at: u64, node: Name, cause: EventId, kind: &EventKind) {
-        // A copy stays in a register.
+        // A local copy can stay in a register.
         let mut fold = self.0.clone();
         fold.write_u64(at);
         fold.write_u64(cause.0);
@@ -170,25 +171,25 @@ impl Fingerprint {
         self.0 = fold.kind(kind);
     }
 
-    /// Folds an event that continues a range. All else about it follows from the event before.
+    /// Hashes an event that continues a range. Its other fields follow from the previous event.
     #[inline(always)]
     pub(crate) fn member(&mut self, Member { sequence, key }: Member) {
-        // Every other event begins with its time, and no run reaches one with the highest bit.
+        // Every other event begins with its time, which never has the highest bit set.
         self.0.write_u64(u64::from(key) | 1 << 63);
         self.0.write_u64(sequence);
     }
 
-    /// Folds bytes, such as a file's.
+    /// Hashes bytes, such as a file's content.
     pub fn bytes(&mut self, bytes: &[u8]) {
         self.0.write(bytes);
     }
 
-    /// Folds a number: the run's last random number, the hash of a disk.
+    /// Hashes a number, such as the run's last random number or the hash of a disk.
     pub fn number(&mut self, number: u64) {
         self.0.write_u64(number);
     }
 
-    /// The fingerprint so far.
+    /// Returns the hash of everything added so far.
     pub fn finish(&self) -> u64 {
         self.0.finish()
     }
@@ -217,22 +218,22 @@ mod tests {
     }
 
     #[test]
-    fn a_records_text_does_not_change_the_fingerprint() {
+    fn record_text_does_not_change_the_fingerprint() {
         let text = RecordText { key: "k".into(), value: "v".into(), timestamp: 1 };
         assert_eq!(fingerprint(&sent(None)), fingerprint(&sent(Some(text))));
     }
 
     #[test]
-    fn every_byte_and_their_number_change_the_fingerprint() {
+    fn every_byte_and_the_length_change_the_fingerprint() {
         let of = |bytes: &[u8]| {
             let mut fingerprint = Fingerprint::default();
             fingerprint.bytes(bytes);
             fingerprint.finish()
         };
         let mut all = vec![of(b""), of(b"\0"), of(b"\0\0"), of(&[0; 8]), of(&[0; 9]), of(&[0; 16])];
-        all.extend((0..84).map(|place| {
+        all.extend((0..84).map(|index| {
             let mut bytes = [0; 84];
-            bytes[place] = 1;
+            bytes[index] = 1;
             of(&bytes)
         }));
         let count = all.len();
@@ -242,11 +243,11 @@ mod tests {
     }
 
     #[test]
-    fn every_field_of_the_events_of_records_batches_and_frames_changes_the_fingerprint() {
+    fn every_field_of_record_batch_and_frame_events_changes_the_fingerprint() {
         let mut kinds = Vec::new();
         for changed in 0..12 {
-            let field = |place| u8::from(changed == place);
-            let name = |place| Name::new(["a", "b"][usize::from(field(place))]);
+            let field = |index| u8::from(changed == index);
+            let name = |index| Name::new(["a", "b"][usize::from(field(index))]);
             let (partition, producer) = (Partition { topic: name(1), index: field(2).into() }, name(3));
             let (offset, sequence, key, leader_epoch) =
                 (field(4).into(), field(5).into(), field(6).into(), field(7).into());

@@ -1,129 +1,131 @@
-//! The vocabulary: every kind of thing that can happen in a run.
+//! Defines every kind of event. These doc comments are the reference of the trace format (docs/trace-format.md).
 //!
-//! One file however long, because the vocabulary is one list. Fields are small and typed; names are interned. Adding a kind is compatible, changing one is a new schema version.
+//! `odradek explain KIND` prints the comment of an [`EventKind`] variant as plain text, so each is one line without
+//! links. Fields are small and typed, and names are interned. Adding a kind at the end is compatible; changing one
+//! needs a new schema version.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{BrokerList, EventId, Name, Partition};
 
-/// The three phases of a run.
+/// A phase of a run. The phases follow each other in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
-    /// No faults yet.
+    /// The cluster runs without faults.
     Warmup,
-    /// Faults happen.
+    /// Faults are injected.
     Chaos,
-    /// Everything is healed and restarted; the liveness clock runs.
+    /// Faults are healed and nodes restarted. The deadline of the liveness checks starts.
     Settle,
-    /// Clients have stopped; the end-of-run checks read what is left.
+    /// Clients have stopped, and the end-of-run checks read the remaining data.
     Verify,
 }
 
-/// Why a node's process ended.
+/// The reason why a node's process ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum StopReason {
-    /// The process died; its page cache stays.
+    /// The process was killed. The machine's page cache survives.
     Crash,
     /// The machine lost power; unsynced pages may be gone.
     PowerLoss,
-    /// A panic in one of its tasks.
+    /// One of the process's tasks panicked.
     Panic,
-    /// It ended by itself.
+    /// The process exited by itself.
     Exit,
 }
 
-/// Which protocol a frame belongs to.
+/// The protocol that a frame belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Protocol {
-    /// Kafka's, between clients and brokers and between brokers.
+    /// Kafka's protocol, between clients and brokers and between brokers.
     Kafka,
     /// ZooKeeper's client protocol (jute).
     ZooKeeper,
-    /// Between ensemble members (Zab and leader election).
+    /// The protocol between members of a ZooKeeper ensemble (Zab and leader election).
     Quorum,
-    /// Another one.
+    /// Any other protocol.
     Other,
 }
 
-/// What is known of a frame without decoding it.
+/// The metadata of a frame (one request or response) that is known without decoding its body.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct FrameInfo {
-    /// The connection it belongs to, unique in the run.
+    /// The id of the frame's connection, unique in the run.
     pub connection: u32,
-    /// The node at the other end.
+    /// The node at the other end of the connection, seen from the event's node.
     pub peer: Name,
-    /// API, as its protocol calls it: `Fetch`, `setData`, `PROPOSAL`. A response has its request's.
+    /// The API's name in its protocol: `Fetch`, `setData`, `PROPOSAL`. A response has the API of its request.
     pub api: Name,
-    /// Correlation id (Kafka), xid (ZooKeeper), or 0.
+    /// The correlation id (Kafka), the xid (ZooKeeper), or 0.
     pub correlation: i32,
-    /// Size in bytes with the length prefix.
+    /// The frame's size in bytes, including the length prefix.
     pub bytes: u32,
-    /// Its protocol.
+    /// The protocol of the connection.
     pub protocol: Protocol,
-    /// Whether it answers a request: it flows from the accepting side to the connecting one.
+    /// Whether the frame is a response, which flows from the accepting side to the connecting side.
     pub response: bool,
 }
 
-/// Why a connection ended.
+/// The reason why a connection ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CloseReason {
-    /// This side closed it.
+    /// This side closed the connection.
     Closed,
-    /// The peer closed it (FIN).
+    /// The peer closed the connection (FIN).
     PeerClosed,
-    /// The peer's kernel reset it (RST), or a fault did.
+    /// The peer's kernel (RST) or a fault reset the connection.
     Reset,
-    /// Data stayed unacknowledged too long: the path is cut or loses too much.
+    /// Data stayed unacknowledged for too long: the link is cut or loses too many packets.
     TimedOut,
-    /// What came is no frame of the protocol.
+    /// The received bytes are not a valid frame of the protocol.
     BadFrame,
-    /// The own process died.
+    /// The process on this side died.
     Died,
 }
 
-/// Why no connection came to be.
+/// The reason why a connection attempt failed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ConnectFailure {
-    /// Nobody listens there: the machine answered with RST.
+    /// No process listens on the port: the machine responded with RST.
     Refused,
-    /// No answer to the SYNs.
+    /// No SYN got a response in time.
     TimedOut,
-    /// No such node.
+    /// The host name is unknown.
     Unknown,
 }
 
-/// What an ensemble member does.
+/// The role of a ZooKeeper ensemble member.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ZabRole {
-    /// Takes part in an election.
+    /// The member takes part in a leader election.
     Looking,
-    /// Follows, synchronized with its leader.
+    /// The member follows a leader and has synchronized with it.
     Following,
-    /// Leads an established epoch.
+    /// The member leads an established epoch.
     Leading,
 }
 
-/// What a replica of KRaft's metadata log does.
+/// The Raft role of a replica of KRaft's metadata log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum QuorumRole {
-    /// It knows of no leader in its epoch.
+    /// The replica knows no leader in its epoch.
     Unattached,
-    /// It fetches from the leader.
+    /// The replica fetches from the leader.
     Follower,
-    /// It asks whether it would be elected.
+    /// The replica runs a pre-vote round, without raising its epoch (KIP-996).
     Prospective,
-    /// It stands for election.
+    /// The replica has started an election and requests votes.
     Candidate,
-    /// It leads.
+    /// The replica is the leader of its epoch.
     Leader,
-    /// It led, and does not any more.
+    /// The replica was the leader of its epoch and has stepped down.
     Resigned,
 }
 
@@ -131,60 +133,60 @@ pub enum QuorumRole {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum GroupState {
-    /// No members; perhaps offsets.
+    /// The group has no members, but may have committed offsets.
     Empty,
-    /// Waits for the members to join again.
+    /// The coordinator waits for the members to rejoin.
     PreparingRebalance,
-    /// Waits for the leader's assignment.
+    /// The coordinator waits for the group leader's assignment.
     CompletingRebalance,
     /// Every member has its assignment.
     Stable,
-    /// Gone, or moved to another coordinator.
+    /// The group was deleted, or has moved to another coordinator.
     Dead,
 }
 
-/// How far a transaction has come, as its coordinator stored it.
+/// The state of a transaction, as its coordinator stored it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TransactionState {
-    /// Its producer has begun none.
+    /// The producer has not begun a transaction.
     Empty,
-    /// It has partitions.
+    /// The transaction is open, and partitions have been added to it.
     Ongoing,
-    /// It will be committed.
+    /// The coordinator has decided to commit. Not every partition may have its marker yet.
     PrepareCommit,
-    /// It will be aborted.
+    /// The coordinator has decided to abort. Not every partition may have its marker yet.
     PrepareAbort,
-    /// Every partition has its marker: it is committed.
+    /// The transaction is committed, and every partition has its marker.
     CompleteCommit,
-    /// Every partition has its marker: it is aborted.
+    /// The transaction is aborted, and every partition has its marker.
     CompleteAbort,
 }
 
-/// What happened to a znode.
+/// The kind of a change to a znode.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ZnodeChange {
-    /// It was created.
+    /// The znode was created.
     Created,
-    /// Its data was set.
+    /// The znode's data was set.
     DataChanged,
-    /// It was deleted.
+    /// The znode was deleted.
     Deleted,
 }
 
-/// A record as people read it; only kept while a full trace is recorded.
+/// A record's content in readable form. Only full traces keep it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RecordText {
-    /// The key.
+    /// The record's key, as text.
     pub key: String,
-    /// The value.
+    /// The record's value, as text.
     pub value: String,
-    /// Its CreateTime, milliseconds by the producer's wall clock.
+    /// The record's CreateTime, in milliseconds since the Unix epoch on the producer's wall clock.
     pub timestamp: i64,
 }
 
-/// A record's text where the trace keeps it. It never counts in a fingerprint, which must not depend on the trace mode.
+/// A record's text, if the trace keeps it. Excluded from the fingerprint, which must not depend on the trace mode.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Text(pub Option<Box<RecordText>>);
@@ -193,7 +195,9 @@ impl std::hash::Hash for Text {
     fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
 }
 
-/// What happened.
+/// The kind of an event, with its data.
+///
+/// Never reorder variants or fields: their order is part of the fingerprint.
 #[derive(
     Clone,
     PartialEq,
@@ -213,908 +217,911 @@ impl std::hash::Hash for Text {
 )]
 pub enum EventKind {
     // ---- the run
-    /// A phase began.
+    /// A phase of the run began.
     PhaseBegan {
-        /// Which.
+        /// The new phase.
         phase: Phase,
     },
-    /// The run is over.
+    /// The run ended.
     RunEnded,
 
     // ---- nodes
-    /// A node's process began.
+    /// A node's process started.
     NodeStarted {
-        /// How often it was started before.
+        /// The number of earlier starts of this node.
         incarnation: u32,
     },
     /// A node's process ended.
     NodeStopped {
-        /// Why.
+        /// The reason why the process ended.
         reason: StopReason,
     },
-    /// The process stands still; its kernel goes on.
+    /// A node's process was paused. Its kernel keeps receiving and acknowledging data.
     NodePaused,
-    /// It goes on.
+    /// A node's paused process was resumed.
     NodeResumed,
-    /// A task panicked: a finding, and the end of that process.
+    /// A task panicked, which ends its node's process and is reported as a failure.
     NodePanicked {
-        /// Message and place.
+        /// The panic's message and source location: `message at file:line`.
         message: Name,
     },
-    /// A power loss decided which unsynced data survived.
+    /// A machine lost power. The event counts the unsynced data that survived and that was lost.
     UnsyncedLost {
-        /// Dirty pages that survived.
+        /// The number of dirty pages (4 KiB each) that survived intact.
         pages_kept: u32,
-        /// Dirty pages that did not.
+        /// The number of dirty pages that were lost or torn.
         pages_lost: u32,
-        /// Directory entries (files created, renamed, deleted) that did not survive.
+        /// The number of unsynced directory changes (files created, renamed or deleted) that were lost.
         entries_lost: u32,
     },
 
     // ---- faults
     /// A fault took effect.
     FaultBegan {
-        /// Its id in the plan.
+        /// The fault's id in the plan.
         fault: Name,
-        /// Its kind in the grammar, such as `partition`.
+        /// The fault's kind, as scenarios write it, such as `partition`.
         kind: Name,
-        /// What its selectors resolved to, such as `broker-1 -> broker-2, broker-3`.
+        /// The targets that the fault's selectors resolved to, such as `broker-1 -> broker-2, broker-3`.
         target: Name,
     },
     /// A fault was healed.
     FaultEnded {
-        /// Its id in the plan.
+        /// The fault's id in the plan.
         fault: Name,
     },
-    /// A fault came and hit nothing.
+    /// A fault was due, but hit nothing.
     FaultWithoutEffect {
-        /// Its id in the plan.
+        /// The fault's id in the plan.
         fault: Name,
-        /// Why.
+        /// The reason why the fault had no effect, as text.
         reason: Name,
     },
 
     // ---- network
-    /// A connection was established; once on each side.
+    /// A connection was established. Each side records this event once.
     ConnectionOpened {
-        /// The connection.
+        /// The connection's id, unique in the run and equal on both sides.
         connection: u32,
-        /// The other side.
+        /// The node at the other end of the connection.
         peer: Name,
     },
-    /// A connection ended, as this side sees it.
+    /// A connection ended, as seen from the event's node.
     ConnectionClosed {
-        /// The connection.
+        /// The connection's id, as in its `ConnectionOpened`.
         connection: u32,
-        /// The other side.
+        /// The node at the other end of the connection.
         peer: Name,
-        /// Why.
+        /// The reason why the connection ended.
         reason: CloseReason,
     },
-    /// No connection came to be.
+    /// A connection attempt failed.
     ConnectFailed {
-        /// The other side.
+        /// The node that could not be reached.
         peer: Name,
-        /// Why.
+        /// The reason why the attempt failed.
         reason: ConnectFailure,
     },
-    /// A frame was handed to the kernel.
+    /// A process handed a frame (one request or response) to its kernel for sending.
     FrameSent(FrameInfo),
-    /// A frame reached the process. Its cause is its `FrameSent`.
+    /// A process received a frame (one request or response). The cause is the frame's `FrameSent`.
     FrameDelivered(FrameInfo),
-    /// A frame will never reach the process. Its cause is the fault that kept it back, or the end of a process.
+    /// A frame will never be delivered. The cause is the fault that blocked it, or the end of its connection.
     FrameDropped(FrameInfo),
-    /// A fault holds a frame back.
+    /// A fault holds back a frame, which may still be delivered later. The cause is the fault.
     FrameHeld(FrameInfo),
 
     // ---- ZooKeeper
-    /// A member changed its role.
+    /// A ZooKeeper ensemble member changed its role.
     ZabRoleChanged {
-        /// Its new role.
+        /// The member's new role.
         role: ZabRole,
-        /// Its epoch: when leading or following the established one, else the last it accepted.
+        /// The established epoch if the member leads or follows, otherwise the last epoch that it accepted.
         epoch: u32,
     },
-    /// The leader proposed a transaction.
+    /// The ZooKeeper leader proposed a transaction.
     ZabProposed {
-        /// Its zxid.
+        /// The transaction's zxid.
         zxid: u64,
     },
-    /// A member delivered (applied) a committed transaction.
+    /// A ZooKeeper ensemble member delivered (applied) a committed transaction.
     ZabDelivered {
-        /// Its zxid.
+        /// The transaction's zxid.
         zxid: u64,
-        /// A hash of the transaction: equal on every member.
+        /// A hash of the transaction, which must be equal on every member.
         digest: u64,
-        /// A hash of the member's tree right before it: equal on every member. 0 in older traces, which lack it.
+        /// A hash of the member's znode tree before the transaction, which must be equal on every member. 0 in older
+        /// traces, which lack the field.
         #[serde(default)]
         tree: u64,
     },
-    /// A member's state was replaced or rewound: a snapshot, a truncation or a restart.
+    /// A ZooKeeper ensemble member's state was replaced or rewound by a snapshot, a truncation or a restart.
     ZabSynchronized {
-        /// The last zxid of its tree now.
+        /// The last zxid in the member's znode tree afterwards.
         zxid: u64,
     },
-    /// A znode changed, emitted once, by the leader when it delivers the transaction.
+    /// A znode changed. Only the ZooKeeper leader records this, when it delivers the transaction.
     ZnodeChanged {
-        /// Its path.
+        /// The znode's path.
         path: Name,
-        /// What happened.
+        /// The kind of change.
         change: ZnodeChange,
-        /// Its data version after the change.
+        /// The znode's data version after the change.
         version: i32,
-        /// The session that owns it, when ephemeral, else 0.
+        /// The id of the owning session if the znode is ephemeral, otherwise 0.
         owner: u64,
-        /// The transaction.
+        /// The zxid of the transaction that made the change.
         zxid: u64,
     },
-    /// A session was created, emitted by the leader.
+    /// A ZooKeeper session was created. Only the leader records this.
     SessionOpened {
-        /// The session.
+        /// The ZooKeeper session id.
         session: u64,
-        /// Its negotiated timeout in milliseconds.
+        /// The negotiated session timeout, in milliseconds.
         timeout: u32,
-        /// The transaction.
+        /// The zxid of the transaction that made the change.
         zxid: u64,
     },
-    /// A session ended: by expiry, or because its client closed it. Emitted by the leader.
+    /// A ZooKeeper session expired or was closed by its client. Only the leader records this.
     SessionEnded {
-        /// The session.
+        /// The ZooKeeper session id.
         session: u64,
-        /// Whether the ensemble expired it.
+        /// True if the ensemble expired the session, false if its client closed it.
         expired: bool,
-        /// The transaction.
+        /// The zxid of the transaction that made the change.
         zxid: u64,
     },
-    /// A ZooKeeper client holds a session now, new or re-established.
+    /// A ZooKeeper client established a new session, or re-established its session after a disconnect.
     SessionEstablished {
-        /// The session.
+        /// The ZooKeeper session id.
         session: u64,
-        /// The member it is connected to.
+        /// The ensemble member that the client is connected to.
         member: Name,
     },
-    /// A ZooKeeper client has learned that its session expired.
+    /// A ZooKeeper client learned that its session has expired.
     SessionLost {
-        /// The session.
+        /// The ZooKeeper session id.
         session: u64,
     },
-    /// A ZooKeeper client got a reply: its view of the tree is at least this zxid.
+    /// A ZooKeeper client received a reply, so its view of the znode tree is at least as new as the reply's zxid.
     SessionView {
-        /// The session.
+        /// The ZooKeeper session id.
         session: u64,
         /// The last zxid in the reply's header.
         zxid: u64,
     },
-    /// A ZooKeeper client got a watch event.
+    /// A ZooKeeper client received a watch event.
     WatchFired {
-        /// The session.
+        /// The ZooKeeper session id.
         session: u64,
-        /// The path.
+        /// The path of the watched znode.
         path: Name,
-        /// What happened; a child change counts as `DataChanged`.
+        /// The kind of change. A change of the znode's children is reported as `DataChanged`.
         change: ZnodeChange,
     },
 
     // ---- metadata quorum (KRaft); brokers follow it too
-    /// A replica of the metadata log has another role, or is in another epoch.
+    /// A replica of KRaft's metadata log changed its role or its epoch.
     QuorumRoleChanged {
-        /// Its role now.
+        /// The replica's role after the change.
         role: QuorumRole,
-        /// Its epoch now.
+        /// The replica's epoch after the change.
         epoch: i32,
     },
-    /// Records were appended to a replica of the metadata log.
+    /// A batch of records was appended to a replica of KRaft's metadata log.
     MetadataAppended {
-        /// The offset of the first.
+        /// The offset of the batch's first record.
         offset: i64,
-        /// How many.
+        /// The number of records in the batch.
         records: u32,
-        /// The epoch of the leader that wrote them.
+        /// The epoch of the leader that wrote the batch.
         epoch: i32,
         /// The batch's CRC.
         crc: u32,
     },
-    /// A replica that was far behind took over a snapshot of the metadata: its log begins there now.
+    /// A replica of KRaft's metadata log was far behind and loaded a snapshot. Its log now starts after that.
     MetadataSnapshotLoaded {
-        /// The offset that its log goes on with.
+        /// The snapshot's end offset (exclusive), at which the log continues.
         to: i64,
     },
-    /// A replica cut its metadata log.
+    /// A replica of KRaft's metadata log truncated its log.
     MetadataTruncated {
-        /// Where it ends now.
+        /// The log end offset after the truncation.
         to: i64,
     },
-    /// A replica knows now up to where the metadata log is committed, and applies that.
+    /// A replica of KRaft's metadata log learned that more records are committed, and applies them.
     MetadataCommitted {
         /// The offset after the last committed record.
         to: i64,
-        /// The replica's epoch.
+        /// The replica's current epoch.
         epoch: i32,
     },
-    /// The controller has fenced a broker: it may lead nothing, and is in no ISR.
+    /// The KRaft controller fenced a broker, which may no longer lead partitions or be in an ISR.
     BrokerFenced {
-        /// The broker.
+        /// The id of the fenced broker.
         broker: i32,
-        /// Its broker epoch.
+        /// The broker epoch of its registration.
         broker_epoch: i64,
     },
-    /// The controller lets a broker lead and join ISRs.
+    /// The KRaft controller unfenced a broker, which may now lead partitions and join ISRs.
     BrokerUnfenced {
-        /// The broker.
+        /// The id of the unfenced broker.
         broker: i32,
-        /// Its broker epoch.
+        /// The broker epoch of its registration.
         broker_epoch: i64,
     },
 
-    /// A topic is gone from the metadata log; brokers delete their replicas.
+    /// The KRaft controller deleted a topic from the metadata. Brokers then delete their replicas.
     TopicDeleted {
-        /// The topic.
+        /// The name of the deleted topic.
         topic: Name,
     },
 
     // ---- controller
-    /// A broker became the controller, or a KRaft controller the active one.
+    /// A broker became the controller (ZooKeeper mode), or a controller became the active one (KRaft).
     ControllerElected {
-        /// Its epoch.
+        /// The new controller epoch.
         epoch: i32,
     },
-    /// A broker stopped being the controller.
+    /// A node stopped being the active controller.
     ControllerResigned {
-        /// The epoch it had.
+        /// The controller epoch in which the node was active.
         epoch: i32,
     },
-    /// A broker created its registration.
+    /// A broker registered, in ZooKeeper or with the KRaft controller.
     BrokerRegistered {
-        /// Its broker epoch: the registration's czxid (KIP-380).
+        /// The broker epoch: the czxid of the registration znode (KIP-380), or the epoch that the KRaft controller
+        /// assigned.
         broker_epoch: i64,
-        /// The session that owns the registration.
+        /// The id of the ZooKeeper session that owns the registration, or 0 with KRaft.
         session: u64,
     },
     /// The controller created a partition.
     PartitionCreated {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Its replicas, preferred leader first.
+        /// The broker ids of the replicas, preferred leader first.
         replicas: BrokerList,
     },
-    /// An administrator has a partition's replicas moved, or that is over: the controller stored where they are.
+    /// The controller stored a partition's replica assignment, because a reassignment began or ended.
     ReplicasPlaced {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// All its replicas, preferred leader first.
+        /// The broker ids of all replicas, preferred leader first.
         replicas: BrokerList,
-        /// Those that are new and may not have caught up yet.
+        /// The replicas that the reassignment adds, which may not have caught up yet.
         adding: BrokerList,
-        /// Those that go when the new ones have caught up.
+        /// The replicas that the reassignment removes once the new ones have caught up.
         removing: BrokerList,
     },
-    /// The controller decided (and stored) leader and ISR.
+    /// The controller decided and stored a partition's leader and ISR.
     LeadershipDecided {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The leader's broker id, or -1 for none.
+        /// The leader's broker id, or -1 if the partition has no leader.
         leader: i32,
-        /// The leader epoch.
+        /// The leader epoch after the decision.
         leader_epoch: i32,
-        /// The ISR.
+        /// The broker ids of the in-sync replicas after the decision.
         isr: BrokerList,
-        /// Version of the partition state znode after the write.
+        /// The partition epoch after the write. In ZooKeeper mode, the version of the partition state znode.
         partition_epoch: i32,
-        /// The deciding controller's epoch.
+        /// The epoch of the controller that decided.
         controller_epoch: i32,
-        /// Whether the leader was elected from outside the ISR.
+        /// Whether the leader was elected from outside the ISR (an unclean election).
         unclean: bool,
     },
-    /// A broker applied a control request (LeaderAndIsr, UpdateMetadata, StopReplica).
+    /// A broker applied a request of the controller (LeaderAndIsr, UpdateMetadata or StopReplica).
     ControlApplied {
-        /// The API.
+        /// The name of the request's API.
         api: Name,
-        /// Controller epoch in the request.
+        /// The controller epoch in the request.
         controller_epoch: i32,
-        /// Broker epoch in the request.
+        /// The broker epoch in the request.
         broker_epoch: i64,
-        /// The broker's own epoch when it applied it.
+        /// The broker's own epoch when it applied the request.
         own_broker_epoch: i64,
     },
-    /// A broker refused a control request.
+    /// A broker rejected a request of the controller (LeaderAndIsr, UpdateMetadata or StopReplica).
     ControlRefused {
-        /// The API.
+        /// The name of the request's API.
         api: Name,
-        /// Controller epoch in the request.
+        /// The controller epoch in the request.
         controller_epoch: i32,
-        /// Broker epoch in the request.
+        /// The broker epoch in the request.
         broker_epoch: i64,
-        /// The error.
+        /// Kafka's name of the error in the response.
         error: Name,
     },
 
     // ---- replicas (the event's node is the replica's broker)
-    /// A replica's log was loaded at start.
+    /// A broker loaded a replica's log at startup.
     LogLoaded {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Log start offset.
+        /// The log start offset.
         log_start: i64,
-        /// Log end offset (LEO).
+        /// The log end offset (LEO).
         log_end: i64,
-        /// High watermark from its checkpoint.
+        /// The high watermark, read from its checkpoint file.
         high_watermark: i64,
-        /// Whether a clean-shutdown marker was found (no recovery).
+        /// Whether the broker found a clean-shutdown marker and therefore skipped recovery.
         clean: bool,
     },
-    /// The leader epochs that a replica knows of its log, right after it was loaded.
+    /// A replica's leader epoch cache, recorded right after its log was loaded.
     EpochsLoaded {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Each epoch and its first offset, in order.
+        /// Pairs of a leader epoch and its start offset, in order.
         epochs: Box<[(i32, i64)]>,
     },
-    /// A broker that ends has flushed and closed all its logs. It then says so on its disk, and the next start skips recovery.
+    /// A stopping broker flushed and closed all logs. Next it writes the clean-shutdown marker, to skip recovery.
     LogsClosed,
-    /// A replica leads from here on, as it believes.
+    /// A replica began to act as its partition's leader. The controller may already have chosen another.
     BecameLeader {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The leader epoch.
+        /// The leader epoch in which the replica leads.
         leader_epoch: i32,
-        /// The log end offset, where the epoch starts.
+        /// The log end offset, which is the start offset of the new epoch.
         log_end: i64,
-        /// The ISR it was given.
+        /// The broker ids of the in-sync replicas, as received from the controller.
         isr: BrokerList,
-        /// Version of the partition state znode.
+        /// The partition epoch. In ZooKeeper mode, the version of the partition state znode.
         partition_epoch: i32,
     },
-    /// A replica follows from here on.
+    /// A replica became a follower.
     BecameFollower {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The leader epoch.
+        /// The leader epoch in which the replica follows.
         leader_epoch: i32,
-        /// The leader's broker id, or -1.
+        /// The leader's broker id, or -1 if the partition has no leader.
         leader: i32,
-        /// The log end offset.
+        /// The replica's log end offset at the transition.
         log_end: i64,
     },
-    /// A replica was stopped.
+    /// A broker stopped one of its replicas.
     ReplicaStopped {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Whether its log was deleted.
+        /// Whether the replica's log was deleted too.
         deleted: bool,
     },
     /// A batch was appended to a replica's log, on the leader or on a follower.
     Appended {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Offset of the first record.
+        /// The offset of the batch's first record.
         base_offset: i64,
-        /// The batch's producer id, or -1.
+        /// The batch's producer id, or -1 if it has none.
         producer_id: i64,
-        /// How many offsets it covers.
+        /// The number of offsets that the batch covers.
         records: u32,
         /// The batch's leader epoch.
         leader_epoch: i32,
-        /// The batch's CRC: it covers neither base offset nor leader epoch.
+        /// The batch's CRC, which covers neither the base offset nor the leader epoch.
         crc: u32,
-        /// The first record's sequence number, or -1.
+        /// The sequence number of the batch's first record, or -1 if it has none.
         sequence: i32,
-        /// The producer epoch, or -1.
+        /// The batch's producer epoch, or -1 if it has none.
         producer_epoch: i16,
-        /// Whether this replica leads.
+        /// Whether the replica appended the batch as the leader.
         leading: bool,
     },
-    /// A produce request repeated a batch that is in the log; it was answered with the old offset.
+    /// A Produce request repeated a batch that is already in the log. The response has the original offset.
     Deduplicated {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Where the batch is.
+        /// The base offset of the original batch.
         base_offset: i64,
-        /// The producer id.
+        /// The batch's producer id.
         producer_id: i64,
-        /// The producer epoch.
+        /// The batch's producer epoch.
         producer_epoch: i16,
-        /// The first sequence number.
+        /// The sequence number of the batch's first record.
         sequence: i32,
     },
-    /// A replica cut its log.
+    /// A replica truncated its log.
     Truncated {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The log end offset now.
+        /// The log end offset after the truncation.
         to: i64,
-        /// The log end offset before.
+        /// The log end offset before the truncation.
         from: i64,
     },
-    /// A replica's log start moved.
+    /// A replica's log start offset moved.
     LogStartMoved {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The log start offset now.
+        /// The new log start offset.
         to: i64,
     },
-    /// A replica's cleaner puts segments without what is superseded in the place of those that have it. From here on a start
-    /// may find either.
+    /// The log cleaner began to swap in compacted segments. After a restart, the log may have the old or new ones.
     LogCleaned {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The first offset that is not cleaned.
+        /// The first offset after the cleaned range.
         upto: i64,
-        /// How many records these segments keep.
+        /// The number of records that the compacted segments keep.
         kept: u32,
-        /// How many records are gone: superseded by a later one of their key, or tombstones that have served their time.
+        /// The number of records removed: those superseded by a later record with the same key, and expired tombstones.
         removed: u32,
     },
-    /// All below this offset is on a replica's disk, fsynced.
+    /// A replica flushed (fsynced) its log.
     Flushed {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The recovery point.
+        /// The new recovery point. All offsets below it are durable.
         to: i64,
     },
     /// A replica's high watermark moved.
     HighWatermarkMoved {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The high watermark now.
+        /// The new high watermark.
         to: i64,
-        /// The leader epoch in which it moved.
+        /// The leader epoch in which the high watermark moved.
         leader_epoch: i32,
-        /// Whether this replica leads.
+        /// Whether the replica is the leader.
         leading: bool,
     },
-    /// A leader wants another ISR and has begun to write it.
+    /// A leader proposed to shrink or expand the ISR. The change is not stored yet.
     IsrProposed {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The ISR it wants.
+        /// The broker ids of the proposed ISR.
         isr: BrokerList,
-        /// The leader epoch.
+        /// The epoch of the proposing leader.
         leader_epoch: i32,
-        /// The version it expects the znode to have.
+        /// The partition epoch that the leader expects to be stored. In ZooKeeper mode, the version of the partition
+        /// state znode.
         partition_epoch: i32,
     },
-    /// A leader's ISR change was stored.
+    /// A leader learned that a change of its ISR was stored.
     IsrChanged {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The ISR now.
+        /// The broker ids of the new ISR.
         isr: BrokerList,
-        /// The leader epoch.
+        /// The leader's current epoch.
         leader_epoch: i32,
-        /// The znode's version now.
+        /// The new partition epoch. In ZooKeeper mode, the version of the partition state znode.
         partition_epoch: i32,
     },
-    /// A leader's ISR change was refused: somebody else has written.
+    /// A leader's proposed ISR change was rejected, for example because the stored partition state is newer.
     IsrRefused {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The leader epoch.
+        /// The leader epoch in which the change was proposed.
         leader_epoch: i32,
     },
     /// A broker acknowledged a batch to its producer.
     ProduceAcked {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Offset of the first record.
+        /// The offset of the batch's first record.
         base_offset: i64,
-        /// How many offsets.
+        /// The number of offsets that the batch covers.
         records: u32,
-        /// The leader epoch.
+        /// The epoch of the acknowledging leader.
         leader_epoch: i32,
-        /// The acks the producer asked for: 1 or -1 (all).
+        /// The request's `acks` setting: 1, or -1 for `all`.
         acks: i16,
     },
-    /// A broker answered a produce request with an error.
+    /// A broker responded to a Produce request with an error for one partition.
     ProduceRefused {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The error.
+        /// Kafka's name of the error in the response.
         error: Name,
     },
-    /// A batch was served to a consumer (not to a follower).
+    /// A broker returned a batch in a Fetch response to a consumer. Fetches of followers are not recorded.
     Served {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Offset of the batch's first record.
+        /// The offset of the batch's first record.
         base_offset: i64,
-        /// The high watermark at that moment.
+        /// The replica's high watermark at the time of the read.
         high_watermark: i64,
-        /// How many offsets the batch covers.
+        /// The number of offsets that the batch covers.
         records: u32,
         /// The batch's CRC.
         crc: u32,
         /// The batch's leader epoch.
         leader_epoch: i32,
-        /// Who reads.
+        /// The node of the consumer.
         client: Name,
     },
-    /// A client was told an offset by ListOffsets (not a follower).
+    /// A broker returned an offset in a ListOffsets response to a client. Requests of followers are not recorded.
     OffsetListed {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// What it asked for: a timestamp in milliseconds, -1 for the end (LATEST), -2 for the start (EARLIEST).
+        /// The requested timestamp in milliseconds, or -1 for the end (LATEST), or -2 for the start (EARLIEST).
         asked: i64,
-        /// The offset it was told; -1 if no record has such a timestamp.
+        /// The returned offset, or -1 if no record matches the timestamp.
         offset: i64,
-        /// The leader epoch of the leader that answered.
+        /// The epoch of the responding leader.
         leader_epoch: i32,
-        /// Who asked.
+        /// The node that sent the request.
         client: Name,
     },
 
     // ---- groups (the event's node is the coordinator's broker)
-    /// A broker has read a partition of `__consumer_offsets` and coordinates its groups from here on.
+    /// A broker loaded a partition of `__consumer_offsets` and is now the coordinator of its groups.
     CoordinatorLoaded {
         /// The partition of `__consumer_offsets`.
         partition: Partition,
-        /// The leader epoch that made it the coordinator.
+        /// The leader epoch in which the broker became the coordinator.
         leader_epoch: i32,
-        /// Groups found.
+        /// The number of groups loaded.
         groups: u32,
-        /// Committed offsets found.
+        /// The number of committed offsets loaded.
         offsets: u32,
     },
-    /// A broker coordinates this partition's groups no more.
+    /// A broker stopped being the coordinator of the groups in a partition of `__consumer_offsets`.
     CoordinatorUnloaded {
         /// The partition of `__consumer_offsets`.
         partition: Partition,
-        /// The leader epoch that ended it.
+        /// The leader epoch that made the broker resign.
         leader_epoch: i32,
     },
-    /// A group changed its state.
+    /// A consumer group changed its state.
     GroupStateChanged {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// Its state now.
+        /// The group's new state.
         state: GroupState,
-        /// Its generation.
+        /// The group's generation id.
         generation: i32,
-        /// How many members it has.
+        /// The number of members in the group.
         members: u32,
     },
-    /// A member joined a group: a new one, or a static one that came back under a new id.
+    /// A coordinator added a member to a group: a new member, or a static one that returned with a new member id.
     MemberJoined {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The member id.
+        /// The member id, as assigned by the coordinator.
         member: Name,
-        /// `group.instance.id` of a static member (KIP-345), else empty.
+        /// The `group.instance.id` of a static member (KIP-345), otherwise empty.
         instance: Name,
-        /// The node it runs on.
+        /// The node that the member runs on.
         client: Name,
-        /// The group's generation when it joined.
+        /// The group's generation id when the member joined.
         generation: i32,
     },
-    /// A member is no longer in its group.
+    /// A coordinator removed a member from its group.
     MemberLeft {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The member id.
+        /// The member id, as assigned by the coordinator.
         member: Name,
-        /// Why: `left`, `session-timeout`, `rebalance-timeout`, `replaced`, `removed`.
+        /// The reason: `left`, `session-timeout`, `rebalance-timeout`, `replaced` or `removed`.
         reason: Name,
-        /// The group's generation when it left.
+        /// The group's generation id when the member was removed.
         generation: i32,
     },
-    /// A member that was told its generation has asked for its assignment (SyncGroup).
+    /// A coordinator received a member's SyncGroup request for the current generation.
     MemberSynced {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The member id.
+        /// The member id, as assigned by the coordinator.
         member: Name,
     },
-    /// What a member owns in a generation, stored with the group.
+    /// A coordinator stored the partitions that a member owns in a generation.
     MemberAssigned {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The member id.
+        /// The member id, as assigned by the coordinator.
         member: Name,
-        /// The generation.
+        /// The generation id of the assignment.
         generation: i32,
-        /// The partitions.
+        /// The member's whole assignment.
         partitions: Box<[Partition]>,
     },
-    /// A coordinator has checked who commits, and begins to write the commit. One event per request.
+    /// A coordinator validated the sender of an offset commit and began to write it. Recorded once per request.
     OffsetCommitChecked {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The member id; empty from outside the group.
+        /// The committing member's id, or empty for a commit from outside the group.
         member: Name,
-        /// The member's generation, or -1.
+        /// The generation id in the request, or -1.
         generation: i32,
     },
-    /// A commit was accepted: it is in the log and replicated.
+    /// An offset commit succeeded: it is written to `__consumer_offsets` and replicated.
     OffsetCommitted {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The partition.
+        /// The consumed partition.
         partition: Partition,
-        /// The offset of the next record to be read.
+        /// The committed offset, which is that of the next record to read.
         offset: i64,
-        /// The member id; empty from outside the group.
+        /// The committing member's id, or empty for a commit from outside the group.
         member: Name,
-        /// The member's generation, or -1.
+        /// The generation id in the request, or -1.
         generation: i32,
-        /// Where the commit is in its partition of `__consumer_offsets`.
+        /// The offset of the commit record in its partition of `__consumer_offsets`.
         at: i64,
     },
-    /// A commit was refused.
+    /// A coordinator rejected an offset commit.
     OffsetCommitRefused {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The partition.
+        /// The consumed partition.
         partition: Partition,
-        /// The member id.
+        /// The member id in the request.
         member: Name,
-        /// The member's generation, or -1.
+        /// The generation id in the request, or -1.
         generation: i32,
-        /// The error.
+        /// Kafka's name of the error in the response.
         error: Name,
     },
-    /// A committed offset is gone.
+    /// A coordinator removed a committed offset, because it expired or was deleted.
     OffsetForgotten {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The partition.
+        /// The consumed partition.
         partition: Partition,
-        /// The offset it had.
+        /// The committed offset that was removed.
         offset: i64,
-        /// Why: `expired`, `deleted`.
+        /// The reason: `expired` or `deleted`.
         reason: Name,
     },
-    /// A client was told a committed offset.
+    /// A coordinator returned a committed offset in an OffsetFetch response.
     OffsetServed {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The partition.
+        /// The consumed partition.
         partition: Partition,
-        /// The offset, or -1 for none.
+        /// The committed offset, or -1 if there is none.
         offset: i64,
-        /// Who asked.
+        /// The node that sent the request.
         client: Name,
     },
 
     // ---- clients (the event's node is the client)
-    /// A consumer is a member of a generation: its JoinGroup was answered.
+    /// A consumer received a successful JoinGroup response and is a member of that generation.
     GroupJoined {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// Its member id.
+        /// The consumer's member id.
         member: Name,
-        /// The generation.
+        /// The generation id in the response.
         generation: i32,
-        /// Whether it leads, and so assigns.
+        /// Whether the consumer is the group leader, which computes the assignment.
         leads: bool,
-        /// The assignor that was agreed on.
+        /// The name of the assignor that the coordinator selected.
         protocol: Name,
     },
-    /// A consumer was given partitions: its listener's onPartitionsAssigned.
+    /// A consumer was assigned partitions. Corresponds to its rebalance listener's `onPartitionsAssigned`.
     PartitionsAssigned {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// Its member id.
+        /// The consumer's member id.
         member: Name,
-        /// The generation.
+        /// The generation id of the assignment.
         generation: i32,
-        /// What it was given beyond what it had.
+        /// The newly added partitions, without those that the consumer already owned.
         partitions: Box<[Partition]>,
     },
-    /// A consumer gave partitions up: its listener's onPartitionsRevoked, or onPartitionsLost.
+    /// A consumer gave up partitions. Corresponds to `onPartitionsRevoked` or `onPartitionsLost`.
     PartitionsRevoked {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// Its member id.
+        /// The consumer's member id.
         member: Name,
-        /// The generation in which it owned them.
+        /// The generation id in which the consumer owned the partitions.
         generation: i32,
-        /// Whether they were lost before it could give them up: others may own them already.
+        /// Whether the partitions were lost rather than revoked, so that other members may already own them.
         lost: bool,
-        /// What it gave up.
+        /// The revoked or lost partitions.
         partitions: Box<[Partition]>,
     },
-    /// A consumer's commit was acknowledged.
+    /// A consumer received the acknowledgement of an offset commit.
     CommitAcked {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The partition.
+        /// The consumed partition.
         partition: Partition,
-        /// The offset.
+        /// The committed offset, which is that of the next record to read.
         offset: i64,
-        /// The generation it was sent in, or -1.
+        /// The generation id in the request, or -1.
         generation: i32,
     },
-    /// A consumer's commit failed; an unanswered one may have been stored all the same.
+    /// A consumer's offset commit failed. A commit that got no response may have been stored anyway.
     CommitFailed {
-        /// The group.
+        /// The consumer group's id.
         group: Name,
-        /// The partition.
+        /// The consumed partition.
         partition: Partition,
-        /// The offset.
+        /// The offset that the consumer tried to commit.
         offset: i64,
-        /// The generation it was sent in, or -1.
+        /// The generation id in the request, or -1.
         generation: i32,
-        /// Why.
+        /// The name of the error.
         error: Name,
     },
-    /// A producer got its producer id.
+    /// A producer received its producer id (InitProducerId).
     ProducerInitialized {
-        /// The producer id.
+        /// The assigned producer id.
         producer_id: i64,
-        /// The producer epoch.
+        /// The assigned producer epoch.
         producer_epoch: i16,
     },
-    /// A service gave a record to its producer.
+    /// A service passed a record to its producer.
     RecordSent {
-        /// Where to.
+        /// The destination partition.
         partition: Partition,
-        /// The client's own number for the record, from 0.
+        /// The record's number at its client, from 0. This is not Kafka's sequence number of a batch.
         sequence: u64,
-        /// A hash of the key: equal keys must stay in order.
+        /// A hash of the record's key, to check that records with equal keys stay in order.
         key: u32,
-        /// The record as people read it, in full traces.
+        /// The record's key, value and timestamp in a full trace, otherwise `null`.
         text: Text,
     },
-    /// A producer has no room for the next record: its service waits, for `max.block.ms` at most.
+    /// A producer's buffer has no room for the next record. The service blocks for at most `max.block.ms`.
     ProducerFull {
-        /// Where that record is to go.
+        /// The destination partition of the waiting record.
         partition: Partition,
     },
-    /// A producer has room again, or gave up on the record that waited.
+    /// A producer stopped blocking its service: the buffer has room again, or the waiting record failed.
     ProducerFreed {
-        /// Where that record was to go.
+        /// The destination partition of the record that waited.
         partition: Partition,
     },
-    /// A record was acknowledged (with acks=0: handed to the network).
+    /// A producer reported a record as acknowledged. With `acks=0`, the record was only handed to the network.
     RecordAcked {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The offset, or -1 with acks=0.
+        /// The record's offset, or -1 with `acks=0`.
         offset: i64,
-        /// The client's own number.
+        /// The record's number at its client, as in its `RecordSent`.
         sequence: u64,
     },
-    /// A record is surely not in the log.
+    /// A producer reported a record as failed, and the record is certainly not in the log.
     RecordFailed {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The client's own number.
+        /// The record's number at its client, as in its `RecordSent`.
         sequence: u64,
-        /// Why.
+        /// The name of the error.
         error: Name,
     },
-    /// Nobody knows whether the record is in the log.
+    /// A producer reported a record as failed, but the record may be in the log anyway.
     RecordUnknown {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The client's own number.
+        /// The record's number at its client, as in its `RecordSent`.
         sequence: u64,
-        /// Why.
+        /// The name of the error.
         error: Name,
     },
-    /// A poll returned a record.
+    /// A consumer's poll returned a record.
     RecordPolled {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Its offset.
+        /// The record's offset.
         offset: i64,
-        /// The record's number at the client that sent it.
+        /// The record's number at its producer, as in its `RecordSent`.
         sequence: u64,
-        /// The client that sent it.
+        /// The node that produced the record.
         producer: Name,
-        /// The leader epoch of its batch.
+        /// The leader epoch of the record's batch.
         leader_epoch: i32,
-        /// A hash of the key.
+        /// A hash of the record's key, as in its `RecordSent`.
         key: u32,
     },
-    /// A service did its work for a record: the mail is sent.
+    /// A service finished processing a record, such as by sending a mail.
     RecordProcessed {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Its offset.
+        /// The record's offset.
         offset: i64,
-        /// The record's number at the client that sent it.
+        /// The record's number at its producer, as in its `RecordSent`.
         sequence: u64,
-        /// The client that sent it.
+        /// The node that produced the record.
         producer: Name,
-        /// A hash of the key.
+        /// A hash of the record's key, as in its `RecordSent`.
         key: u32,
     },
-    /// A consumer's position moved without delivery: first position, seek, reset, or truncation found.
+    /// A consumer's position changed other than by reading: initialization, seek, offset reset or log truncation.
     PositionReset {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// The position before, or -1.
+        /// The previous position, or -1 if the consumer had none.
         from: i64,
-        /// The position now.
+        /// The new position: the offset of the next record to read.
         to: i64,
-        /// Why: `initial`, `committed`, `out-of-range`, `log-truncation`, `seek`.
+        /// The reason: `initial`, `committed`, `out-of-range`, `log-truncation` or `seek`.
         reason: Name,
     },
-    /// A request stayed unanswered too long. Its cause is the request's `FrameSent`.
+    /// A request got no response within its timeout. The cause is the request's `FrameSent`.
     RequestTimedOut {
-        /// Who should have answered.
+        /// The node that the request was sent to.
         peer: Name,
-        /// The API.
+        /// The name of the request's API.
         api: Name,
-        /// The correlation id.
+        /// The request's correlation id.
         correlation: i32,
     },
 
-    // ---- judgement
+    // ---- marks, facts, notes and violations
     /// A process took a rare but legal path on purpose: a buggify mark fired, such as `broker/produce-times-out`.
     Mark {
-        /// Which.
+        /// The name of the mark.
         mark: Name,
     },
-    /// A service says what it did: `invoiced 17`.
+    /// A user's service reported a fact with `did`, such as `invoiced 17`.
     Did {
-        /// What.
+        /// The action, such as `invoiced`.
         what: Name,
-        /// To what, in the service's own words.
+        /// The object of the action, as the service formatted it, such as `17`.
         id: Box<str>,
     },
-    /// The condition of one of the scenario's notes turned true.
+    /// The condition of one of the scenario's notes became true.
     NoteShown {
-        /// The note's place in the scenario, from 0.
+        /// The note's index in the scenario, from 0.
         note: u32,
     },
-    /// An oracle found a violation. Its cause is the event that committed it.
+    /// An oracle found a violation. The cause is the event that broke the property.
     Violation {
-        /// The oracle's slug.
+        /// The oracle's name, such as `lost-write`.
         oracle: Name,
-        /// Oracle, kind of evidence and place in the protocol.
+        /// The key by which equal failures are grouped: the oracle, the kind of evidence and the step of the protocol,
+        /// such as `lost-write/acked-all/after-election`.
         signature: Name,
-        /// One plain sentence with the evidence.
+        /// One sentence that describes the violation and its evidence.
         summary: Box<str>,
-        /// Other events that explain it, oldest first.
+        /// The ids of other events that explain the violation, oldest first. Omitted if empty.
         #[serde(default, skip_serializing_if = "<[EventId]>::is_empty")]
         evidence: Box<[EventId]>,
     },
 
-    // ---- transactions; new kinds come last, since a kind's place counts in fingerprints
-    /// A coordinator stored how far a transaction has come.
+    // ---- transactions; new kinds go last, because a kind's index is part of the fingerprint
+    /// A transaction coordinator stored a new state of a transaction.
     TransactionStored {
-        /// The `transactional.id`.
+        /// The producer's `transactional.id`.
         id: Name,
-        /// Its producer id.
+        /// The producer id of the `transactional.id`.
         producer_id: i64,
-        /// Its producer epoch.
+        /// The stored producer epoch.
         producer_epoch: i16,
-        /// How far it has come.
+        /// The stored state.
         state: TransactionState,
-        /// The partitions that it touches.
+        /// The partitions that were added to the transaction.
         partitions: Box<[Partition]>,
     },
-    /// A leader appended the marker that ends a producer's transaction in a partition.
+    /// A leader appended a commit or abort marker, which ends a producer's transaction in that partition.
     TransactionMarked {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
-        /// Where the marker is.
+        /// The marker's offset.
         offset: i64,
-        /// The producer id.
+        /// The marker's producer id.
         producer_id: i64,
-        /// The producer epoch that the marker has.
+        /// The marker's producer epoch.
         producer_epoch: i16,
-        /// Whether the transaction is committed.
+        /// True for a commit marker, false for an abort marker.
         committed: bool,
     },
-    /// A producer begins a transaction: what it sends from here on belongs to it.
+    /// A producer began a transaction. The records that it sends from now on belong to the transaction.
     TransactionBegan {
-        /// The `transactional.id`.
+        /// The producer's `transactional.id`.
         id: Name,
     },
-    /// A producer was told how its transaction ended.
+    /// A producer learned that its transaction was committed or aborted.
     TransactionEnded {
-        /// The `transactional.id`.
+        /// The producer's `transactional.id`.
         id: Name,
-        /// Whether it is committed.
+        /// True if the transaction was committed, false if it was aborted.
         committed: bool,
     },
-    /// A coordinator aborts a transaction that was open for longer than `transaction.timeout.ms`.
+    /// A coordinator began to abort a transaction that was open for longer than `transaction.timeout.ms`.
     TransactionTimedOut {
-        /// The `transactional.id`.
+        /// The producer's `transactional.id`.
         id: Name,
-        /// The producer's `transaction.timeout.ms`.
+        /// The producer's `transaction.timeout.ms`, in milliseconds.
         timeout_ms: i32,
     },
 
@@ -1124,9 +1131,9 @@ pub enum EventKind {
         /// Kafka's name of the error, such as `PRODUCER_FENCED`.
         error: Name,
     },
-    /// A consumer stopped fetching a partition; only a seek or a new assignment resumes it.
+    /// A consumer stopped fetching a partition after an error. Only a seek or a new assignment resumes it.
     FetchStopped {
-        /// The partition.
+        /// The partition, written `topic/index`.
         partition: Partition,
         /// The consumer's position, or -1 if it has none.
         offset: i64,
@@ -1135,7 +1142,7 @@ pub enum EventKind {
     },
 
     // ---- errors that end a process
-    /// A broker or a controller met an error at which Kafka's process exits. Its `NodeStopped` follows.
+    /// A broker or a controller hit an error on which Kafka's process exits. The node's `NodeStopped` follows.
     FatalError {
         /// The error's name, such as `metadata-lost`.
         error: Name,
@@ -1145,17 +1152,17 @@ pub enum EventKind {
 }
 
 impl EventKind {
-    /// The kind's name, as it stands in a trace file: `LeadershipDecided`.
+    /// Returns the kind's name as it appears in a trace file, such as `LeadershipDecided`.
     pub fn name(&self) -> &'static str {
         self.into()
     }
 
-    /// The documentation of the kind with this name, in any letter case.
+    /// Returns the doc comment of the kind with this name, ignoring case.
     pub fn documentation(name: &str) -> Option<&'static str> {
         strum::EnumMessage::get_documentation(&name.parse::<KindName>().ok()?)
     }
 
-    /// The names of all kinds.
+    /// Returns the names of all kinds, in declaration order.
     pub fn names() -> &'static [&'static str] {
         <EventKind as strum::VariantNames>::VARIANTS
     }

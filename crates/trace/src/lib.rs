@@ -1,9 +1,10 @@
-//! The event vocabulary of Odradek, its recorder and its trace files.
+//! Defines Odradek's events, records them, and reads and writes trace files.
 //!
-//! Everything that happens in a run is an [`Event`]: small, typed, and with the event that caused it. Oracles, the state
-//! fold, digests and the visualizer read nothing else. This crate is data only: it knows no clock and no network.
+//! Everything that happens in a run is an [`Event`], which is small, typed, and names the event that caused it.
+//! Oracles, the state fold, digests and the visualizer read nothing else. This crate uses no clock and no network.
 
 mod about;
+mod compat;
 mod event;
 mod file;
 mod fingerprint;

@@ -1,46 +1,46 @@
-//! An event from its line of a trace file.
+//! Parses an event from its line in a trace file.
 //!
-//! A long trace consists of a dozen kinds by far, all in the form in which [`crate::TraceWriter`] writes them: those are read
-//! by hand, several times as fast as by a general parser. What looks different in any way is left to serde, so that both ways
+//! About a dozen kinds make up nearly all of a long trace. A specialized parser reads these in the exact form that
+//! [`crate::TraceWriter`] writes, several times faster than serde. Any other line falls back to serde, so both paths
 //! accept the same files with the same result.
 
 use crate::{Event, EventId, EventKind, FrameInfo, Name, Partition, Protocol, RecordText, Text};
 
 impl Event {
-    /// Reads a line, with or without its line feed.
+    /// Parses a line of a trace file, with or without its line feed.
     ///
     /// # Errors
-    /// Those of serde: the line is no JSON, or no event.
+    /// If the line is not valid JSON, or not an event.
     pub fn from_line(line: &[u8]) -> Result<Event, serde_json::Error> {
-        match quick(line.strip_suffix(b"\n").unwrap_or(line)) {
+        match parse_fast(line.strip_suffix(b"\n").unwrap_or(line)) {
             Some(event) => Ok(event),
             None => serde_json::from_slice(line),
         }
     }
 }
 
-/// The event, where the line has the usual form.
-fn quick(line: &[u8]) -> Option<Event> {
-    let mut rest = Rest(line);
-    let id = EventId(rest.field("{\"id\":")?);
-    let at = rest.field(",\"at\":")?;
-    let node = rest.field(",\"node\":")?;
-    let cause = EventId(rest.field(",\"cause\":")?);
-    rest.literal(",\"kind\":{\"")?;
-    let kind = kind(&mut rest)?;
-    rest.literal("}}")?;
-    rest.0.is_empty().then_some(Event { id, at, node, cause, kind })
+/// Parses a frequent kind in the writer's exact form. Returns `None` for any other line.
+fn parse_fast(line: &[u8]) -> Option<Event> {
+    let mut cursor = Cursor(line);
+    let id = EventId(cursor.field("{\"id\":")?);
+    let at = cursor.field(",\"at\":")?;
+    let node = cursor.field(",\"node\":")?;
+    let cause = EventId(cursor.field(",\"cause\":")?);
+    cursor.literal(",\"kind\":{\"")?;
+    let kind = kind(&mut cursor)?;
+    cursor.literal("}}")?;
+    cursor.0.is_empty().then_some(Event { id, at, node, cause, kind })
 }
 
-/// What is still to be read.
-struct Rest<'a>(&'a [u8]);
+/// The unparsed rest of a line.
+struct Cursor<'a>(&'a [u8]);
 
-/// A value of a field.
+/// A field type that the fast path can parse.
 trait Value: Sized {
-    fn read(rest: &mut Rest) -> Option<Self>;
+    fn read(cursor: &mut Cursor) -> Option<Self>;
 }
 
-impl<'a> Rest<'a> {
+impl<'a> Cursor<'a> {
     fn literal(&mut self, text: &str) -> Option<()> {
         self.0 = self.0.strip_prefix(text.as_bytes())?;
         Some(())
@@ -59,13 +59,13 @@ impl<'a> Rest<'a> {
         Some(text)
     }
 
-    /// A string without escapes.
+    /// Parses a string without escapes.
     fn string(&mut self) -> Option<&'a str> {
         self.literal("\"")?;
         self.until_quote()
     }
 
-    /// A string in which quotes may be escaped: values are often JSON themselves.
+    /// Parses a string in which quotes and backslashes may be escaped. Record values are often JSON themselves.
     fn text(&mut self) -> Option<String> {
         self.literal("\"")?;
         let mut text = Vec::new();
@@ -89,28 +89,28 @@ impl<'a> Rest<'a> {
 }
 
 impl Value for u64 {
-    fn read(rest: &mut Rest) -> Option<u64> {
-        let digits = rest.0.iter().take_while(|byte| byte.is_ascii_digit()).count();
-        // No leading zero, and nothing that could overflow while it is summed up.
-        if digits == 0 || digits > 19 || (digits > 1 && rest.0[0] == b'0') {
+    fn read(cursor: &mut Cursor) -> Option<u64> {
+        let digits = cursor.0.iter().take_while(|byte| byte.is_ascii_digit()).count();
+        // JSON forbids leading zeros, and up to 19 digits cannot overflow.
+        if digits == 0 || digits > 19 || (digits > 1 && cursor.0[0] == b'0') {
             return None;
         }
-        let (number, after) = rest.0.split_at(digits);
-        rest.0 = after;
+        let (number, after) = cursor.0.split_at(digits);
+        cursor.0 = after;
         Some(number.iter().fold(0, |sum, digit| sum * 10 + u64::from(digit - b'0')))
     }
 }
 
 impl Value for i64 {
-    fn read(rest: &mut Rest) -> Option<i64> {
-        match rest.0.strip_prefix(b"-") {
-            // `-0` is no integer to serde.
+    fn read(cursor: &mut Cursor) -> Option<i64> {
+        match cursor.0.strip_prefix(b"-") {
+            // serde does not accept `-0` as an integer.
             Some(after) if !after.starts_with(b"0") => {
-                rest.0 = after;
-                Some(-i64::try_from(u64::read(rest)?).ok()?)
+                cursor.0 = after;
+                Some(-i64::try_from(u64::read(cursor)?).ok()?)
             }
             Some(_) => None,
-            None => i64::try_from(u64::read(rest)?).ok(),
+            None => i64::try_from(u64::read(cursor)?).ok(),
         }
     }
 }
@@ -118,8 +118,8 @@ impl Value for i64 {
 macro_rules! narrow {
     ($($number:ty: $wide:ty),*) => {
         $(impl Value for $number {
-            fn read(rest: &mut Rest) -> Option<$number> {
-                <$number>::try_from(<$wide>::read(rest)?).ok()
+            fn read(cursor: &mut Cursor) -> Option<$number> {
+                <$number>::try_from(<$wide>::read(cursor)?).ok()
             }
         })*
     };
@@ -128,30 +128,30 @@ macro_rules! narrow {
 narrow!(u32: u64, i32: i64, i16: i64);
 
 impl Value for bool {
-    fn read(rest: &mut Rest) -> Option<bool> {
-        match rest.literal("true") {
+    fn read(cursor: &mut Cursor) -> Option<bool> {
+        match cursor.literal("true") {
             Some(()) => Some(true),
-            None => rest.literal("false").map(|()| false),
+            None => cursor.literal("false").map(|()| false),
         }
     }
 }
 
 impl Value for Name {
-    fn read(rest: &mut Rest) -> Option<Name> {
-        rest.string().map(Name::new)
+    fn read(cursor: &mut Cursor) -> Option<Name> {
+        cursor.string().map(Name::new)
     }
 }
 
 impl Value for Partition {
-    fn read(rest: &mut Rest) -> Option<Partition> {
-        let (topic, index) = rest.string()?.rsplit_once('/')?;
+    fn read(cursor: &mut Cursor) -> Option<Partition> {
+        let (topic, index) = cursor.string()?.rsplit_once('/')?;
         Some(Partition::new(topic, index.parse().ok()?))
     }
 }
 
 impl Value for Protocol {
-    fn read(rest: &mut Rest) -> Option<Protocol> {
-        Some(match rest.string()? {
+    fn read(cursor: &mut Cursor) -> Option<Protocol> {
+        Some(match cursor.string()? {
             "kafka" => Protocol::Kafka,
             "zoo-keeper" => Protocol::ZooKeeper,
             "quorum" => Protocol::Quorum,
@@ -162,46 +162,46 @@ impl Value for Protocol {
 }
 
 impl Value for Text {
-    fn read(rest: &mut Rest) -> Option<Text> {
-        if rest.literal("null").is_some() {
+    fn read(cursor: &mut Cursor) -> Option<Text> {
+        if cursor.literal("null").is_some() {
             return Some(Text(None));
         }
-        rest.literal("{\"key\":")?;
-        let key = rest.text()?;
-        rest.literal(",\"value\":")?;
-        let value = rest.text()?;
-        let timestamp = rest.field(",\"timestamp\":")?;
-        rest.literal("}")?;
+        cursor.literal("{\"key\":")?;
+        let key = cursor.text()?;
+        cursor.literal(",\"value\":")?;
+        let value = cursor.text()?;
+        let timestamp = cursor.field(",\"timestamp\":")?;
+        cursor.literal("}")?;
         Some(Text(Some(Box::new(RecordText { key, value, timestamp }))))
     }
 }
 
-/// The fields of a kind, in the order in which they are written.
+/// Parses the fields of a kind, which must be listed in their serialized order.
 macro_rules! fields {
-    ($rest:ident, $path:path, $first:ident $(, $field:ident)*) => {{
-        let $first = $rest.field(concat!("{\"", stringify!($first), "\":"))?;
-        $(let $field = $rest.field(concat!(",\"", stringify!($field), "\":"))?;)*
-        $rest.literal("}")?;
+    ($cursor:ident, $path:path, $first:ident $(, $field:ident)*) => {{
+        let $first = $cursor.field(concat!("{\"", stringify!($first), "\":"))?;
+        $(let $field = $cursor.field(concat!(",\"", stringify!($field), "\":"))?;)*
+        $cursor.literal("}")?;
         $path { $first $(, $field)* }
     }};
 }
 
 impl Value for FrameInfo {
-    fn read(rest: &mut Rest) -> Option<FrameInfo> {
-        Some(fields!(rest, FrameInfo, connection, peer, api, correlation, bytes, protocol, response))
+    fn read(cursor: &mut Cursor) -> Option<FrameInfo> {
+        Some(fields!(cursor, FrameInfo, connection, peer, api, correlation, bytes, protocol, response))
     }
 }
 
-/// The frequent kinds, the most frequent ones first.
-fn kind(rest: &mut Rest) -> Option<EventKind> {
+/// Parses one of the frequent kinds. The most frequent ones are matched first.
+fn kind(cursor: &mut Cursor) -> Option<EventKind> {
     use EventKind as K;
-    let name = rest.until_quote()?;
-    rest.literal(":")?;
+    let name = cursor.until_quote()?;
+    cursor.literal(":")?;
     Some(match name {
-        "FrameSent" => K::FrameSent(FrameInfo::read(rest)?),
-        "FrameDelivered" => K::FrameDelivered(FrameInfo::read(rest)?),
+        "FrameSent" => K::FrameSent(FrameInfo::read(cursor)?),
+        "FrameDelivered" => K::FrameDelivered(FrameInfo::read(cursor)?),
         "Appended" => fields!(
-            rest,
+            cursor,
             K::Appended,
             partition,
             base_offset,
@@ -213,18 +213,18 @@ fn kind(rest: &mut Rest) -> Option<EventKind> {
             producer_epoch,
             leading
         ),
-        "RecordPolled" => fields!(rest, K::RecordPolled, partition, offset, sequence, producer, leader_epoch, key),
-        "HighWatermarkMoved" => fields!(rest, K::HighWatermarkMoved, partition, to, leader_epoch, leading),
+        "RecordPolled" => fields!(cursor, K::RecordPolled, partition, offset, sequence, producer, leader_epoch, key),
+        "HighWatermarkMoved" => fields!(cursor, K::HighWatermarkMoved, partition, to, leader_epoch, leading),
         "Served" => {
-            fields!(rest, K::Served, partition, base_offset, high_watermark, records, crc, leader_epoch, client)
+            fields!(cursor, K::Served, partition, base_offset, high_watermark, records, crc, leader_epoch, client)
         }
-        "RecordSent" => fields!(rest, K::RecordSent, partition, sequence, key, text),
-        "RecordAcked" => fields!(rest, K::RecordAcked, partition, offset, sequence),
-        "RecordProcessed" => fields!(rest, K::RecordProcessed, partition, offset, sequence, producer, key),
-        "ProduceAcked" => fields!(rest, K::ProduceAcked, partition, base_offset, records, leader_epoch, acks),
-        "Flushed" => fields!(rest, K::Flushed, partition, to),
-        "SessionView" => fields!(rest, K::SessionView, session, zxid),
-        "ZabDelivered" => fields!(rest, K::ZabDelivered, zxid, digest, tree),
+        "RecordSent" => fields!(cursor, K::RecordSent, partition, sequence, key, text),
+        "RecordAcked" => fields!(cursor, K::RecordAcked, partition, offset, sequence),
+        "RecordProcessed" => fields!(cursor, K::RecordProcessed, partition, offset, sequence, producer, key),
+        "ProduceAcked" => fields!(cursor, K::ProduceAcked, partition, base_offset, records, leader_epoch, acks),
+        "Flushed" => fields!(cursor, K::Flushed, partition, to),
+        "SessionView" => fields!(cursor, K::SessionView, session, zxid),
+        "ZabDelivered" => fields!(cursor, K::ZabDelivered, zxid, digest, tree),
         _ => return None,
     })
 }
@@ -303,31 +303,31 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_by_hand_is_what_serde_reads() {
+    fn fast_path_matches_serde_for_frequent_kinds() {
         for kind in frequent() {
             let line = line(kind);
-            let read = quick(line.as_bytes()).unwrap_or_else(|| panic!("not read by hand: {line}"));
+            let read = parse_fast(line.as_bytes()).unwrap_or_else(|| panic!("the fast path did not parse {line}"));
             assert_eq!(read, serde_json::from_str(&line).unwrap());
         }
     }
 
-    /// Each byte of each line in turn is another one, or missing: then both ways agree, or the quick one gives way.
+    /// Replaces, removes or truncates at each byte of each line. The fast path must agree with serde or return `None`.
     #[test]
-    fn a_damaged_line_is_never_read_as_something_else() {
+    fn fast_path_never_disagrees_with_serde_on_damaged_lines() {
         for line in frequent().into_iter().map(|kind| line(kind).into_bytes()) {
-            for place in 0..line.len() {
+            for index in 0..line.len() {
                 let mut damaged: Vec<Vec<u8>> = b"\" \\0-9{}x\n\x01\xff,e."
                     .iter()
                     .map(|byte| {
                         let mut damaged = line.clone();
-                        damaged[place] = *byte;
+                        damaged[index] = *byte;
                         damaged
                     })
                     .collect();
-                damaged.push(line[..place].to_vec());
-                damaged.push([&line[..place], &line[place + 1..]].concat());
+                damaged.push(line[..index].to_vec());
+                damaged.push([&line[..index], &line[index + 1..]].concat());
                 for bytes in damaged {
-                    if let Some(event) = quick(&bytes) {
+                    if let Some(event) = parse_fast(&bytes) {
                         let text = String::from_utf8_lossy(&bytes);
                         assert_eq!(Some(event), serde_json::from_slice(&bytes).ok(), "{text}");
                     }
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn other_forms_of_a_line_are_read_too() {
+    fn unusual_lines_fall_back_to_serde() {
         let usual = line(EventKind::RunEnded);
         let spaced = usual.replace(':', ": ");
         let numbers = line(EventKind::ZabDelivered { zxid: u64::MAX, digest: 0, tree: 0 });

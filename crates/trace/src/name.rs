@@ -1,4 +1,4 @@
-//! Interned names: 4 bytes in an event, a string in a file.
+//! Interns strings, so that a name takes 4 bytes in an event. Trace files contain the full string.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -10,119 +10,122 @@ use std::sync::{Mutex, OnceLock};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Names a chunk holds; chunks are allocated on demand and never move, so that reading a name takes no lock.
-const CHUNK: usize = 4096;
-/// Chunks there may be: 16 million names, far over what any trace holds.
-const CHUNKS: usize = 4096;
+/// The number of names per chunk. Chunks are allocated on demand and never move, so reading a name takes no lock.
+const CHUNK_SIZE: usize = 4096;
+/// The maximum number of chunks: enough for 16 million names, far more than any trace holds.
+const MAX_CHUNKS: usize = 4096;
 
 struct Entry {
     text: &'static str,
     digest: u64,
-    /// The text's first bytes, as a number with the text's order: names are compared all the time, and seldom need more.
-    start: u128,
+    /// The first 16 bytes as a big-endian number, which sorts like the text. This decides most comparisons, which are
+    /// frequent.
+    prefix: u128,
 }
 
 type Chunk = Box<[OnceLock<Entry>]>;
 
-/// The first chunk: it holds all names of nearly every run, and is there from the start.
-static FIRST: [OnceLock<Entry>; CHUNK] = [const { OnceLock::new() }; CHUNK];
-/// Their digests again, side by side: every event and every lookup by name needs one.
-static DIGESTS: [AtomicU64; CHUNK] = [const { AtomicU64::new(0) }; CHUNK];
-/// The others; the place of the first stays empty.
-static TABLE: [OnceLock<Chunk>; CHUNKS] = [const { OnceLock::new() }; CHUNKS];
+/// The first chunk is allocated statically. It holds all names of nearly every run.
+static FIRST_CHUNK: [OnceLock<Entry>; CHUNK_SIZE] = [const { OnceLock::new() }; CHUNK_SIZE];
+/// A dense copy of the first chunk's digests, because every event and every lookup by name needs one.
+static DIGESTS: [AtomicU64; CHUNK_SIZE] = [const { AtomicU64::new(0) }; CHUNK_SIZE];
+/// The other chunks. Index 0 is unused.
+static TABLE: [OnceLock<Chunk>; MAX_CHUNKS] = [const { OnceLock::new() }; MAX_CHUNKS];
 static INDEX: Mutex<BTreeMap<&'static str, Name>> = Mutex::new(BTreeMap::new());
 
-/// Memory that names of strangers' choosing may still take, in bytes: [`Name::told`].
-static ROOM: AtomicUsize = AtomicUsize::new(usize::MAX);
-/// About what a name takes beside its text.
-const ENTRY: usize = 64;
+/// The remaining memory for new names from [`Name::bounded`], in bytes.
+static REMAINING_BYTES: AtomicUsize = AtomicUsize::new(usize::MAX);
+/// The approximate memory that a name takes in addition to its text, in bytes.
+const ENTRY_OVERHEAD: usize = 64;
 
 /// An interned string, such as a node, a topic or a path.
 ///
-/// Names are process-wide and live as long as the process, so only what recurs may be interned (never a record's value).
-/// They compare and hash by their text: the order in which they were interned has no influence on a run.
+/// Names are process-wide and never freed, so intern only recurring strings (never a record's value). Names compare and
+/// hash by their text, so the order of interning cannot affect a run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Name(NonZeroU32);
 
-/// Names a thread remembers, so that interning a recurring text takes no lock: traces are read by several threads.
-const REMEMBERED: usize = 1024;
+/// The size of each thread's cache of names. A hit takes no lock, which matters because several threads read a trace.
+const CACHE_SIZE: usize = 1024;
 
 thread_local! {
-    static RECENT: [Cell<Option<Name>>; REMEMBERED] = const { [const { Cell::new(None) }; REMEMBERED] };
+    static CACHE: [Cell<Option<Name>>; CACHE_SIZE] = const { [const { Cell::new(None) }; CACHE_SIZE] };
 }
 
 impl Name {
-    /// Interns `text`.
+    /// Interns `text` permanently. For text from clients, see [`Name::bounded`].
     pub fn new(text: &str) -> Name {
         let digest = digest(text);
-        let place = (digest ^ (digest >> 32)) as usize % REMEMBERED;
-        RECENT.with(|recent| match recent[place].get().filter(|name| name.as_str() == text) {
+        let slot = (digest ^ (digest >> 32)) as usize % CACHE_SIZE;
+        CACHE.with(|cache| match cache[slot].get().filter(|name| name.as_str() == text) {
             Some(name) => name,
             None => {
                 let name = Name::intern(text, digest);
-                recent[place].set(Some(name));
+                cache[slot].set(Some(name));
                 name
             }
         })
     }
 
-    /// The name of a text, if it has one: who only looks something up need not keep what strangers ask for.
+    /// Returns the name of `text` only if it is already interned, so that lookups of untrusted text use no memory.
     pub fn known(text: &str) -> Option<Name> {
-        INDEX.lock().expect("no panic while interning").get(text).copied()
+        INDEX.lock().expect("the name index lock is not poisoned").get(text).copied()
     }
 
-    /// Interns a text that a stranger chose and that events alone tell, such as a znode's path. Where [`Name::bound_told`] was called and
-    /// the room is used up, the name of a text not yet known is [`Name::BEYOND`]: else strangers could fill the memory.
-    pub fn told(text: &str) -> Name {
+    /// Interns untrusted text that is used only in events, such as a znode's path. Once the limit from
+    /// [`Name::set_memory_limit`] is reached, returns [`Name::OVERFLOW`] for new text, so that clients cannot exhaust
+    /// the memory.
+    pub fn bounded(text: &str) -> Name {
         if let Some(known) = Name::known(text) {
             return known;
         }
-        let takes_room = |room: usize| room.checked_sub(text.len() + ENTRY);
-        let has_room = ROOM.fetch_update(Ordering::Relaxed, Ordering::Relaxed, takes_room).is_ok();
-        Name::new(if has_room { text } else { Name::BEYOND })
+        let reserve = |remaining: usize| remaining.checked_sub(text.len() + ENTRY_OVERHEAD);
+        let fits = REMAINING_BYTES.fetch_update(Ordering::Relaxed, Ordering::Relaxed, reserve).is_ok();
+        Name::new(if fits { text } else { Name::OVERFLOW })
     }
 
-    /// What stands for texts that found no room.
-    pub const BEYOND: &str = "(not kept)";
+    /// The placeholder for text that [`Name::bounded`] did not intern because of the memory limit.
+    pub const OVERFLOW: &str = "(not kept)";
 
-    /// From now on [`Name::told`] keeps new texts of at most so many bytes in all, for as long as this process lives. Simulations never
-    /// call it: there a name must not depend on what ran before.
-    pub fn bound_told(bytes: usize) {
-        ROOM.store(bytes, Ordering::Relaxed);
+    /// Limits the total memory of further names from [`Name::bounded`], for the rest of this process's life.
+    /// Simulations never call this, because a name must not depend on earlier runs.
+    pub fn set_memory_limit(bytes: usize) {
+        REMAINING_BYTES.store(bytes, Ordering::Relaxed);
     }
 
     fn intern(text: &str, digest: u64) -> Name {
-        let mut index = INDEX.lock().expect("no panic while interning");
+        let mut index = INDEX.lock().expect("the name index lock is not poisoned");
         if let Some(name) = index.get(text) {
             return *name;
         }
         let position = index.len();
-        assert!(position < CHUNK * CHUNKS, "more than {} distinct names", CHUNK * CHUNKS);
-        let chunk = match position / CHUNK {
-            0 => FIRST.as_slice(),
-            later => TABLE[later].get_or_init(|| (0..CHUNK).map(|_| OnceLock::new()).collect()),
+        assert!(position < CHUNK_SIZE * MAX_CHUNKS, "more than {} distinct names", CHUNK_SIZE * MAX_CHUNKS);
+        let chunk = match position / CHUNK_SIZE {
+            0 => FIRST_CHUNK.as_slice(),
+            chunk_index => TABLE[chunk_index].get_or_init(|| (0..CHUNK_SIZE).map(|_| OnceLock::new()).collect()),
         };
         let text: &'static str = Box::leak(text.into());
-        let entry = Entry { text, digest, start: start(text) };
-        assert!(chunk[position % CHUNK].set(entry).is_ok(), "a name's place is filled once");
-        if let Some(place) = DIGESTS.get(position) {
-            // A thread gets the name through the index's lock, or from a thread that has it.
-            place.store(digest, Ordering::Relaxed);
+        let entry = Entry { text, digest, prefix: prefix(text) };
+        assert!(chunk[position % CHUNK_SIZE].set(entry).is_ok(), "a name slot was set twice");
+        if let Some(slot) = DIGESTS.get(position) {
+            // `Relaxed` suffices: a thread gets the name through the index's lock, or from a thread that already has
+            // it.
+            slot.store(digest, Ordering::Relaxed);
         }
-        let name = Name(NonZeroU32::new(position as u32 + 1).expect("one added"));
+        let name = Name(NonZeroU32::new(position as u32 + 1).expect("position + 1 is not zero"));
         index.insert(text, name);
         name
     }
 
     #[inline]
     fn entry(self) -> &'static Entry {
-        FIRST.get(self.position()).and_then(OnceLock::get).unwrap_or_else(|| self.later_entry())
+        FIRST_CHUNK.get(self.position()).and_then(OnceLock::get).unwrap_or_else(|| self.entry_in_other_chunk())
     }
 
     #[cold]
-    fn later_entry(self) -> &'static Entry {
-        let chunk = TABLE[self.position() / CHUNK].get().expect("a name's chunk exists");
-        chunk[self.position() % CHUNK].get().expect("a name's entry exists")
+    fn entry_in_other_chunk(self) -> &'static Entry {
+        let chunk = TABLE[self.position() / CHUNK_SIZE].get().expect("a name's chunk exists");
+        chunk[self.position() % CHUNK_SIZE].get().expect("a name's entry exists")
     }
 
     #[inline]
@@ -132,10 +135,10 @@ impl Name {
 
     fn compare_texts(self, other: Name) -> std::cmp::Ordering {
         let (own, other) = (self.entry(), other.entry());
-        own.start.cmp(&other.start).then_with(|| own.text.cmp(other.text))
+        own.prefix.cmp(&other.prefix).then_with(|| own.text.cmp(other.text))
     }
 
-    /// The text.
+    /// Returns the interned text, without taking a lock.
     #[inline]
     pub fn as_str(self) -> &'static str {
         self.entry().text
@@ -145,18 +148,22 @@ impl Name {
     #[inline]
     pub fn digest(self) -> u64 {
         let position = self.position();
-        if position < CHUNK { DIGESTS[position].load(Ordering::Relaxed) } else { self.later_entry().digest }
+        if position < CHUNK_SIZE {
+            DIGESTS[position].load(Ordering::Relaxed)
+        } else {
+            self.entry_in_other_chunk().digest
+        }
     }
 }
 
-/// FNV-1a: stable over versions and machines, computed once a name.
+/// Computes FNV-1a, which is stable across versions and machines.
 fn digest(text: &str) -> u64 {
     text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
 }
 
-fn start(text: &str) -> u128 {
+fn prefix(text: &str) -> u128 {
     let mut first = [0; 16];
-    first.iter_mut().zip(text.bytes()).for_each(|(place, byte)| *place = byte);
+    first.iter_mut().zip(text.bytes()).for_each(|(slot, byte)| *slot = byte);
     u128::from_be_bytes(first)
 }
 
@@ -232,7 +239,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn equal_texts_are_one_name() {
+    fn equal_texts_intern_to_the_same_name() {
         assert_eq!(Name::new("broker-1"), Name::new("broker-1"));
         assert_ne!(Name::new("broker-1"), Name::new("broker-2"));
         assert_eq!(Name::new("broker-1").as_str(), "broker-1");
@@ -240,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn looking_a_name_up_does_not_keep_it() {
+    fn lookup_does_not_intern() {
         assert_eq!(Name::known("never-interned"), None);
         assert_eq!(Name::known("never-interned"), None);
         let name = Name::new("interned-here");
@@ -248,17 +255,17 @@ mod tests {
     }
 
     #[test]
-    fn strangers_names_take_no_more_room_than_there_is() {
-        let before = Name::told("/locks/lock-0000000001");
-        Name::bound_told(2 * ENTRY);
-        assert_eq!(Name::told("/locks/lock-0000000002").as_str(), "/locks/lock-0000000002");
-        assert_eq!(Name::told(&"x".repeat(ENTRY)).as_str(), Name::BEYOND);
-        assert_eq!(Name::told("/locks/lock-0000000001"), before, "what is known takes no room");
-        Name::bound_told(usize::MAX);
+    fn bounded_names_overflow_at_the_memory_limit() {
+        let before = Name::bounded("/locks/lock-0000000001");
+        Name::set_memory_limit(2 * ENTRY_OVERHEAD);
+        assert_eq!(Name::bounded("/locks/lock-0000000002").as_str(), "/locks/lock-0000000002");
+        assert_eq!(Name::bounded(&"x".repeat(ENTRY_OVERHEAD)).as_str(), Name::OVERFLOW);
+        assert_eq!(Name::bounded("/locks/lock-0000000001"), before, "an interned name uses no more memory");
+        Name::set_memory_limit(usize::MAX);
     }
 
     #[test]
-    fn names_order_by_text_not_by_age() {
+    fn names_sort_by_text_not_by_interning_order() {
         let later = Name::new("z-interned-first");
         let earlier = Name::new("a-interned-second");
         assert!(earlier < later);

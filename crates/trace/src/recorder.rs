@@ -1,4 +1,4 @@
-//! The recorder: numbers events, folds them into the fingerprint, keeps what the trace mode asks for.
+//! Assigns ids to events, hashes them into the fingerprint, and keeps as many as the trace mode requires.
 
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
@@ -8,67 +8,67 @@ use serde::{Deserialize, Serialize};
 use crate::range::RangeFinder;
 use crate::{Event, EventId, EventKind, EventRanges, Fingerprint, Name};
 
-/// How much of a run is kept.
+/// The trace mode: how many of a run's events are kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Mode {
-    /// Nothing; events are only judged and counted.
+    /// Keeps no events. They are only judged and counted.
     #[default]
     None,
-    /// The last [`Recorder::RING`] events.
+    /// Keeps the last [`Recorder::RING`] events.
     Ring,
-    /// Everything, records' texts included.
+    /// Keeps all events, including the texts of records.
     Full,
 }
 
-/// Numbers and keeps the events of one run.
+/// Assigns ids to the events of one run, and keeps them.
 ///
-/// Events are also queued for the run's judge ([`Recorder::take_ranges`]), who folds them into oracles and state outside of
-/// the code that emitted them, so that judging can never change what it judges.
+/// Events are also queued for the run's judge ([`Recorder::take_ranges`]). The judge runs oracles and the state fold
+/// outside the code that emitted the events, so judging cannot change the run.
 #[derive(Default)]
 pub struct Recorder {
     mode: Mode,
     last: u64,
     fingerprint: Fingerprint,
     kept: VecDeque<Event>,
-    fresh: EventRanges,
+    pending: EventRanges,
     finder: RangeFinder,
 }
 
 impl Recorder {
-    /// Events kept in [`Mode::Ring`].
+    /// The number of events kept in [`Mode::Ring`].
     pub const RING: usize = 65_536;
 
-    /// A recorder for a new run.
+    /// Creates a recorder for a new run. The first event gets id 1.
     pub fn new(mode: Mode) -> Recorder {
         Recorder { mode, ..Recorder::default() }
     }
 
-    /// Whether records' texts should be put into events.
+    /// Returns whether events should include the texts of records.
     pub fn wants_text(&self) -> bool {
         self.mode == Mode::Full
     }
 
-    /// Records that `kind` happened `at` this time (ns) on `node`, because of `cause`.
+    /// Records an event on `node` at time `at` (nanoseconds), and returns its id.
     ///
     /// # Panics
-    /// If `cause` lies in the future: an effect without a cause is a bug in whoever emits.
+    /// If `cause` has not been recorded yet, which is a bug in the caller.
     #[inline]
     pub fn record(&mut self, at: u64, node: Name, cause: EventId, kind: EventKind) -> EventId {
         self.record_with(at, node, cause, || kind)
     }
 
-    /// As [`Recorder::record`], and the event is made where it is kept.
+    /// Like [`Recorder::record`], but constructs the event in place.
     #[inline(always)]
     pub fn record_with(&mut self, at: u64, node: Name, cause: EventId, kind: impl FnOnce() -> EventKind) -> EventId {
         if cause.0 > self.last {
-            without_cause(cause, self.last, kind());
+            panic_on_future_cause(cause, self.last, kind());
         }
         self.last += 1;
         let id = EventId(self.last);
-        // What a panic would have to drop cannot stay in registers.
+        // A value that must be dropped on a panic cannot stay in registers.
         let kind = ManuallyDrop::new(kind());
-        let member = self.finder.take(id.0, at, node, cause, &kind);
+        let member = self.finder.observe(id.0, at, node, cause, &kind);
         match member {
             Some(member) => self.fingerprint.member(member),
             None => self.fingerprint.parts(at, node, cause, &kind),
@@ -76,9 +76,9 @@ impl Recorder {
         let event = || Event { id, at, node, cause, kind: ManuallyDrop::into_inner(kind) };
         match member {
             _ if self.mode != Mode::None => self.keep(event()),
-            // The beginning of its range may have been given out.
-            Some(member) if !self.fresh.is_empty() => self.fresh.members.push(member),
-            _ => self.fresh.push(event),
+            // If the queue is empty, the start of the range was already taken, and this event starts a new one.
+            Some(member) if !self.pending.is_empty() => self.pending.members.push(member),
+            _ => self.pending.push(event),
         }
         id
     }
@@ -89,55 +89,56 @@ impl Recorder {
             self.kept.pop_front();
         }
         self.kept.push_back(event.clone());
-        self.fresh.push(|| event);
+        self.pending.push(|| event);
     }
 
-    /// How many events there were.
+    /// Returns the number of events recorded so far, whether kept or not.
     #[inline]
     pub fn count(&self) -> u64 {
         self.last
     }
 
-    /// Moves the events recorded since the last call into `into`, which is cleared first. Ranges are longer than one event in [`Mode::None`] only.
+    /// Moves the events recorded since the last call into `into`, which is cleared first. Only in [`Mode::None`] can a
+    /// range have several events.
     pub fn take_ranges(&mut self, into: &mut EventRanges) {
         into.clear();
-        std::mem::swap(&mut self.fresh, into);
+        std::mem::swap(&mut self.pending, into);
     }
 
-    /// As [`Recorder::take_ranges`], and leaves the ranges that begin after `last` for the next call.
+    /// Like [`Recorder::take_ranges`], but leaves the ranges that begin after `last` for the next call.
     pub fn take_ranges_until(&mut self, last: EventId, into: &mut EventRanges) {
         into.clear();
-        self.fresh.move_until(last, into);
+        self.pending.move_until(last, into);
     }
 
-    /// As [`Recorder::take_ranges`], event by event.
+    /// Like [`Recorder::take_ranges`], but returns individual events.
     pub fn take_fresh(&mut self, into: &mut Vec<Event>) {
         into.clear();
-        self.fresh.unpack();
-        std::mem::swap(&mut self.fresh.firsts, into);
+        self.pending.unpack();
+        std::mem::swap(&mut self.pending.firsts, into);
     }
 
-    /// As [`Recorder::take_fresh`], and leaves what came after `last` for the next call.
+    /// Like [`Recorder::take_fresh`], but leaves the events after `last` for the next call.
     pub fn take_fresh_until(&mut self, last: EventId, into: &mut Vec<Event>) {
         into.clear();
-        self.fresh.unpack();
-        let count = self.fresh.firsts.partition_point(|event| event.id <= last);
-        into.extend(self.fresh.firsts.drain(..count));
+        self.pending.unpack();
+        let count = self.pending.firsts.partition_point(|event| event.id <= last);
+        into.extend(self.pending.firsts.drain(..count));
     }
 
-    /// The fingerprint so far; the run's end folds in disks and the last random number.
+    /// Returns the running fingerprint, to which the end of a run adds the disks and the last random number.
     pub fn fingerprint_mut(&mut self) -> &mut Fingerprint {
         &mut self.fingerprint
     }
 
-    /// The events kept, oldest first.
+    /// Returns the kept events, oldest first.
     pub fn into_kept(self) -> Vec<Event> {
         self.kept.into()
     }
 }
 
 #[cold]
-fn without_cause(cause: EventId, last: u64, kind: EventKind) -> ! {
+fn panic_on_future_cause(cause: EventId, last: u64, kind: EventKind) -> ! {
     panic!("cause {cause} of {kind:?} has not happened yet (last event: {last})")
 }
 
@@ -150,28 +151,28 @@ mod tests {
     use super::*;
     use crate::Partition;
 
-    fn note(recorder: &mut Recorder, at: u64, cause: EventId) -> EventId {
+    fn record_any(recorder: &mut Recorder, at: u64, cause: EventId) -> EventId {
         recorder.record(at, Name::new("world"), cause, EventKind::RunEnded)
     }
 
     #[test]
     fn the_fingerprint_is_the_same_in_every_mode() {
-        let mut prints = Vec::new();
+        let mut fingerprints = Vec::new();
         for mode in [Mode::None, Mode::Ring, Mode::Full] {
             let mut recorder = Recorder::new(mode);
-            let first = note(&mut recorder, 1, EventId::ROOT);
-            note(&mut recorder, 2, first);
-            prints.push(recorder.fingerprint_mut().finish());
+            let first = record_any(&mut recorder, 1, EventId::ROOT);
+            record_any(&mut recorder, 2, first);
+            fingerprints.push(recorder.fingerprint_mut().finish());
         }
-        assert_eq!(prints[0], prints[1]);
-        assert_eq!(prints[1], prints[2]);
+        assert_eq!(fingerprints[0], fingerprints[1]);
+        assert_eq!(fingerprints[1], fingerprints[2]);
     }
 
     #[test]
     fn the_ring_keeps_the_last_events() {
         let mut recorder = Recorder::new(Mode::Ring);
         for at in 0..Recorder::RING as u64 + 3 {
-            note(&mut recorder, at, EventId::ROOT);
+            record_any(&mut recorder, at, EventId::ROOT);
         }
         let kept = recorder.into_kept();
         assert_eq!(kept.len(), Recorder::RING);
@@ -179,9 +180,9 @@ mod tests {
     }
 
     #[test]
-    fn events_are_given_out_once_and_in_order_whether_all_or_a_part() {
+    fn partial_and_full_takes_return_each_event_once_in_order() {
         let mut recorder = Recorder::new(Mode::None);
-        (0..5).for_each(|at| _ = note(&mut recorder, at, EventId::ROOT));
+        (0..5).for_each(|at| _ = record_any(&mut recorder, at, EventId::ROOT));
         let mut taken = Vec::new();
         let mut ids = Vec::new();
         for last in [2, 2, 3] {
@@ -193,7 +194,7 @@ mod tests {
         assert_eq!(ids, [vec![1, 2], vec![], vec![3], vec![4, 5]]);
     }
 
-    /// Events of records, from a few values for each field, so that many continue a range and many nearly do.
+    /// Builds record events with few values per field, so that many continue a range and many almost do.
     fn events(steps: &[(u8, u8)]) -> Vec<Event> {
         let (mut kind, mut fields) = (0, [0_u8; 9]);
         let mut events = Vec::new();
@@ -242,7 +243,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn ranges_give_back_what_was_recorded_and_its_fingerprint_whenever_they_are_taken(
+        fn ranges_preserve_events_and_fingerprint_whenever_they_are_taken(
             steps in prop::collection::vec((0..25u8, 0..4u8), 1..60),
             takes in prop::collection::vec(0..12u8, 60),
         ) {
@@ -267,7 +268,7 @@ mod tests {
         }
 
         #[test]
-        fn other_events_have_another_fingerprint(
+        fn fingerprints_differ_exactly_when_events_differ(
             steps in prop::collection::vec((0..25u8, 0..4u8), 1..20),
             change in (any::<prop::sample::Index>(), (0..10u8, 0..4u8)),
         ) {
@@ -280,7 +281,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "has not happened yet")]
-    fn a_cause_from_the_future_is_a_bug() {
-        note(&mut Recorder::new(Mode::None), 0, EventId(9));
+    fn recording_with_a_future_cause_panics() {
+        record_any(&mut Recorder::new(Mode::None), 0, EventId(9));
     }
 }
