@@ -1,16 +1,17 @@
-//! A node's own monotonic time.
+//! Defines [`Time`], an instant on a node's monotonic clock.
 
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
 
-/// A point on one node's monotonic clock, in nanoseconds. Not comparable with another node's: clocks start anywhere and drift.
+/// An instant on one node's monotonic clock, in nanoseconds. Times of different nodes are not comparable, because
+/// clocks start at arbitrary values and drift.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct Time(u64);
 
 impl Time {
-    /// Before everything.
+    /// The earliest time, before any clock reading.
     pub const ZERO: Time = Time(0);
-    /// After everything: a deadline that never comes.
+    /// The latest time, for a deadline that never expires.
     pub const NEVER: Time = Time(u64::MAX);
 
     /// The time `nanos` nanoseconds after [`Time::ZERO`].
@@ -33,14 +34,14 @@ impl Time {
         self.0 / 1_000_000
     }
 
-    /// How long ago `earlier` was; zero if it was not.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is later.
     #[inline]
     pub const fn since(self, earlier: Time) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }
 }
 
-/// A duration in nanoseconds, at most `u64::MAX`.
+/// Converts a duration to nanoseconds, saturating at `u64::MAX`.
 #[inline]
 pub(crate) fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
@@ -79,7 +80,7 @@ impl Sub<Time> for Time {
     }
 }
 
-/// A deadline passed before the future was done.
+/// The error of [`Host::timeout`](crate::Host::timeout): the deadline passed before the future completed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("deadline passed")]
 pub struct Elapsed;

@@ -1,4 +1,4 @@
-//! A node's own disk: directories and files under a root that no other node sees.
+//! Gives a node access to its disk: directories and files under a root that no other node sees.
 
 use std::io;
 
@@ -7,30 +7,30 @@ use bytes::Bytes;
 use crate::real;
 use crate::sim::disk as simulated;
 
-/// How [`Disk::open`] treats a file that is missing or there.
+/// The mode of [`Disk::open`]: whether the file must exist or is created.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Open {
-    /// It must exist.
+    /// Opens an existing file, and fails if it is missing.
     Existing,
-    /// It is created if missing.
+    /// Opens the file, and creates it if it is missing.
     Create,
-    /// It must not exist and is created.
+    /// Creates the file, and fails if it exists.
     New,
 }
 
 /// An entry of a directory.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Entry {
-    /// Its name without the directory.
+    /// The entry's name, without the directory's path.
     pub name: String,
-    /// Whether it is a directory.
+    /// Whether the entry is a directory rather than a file.
     pub directory: bool,
 }
 
-/// A node's disk. Paths are separated by `/` and relative to the node's root; the root itself is `""`.
+/// A node's disk. Paths are separated by `/` and relative to the node's root, which is `""`.
 ///
-/// All but the async methods act on the page cache and return at once. Nothing survives a power loss for sure unless file
-/// *and* directory entry were synced.
+/// The synchronous methods act on the page cache and return immediately. Data is only guaranteed to survive a power
+/// loss once both the file *and* its directory entry are synced.
 #[derive(Clone)]
 pub struct Disk(pub(crate) DiskKind);
 
@@ -50,10 +50,10 @@ macro_rules! on_disk {
 }
 
 impl Disk {
-    /// Creates a directory and its parents where missing.
+    /// Creates a directory and any missing parents.
     ///
     /// # Errors
-    /// Of the disk; `NotADirectory` if a file is in the way.
+    /// `NotADirectory` if a component of the path is a file, or another I/O error.
     pub fn create_dir_all(&self, path: &str) -> io::Result<()> {
         on_disk!(self, disk => disk.create_dir_all(path))
     }
@@ -61,7 +61,7 @@ impl Disk {
     /// Opens a file for reading and writing.
     ///
     /// # Errors
-    /// `NotFound` and `AlreadyExists` as `open` says; `StorageFull`; others of the disk.
+    /// `NotFound` or `AlreadyExists`, depending on `open`; `StorageFull`; or another I/O error.
     pub fn open(&self, path: &str, open: Open) -> io::Result<File> {
         match &self.0 {
             DiskKind::Simulated(disk) => disk.open(path, open).map(|file| File(FileKind::Simulated(file))),
@@ -69,86 +69,87 @@ impl Disk {
         }
     }
 
-    /// The entries of a directory, sorted by name.
+    /// Lists the entries of a directory, sorted by name.
     ///
     /// # Errors
-    /// `NotFound`, `NotADirectory`, others of the disk.
+    /// `NotFound`, `NotADirectory`, or another I/O error.
     pub fn list(&self, dir: &str) -> io::Result<Vec<Entry>> {
         on_disk!(self, disk => disk.list(dir))
     }
 
-    /// Whether there is a file or directory.
+    /// Returns whether a file or directory exists at `path`.
     pub fn exists(&self, path: &str) -> bool {
         on_disk!(self, disk => disk.exists(path))
     }
 
-    /// Renames a file or directory; a file at `to` is replaced. Atomic, but durable only after [`Disk::sync_dir`].
+    /// Renames a file or directory, replacing a file at `to`. Atomic, but durable only after [`Disk::sync_dir`].
     ///
     /// # Errors
-    /// `NotFound`, `AlreadyExists` if a directory is at `to`, others of the disk.
+    /// `NotFound`, `AlreadyExists` if `to` is a directory, or another I/O error.
     pub fn rename(&self, from: &str, to: &str) -> io::Result<()> {
         on_disk!(self, disk => disk.rename(from, to))
     }
 
-    /// Deletes a file. Open handles go on working.
+    /// Deletes a file. Open handles keep working.
     ///
     /// # Errors
-    /// `NotFound`, `IsADirectory`, others of the disk.
+    /// `NotFound`, `IsADirectory`, or another I/O error.
     pub fn delete(&self, path: &str) -> io::Result<()> {
         on_disk!(self, disk => disk.delete(path))
     }
 
-    /// Deletes a directory with all that is in it.
+    /// Deletes a directory recursively.
     ///
     /// # Errors
-    /// `NotFound`, `NotADirectory`, others of the disk.
+    /// `NotFound`, `NotADirectory`, or another I/O error.
     pub fn delete_dir_all(&self, path: &str) -> io::Result<()> {
         on_disk!(self, disk => disk.delete_dir_all(path))
     }
 
-    /// The absolute path by which people find this file: in the file system, or on the simulated disk.
+    /// Returns the absolute path to show to users, in the real file system or on the simulated disk.
     pub fn location(&self, path: &str) -> String {
         on_disk!(self, disk => disk.location(path))
     }
 
-    /// Whether other programs may read what is written here: those of the user, on a real disk.
+    /// Returns whether other programs, such as the user's tools, may read these files. True only on a real disk.
     pub fn has_other_readers(&self) -> bool {
         matches!(self.0, DiskKind::Real(_))
     }
 
-    /// Free space in bytes.
+    /// Returns the free space in bytes.
     pub fn free_space(&self) -> u64 {
         on_disk!(self, disk => disk.free_space())
     }
 
-    /// Makes durable what was created, renamed or deleted in `dir` (entries, not the files' contents).
+    /// Makes creations, renames and deletions in `dir` durable. Does not sync the contents of files.
     ///
     /// # Errors
-    /// `NotFound`, others of the disk.
+    /// `NotFound`, or another I/O error.
     pub async fn sync_dir(&self, dir: &str) -> io::Result<()> {
         on_disk!(self, disk => disk.sync_dir(dir).await)
     }
 
-    /// Waits until the device can take `bytes` more: the back-pressure of a slow or stalled one. Ready at once without a fault.
+    /// Waits until the device accepts `bytes` more, which models the back-pressure of a slow or stalled disk. Returns
+    /// immediately if there is no fault.
     pub async fn admit(&self, bytes: usize) {
         on_disk!(self, disk => disk.admit(bytes).await)
     }
 
-    /// A whole (small) file.
+    /// Reads a whole file into memory. Meant for small files.
     ///
     /// # Errors
-    /// `NotFound`, others of the disk.
+    /// `NotFound`, or another I/O error.
     pub fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         let file = self.open(path, Open::Existing)?;
         let length = usize::try_from(file.len()).map_err(io::Error::other)?;
         Ok(file.read_at(0, length)?.to_vec())
     }
 
-    /// Replaces a file's content so that at any instant the old or the new one is there: temporary file, fsync, rename, fsync of
-    /// the directory.
+    /// Replaces a file so that it has either the old or the new content at every instant: writes and fsyncs a temporary
+    /// file, renames it, and fsyncs the directory.
     ///
     /// # Errors
-    /// Of the disk.
+    /// Any I/O error.
     pub async fn write_atomically(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
         let temporary = format!("{path}.tmp");
         let file = self.open(&temporary, Open::Create)?;
@@ -160,12 +161,12 @@ impl Disk {
     }
 }
 
-/// The directory that `path` is in; the root's is itself.
+/// Returns the directory that contains `path`. The root is its own parent.
 pub(crate) fn parent(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(dir, _)| dir)
 }
 
-/// An open file. Clones share it.
+/// An open file. Clones refer to the same file.
 #[derive(Clone)]
 pub struct File(pub(crate) FileKind);
 
@@ -185,60 +186,61 @@ macro_rules! on_file {
 }
 
 impl File {
-    /// Writes at the end and returns the position written at.
+    /// Appends `bytes`, and returns the position at which they were written.
     ///
     /// # Errors
-    /// `StorageFull`, others of the disk; nothing was written then.
+    /// `StorageFull`, or another I/O error. Nothing was written in that case.
     pub fn append(&self, bytes: &[u8]) -> io::Result<u64> {
         on_file!(self, file => file.append(bytes))
     }
 
-    /// Writes at `position`; a gap before it reads as zeros.
+    /// Writes at `position`. A gap before it reads as zeros.
     ///
     /// # Errors
-    /// `StorageFull`, others of the disk; nothing was written then.
+    /// `StorageFull`, or another I/O error. Nothing was written in that case.
     pub fn write_at(&self, position: u64, bytes: &[u8]) -> io::Result<()> {
         on_file!(self, file => file.write_at(position, bytes))
     }
 
-    /// Reads up to `length` bytes at `position`; fewer at the end of the file.
+    /// Reads `length` bytes at `position`, or fewer at the end of the file.
     ///
     /// # Errors
-    /// Of the disk.
+    /// Any I/O error.
     pub fn read_at(&self, position: u64, length: usize) -> io::Result<Bytes> {
         on_file!(self, file => file.read_at(position, length))
     }
 
-    /// Passes to `look` what [`File::read_at`] would return, without a copy where the file is in memory. `look` must not write to any file.
+    /// Calls `inspect` with the bytes that [`File::read_at`] would return, without copying them if the file is in
+    /// memory. `inspect` must not write to any file.
     ///
     /// # Errors
-    /// Of the disk.
-    pub fn look_at<T>(&self, position: u64, length: usize, look: impl FnOnce(&[u8]) -> T) -> io::Result<T> {
+    /// Any I/O error.
+    pub fn with_bytes_at<T>(&self, position: u64, length: usize, inspect: impl FnOnce(&[u8]) -> T) -> io::Result<T> {
         match &self.0 {
-            FileKind::Simulated(file) => file.look_at(position, length, look),
-            FileKind::Real(file) => Ok(look(&file.read_at(position, length)?)),
+            FileKind::Simulated(file) => file.with_bytes_at(position, length, inspect),
+            FileKind::Real(file) => Ok(inspect(&file.read_at(position, length)?)),
         }
     }
 
-    /// The length in bytes.
-    // Whether a file is empty is never asked.
+    /// Returns the file's length in bytes.
+    // No caller needs `is_empty`.
     #[allow(clippy::len_without_is_empty)]
     pub fn len(&self) -> u64 {
         on_file!(self, file => file.len())
     }
 
-    /// Cuts the file, or extends it with zeros.
+    /// Truncates the file, or extends it with zeros.
     ///
     /// # Errors
-    /// `StorageFull`, others of the disk.
+    /// `StorageFull`, or another I/O error.
     pub fn set_len(&self, length: u64) -> io::Result<()> {
         on_file!(self, file => file.set_len(length))
     }
 
-    /// fsync: data and length written before are durable when this returns, the directory entry is not.
+    /// Makes the data and the length written so far durable (fsync). Does not sync the directory entry.
     ///
     /// # Errors
-    /// Of the disk; what is durable is unknown then.
+    /// Any I/O error. It is unknown which data is durable in that case.
     pub async fn sync(&self) -> io::Result<()> {
         on_file!(self, file => file.sync().await)
     }

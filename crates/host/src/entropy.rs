@@ -1,4 +1,4 @@
-//! Named streams of random numbers.
+//! Derives named, independent streams of random numbers from a seed.
 
 use std::cell::Cell;
 use std::convert::Infallible;
@@ -8,59 +8,60 @@ use rand::{Rng, SeedableRng, TryRng};
 use rand_chacha::ChaCha8Rng;
 use siphasher::sip::SipHasher24;
 
-/// Part of every stream's key: another generator or derivation must have another number, or old seeds silently change.
+/// Part of every stream's key. Increase it when the generator or the derivation changes, or old seeds silently give
+/// different runs.
 const STREAM_VERSION: u64 = 1;
 
 thread_local! {
-    /// How often this thread's world was reseeded, and with what the last time.
+    /// The number of times that this thread's world was reseeded, and the latest seed.
     static RESEEDED: Cell<(u32, u64)> = const { Cell::new((0, 0)) };
 }
 
-/// A stream of random numbers (ChaCha8), the same for the same seed and name on every machine.
+/// A stream of random numbers (ChaCha8). The same seed and name give the same stream on every machine.
 #[derive(Clone, Debug)]
 pub struct Entropy {
-    numbers: ChaCha8Rng,
-    /// Stands for seed and name: from it the stream is derived anew when its world is reseeded.
+    rng: ChaCha8Rng,
+    /// A hash of the seed and the name, from which the stream is derived again after a reseed.
     identity: u64,
-    /// How many reseedings of the world it has followed.
+    /// The number of the world's reseeds that this stream has applied.
     reseeded: u32,
 }
 
-/// From here on every stream of this thread, old and new, gives other numbers, which `seed` decides.
+/// Switches all streams of this thread, existing and future, to new numbers determined by `seed`.
 pub(crate) fn reseed(seed: u64) {
     RESEEDED.set((RESEEDED.get().0 + 1, seed));
 }
 
 impl Entropy {
-    /// The stream of `seed` with this name. Streams of different names are independent.
+    /// Creates the stream for `seed` and `name`. Streams with different names are independent.
     pub fn new(seed: u64, name: &[&str]) -> Entropy {
         let mut hasher = SipHasher24::new_with_keys(seed, STREAM_VERSION);
         for part in name {
             hasher.write(part.as_bytes());
-            hasher.write_u8(0xff); // no UTF-8 text contains it: ["a", "b"] is not ["ab"]
+            hasher.write_u8(0xff); // not valid in UTF-8, so ["a", "b"] differs from ["ab"]
         }
-        Entropy { numbers: generator(hasher), identity: hasher.finish(), reseeded: 0 }
+        Entropy { rng: generator(hasher), identity: hasher.finish(), reseeded: 0 }
     }
 
-    /// The generator, derived anew if the world was reseeded since the last number.
-    fn numbers(&mut self) -> &mut ChaCha8Rng {
+    /// Returns the generator, after deriving it again if the world was reseeded since the last draw.
+    fn rng(&mut self) -> &mut ChaCha8Rng {
         let (count, seed) = RESEEDED.get();
         if self.reseeded != count {
             let mut hasher = SipHasher24::new_with_keys(seed, STREAM_VERSION);
             hasher.write_u64(self.identity);
             hasher.write_u32(count);
-            self.numbers = generator(hasher);
+            self.rng = generator(hasher);
             self.reseeded = count;
         }
-        &mut self.numbers
+        &mut self.rng
     }
 
-    /// A number below `bound`, each equally likely (to within 2^-64); 0 if `bound` is 0.
+    /// Draws a number below `bound`, uniformly to within 2^-64. Returns 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// True with a probability of `ppm` in a million.
+    /// Returns true with a probability of `ppm` parts per million.
     pub fn chance(&mut self, ppm: u32) -> bool {
         self.below(1_000_000) < u64::from(ppm)
     }
@@ -68,9 +69,9 @@ impl Entropy {
 
 fn generator(hasher: SipHasher24) -> ChaCha8Rng {
     let mut key = [0; 32];
-    for (place, bytes) in key.chunks_exact_mut(8).enumerate() {
+    for (index, bytes) in key.chunks_exact_mut(8).enumerate() {
         let mut part = hasher;
-        part.write_u64(place as u64);
+        part.write_u64(index as u64);
         bytes.copy_from_slice(&part.finish().to_le_bytes());
     }
     ChaCha8Rng::from_seed(key)
@@ -80,15 +81,15 @@ impl TryRng for Entropy {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {
-        Ok(self.numbers().next_u32())
+        Ok(self.rng().next_u32())
     }
 
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
-        Ok(self.numbers().next_u64())
+        Ok(self.rng().next_u64())
     }
 
     fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
-        self.numbers().fill_bytes(bytes);
+        self.rng().fill_bytes(bytes);
         Ok(())
     }
 }
@@ -109,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reseeded_world_draws_other_numbers_from_streams_old_and_new() {
+    fn reseed_changes_existing_and_new_streams() {
         let after = |seed: u64| {
             std::thread::spawn(move || {
                 let mut old = Entropy::new(1, &["a"]);
@@ -118,18 +119,18 @@ mod tests {
                 [old.next_u64(), first(1, &["b"]), first(1, &["a"])]
             })
             .join()
-            .expect("it does not panic")
+            .expect("the thread panicked")
         };
         let [old, other, again] = after(7);
-        assert_eq!([old, other, again], after(7), "the seed decides");
-        assert_eq!(old, again, "a stream is its seed and its name");
+        assert_eq!([old, other, again], after(7), "the same seed gives the same numbers");
+        assert_eq!(old, again, "a stream depends only on its seed and name");
         assert_ne!(old, other);
         assert!(after(8).iter().all(|number| !after(7).contains(number)));
-        assert_ne!(other, first(1, &["b"]), "a world that was not reseeded draws as ever");
+        assert_ne!(other, first(1, &["b"]), "a reseed does not affect other threads");
     }
 
     #[test]
-    fn streams_of_version_1_never_change() {
+    fn version_1_streams_keep_their_values() {
         assert_eq!(first(42, &["odradek"]), 15_265_427_411_238_799_621);
     }
 }

@@ -1,24 +1,26 @@
-//! For code that was not written for a [`Host`]: a user's service asks for its machine, and does not pass causes along.
+//! Looks up the current task's [`Host`] and cause, for user services, which are not given a host and do not pass causes
+//! along.
 //!
-//! Everything else gets its host as a value, and its causes with what it receives.
+//! All other code receives its host as a value, and a cause with each frame or reply.
 
 use trace::EventId;
 
 use crate::{Host, sim};
 
-/// The machine that runs the calling task; none outside a simulation.
+/// Returns the host of the calling task, or `None` outside a simulation.
 pub fn current() -> Option<Host> {
     sim::current().map(Host::simulated)
 }
 
-/// From here on the process acts on this event.
-pub fn act_on(event: EventId) {
+/// Makes `event` the cause of the calling process's next actions. Does nothing outside a simulation.
+pub fn set_current_cause(event: EventId) {
     if let Some(host) = sim::current() {
-        host.act_on(event);
+        host.set_current_cause(event);
     }
 }
 
-/// The event that the process acts on: its start, until there was another one. None outside a simulation.
-pub fn acting_on() -> Option<EventId> {
-    sim::current().map(|host| host.acting_on())
+/// Returns the event last passed to [`set_current_cause`], initially the process's `NodeStarted`. Returns `None`
+/// outside a simulation.
+pub fn current_cause() -> Option<EventId> {
+    sim::current().map(|host| host.current_cause())
 }

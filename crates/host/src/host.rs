@@ -1,4 +1,4 @@
-//! The handle.
+//! Defines [`Host`], which dispatches each call to the simulated or the real implementation.
 
 use std::future::{Future, poll_fn};
 use std::io;
@@ -11,10 +11,11 @@ use trace::{ConnectFailure, EventId, EventKind, Name};
 use crate::sleep::Sleep;
 use crate::{Address, Connection, Disk, Elapsed, Entropy, Framing, Listener, Time, real, sim};
 
-/// All that a process may touch. Cheap to clone, bound to its thread.
+/// A process's only access to the clock, network, disk, entropy, tasks and tracer. Cheap to clone, and bound to its
+/// thread.
 ///
-/// A handle belongs to one incarnation of its node. Once that process has died, no call has an observable effect, also not from
-/// a `Drop`: futures stay pending, disk operations fail, nothing is sent, spawned or recorded.
+/// A handle belongs to one incarnation of its node. Once that process has died, no call has an observable effect, not
+/// even from a `Drop`: futures stay pending, disk operations fail, and nothing is sent, spawned or recorded.
 #[derive(Clone)]
 pub struct Host(Kind);
 
@@ -48,29 +49,30 @@ impl Host {
         on_host!(self, host => host.name())
     }
 
-    /// How often the node was started before.
+    /// The number of earlier starts of this node.
     pub fn incarnation(&self) -> u32 {
         on_host!(self, host => host.incarnation())
     }
 
-    /// The `NodeStarted` of this process: the cause of what it does unasked.
+    /// Returns this process's `NodeStarted` event, which is the cause of work that no other event triggered.
     pub fn started(&self) -> EventId {
         on_host!(self, host => host.started())
     }
 
-    /// The node's monotonic clock.
+    /// Reads the node's monotonic clock.
     #[inline]
     pub fn now(&self) -> Time {
         on_host!(self, host => host.now())
     }
 
-    /// The node's wall clock: milliseconds since the epoch. It can jump both ways.
+    /// Reads the node's wall clock, in milliseconds since the Unix epoch. The clock can jump forwards and backwards.
     #[inline]
     pub fn wall(&self) -> i64 {
         on_host!(self, host => host.wall())
     }
 
-    /// Starts a task of this process. Dropping the [`Task`] leaves it running. A panic in it is recorded and ends the process.
+    /// Spawns a task in this process. Dropping the [`Task`] leaves it running. A panic in it is recorded and ends the
+    /// process.
     pub fn spawn(&self, name: &'static str, future: impl Future<Output = ()> + 'static) -> Task {
         Task(match &self.0 {
             Kind::Simulated(host) => TaskKind::Simulated(host.spawn(name, Box::pin(future))),
@@ -88,14 +90,14 @@ impl Host {
     pub fn sleep_until(&self, at: Time) -> impl Future<Output = ()> {
         match &self.0 {
             Kind::Simulated(host) => Sleep::Simulated(host.sleep_until(at)),
-            Kind::Real(host) => Sleep::Real(crate::sleep::really(host, at)),
+            Kind::Real(host) => Sleep::Real(crate::sleep::boxed_real_sleep(host, at)),
         }
     }
 
-    /// Runs `future` for at most `duration`. If both are due at once, the future wins.
+    /// Runs `future` for at most `duration`. If it completes just as the deadline passes, its output is returned.
     ///
     /// # Errors
-    /// [`Elapsed`] if it was not done in time; it is dropped then.
+    /// [`Elapsed`] if the future did not complete in time. The future is dropped.
     pub async fn timeout<F: Future>(&self, duration: Duration, future: F) -> Result<F::Output, Elapsed> {
         let mut future = pin!(future);
         let mut deadline = pin!(self.sleep_until(self.now() + duration));
@@ -108,7 +110,7 @@ impl Host {
         .await
     }
 
-    /// Lets others run.
+    /// Yields once, so that other tasks can run.
     pub async fn yield_now(&self) {
         let mut yielded = false;
         poll_fn(|cx| {
@@ -129,53 +131,55 @@ impl Host {
     /// Listens on a port of this node.
     ///
     /// # Errors
-    /// `AddrInUse`; others on real sockets.
+    /// `AddrInUse`, or another I/O error on real sockets.
     pub async fn listen(&self, port: u16, framing: Framing) -> io::Result<Listener> {
         on_host!(self, host => host.listen(port, framing).await)
     }
 
-    /// Connects. Without an answer it gives up after about 10 s, unless wrapped in [`Host::timeout`]. Cancel-safe.
+    /// Opens a connection to `to`. Times out after about 10 s; wrap it in [`Host::timeout`] for a shorter limit.
+    /// Cancel-safe.
     ///
     /// # Errors
-    /// Why there is no connection; also recorded as `ConnectFailed`.
+    /// The reason why the attempt failed, which is also recorded as `ConnectFailed`.
     pub async fn connect(&self, to: Address, framing: Framing, cause: EventId) -> Result<Connection, ConnectFailure> {
         on_host!(self, host => host.connect(to, framing, cause).await)
     }
 
-    /// The node's disk.
+    /// Returns a handle to the node's disk, valid for this incarnation.
     pub fn disk(&self) -> Disk {
         on_host!(self, host => host.disk())
     }
 
-    /// A stream of random numbers, named by the node, its incarnation and `stream`.
+    /// Returns the random stream determined by the seed, the node, its incarnation and the name `stream`.
     pub fn entropy(&self, stream: &str) -> Entropy {
         on_host!(self, host => host.entropy(stream))
     }
 
-    /// Whether to take a rare but legal path here, for once: true with a probability of a quarter where the run has
-    /// switched `mark` on, and recorded then; never on the real host. (FoundationDB's buggify: marks are switched on per
-    /// run, so that each run exaggerates other things.)
+    /// Returns whether to take a rare but legal path this time, like FoundationDB's buggify. If the run has enabled
+    /// `mark`, returns true with probability 1/4 and then records a `Mark`. Always false on the real host.
+    ///
+    /// Marks are enabled per run, so that different runs stress different paths.
     #[inline]
     pub fn buggify(&self, mark: &'static str, cause: EventId) -> bool {
         on_host!(self, host => host.buggify(mark, cause))
     }
 
-    /// Dawdles for up to `most` where the run has switched `mark` on; see [`Host::buggify`].
-    pub async fn dawdle(&self, mark: &'static str, most: Duration, cause: EventId) {
+    /// Sleeps for a random time below `max_delay` if `mark` fires. See [`Host::buggify`].
+    pub async fn buggify_delay(&self, mark: &'static str, max_delay: Duration, cause: EventId) {
         if self.buggify(mark, cause) {
-            let nanos = u64::try_from(most.as_nanos()).unwrap_or(u64::MAX);
+            let nanos = u64::try_from(max_delay.as_nanos()).unwrap_or(u64::MAX);
             let mut entropy = self.entropy(&format!("dawdle/{mark}/{}", cause.0));
             self.sleep(Duration::from_nanos(entropy.below(nanos))).await;
         }
     }
 
-    /// Records that `kind` happened here because of `cause`. From a dead process nothing is recorded and `cause` returned.
+    /// Records an event on this node, and returns its id. A dead process records nothing and gets `cause` back.
     #[inline]
     pub fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
         on_host!(self, host => host.emit(cause, kind))
     }
 
-    /// As [`Host::emit`], for what happens to every record. It is compiled into its caller, and the event is not copied.
+    /// Like [`Host::emit`], but inlined and without copying the event. Meant for events that occur for every record.
     #[inline(always)]
     pub fn emit_with(&self, cause: EventId, kind: impl FnOnce() -> EventKind) -> EventId {
         match &self.0 {
@@ -184,14 +188,14 @@ impl Host {
         }
     }
 
-    /// Whether the trace keeps records' texts.
+    /// Returns whether the trace keeps the texts of records.
     #[inline]
     pub fn wants_text(&self) -> bool {
         on_host!(self, host => host.wants_text())
     }
 }
 
-/// A task that was started. Dropping it leaves the task running.
+/// A handle to a spawned task. Dropping it leaves the task running.
 pub struct Task(TaskKind);
 
 enum TaskKind {
@@ -200,7 +204,7 @@ enum TaskKind {
 }
 
 impl Task {
-    /// Drops the task's future soon; it runs no further. Without effect on one that is done.
+    /// Cancels the task: its future is not polled again, and is dropped soon. Does nothing if the task has finished.
     pub fn cancel(&self) {
         match &self.0 {
             TaskKind::Simulated(task) => task.cancel(),

@@ -1,11 +1,13 @@
-//! The only door to the world: clock, network, disk, entropy, tasks and tracer, behind one handle, [`Host`].
+//! Gives a process its clock, network, disk, entropy, tasks and tracer through one handle, [`Host`].
 //!
-//! Code above this crate never knows whether it is simulated (by [`sim`]) or real (by [`real`], on tokio).
+//! Code above this crate cannot tell whether it runs in simulation ([`sim`]) or on real sockets and files ([`real`], on
+//! tokio).
 
-// This crate is the boundary that the lints guard.
+// clippy.toml forbids direct use of clocks, sockets, files and threads elsewhere. This crate wraps them.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod clock;
+mod compat;
 mod disk;
 mod entropy;
 #[cfg(madsim)]
@@ -23,19 +25,24 @@ use std::future::Future;
 use std::pin::Pin;
 
 pub use clock::{Elapsed, Time};
+#[allow(deprecated)]
+pub use compat::Later;
+#[cfg(madsim)]
+#[allow(deprecated)]
+pub use compat::{act_on, acting_on};
 pub use disk::{Disk, Entry, File, Open};
 pub use entropy::Entropy;
 #[cfg(madsim)]
-pub use guest::{act_on, acting_on, current};
+pub use guest::{current, current_cause, set_current_cause};
 pub use host::{Host, Task};
 pub use network::{Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener};
 pub use notify::{Notified, Notify};
 pub use trace::{CloseReason, ConnectFailure};
 pub use world::{DiskView, FileContent, World};
 
-/// A boxed future that stays on its thread. Crates return it for what is not called for each record: a future that is not boxed is
-/// compiled again in each crate that polls it.
-pub type Later<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
+/// A boxed future that is not `Send`. Crates return it from functions that are not called for each record, because an
+/// unboxed future is compiled again in every crate that polls it.
+pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
-/// The same, of which everything in it is its own.
-pub type LocalBoxFuture<T> = Later<'static, T>;
+/// A [`BoxFuture`] that borrows nothing.
+pub type LocalBoxFuture<T> = BoxFuture<'static, T>;

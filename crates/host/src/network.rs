@@ -1,4 +1,4 @@
-//! Connections that carry whole frames.
+//! Defines listeners and connections, which carry whole frames.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -10,17 +10,17 @@ use trace::{CloseReason, EventId, Name, Protocol};
 use crate::real;
 use crate::sim::net as simulated;
 
-/// Where to connect to. In simulation `host` is a node's name.
+/// A host and a port to connect to. In simulation, `host` is a node's name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Address {
-    /// The machine.
+    /// The node's name, or on real sockets also a host name or an IP address.
     pub host: Name,
-    /// The port.
+    /// The TCP port.
     pub port: u16,
 }
 
 impl Address {
-    /// Port `port` of `host`.
+    /// Creates the address `host:port`.
     pub fn new(host: impl Into<Name>, port: u16) -> Address {
         Address { host: host.into(), port }
     }
@@ -32,40 +32,41 @@ impl fmt::Display for Address {
     }
 }
 
-/// What a connection's bytes mean: where frames end, and what they are called in a trace.
+/// Describes a protocol to the network: how to split bytes into frames, and how to label frames in a trace.
 #[derive(Clone, Copy, Debug)]
 pub struct Framing {
-    /// The protocol.
+    /// The protocol to record in the events of frames.
     pub protocol: Protocol,
-    /// The largest frame accepted, in bytes with its prefix; more is a [`CloseReason::BadFrame`].
+    /// The maximum frame size in bytes, including the prefix. A larger frame ends the connection with
+    /// [`CloseReason::BadFrame`].
     pub maximum: usize,
-    /// The whole length, prefix included, of the frame that begins the buffered bytes; `None` while too few are there to tell.
-    /// It may be larger than what is buffered.
+    /// Returns the length, including the prefix, of the frame at the start of the buffered bytes, or `None` if too few
+    /// bytes are buffered to know. The length may exceed the buffered bytes.
     pub length: fn(&[u8]) -> Result<Option<usize>, BadFrame>,
-    /// What a whole frame is; the flag tells whether it flows from the connecting to the accepting side (a request).
+    /// Labels a complete frame. The flag is true for a request, which flows from the connecting to the accepting side.
     pub describe: fn(&[u8], bool) -> Label,
 }
 
-/// Bytes that are no frame of the protocol.
+/// The error for bytes that are not a valid frame of the protocol.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("not a frame of this protocol")]
 pub struct BadFrame;
 
-/// What a trace calls a frame.
+/// The API and the correlation id with which a frame appears in a trace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Label {
-    /// The API. A response may leave it out: the network fills in its request's, found by the correlation id.
+    /// The API's name. A response may omit it: the network then uses that of the request with the same correlation id.
     pub api: Option<Name>,
     /// The correlation id (Kafka), xid (ZooKeeper), or 0.
     pub correlation: i32,
 }
 
-/// A frame that has arrived.
+/// A received frame.
 #[derive(Clone, Debug)]
 pub struct Frame {
-    /// The frame with its prefix.
+    /// The frame's bytes, including the length prefix.
     pub bytes: Bytes,
-    /// Its `FrameDelivered` event: the cause of what is done with it.
+    /// The frame's `FrameDelivered` event, to pass as the cause of handling it.
     pub cause: EventId,
 }
 
@@ -78,7 +79,7 @@ pub(crate) enum ListenerKind {
 }
 
 impl Listener {
-    /// The next connection. Cancel-safe.
+    /// Waits for the next incoming connection. Cancel-safe.
     pub async fn accept(&self) -> Connection {
         match &self.0 {
             ListenerKind::Simulated(listener) => listener.accept().await,
@@ -93,9 +94,9 @@ pub struct Connection {
     pub sender: FrameSender,
     /// Receives frames.
     pub receiver: FrameReceiver,
-    /// The other side's node (on real sockets, of an accepted connection, its IP address).
+    /// The node at the other end. For a real connection from another program, its IP address.
     pub peer: Name,
-    /// Its number, unique in the run.
+    /// The connection's id, unique in the run.
     pub id: u32,
 }
 
@@ -110,17 +111,17 @@ pub(crate) enum SenderKind {
 }
 
 impl FrameSender {
-    /// Sends exactly one frame and returns its `FrameSent` event. Waits while the send buffer is full. When this returns, the
-    /// kernel has the frame; whether it arrives nobody knows.
+    /// Sends exactly one frame, and returns its `FrameSent` event. Waits while the send buffer is full. On return the
+    /// kernel has the frame, but delivery is not guaranteed.
     ///
-    /// Several senders may wait at once; whoever is first when there is room again goes first. Cancelling before it returns
-    /// sends nothing.
+    /// Several senders may wait at once; the first to run when there is room goes first. A cancelled call sends
+    /// nothing.
     ///
     /// # Errors
-    /// Why the connection has ended.
+    /// The reason why the connection has ended.
     ///
     /// # Panics
-    /// If `frame` is not exactly one frame of the connection's [`Framing`]: a bug of the sender.
+    /// If `frame` is not exactly one frame of the connection's [`Framing`], which is a bug in the sender.
     pub async fn send(&self, cause: EventId, frame: Bytes) -> Result<EventId, CloseReason> {
         match &self.0 {
             SenderKind::Simulated(end) => end.send(cause, frame).await,
@@ -128,7 +129,7 @@ impl FrameSender {
         }
     }
 
-    /// Sends FIN after what was sent. Nothing can be sent afterwards; receiving goes on.
+    /// Half-closes the connection: sends FIN after the queued frames. Further sends fail, but receiving continues.
     pub fn close(&self) {
         match &self.0 {
             SenderKind::Simulated(end) => end.close(),
@@ -146,10 +147,10 @@ pub(crate) enum ReceiverKind {
 }
 
 impl FrameReceiver {
-    /// The next frame. Cancel-safe.
+    /// Waits for the next frame. Cancel-safe.
     ///
     /// # Errors
-    /// Why no further frame comes, after all that had arrived were returned.
+    /// The reason why the connection has ended, once all received frames have been returned.
     pub async fn next(&mut self) -> Result<Frame, CloseReason> {
         match &mut self.0 {
             ReceiverKind::Simulated(end) => end.next().await,
@@ -157,7 +158,8 @@ impl FrameReceiver {
         }
     }
 
-    /// The last event here that concerned this connection: after [`FrameReceiver::next`] failed, its `ConnectionClosed`.
+    /// Returns this node's latest event for the connection. After [`FrameReceiver::next`] has failed, that is its
+    /// `ConnectionClosed`.
     pub fn last_event(&self) -> EventId {
         match &self.0 {
             ReceiverKind::Simulated(end) => end.last_event(),
@@ -166,18 +168,18 @@ impl FrameReceiver {
     }
 }
 
-/// Requests remembered to name their responses.
-const MOST_PENDING: usize = 4096;
+/// The maximum number of requests per connection that are remembered to label their responses.
+const MAX_PENDING: usize = 4096;
 
-/// Names a connection's frames for the trace.
+/// Labels a connection's frames for the trace.
 #[derive(Default)]
-pub(crate) struct Labels {
+pub(crate) struct FrameLabeler {
     /// Correlation ids and APIs of requests that wait for their response, in order.
     pending: VecDeque<(i32, Name)>,
 }
 
-impl Labels {
-    /// The label of a frame; a response's API is its request's unless its protocol says one.
+impl FrameLabeler {
+    /// Labels a frame. A response that does not name its API gets the API of its request.
     pub fn label(&mut self, framing: &Framing, frame: &[u8], response: bool) -> Label {
         let Label { mut api, correlation } = (framing.describe)(frame, !response);
         if response {
@@ -185,8 +187,8 @@ impl Labels {
             let request = request.and_then(|index| self.pending.remove(index));
             api = api.or(request.map(|(_, api)| api));
         } else if let Some(api) = api {
-            if self.pending.len() == MOST_PENDING {
-                self.pending.pop_front(); // requests that are never answered, such as produce with acks=0
+            if self.pending.len() == MAX_PENDING {
+                self.pending.pop_front(); // some requests get no response, such as Produce with acks=0
             }
             self.pending.push_back((correlation, api));
         }
@@ -194,7 +196,7 @@ impl Labels {
     }
 }
 
-/// Refuses what is not exactly one frame: found where it is sent, not where it confuses the receiver.
+/// Panics unless `frame` is exactly one frame, so that the bug shows up at the sender rather than at the receiver.
 pub(crate) fn assert_one_frame(framing: &Framing, frame: &[u8]) {
     let length = (framing.length)(frame);
     assert!(length == Ok(Some(frame.len())), "sent {} bytes that are not exactly one frame: {length:?}", frame.len());

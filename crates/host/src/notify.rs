@@ -1,41 +1,42 @@
-//! Wakes tasks of the same thread. It behaves as tokio's `Notify`, which takes a lock for nearly every call.
+//! Wakes tasks on the same thread, without the lock that tokio's `Notify` takes for nearly every call.
 
 use std::cell::{Cell, RefCell};
 use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 
-/// See the module.
+/// A single-threaded equivalent of `tokio::sync::Notify`.
 #[derive(Default)]
 pub struct Notify {
-    /// A [`Notify::notify_one`] that found no waiter.
+    /// Set by a [`Notify::notify_one`] that found no waiter.
     permit: Cell<bool>,
-    /// How often [`Notify::notify_waiters`] was called.
+    /// The number of calls to [`Notify::notify_waiters`].
     round: Cell<u64>,
     tickets: Cell<u64>,
-    /// In the order in which they came.
+    /// Oldest first.
     waiters: RefCell<Vec<Waiter>>,
 }
 
 struct Waiter {
     ticket: u64,
-    /// None once [`Notify::notify_one`] has chosen it.
+    /// `None` once [`Notify::notify_one`] has chosen this waiter.
     waker: Option<Waker>,
 }
 
 impl Notify {
-    /// One without a permit.
+    /// Creates a `Notify` without a stored permit.
     pub fn new() -> Notify {
         Notify::default()
     }
 
-    /// Waits for a permit, or for a [`Notify::notify_waiters`] after this call. Cancel-safe: a permit that it was given goes to the next.
+    /// Waits for a permit, or for a [`Notify::notify_waiters`] after this call. Cancel-safe: a dropped future passes
+    /// its permit to the next waiter.
     #[inline]
     pub fn notified(&self) -> Notified<'_> {
         Notified { notify: self, round: self.round.get(), state: State::New }
     }
 
-    /// Wakes the task that has waited longest. If none waits, the next one does not have to.
+    /// Wakes the task that has waited longest. If no task waits, stores a permit for the next one.
     pub fn notify_one(&self) {
         let first = self.waiters.borrow_mut().iter_mut().find_map(|waiter| waiter.waker.take());
         match first {
@@ -44,14 +45,14 @@ impl Notify {
         }
     }
 
-    /// Wakes all tasks that wait now, and leaves no permit.
+    /// Wakes all waiting tasks, without storing a permit.
     #[inline]
     pub fn notify_waiters(&self) {
         self.round.set(self.round.get() + 1);
         self.waiters.borrow_mut().retain_mut(|waiter| waiter.waker.take().map(Waker::wake).is_none());
     }
 
-    fn leave(&self, ticket: u64) {
+    fn remove_waiter(&self, ticket: u64) {
         let own = self.waiters.borrow_mut().extract_if(.., |waiter| waiter.ticket == ticket).next();
         if own.is_some_and(|own| own.waker.is_none()) {
             self.notify_one();
@@ -87,12 +88,12 @@ impl Future for Notified<'_> {
                 return Poll::Pending;
             }
             State::Waiting(ticket) => {
-                if let Some(place) = waiters.iter().position(|waiter| waiter.ticket == ticket) {
-                    if let Some(waker) = &mut waiters[place].waker {
+                if let Some(index) = waiters.iter().position(|waiter| waiter.ticket == ticket) {
+                    if let Some(waker) = &mut waiters[index].waker {
                         waker.clone_from(cx.waker());
                         return Poll::Pending;
                     }
-                    waiters.remove(place);
+                    waiters.remove(index);
                 }
             }
             State::New | State::Done => {}
@@ -106,7 +107,7 @@ impl Drop for Notified<'_> {
     #[inline]
     fn drop(&mut self) {
         if let State::Waiting(ticket) = self.state {
-            self.notify.leave(ticket);
+            self.notify.remove_waiter(ticket);
         }
     }
 }
@@ -130,12 +131,12 @@ mod tests {
     }
 
     #[test]
-    fn every_series_of_calls_wakes_and_completes_the_same_futures_as_with_tokios() {
+    fn any_call_sequence_wakes_and_completes_the_same_futures_as_tokio() {
         let mut entropy = Entropy::new(1, &["notify"]);
         for _ in 0..3000 {
             let (ours, tokios) = (Notify::new(), tokio::sync::Notify::new());
             let waiter = || {
-                let both: [crate::Later<'_, ()>; 2] = [Box::pin(ours.notified()), Box::pin(tokios.notified())];
+                let both: [crate::BoxFuture<'_, ()>; 2] = [Box::pin(ours.notified()), Box::pin(tokios.notified())];
                 both.map(|future| (future, Arc::new(Woken::default())))
             };
             let mut waiters = [waiter(), waiter(), waiter()];

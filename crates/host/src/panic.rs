@@ -1,4 +1,4 @@
-//! Panics become findings: message and place are kept where the unwinding is caught.
+//! Catches panics together with their message and source location, so that they can be reported as failures.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -10,10 +10,11 @@ use std::task::{Context, Poll};
 
 thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
-    static PLACE: RefCell<Option<String>> = const { RefCell::new(None) };
+    static LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// From here on panics inside of [`catch`] are kept instead of printed (with RUST_BACKTRACE they are printed too).
+/// Installs a panic hook that captures panics inside [`catch`] instead of printing them. With `RUST_BACKTRACE` they are
+/// printed too.
 pub(crate) fn install_hook() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -21,8 +22,8 @@ pub(crate) fn install_hook() {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             if CATCHING.get() {
-                let place = info.location().map(|place| format!("{}:{}", place.file(), place.line()));
-                PLACE.set(place);
+                let location = info.location().map(|location| format!("{}:{}", location.file(), location.line()));
+                LOCATION.set(location);
                 if !backtrace {
                     return;
                 }
@@ -32,21 +33,21 @@ pub(crate) fn install_hook() {
     });
 }
 
-/// Runs `work`; a panic comes back as `message at file:line`.
+/// Runs `work`, and returns a panic as `message at file:line`.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, String> {
     let outer = CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(work));
     CATCHING.set(outer);
-    result.map_err(placed)
+    result.map_err(message_with_location)
 }
 
 #[cold]
-fn placed(payload: Box<dyn Any + Send>) -> String {
-    let place = PLACE.take().unwrap_or_else(|| "an unknown place".into());
-    format!("{} at {place}", message(payload.as_ref()))
+fn message_with_location(payload: Box<dyn Any + Send>) -> String {
+    let location = LOCATION.take().unwrap_or_else(|| "an unknown place".into());
+    format!("{} at {location}", message(payload.as_ref()))
 }
 
-/// A panic's message.
+/// Extracts the message from a panic's payload.
 pub(crate) fn message(payload: &(dyn Any + Send)) -> String {
     if let Some(text) = payload.downcast_ref::<&str>() {
         (*text).into()
@@ -57,7 +58,7 @@ pub(crate) fn message(payload: &(dyn Any + Send)) -> String {
     }
 }
 
-/// Polls a future, catching its panics; after one it must not be polled again.
+/// Polls a future and catches its panic, after which it must not be polled again.
 pub(crate) fn catch_poll<T>(future: Pin<&mut dyn Future<Output = T>>, cx: &mut Context<'_>) -> Result<Poll<T>, String> {
     catch(|| future.poll(cx))
 }

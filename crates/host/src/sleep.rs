@@ -1,19 +1,19 @@
-//! The future of [`crate::Host::sleep_until`]. Nearly every task holds one, so it is small.
+//! Defines the future of [`crate::Host::sleep_until`], which is kept small because nearly every task holds one.
 
 use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use crate::real::RealHost;
-use crate::{Later, Time, sim};
+use crate::{BoxFuture, Time, sim};
 
 pub(crate) enum Sleep<'a> {
     Simulated(sim::Sleep<'a>),
-    Real(Later<'a, ()>),
+    Real(BoxFuture<'a, ()>),
 }
 
-/// Boxed, since tokio's timer is several times as large.
-pub(crate) fn really(host: &RealHost, at: Time) -> Later<'_, ()> {
+/// Boxes the real sleep, because tokio's timer is several times larger than the simulated one.
+pub(crate) fn boxed_real_sleep(host: &RealHost, at: Time) -> BoxFuture<'_, ()> {
     Box::pin(host.sleep_until(at))
 }
 

@@ -1,4 +1,5 @@
-//! The world that a runner sees, simulated or real: one body of code sets up a cluster, injects faults and judges in both.
+//! Defines [`World`], one handle for a simulated or a real world, so that the same code sets up a cluster, injects
+//! faults and judges in both.
 
 use std::cell::Ref;
 use std::future::Future;
@@ -9,9 +10,10 @@ use trace::{Event, EventId, EventKind, EventRanges, Name};
 use crate::sim::{ClockSetting, DiskFault, Finished, HoldRule, Keep, Latency};
 use crate::{Entropy, Entry, Host, LocalBoxFuture, real, sim};
 
-/// The omniscient side of a run: starts and stops nodes, injects faults, sees every event. Cheap to clone.
+/// Controls a run from outside its nodes: starts and stops them, injects faults, and sees every event. Cheap to clone.
 ///
-/// What only a simulated world can do panics in a real one: whoever runs a plan for real leaves such faults out before.
+/// Methods that only a simulated world supports panic in a real one. Remove such faults from a plan before running it
+/// on real sockets.
 #[derive(Clone)]
 pub struct World(Kind);
 
@@ -43,15 +45,15 @@ macro_rules! on_world {
 }
 
 impl World {
-    /// The simulated world, for what no real one can do.
-    fn simulated(&self, what: &str) -> &sim::World {
+    /// Returns the simulated world, or panics because a real world cannot perform `action`.
+    fn simulated(&self, action: &str) -> &sim::World {
         match &self.0 {
             Kind::Simulated(world) => world,
-            Kind::Real(_) => panic!("a real world cannot {what}"),
+            Kind::Real(_) => panic!("a real world cannot {action}"),
         }
     }
 
-    /// Time since the start of the run, in nanoseconds. No node's clock shows it.
+    /// Returns the time since the start of the run, in nanoseconds. This is independent of the nodes' clocks.
     pub fn now_ns(&self) -> u64 {
         on_world!(self, world => world.now_ns())
     }
@@ -66,59 +68,60 @@ impl World {
         on_world!(self, world => world.sleep_until(ns).await)
     }
 
-    /// Starts a task of the world itself: no node's death ends it. A panic in it ends the run.
+    /// Spawns a task that belongs to the world, so it survives the death of any node. A panic in it ends the run.
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
         on_world!(self, world => world.spawn(future))
     }
 
-    /// Adds a node that is down. `boot` is its process's main function: when it returns, the process exits.
+    /// Adds a node without starting it. `boot` is the main function of its process, which exits when `boot` returns.
     ///
     /// # Panics
-    /// If there is a node with that name.
+    /// If a node with that name already exists.
     pub fn add_node(&self, name: impl Into<Name>, boot: impl Fn(Host) -> LocalBoxFuture<()> + 'static) {
         on_world!(self, world => world.add_node(name, boot))
     }
 
-    /// Starts a node; returns its `NodeStarted`.
+    /// Starts a node, and returns its `NodeStarted` event.
     ///
     /// # Panics
-    /// If it is up, or unknown (as with every call that names a node).
+    /// If the node is already up. Like every method that takes a node's name, also if the node is unknown.
     pub fn start(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         on_world!(self, world => world.start(name, cause))
     }
 
-    /// Kills a node's process; what it wrote stays and its kernel closes its connections. Returns its `NodeStopped`, or
-    /// `cause` if it was down.
+    /// Kills a node's process. Written data survives, and the kernel closes the connections. Returns the `NodeStopped`
+    /// event, or `cause` if the node was down.
     pub fn kill(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         on_world!(self, world => world.kill(name, cause))
     }
 
-    /// Takes the power from a node's machine; see [`sim::World::power_loss`].
+    /// Cuts the power of a node's machine. See [`sim::World::power_loss`].
     pub fn power_loss(&self, name: impl Into<Name>, cause: EventId, keep: Keep) -> EventId {
         on_world!(self, world => world.power_loss(name, cause, keep))
     }
 
-    /// Stops a node's process where it stands; its kernel goes on receiving and acknowledging. Without effect if it is down.
+    /// Pauses a node's process while its kernel keeps receiving and acknowledging data. Does nothing if the node is
+    /// down.
     pub fn pause(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         on_world!(self, world => world.pause(name, cause))
     }
 
-    /// Lets a paused process go on. Without effect if it is not paused.
+    /// Resumes a paused process. Does nothing if it is not paused.
     pub fn resume(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         on_world!(self, world => world.resume(name, cause))
     }
 
-    /// Whether a node's process runs (or is paused).
+    /// Returns whether a node's process is running or paused.
     pub fn is_up(&self, name: impl Into<Name>) -> bool {
         on_world!(self, world => world.is_up(name))
     }
 
-    /// Whether a node's process is paused.
+    /// Returns whether a node's process is paused.
     pub fn is_paused(&self, name: impl Into<Name>) -> bool {
         on_world!(self, world => world.is_paused(name))
     }
 
-    /// All nodes, sorted by name.
+    /// Returns the names of all nodes, sorted.
     pub fn nodes(&self) -> Vec<Name> {
         on_world!(self, world => world.nodes())
     }
@@ -128,44 +131,44 @@ impl World {
         on_world!(self, world => world.emit(cause, kind))
     }
 
-    /// Waits until there may be events that were not there when the last call returned.
+    /// Waits until events may have been recorded since the last call returned.
     pub async fn changed(&self) {
         on_world!(self, world => world.changed().await)
     }
 
-    /// Starts a task of the world that calls `follower` whenever [`World::changed`] would return.
-    pub fn follow(&self, follower: impl Fn() + 'static) {
+    /// Spawns a world task that calls `callback` whenever [`World::changed`] would return.
+    pub fn follow(&self, callback: impl Fn() + 'static) {
         match &self.0 {
-            Kind::Simulated(world) => world.follow(follower),
+            Kind::Simulated(world) => world.follow(callback),
             Kind::Real(world) => {
-                let followed = world.clone();
+                let watched = world.clone();
                 world.spawn(async move {
                     loop {
-                        followed.changed().await;
-                        follower();
+                        watched.changed().await;
+                        callback();
                     }
                 });
             }
         }
     }
 
-    /// The last event of all.
+    /// Returns the id of the most recent event on any node.
     #[inline]
     pub fn last_event(&self) -> EventId {
         on_world!(self, world => world.last_event())
     }
 
-    /// Moves the events since the last call into `into`, which is cleared first.
+    /// Moves the events recorded since the last call into `into`, which is cleared first.
     pub fn take_events(&self, into: &mut Vec<Event>) {
         on_world!(self, world => world.take_events(into))
     }
 
-    /// As [`World::take_events`], and leaves what came after `last` for the next call.
+    /// Like [`World::take_events`], but leaves the events after `last` for the next call.
     pub fn take_events_until(&self, last: EventId, into: &mut Vec<Event>) {
-        self.simulated("give out a part of its events").take_events_until(last, into);
+        self.simulated("take only some of its events").take_events_until(last, into);
     }
 
-    /// As [`World::take_events`]. A simulated world may keep the events of a batch together.
+    /// Like [`World::take_events`], but a simulated world may group the events of a batch into one range.
     pub fn take_ranges(&self, into: &mut EventRanges) {
         match &self.0 {
             Kind::Simulated(world) => world.take_ranges(into),
@@ -177,89 +180,91 @@ impl World {
         }
     }
 
-    /// As [`World::take_ranges`], and leaves the ranges that begin after `last` for the next call.
+    /// Like [`World::take_ranges`], but leaves the ranges that begin after `last` for the next call.
     pub fn take_ranges_until(&self, last: EventId, into: &mut EventRanges) {
-        self.simulated("give out a part of its events").take_ranges_until(last, into);
+        self.simulated("take only some of its events").take_ranges_until(last, into);
     }
 
-    /// From now on no buggify mark fires; a real world has none.
-    pub fn calm(&self) {
+    /// Stops all buggify marks from firing for the rest of the run. Does nothing in a real world, which has none.
+    pub fn disable_buggify(&self) {
         if let Kind::Simulated(world) = &self.0 {
-            world.calm();
+            world.disable_buggify();
         }
     }
 
-    /// A stream of random numbers, named by the seed and `stream`.
+    /// Returns the random stream determined by the seed and the name `stream`.
     pub fn entropy(&self, stream: &str) -> Entropy {
         on_world!(self, world => world.entropy(stream))
     }
 
-    /// From here on all randomness is drawn anew, as `seed` decides.
+    /// Makes all further randomness depend on `seed`. See [`sim::World::reseed`].
     pub fn reseed(&self, seed: u64) {
-        self.simulated("draw its randomness anew").reseed(seed);
+        self.simulated("be reseeded").reseed(seed);
     }
 
-    /// Cuts directed links: from here on nothing that goes from the first to the second node arrives until it is healed.
+    /// Cuts directed links: nothing sent from the first node of a pair to the second arrives until the fault is healed.
     pub fn cut(&self, fault: EventId, links: &[(Name, Name)]) {
         on_world!(self, world => world.cut(fault, links))
     }
 
-    /// Gives directed links another latency. Of several the latest counts.
+    /// Replaces the latency of directed links. If several faults overlap, the latest applies.
     pub fn slow(&self, fault: EventId, links: &[(Name, Name)], latency: Latency) {
         on_world!(self, world => world.slow(fault, links, latency))
     }
 
-    /// Lets directed links lose so many of a million frames.
+    /// Makes directed links lose frames, with a probability in parts per million.
     pub fn lossy(&self, fault: EventId, links: &[(Name, Name)], probability_ppm: u32) {
         self.simulated("lose frames").lossy(fault, links, probability_ppm);
     }
 
-    /// Removes every network and disk fault of that event.
+    /// Removes every network and disk fault that was injected with the id `fault`.
     pub fn heal(&self, fault: EventId) {
         on_world!(self, world => world.heal(fault))
     }
 
-    /// Resets the connections between the nodes of `from` and those of `to`, whoever opened them. Returns how many there were.
+    /// Resets all connections between a node in `from` and a node in `to`, whichever side opened them. Returns their
+    /// number.
     pub fn reset_connections(&self, fault: EventId, from: &[Name], to: &[Name]) -> usize {
         on_world!(self, world => world.reset_connections(fault, from, to))
     }
 
-    /// Sets a rule that keeps a frame back; see [`sim::World::hold`].
+    /// Adds a rule that holds back a frame. See [`sim::World::hold`].
     pub fn hold(&self, fault: EventId, rule: HoldRule) {
         self.simulated("hold a frame").hold(fault, rule);
     }
 
-    /// Lets go on what a hold rule keeps back, and removes the rule.
+    /// Releases the frames that a hold rule holds back, and removes the rule.
     pub fn release(&self, fault: EventId) {
         self.simulated("hold a frame").release(fault);
     }
 
-    /// Whether a hold rule has caught its frame.
+    /// Returns whether a hold rule has matched a frame.
     pub fn hold_hit(&self, fault: EventId) -> bool {
         self.simulated("hold a frame").hold_hit(fault)
     }
 
-    /// How many frames, connection attempts and acknowledgements a network fault has hit, also after it was healed.
+    /// Returns how many frames, connection attempts and acknowledgements a network fault has hit, even after it was
+    /// healed.
     pub fn links_hit(&self, fault: EventId) -> u64 {
         on_world!(self, world => world.links_hit(fault))
     }
 
-    /// Puts a fault on a node's disk.
-    pub fn disk_fault(&self, fault: EventId, node: impl Into<Name>, what: DiskFault) {
-        self.simulated("harm a disk").disk_fault(fault, node, what);
+    /// Injects a fault into a node's disk. [`World::heal`] removes it.
+    pub fn disk_fault(&self, fault: EventId, node: impl Into<Name>, disk_fault: DiskFault) {
+        self.simulated("inject disk faults").disk_fault(fault, node, disk_fault);
     }
 
-    /// How many operations of its disk a disk fault has hit, also after it was healed.
+    /// Returns how many disk operations a disk fault has hit, even after it was healed.
     pub fn disk_hit(&self, fault: EventId, node: impl Into<Name>) -> u64 {
-        self.simulated("harm a disk").disk_hit(fault, node)
+        self.simulated("inject disk faults").disk_hit(fault, node)
     }
 
-    /// Puts an empty disk into a node.
+    /// Replaces the disk of a node that is down with an empty one.
     pub fn replace_disk(&self, node: impl Into<Name>) {
         on_world!(self, world => world.replace_disk(node))
     }
 
-    /// A node's disk, to look at.
+    /// Returns a read-only view of a node's disk.
     pub fn disk(&self, node: impl Into<Name>) -> DiskView {
         DiskView(match &self.0 {
             Kind::Simulated(world) => View::Simulated(world.disk(node)),
@@ -267,17 +272,17 @@ impl World {
         })
     }
 
-    /// Sets a node's clock.
+    /// Sets the offset and the drift of a node's clock.
     pub fn set_clock(&self, node: impl Into<Name>, setting: ClockSetting) {
         self.simulated("set a clock").set_clock(node, setting);
     }
 
-    /// Lets a node's wall clock jump.
+    /// Moves a node's wall clock by `by_ns` nanoseconds.
     pub fn jump_clock(&self, node: impl Into<Name>, by_ns: i64) {
         self.simulated("set a clock").jump_clock(node, by_ns);
     }
 
-    /// Ends the event stream.
+    /// Stops recording, and returns the kept events and the fingerprint.
     pub fn finish(self) -> Finished {
         match self.0 {
             Kind::Simulated(world) => world.finish(),
@@ -286,7 +291,7 @@ impl World {
     }
 }
 
-/// A node's disk, to look at only, past its process.
+/// A read-only view of a node's disk that bypasses the node's process.
 pub struct DiskView(View);
 
 enum View {
@@ -295,10 +300,10 @@ enum View {
 }
 
 impl DiskView {
-    /// The entries of a directory, sorted by name.
+    /// Lists the entries of a directory, sorted by name.
     ///
     /// # Errors
-    /// `NotFound`, `NotADirectory`, others of the operating system.
+    /// `NotFound`, `NotADirectory`, or another I/O error.
     pub fn list(&self, dir: &str) -> io::Result<Vec<Entry>> {
         match &self.0 {
             View::Simulated(disk) => disk.list(dir),
@@ -306,10 +311,10 @@ impl DiskView {
         }
     }
 
-    /// A file's content as it was written, whatever faults show.
+    /// Reads a file as it was written, ignoring disk faults.
     ///
     /// # Errors
-    /// `NotFound`, `IsADirectory`, others of the operating system.
+    /// `NotFound`, `IsADirectory`, or another I/O error.
     pub fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         match &self.0 {
             View::Simulated(disk) => disk.read(path),
@@ -317,10 +322,10 @@ impl DiskView {
         }
     }
 
-    /// As [`DiskView::read`], without a copy where the file is in memory.
+    /// Like [`DiskView::read`], but without a copy if the file is in memory.
     ///
     /// # Errors
-    /// As [`DiskView::read`].
+    /// The same as [`DiskView::read`].
     pub fn content(&self, path: &str) -> io::Result<FileContent> {
         Ok(FileContent(match &self.0 {
             View::Simulated(disk) => disk.data(path)?,
@@ -329,12 +334,12 @@ impl DiskView {
     }
 }
 
-/// What a file held when it was read. Comparing simulated replicas that have always agreed takes constant time.
+/// A snapshot of a file's content. Comparing simulated replicas that have never diverged takes constant time.
 #[derive(PartialEq)]
-pub struct FileContent(sim::disk::Data);
+pub struct FileContent(sim::disk::FileData);
 
 impl FileContent {
-    /// The bytes. No node may run while they are borrowed.
+    /// Borrows the content. No node may run while it is borrowed.
     pub fn bytes(&self) -> Ref<'_, [u8]> {
         self.0.bytes()
     }

@@ -1,4 +1,4 @@
-//! Real files below a node's data directory.
+//! Implements the disk with real files under a node's data directory.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -21,16 +21,16 @@ pub(crate) struct File {
     file: Arc<fs::File>,
 }
 
-fn died() -> io::Error {
+fn dead_process_error() -> io::Error {
     io::Error::other("this process has died")
 }
 
-/// Runs a blocking call on a thread of its own: an fsync must not stop the node's other tasks.
+/// Runs a blocking call on another thread, so that an fsync does not stall the node's other tasks.
 async fn blocking(work: impl FnOnce() -> io::Result<()> + Send + 'static) -> io::Result<()> {
     tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
 }
 
-/// What is in a directory, sorted by name.
+/// Lists the entries of a directory, sorted by name.
 pub(super) fn entries(path: &Path) -> io::Result<Vec<Entry>> {
     let mut entries = Vec::new();
     for entry in fs::read_dir(path)? {
@@ -47,10 +47,10 @@ impl Disk {
         Disk(process)
     }
 
-    /// Where `path` is. Nothing leads out of the data directory.
-    fn locate(&self, path: &str) -> io::Result<PathBuf> {
+    /// Resolves `path` under the data directory, and rejects paths that could escape it.
+    fn resolve(&self, path: &str) -> io::Result<PathBuf> {
         if self.0.is_dead() {
-            return Err(died());
+            return Err(dead_process_error());
         }
         let path = Path::new(path.trim_matches('/'));
         if !path.components().all(|part| matches!(part, Component::Normal(_))) {
@@ -60,11 +60,11 @@ impl Disk {
     }
 
     pub fn create_dir_all(&self, path: &str) -> io::Result<()> {
-        fs::create_dir_all(self.locate(path)?)
+        fs::create_dir_all(self.resolve(path)?)
     }
 
     pub fn open(&self, path: &str, open: Open) -> io::Result<File> {
-        let path = self.locate(path)?;
+        let path = self.resolve(path)?;
         let mut options = fs::OpenOptions::new();
         options.read(true).write(true).create(open == Open::Create).create_new(open == Open::New);
         let file = Arc::new(options.open(path)?);
@@ -72,15 +72,15 @@ impl Disk {
     }
 
     pub fn list(&self, dir: &str) -> io::Result<Vec<Entry>> {
-        entries(&self.locate(dir)?)
+        entries(&self.resolve(dir)?)
     }
 
     pub fn exists(&self, path: &str) -> bool {
-        self.locate(path).is_ok_and(|path| path.exists())
+        self.resolve(path).is_ok_and(|path| path.exists())
     }
 
     pub fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        let (from, to) = (self.locate(from)?, self.locate(to)?);
+        let (from, to) = (self.resolve(from)?, self.resolve(to)?);
         if from != to && to.is_dir() {
             return Err(io::Error::new(ErrorKind::AlreadyExists, to.display().to_string()));
         }
@@ -88,11 +88,11 @@ impl Disk {
     }
 
     pub fn delete(&self, path: &str) -> io::Result<()> {
-        fs::remove_file(self.locate(path)?)
+        fs::remove_file(self.resolve(path)?)
     }
 
     pub fn delete_dir_all(&self, path: &str) -> io::Result<()> {
-        fs::remove_dir_all(self.locate(path)?)
+        fs::remove_dir_all(self.resolve(path)?)
     }
 
     pub fn location(&self, path: &str) -> String {
@@ -100,14 +100,14 @@ impl Disk {
         std::path::absolute(&path).unwrap_or(path).display().to_string()
     }
 
-    /// Where the system does not say, it is taken for endless: what does not fit fails when it is written.
+    /// Returns `u64::MAX` if `statvfs` fails. A write that does not fit then fails by itself.
     pub fn free_space(&self) -> u64 {
-        let asked = rustix::fs::statvfs(&self.0.options.data);
-        asked.map_or(u64::MAX, |system| system.f_bavail.saturating_mul(system.f_frsize))
+        let stats = rustix::fs::statvfs(&self.0.options.data);
+        stats.map_or(u64::MAX, |stats| stats.f_bavail.saturating_mul(stats.f_frsize))
     }
 
     pub async fn sync_dir(&self, dir: &str) -> io::Result<()> {
-        let path = self.locate(dir)?;
+        let path = self.resolve(dir)?;
         blocking(move || fs::File::open(path)?.sync_all()).await
     }
 
@@ -116,12 +116,12 @@ impl Disk {
 
 impl File {
     fn check(&self) -> io::Result<()> {
-        if self.process.is_dead() { Err(died()) } else { Ok(()) }
+        if self.process.is_dead() { Err(dead_process_error()) } else { Ok(()) }
     }
 
     pub fn append(&self, bytes: &[u8]) -> io::Result<u64> {
         self.check()?;
-        // Several handles may have the file open: only the file itself knows where it ends.
+        // Read the length from the file, because other handles may have appended to it.
         let position = self.file.metadata()?.len();
         self.file.write_all_at(bytes, position)?;
         Ok(position)
@@ -134,8 +134,8 @@ impl File {
 
     pub fn read_at(&self, position: u64, length: usize) -> io::Result<Bytes> {
         self.check()?;
-        let there = self.file.metadata()?.len().saturating_sub(position);
-        let mut bytes = vec![0; length.min(usize::try_from(there).unwrap_or(usize::MAX))];
+        let available = self.file.metadata()?.len().saturating_sub(position);
+        let mut bytes = vec![0; length.min(usize::try_from(available).unwrap_or(usize::MAX))];
         let mut read = 0;
         while read < bytes.len() {
             match self.file.read_at(&mut bytes[read..], position + read as u64) {

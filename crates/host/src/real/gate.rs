@@ -1,4 +1,4 @@
-//! The network door of a world of real nodes: who listens where, and who is connected.
+//! Tracks the listeners and connections of a [`RealWorld`](super::RealWorld), so that faults can reach them.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,27 +10,27 @@ use trace::{CloseReason, EventId, Name};
 
 use super::Process;
 use super::links::Links;
-use super::net::Shared;
+use super::net::ConnectionShared;
 use crate::{Address, Entropy};
 
-/// The door that all nodes of a world share.
-pub(super) struct Door {
+/// The registry of listeners, connections and link faults that all nodes of a real world share.
+pub(super) struct ConnectionGate {
     listening: RefCell<BTreeMap<Address, SocketAddr>>,
-    connections: RefCell<Vec<Weak<Shared>>>,
+    connections: RefCell<Vec<Weak<ConnectionShared>>>,
     links: Rc<Links>,
-    /// Nodes whose processes are other programs.
-    outside: RefCell<BTreeSet<Name>>,
-    /// An event was recorded.
+    /// Nodes that run as external processes.
+    external: RefCell<BTreeSet<Name>>,
+    /// Notified whenever an event is recorded.
     recorded: Notify,
 }
 
-impl Door {
-    pub fn new(latencies: Entropy) -> Rc<Door> {
-        Rc::new(Door {
+impl ConnectionGate {
+    pub fn new(latencies: Entropy) -> Rc<ConnectionGate> {
+        Rc::new(ConnectionGate {
             listening: RefCell::default(),
             connections: RefCell::default(),
             links: Links::new(latencies),
-            outside: RefCell::default(),
+            external: RefCell::default(),
             recorded: Notify::new(),
         })
     }
@@ -44,23 +44,23 @@ impl Door {
         &self.links
     }
 
-    /// `address` is reached at `socket` from here on.
+    /// Routes connections for `address` to `socket`.
     pub fn listen(&self, address: Address, socket: SocketAddr) {
         self.listening.borrow_mut().insert(address, socket);
     }
 
-    /// `address` is reached at `socket` from here on, where another program listens.
-    pub fn listen_outside(&self, address: Address, socket: SocketAddr) {
-        self.outside.borrow_mut().insert(address.host);
+    /// Routes connections for `address` to `socket`, on which an external process listens.
+    pub fn listen_external(&self, address: Address, socket: SocketAddr) {
+        self.external.borrow_mut().insert(address.host);
         self.listen(address, socket);
     }
 
-    /// Whether a node's process is another program, which holds back nothing that it sends over a cut link.
-    pub fn is_outside(&self, node: Name) -> bool {
-        self.outside.borrow().contains(&node)
+    /// Returns whether a node is an external process. Such a node does not hold back its own frames on a cut link.
+    pub fn is_external(&self, node: Name) -> bool {
+        self.external.borrow().contains(&node)
     }
 
-    /// No one is reached at `socket` any more.
+    /// Removes all routes to `socket`.
     pub fn unlisten(&self, socket: SocketAddr) {
         self.listening.borrow_mut().retain(|_, own| *own != socket);
     }
@@ -69,24 +69,24 @@ impl Door {
         self.listening.borrow().get(&address).copied()
     }
 
-    /// One end of a connection was opened.
-    pub fn opened(&self, end: &Rc<Shared>) {
+    /// Registers a newly opened end of a connection.
+    pub fn register(&self, end: &Rc<ConnectionShared>) {
         let mut connections = self.connections.borrow_mut();
         connections.retain(|end| end.strong_count() > 0);
         connections.push(Rc::downgrade(end));
     }
 
-    fn ends(&self) -> Vec<Rc<Shared>> {
+    fn ends(&self) -> Vec<Rc<ConnectionShared>> {
         self.connections.borrow().iter().filter_map(Weak::upgrade).collect()
     }
 
-    /// A process has ended: no one reaches it, and its kernel closes its connections.
-    pub fn process_died(&self, process: &Process) {
+    /// Removes the routes to a dead process and closes its connections, as its kernel would.
+    pub fn on_process_died(&self, process: &Process) {
         self.listening.borrow_mut().retain(|address, _| address.host != process.name());
-        self.ends().iter().filter(|end| end.is_of(process)).for_each(|end| end.close());
+        self.ends().iter().filter(|end| end.belongs_to(process)).for_each(|end| end.close());
     }
 
-    /// Resets the connections between two sets of nodes, whoever opened them. Returns how many there were.
+    /// Resets all connections between two sets of nodes, whichever side opened them. Returns their number.
     pub fn reset(&self, fault: EventId, from: &[Name], to: &[Name]) -> usize {
         let between = |a: Name, b: Name| from.contains(&a) && to.contains(&b);
         let ends = self.ends();
@@ -96,7 +96,7 @@ impl Door {
         });
         let mut count = 0;
         for end in hit {
-            count += usize::from(end.connector());
+            count += usize::from(end.is_connector());
             end.fail(fault, CloseReason::Reset);
         }
         count

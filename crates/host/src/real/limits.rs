@@ -1,47 +1,47 @@
-//! What a real node allows those who connect to it: whatever they send, or do not, costs them their own connection and
-//! nobody else anything.
+//! Limits the resources that clients can use on a real node, so that a misbehaving client loses only its own
+//! connection.
 //!
-//! A connection holds at most one frame of its protocol's maximum (of which only what has arrived takes memory) and one
-//! send buffer with a frame on top.
+//! A connection holds at most one incoming frame of its protocol's maximum size, of which only the received part takes
+//! memory, and one send buffer plus one outgoing frame.
 
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Bytes that may wait in front of a socket's own buffer.
+/// The number of bytes that may be queued in addition to the socket's own send buffer.
 pub(super) const SEND_BUFFER: usize = 1 << 20;
-/// How long what was sent before closing may wait for a peer that does not read.
+/// How long unsent data of a closed connection may wait for a peer that does not read.
 pub(super) const LINGER: Duration = Duration::from_secs(30);
 
-/// What may be set.
+/// The configurable limits on a node's incoming connections.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Limits {
-    /// How many connections each port serves at once; one more is closed as soon as it is accepted.
+    /// The maximum number of open connections per port. Any further connection is closed as soon as it is accepted.
     pub connections: usize,
-    /// After how long without a byte in either direction an accepted connection is closed. Votes and transactions between
-    /// members of an ensemble are no matter of clients: those connections may be idle.
+    /// The idle timeout: an accepted connection is closed after this long without a byte in either direction.
+    /// Connections between ZooKeeper ensemble members are exempt.
     pub idle: Duration,
 }
 
 impl Default for Limits {
-    /// 1024 connections, and Kafka's ten minutes.
+    /// 1024 connections, and ten minutes like Kafka's `connections.max.idle.ms`.
     fn default() -> Limits {
         Limits { connections: 1024, idle: Duration::from_secs(600) }
     }
 }
 
-/// Counts a port's connections.
+/// Counts a port's open connections.
 #[derive(Clone, Default)]
 pub(super) struct Slots(Rc<Cell<usize>>);
 
-/// One connection's place, until dropped.
+/// A permit for one connection, released on drop.
 pub(super) struct Slot(Slots);
 
 impl Slots {
-    /// A place, if fewer than `most` are taken.
-    pub fn take(&self, most: usize) -> Option<Slot> {
+    /// Takes a slot if fewer than `limit` are in use.
+    pub fn take(&self, limit: usize) -> Option<Slot> {
         let taken = self.0.get();
-        (taken < most).then(|| {
+        (taken < limit).then(|| {
             self.0.set(taken + 1);
             Slot(self.clone())
         })

@@ -1,5 +1,5 @@
-//! What is wrong with the links of real nodes. Real sockets carry the frames; here it is decided when a connection's writer may hand
-//! them over.
+//! Applies link faults to real nodes. Real sockets carry the frames; this module decides when a connection's writer may
+//! send them.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,70 +17,70 @@ use crate::sim::{Latency, LatencyTable};
 /// How long data may wait for its acknowledgement before its connection breaks (TCP_USER_TIMEOUT), as in simulation.
 const USER_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// From a node to another.
+/// A directed link, from the first node to the second.
 pub type Link = (Name, Name);
 
-/// Which links a fault hits.
+/// Selects the links that a fault applies to.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Hit {
-    /// These.
+pub enum LinkSelector {
+    /// Exactly these directed links.
     Links(BTreeSet<Link>),
-    /// All that these nodes have, both ways, also those to programs outside of the cluster.
+    /// All links of these nodes in both directions, including links to programs outside the cluster.
     AllOf(BTreeSet<Name>),
 }
 
-impl Hit {
+impl LinkSelector {
     fn contains(&self, link: Link) -> bool {
         match self {
-            Hit::Links(links) => links.contains(&link),
-            Hit::AllOf(nodes) => link.0 != link.1 && (nodes.contains(&link.0) || nodes.contains(&link.1)),
+            LinkSelector::Links(links) => links.contains(&link),
+            LinkSelector::AllOf(nodes) => link.0 != link.1 && (nodes.contains(&link.0) || nodes.contains(&link.1)),
         }
     }
 }
 
-/// What is wrong with a link.
+/// The effect of a fault on a link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Harm {
-    /// Frames wait until it is healed.
+pub enum LinkEffect {
+    /// Frames wait until the fault is healed.
     Cut,
-    /// Frames take longer.
+    /// Frames are delayed by a latency drawn from this distribution.
     Slow(Latency),
 }
 
-/// A fault of the network.
+/// A network fault between real nodes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LinkFault {
-    /// The event that began it.
+    /// The event that began the fault, which serves as its id.
     pub fault: EventId,
-    /// Which links it hits.
-    pub hit: Hit,
-    /// What is wrong with them.
-    pub harm: Harm,
+    /// The links that the fault applies to.
+    pub hit: LinkSelector,
+    /// The fault's effect on those links.
+    pub harm: LinkEffect,
 }
 
 struct Rule {
     fault: EventId,
-    hit: Hit,
-    /// None if nothing passes.
+    hit: LinkSelector,
+    /// `None` if the link is cut.
     latency: Option<LatencyTable>,
 }
 
 impl From<LinkFault> for Rule {
     fn from(LinkFault { fault, hit, harm }: LinkFault) -> Rule {
         let latency = match harm {
-            Harm::Cut => None,
-            Harm::Slow(latency) => Some(LatencyTable::new(latency)),
+            LinkEffect::Cut => None,
+            LinkEffect::Slow(latency) => Some(LatencyTable::new(latency)),
         };
         Rule { fault, hit, latency }
     }
 }
 
-/// The links that nodes of one thread have.
+/// The link faults of the nodes on one thread.
 pub(super) struct Links {
     rules: RefCell<Vec<Rule>>,
     hits: RefCell<BTreeMap<EventId, u64>>,
     latencies: RefCell<Entropy>,
-    /// The rules are others now.
+    /// Notified whenever `rules` changes.
     changed: Notify,
 }
 
@@ -99,7 +99,7 @@ impl Links {
         self.changed.notify_waiters();
     }
 
-    /// These are all faults from here on.
+    /// Replaces all faults with `faults`.
     pub fn set(&self, faults: Vec<LinkFault>) {
         self.rules.replace(faults.into_iter().map(Rule::from).collect());
         self.changed.notify_waiters();
@@ -114,30 +114,31 @@ impl Links {
         self.hits.borrow().get(&fault).copied().unwrap_or(0)
     }
 
-    /// The faults that cut a link.
+    /// Returns the faults that cut `link`.
     fn cuts(&self, link: Link) -> Vec<EventId> {
         let rules = self.rules.borrow();
         let cuts = rules.iter().filter(|rule| rule.latency.is_none() && rule.hit.contains(link));
         cuts.map(|rule| rule.fault).collect()
     }
 
-    fn count(&self, faults: &[EventId]) {
+    fn count_hits(&self, faults: &[EventId]) {
         let mut hits = self.hits.borrow_mut();
         faults.iter().for_each(|fault| *hits.entry(*fault).or_default() += 1);
     }
 
-    /// When what is sent over a link now may arrive; of several latencies the latest counts.
+    /// Draws the earliest time at which a frame sent now may arrive, or returns `None` if the link is not slow. If
+    /// several faults overlap, the latest applies.
     pub fn due(&self, link: Link) -> Option<Instant> {
         let rules = self.rules.borrow();
         let slow = |rule: &'_ &Rule| rule.latency.is_some() && rule.hit.contains(link);
         let rule = rules.iter().rev().find(slow)?;
-        self.count(&[rule.fault]);
+        self.count_hits(&[rule.fault]);
         let latency = rule.latency.as_ref()?.draw(&mut self.latencies.borrow_mut());
         Some(Instant::now() + Duration::from_nanos(latency))
     }
 
-    /// Waits until a link is not cut.
-    pub async fn pass(&self, link: Link) {
+    /// Waits until `link` is not cut.
+    pub async fn wait_until_open(&self, link: Link) {
         let mut seen = BTreeSet::new();
         loop {
             let changed = self.changed.notified();
@@ -145,42 +146,44 @@ impl Links {
             if cuts.is_empty() {
                 return;
             }
-            // Each fault hits a frame once, however long it waits.
+            // Count each fault once per frame, however long the frame waits.
             let new: Vec<EventId> = cuts.into_iter().filter(|fault| seen.insert(*fault)).collect();
-            self.count(&new);
+            self.count_hits(&new);
             changed.await;
         }
     }
 
-    /// Waits as the handshake of a connection would: there, and back.
-    pub async fn shake_hands(&self, from: Name, to: Name) {
+    /// Waits for one round trip, as a TCP handshake would.
+    pub async fn wait_for_handshake(&self, from: Name, to: Name) {
         for link in [(from, to), (to, from)] {
             let due = self.due(link);
-            self.pass(link).await;
+            self.wait_until_open(link).await;
             if let Some(due) = due {
                 tokio::time::sleep_until(due).await;
             }
         }
     }
 
-    /// Waits until a frame may go; false if that took too long and the connection is broken.
+    /// Waits until a frame may be sent. Returns false if the link stayed cut for [`USER_TIMEOUT`], which breaks the
+    /// connection.
     pub async fn admit(&self, link: Link, due: Option<Instant>) -> bool {
         if let Some(due) = due {
             tokio::time::sleep_until(due).await;
         }
-        tokio::time::timeout(USER_TIMEOUT, self.pass(link)).await.is_ok()
+        tokio::time::timeout(USER_TIMEOUT, self.wait_until_open(link)).await.is_ok()
     }
 
-    /// A frame goes out: where the way back is cut, it will not be acknowledged. `since` is how long that has been so.
-    pub fn sent(&self, (from, to): Link, since: &Cell<Option<Instant>>) {
+    /// Notes that a frame is sent. If the reverse link is cut, no acknowledgement can arrive, and `since` records when
+    /// that began.
+    pub fn on_frame_sent(&self, (from, to): Link, since: &Cell<Option<Instant>>) {
         let cuts = self.cuts((to, from));
-        self.count(&cuts);
+        self.count_hits(&cuts);
         if !cuts.is_empty() && since.get().is_none() {
             since.set(Some(Instant::now()));
         }
     }
 
-    /// Done when what was sent over a link has gone without acknowledgement for too long.
+    /// Completes once data sent over a link has been unacknowledged for [`USER_TIMEOUT`].
     pub async fn unacknowledged(&self, (from, to): Link, since: &Cell<Option<Instant>>) {
         loop {
             let changed = self.changed.notified();
@@ -200,10 +203,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_is_cut_off_reaches_only_itself() {
+    fn all_of_selects_every_link_of_a_node_except_loopback() {
         let [one, two, client] = ["broker-1", "broker-2", "127.0.0.1"].map(Name::new);
-        let alone = Hit::AllOf(BTreeSet::from([one]));
-        assert!([(one, two), (two, one), (one, client), (client, one)].into_iter().all(|link| alone.contains(link)));
-        assert!(![(one, one), (two, client), (client, two)].into_iter().any(|link| alone.contains(link)));
+        let isolated = LinkSelector::AllOf(BTreeSet::from([one]));
+        assert!([(one, two), (two, one), (one, client), (client, one)].into_iter().all(|link| isolated.contains(link)));
+        assert!(![(one, one), (two, client), (client, two)].into_iter().any(|link| isolated.contains(link)));
     }
 }

@@ -1,5 +1,7 @@
-//! Connections between nodes of one operating system process. Both ends share the connection's number, know each other by
-//! name, and what arrives has what was sent as its cause, as in simulation. To others a peer is an IP address.
+//! Matches the two ends of a connection between nodes in the same operating system process.
+//!
+//! As in simulation, both ends then have the same connection id and know each other's name, and a `FrameDelivered` has
+//! its `FrameSent` as its cause. Any other peer is known only by its IP address.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -8,83 +10,84 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use trace::{EventId, Name};
 
-/// Frames under way that are remembered; beyond, the other end is not in this process and will never ask.
-const MOST_UNDER_WAY: usize = 65_536;
+/// The maximum number of tracked frames in flight. Beyond it, the other end is assumed to be in another process, and
+/// tracking stops.
+const MAX_IN_FLIGHT: usize = 65_536;
 
 static LAST_CONNECTION: AtomicU32 = AtomicU32::new(0);
 
-/// A number for a connection.
-pub(super) fn next_connection() -> u32 {
+/// Allocates a connection id that is unique in this process.
+pub(super) fn next_connection_id() -> u32 {
     LAST_CONNECTION.fetch_add(1, Ordering::Relaxed) + 1
 }
 
 /// The ports of the connecting and of the accepting end.
 type Ports = (u16, u16);
 
-/// All connections that nodes of this process have opened.
+/// The connections that nodes of this process have opened, by their ports.
 #[derive(Clone, Default)]
-pub(super) struct Wires(Arc<Mutex<BTreeMap<Ports, Arc<Wire>>>>);
+pub(super) struct LocalConnections(Arc<Mutex<BTreeMap<Ports, Arc<LocalConnection>>>>);
 
-/// What both ends of a connection know.
-pub(super) struct Wire {
-    pub connection: u32,
-    /// The node that connected, and why.
+/// The state that both ends of a local connection share.
+pub(super) struct LocalConnection {
+    pub id: u32,
+    /// The node that connected. `cause` is the cause of its attempt.
     pub connector: Name,
     pub cause: EventId,
-    /// The `FrameSent` events of frames under way; `None` once nobody asks for them.
-    under_way: [Mutex<Option<VecDeque<EventId>>>; 2],
+    /// The `FrameSent` events of the frames in flight, per direction. `None` once [`MAX_IN_FLIGHT`] was exceeded.
+    in_flight: [Mutex<Option<VecDeque<EventId>>>; 2],
 }
 
-/// An end's hold on its wire; the connecting one's keeps it findable.
-pub(super) struct Hold {
-    pub wire: Arc<Wire>,
-    registered: Option<(Wires, Ports)>,
+/// One end's reference to a local connection. The connecting end's handle keeps the connection registered.
+pub(super) struct LocalHandle {
+    pub connection: Arc<LocalConnection>,
+    registered: Option<(LocalConnections, Ports)>,
 }
 
-impl Wires {
+impl LocalConnections {
     /// Registers a connection that `connector` is about to open.
-    pub fn open(&self, from: u16, to: u16, connector: Name, cause: EventId) -> Hold {
-        let under_way = [const { Some(VecDeque::new()) }; 2].map(Mutex::new);
-        let wire = Arc::new(Wire { connection: next_connection(), connector, cause, under_way });
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        all.insert((from, to), wire.clone());
-        Hold { wire, registered: Some((self.clone(), (from, to))) }
+    pub fn open(&self, from: u16, to: u16, connector: Name, cause: EventId) -> LocalHandle {
+        let in_flight = [const { Some(VecDeque::new()) }; 2].map(Mutex::new);
+        let connection = Arc::new(LocalConnection { id: next_connection_id(), connector, cause, in_flight });
+        let mut connections = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        connections.insert((from, to), connection.clone());
+        LocalHandle { connection, registered: Some((self.clone(), (from, to))) }
     }
 
-    /// The connection that was accepted, if a node of this process opened it.
-    pub fn find(&self, peer: SocketAddr, own: SocketAddr) -> Option<Hold> {
-        // From this machine to itself, both ends have the same address.
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let wire = all.get(&(peer.port(), own.port())).filter(|_| peer.ip() == own.ip())?;
-        Some(Hold { wire: wire.clone(), registered: None })
+    /// Looks up an accepted connection. Returns `None` unless a node of this process opened it.
+    pub fn find(&self, peer: SocketAddr, own: SocketAddr) -> Option<LocalHandle> {
+        // On a connection within one machine, both ends have the same IP address.
+        let connections = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let connection = connections.get(&(peer.port(), own.port())).filter(|_| peer.ip() == own.ip())?;
+        Some(LocalHandle { connection: connection.clone(), registered: None })
     }
 }
 
-impl Drop for Hold {
+impl Drop for LocalHandle {
     fn drop(&mut self) {
-        if let Some((wires, ports)) = &self.registered {
-            let mut all = wires.0.lock().unwrap_or_else(PoisonError::into_inner);
-            // The port may be another connection's by now.
-            if all.get(ports).is_some_and(|wire| Arc::ptr_eq(wire, &self.wire)) {
-                all.remove(ports);
+        if let Some((local_connections, ports)) = &self.registered {
+            let mut connections = local_connections.0.lock().unwrap_or_else(PoisonError::into_inner);
+            // Another connection may have reused the port by now.
+            if connections.get(ports).is_some_and(|connection| Arc::ptr_eq(connection, &self.connection)) {
+                connections.remove(ports);
             }
         }
     }
 }
 
-impl Wire {
-    /// A frame is sent, by the connecting end or the other.
-    pub fn sent(&self, by_connector: bool, event: EventId) {
-        let mut under_way = self.under_way[usize::from(by_connector)].lock().unwrap_or_else(PoisonError::into_inner);
-        match &mut *under_way {
-            Some(events) if events.len() < MOST_UNDER_WAY => events.push_back(event),
-            _ => *under_way = None,
+impl LocalConnection {
+    /// Remembers the `FrameSent` event of a frame from the connecting or the accepting end.
+    pub fn on_frame_sent(&self, by_connector: bool, event: EventId) {
+        let mut in_flight = self.in_flight[usize::from(by_connector)].lock().unwrap_or_else(PoisonError::into_inner);
+        match &mut *in_flight {
+            Some(events) if events.len() < MAX_IN_FLIGHT => events.push_back(event),
+            _ => *in_flight = None,
         }
     }
 
-    /// The event that sent the frame which arrived, if it is known.
-    pub fn arrived(&self, from_connector: bool) -> EventId {
-        let mut under_way = self.under_way[usize::from(from_connector)].lock().unwrap_or_else(PoisonError::into_inner);
-        under_way.as_mut().and_then(VecDeque::pop_front).unwrap_or(EventId::ROOT)
+    /// Returns the `FrameSent` event of the frame that just arrived, or [`EventId::ROOT`] if it is unknown.
+    pub fn on_frame_arrived(&self, from_connector: bool) -> EventId {
+        let mut in_flight = self.in_flight[usize::from(from_connector)].lock().unwrap_or_else(PoisonError::into_inner);
+        in_flight.as_mut().and_then(VecDeque::pop_front).unwrap_or(EventId::ROOT)
     }
 }

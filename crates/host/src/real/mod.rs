@@ -1,13 +1,13 @@
-//! The real host: one thread a node, with a current-thread tokio runtime, real sockets, files and clocks. Tasks of a node
-//! interleave only where they await, as in simulation.
+//! Runs nodes on real sockets, files and clocks, each on its own thread with a current-thread tokio runtime. As in
+//! simulation, a node's tasks interleave only at await points.
 
 mod disk;
 mod gate;
 mod limits;
 mod links;
+mod local;
 mod net;
 mod recorder;
-mod local;
 mod world;
 
 use std::cell::{Cell, RefCell};
@@ -31,56 +31,58 @@ use trace::{ConnectFailure, EventId, EventKind, Name, StopReason};
 use crate::network::ListenerKind;
 use crate::panic::{catch, catch_poll, install_hook};
 use crate::{Address, Connection, Entropy, Framing, Host, LocalBoxFuture, Time};
-use gate::Door;
+use gate::ConnectionGate;
 use links::Links;
 
+#[allow(deprecated)]
+pub use crate::compat::{End, Harm, Hit, Outside};
 pub use crate::sim::Latency;
 pub(crate) use disk::{Disk, File};
 pub use limits::Limits;
-pub use links::{Harm, Hit, Link, LinkFault};
+pub use links::{Link, LinkEffect, LinkFault, LinkSelector};
 pub(crate) use net::{Listener, Receiver, Sender};
 pub use recorder::SharedRecorder;
-pub use world::{DiskView, Outside, RealWorld, WorldOptions, run};
+pub use world::{DiskView, ExternalFaults, RealWorld, WorldOptions, run};
 
-/// Which socket address a node's port has: to listen on, and for others to connect to.
+/// Maps each node's port to the socket address on which it listens and to which others connect.
 pub type Addresses = BTreeMap<Address, SocketAddr>;
 
-/// A node on real sockets and files.
+/// The configuration of a node on real sockets and files.
 #[derive(Clone)]
 pub struct NodeOptions {
-    /// Its name.
+    /// The node's name, such as `broker-1`.
     pub name: Name,
-    /// How often it was started before.
+    /// The number of earlier starts of this node.
     pub incarnation: u32,
-    /// Where its disk's root is; created if missing.
+    /// The data directory, which is the root of the node's disk. Created if missing.
     pub data: PathBuf,
-    /// The sockets of all nodes. Hosts that are not in here are looked up as IP addresses or host names, and ports of this node
-    /// that are not are bound on loopback.
+    /// The socket addresses of all nodes. An unlisted host is resolved as an IP address or host name, and an unlisted
+    /// port of this node is bound on loopback.
     pub addresses: Arc<Addresses>,
-    /// Further names of these sockets, such as clients are told: no name service need know them.
+    /// Other addresses of the same sockets, such as those advertised to clients. These resolve without DNS.
     pub aliases: Arc<Addresses>,
-    /// Where events go.
+    /// The recorder for the node's events. With `None`, nothing is recorded.
     pub recorder: Option<SharedRecorder>,
-    /// Seeds the streams of random numbers; `None` asks the operating system.
+    /// The seed of the random streams. `None` takes a random seed from the operating system.
     pub seed: Option<u64>,
-    /// What those who connect to it are allowed.
+    /// The limits on incoming connections.
     pub limits: Limits,
 }
 
-/// How a node's process ended.
+/// The way in which a node's process ended.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum End {
-    /// Its main function returned, or it called [`Host::exit`].
+pub enum NodeExit {
+    /// The main function returned, or the process called [`Host::exit`].
     Exited,
-    /// It was asked to by [`Stopper::stop`].
+    /// The node was stopped with [`Stopper::stop`].
     Stopped,
-    /// A task panicked.
+    /// A task panicked, with this message and source location.
     Panicked(String),
-    /// It could not start.
+    /// The node failed to start, for this reason.
     Failed(String),
 }
 
-/// Ends a node from any thread, as a crash would, or stops it for a while.
+/// Controls a node from any thread: stops it as a crash would, pauses it, or sets its link faults.
 #[derive(Clone, Debug, Default)]
 pub struct Stopper(Arc<Signals>);
 
@@ -88,39 +90,39 @@ pub struct Stopper(Arc<Signals>);
 struct Signals {
     stop: Notify,
     paused: AtomicBool,
-    /// What is wrong with the node's links.
+    /// The current faults of the node's links.
     links: Mutex<Vec<LinkFault>>,
     /// Notified when `paused` or `links` has changed.
     changed: Notify,
 }
 
 impl Stopper {
-    /// Ends the node soon.
+    /// Signals the node to stop, without waiting for it.
     pub fn stop(&self) {
         self.0.stop.notify_one();
     }
 
-    /// Stops the node's tasks where they stand, or lets them go on.
+    /// Pauses or resumes the node's tasks.
     pub fn pause(&self, paused: bool) {
         self.0.paused.store(paused, Ordering::Relaxed);
         self.0.changed.notify_one();
     }
 
-    /// These are all faults of the node's links from here on.
-    pub fn harm_links(&self, faults: Vec<LinkFault>) {
+    /// Replaces all faults of the node's links with `faults`.
+    pub fn set_link_faults(&self, faults: Vec<LinkFault>) {
         *self.0.links.lock().unwrap_or_else(PoisonError::into_inner) = faults;
         self.0.changed.notify_one();
     }
 }
 
 /// Runs a node on this thread until its process ends. `boot` is its main function.
-pub fn run_node(options: NodeOptions, stopper: &Stopper, boot: impl FnOnce(Host) -> LocalBoxFuture<()>) -> End {
+pub fn run_node(options: NodeOptions, stopper: &Stopper, boot: impl FnOnce(Host) -> LocalBoxFuture<()>) -> NodeExit {
     install_hook();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let prepared = std::fs::create_dir_all(&options.data).and(runtime);
     let runtime = match prepared {
         Ok(runtime) => runtime,
-        Err(error) => return End::Failed(format!("{}: {error}", options.data.display())),
+        Err(error) => return NodeExit::Failed(format!("{}: {error}", options.data.display())),
     };
     let process = Process::start(options, None, EventId::ROOT);
     let tasks = LocalSet::new();
@@ -129,18 +131,18 @@ pub fn run_node(options: NodeOptions, stopper: &Stopper, boot: impl FnOnce(Host)
         let host = Host::real(RealHost(process.clone()));
         let future = match catch(|| boot(host)) {
             Ok(future) => future,
-            Err(message) => return process.panicked(message),
+            Err(message) => return process.on_panic(message),
         };
         process.spawn(Box::pin(async move {
             future.await;
-            main.end(EventId::ROOT, StopReason::Exit, End::Exited);
+            main.end(EventId::ROOT, StopReason::Exit, NodeExit::Exited);
         }));
         loop {
             tokio::select! {
                 biased;
                 () = process.ended.notified() => return,
                 () = stopper.0.stop.notified() => {
-                    process.end(EventId::ROOT, StopReason::Crash, End::Stopped);
+                    process.end(EventId::ROOT, StopReason::Crash, NodeExit::Stopped);
                     return;
                 }
                 () = stopper.0.changed.notified() => {
@@ -156,21 +158,21 @@ pub fn run_node(options: NodeOptions, stopper: &Stopper, boot: impl FnOnce(Host)
         }
     });
     drop(tasks);
-    process.result.take().unwrap_or(End::Exited)
+    process.result.take().unwrap_or(NodeExit::Exited)
 }
 
-/// A node on a thread of its own.
+/// A node that runs on its own thread.
 pub struct NodeThread {
-    /// Ends it.
+    /// Stops or pauses the node.
     pub stopper: Stopper,
-    thread: JoinHandle<End>,
+    thread: JoinHandle<NodeExit>,
 }
 
 impl NodeThread {
-    /// Starts a thread that runs a node.
+    /// Spawns a thread that runs a node.
     ///
     /// # Errors
-    /// If the operating system gives no thread.
+    /// If the operating system cannot create the thread.
     pub fn start(
         options: NodeOptions,
         boot: impl FnOnce(Host) -> LocalBoxFuture<()> + Send + 'static,
@@ -183,43 +185,44 @@ impl NodeThread {
     }
 
     /// Waits until the node has ended.
-    pub fn join(self) -> End {
-        self.thread.join().unwrap_or_else(|payload| End::Panicked(crate::panic::message(payload.as_ref())))
+    pub fn join(self) -> NodeExit {
+        self.thread.join().unwrap_or_else(|payload| NodeExit::Panicked(crate::panic::message(payload.as_ref())))
     }
 
-    /// Whether it has ended.
+    /// Returns whether the node has ended, without blocking.
     pub fn is_finished(&self) -> bool {
         self.thread.is_finished()
     }
 }
 
-/// A node's process.
+/// One incarnation of a real node.
 pub(crate) struct Process {
     options: NodeOptions,
-    /// Which node is behind a socket.
+    /// The node that listens on each socket address.
     names: BTreeMap<SocketAddr, Name>,
     seed: u64,
-    /// The monotonic clock's zero is one second before, so that no time is [`Time::ZERO`].
+    /// The process's start. The monotonic clock reads one second at this instant, so that it never returns
+    /// [`Time::ZERO`].
     start: Instant,
     started: Cell<EventId>,
     dead: Cell<bool>,
     ended: Notify,
-    result: RefCell<Option<End>>,
-    /// Where it is one node of a [`RealWorld`]: the world's door, and what stopping and pausing it from outside needs.
-    door: Option<Rc<Door>>,
-    /// Its own, or its world's.
+    result: RefCell<Option<NodeExit>>,
+    /// Set only for a node of a [`RealWorld`], which also needs `tasks` to stop the process from outside.
+    gate: Option<Rc<ConnectionGate>>,
+    /// The link faults of this node, or of its whole world.
     links: Rc<Links>,
     tasks: RefCell<Vec<AbortHandle>>,
     paused: Cell<bool>,
-    /// Tasks that woke up while it was paused.
-    roused: RefCell<Vec<Waker>>,
+    /// The wakers of tasks that were woken while the process was paused.
+    deferred_wakers: RefCell<Vec<Waker>>,
 }
 
 impl Process {
-    fn start(options: NodeOptions, door: Option<Rc<Door>>, cause: EventId) -> Rc<Process> {
+    fn start(options: NodeOptions, gate: Option<Rc<ConnectionGate>>, cause: EventId) -> Rc<Process> {
         let seed = options.seed.unwrap_or_else(|| RandomState::new().hash_one(0));
         let own_links = || Links::new(Entropy::new(seed, &["node", options.name.as_str(), "latency"]));
-        let links = door.as_ref().map_or_else(own_links, |door| door.links().clone());
+        let links = gate.as_ref().map_or_else(own_links, |gate| gate.links().clone());
         let names = options.addresses.iter().map(|(address, socket)| (*socket, address.host)).collect();
         let process = Rc::new(Process {
             names,
@@ -229,11 +232,11 @@ impl Process {
             dead: Cell::new(false),
             ended: Notify::new(),
             result: RefCell::new(None),
-            door,
+            gate,
             links,
             tasks: RefCell::default(),
             paused: Cell::new(false),
-            roused: RefCell::default(),
+            deferred_wakers: RefCell::default(),
             options,
         });
         let incarnation = process.options.incarnation;
@@ -250,8 +253,8 @@ impl Process {
     }
 
     fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
-        if let Some(door) = &self.door {
-            door.recorded().notify_one();
+        if let Some(gate) = &self.gate {
+            gate.recorded().notify_one();
         }
         match &self.options.recorder {
             Some(recorder) if !self.is_dead() => recorder.record(self.options.name, cause, kind),
@@ -263,9 +266,9 @@ impl Process {
         if self.is_dead() {
             return RealTask(None);
         }
-        let guarded = Guarded { process: self.clone(), kernel: false, future: Some(future) };
+        let guarded = GuardedFuture { process: self.clone(), kernel: false, future: Some(future) };
         let task = tokio::task::spawn_local(guarded).abort_handle();
-        if self.door.is_some() {
+        if self.gate.is_some() {
             let mut tasks = self.tasks.borrow_mut();
             if tasks.len() == tasks.capacity() {
                 tasks.retain(|task| !task.is_finished());
@@ -275,81 +278,81 @@ impl Process {
         RealTask(Some(task))
     }
 
-    /// Starts a task that does a kernel's work: in a world it goes on when the process is paused or has died.
+    /// Spawns a task that does the kernel's work. In a world, it keeps running while the process is paused or dead.
     fn spawn_kernel(self: &Rc<Self>, future: LocalBoxFuture<()>) {
-        let kernel = self.door.is_some();
-        drop(tokio::task::spawn_local(Guarded { process: self.clone(), kernel, future: Some(future) }));
+        let kernel = self.gate.is_some();
+        drop(tokio::task::spawn_local(GuardedFuture { process: self.clone(), kernel, future: Some(future) }));
     }
 
-    /// Stops its tasks where they stand, or lets them go on.
+    /// Pauses or resumes the process's tasks.
     fn set_paused(&self, paused: bool) {
         self.paused.set(paused);
         if !paused {
-            self.roused.take().into_iter().for_each(Waker::wake);
+            self.deferred_wakers.take().into_iter().for_each(Waker::wake);
         }
     }
 
-    /// Ends the process; returns its `NodeStopped`, or `cause` if it had ended before.
-    fn end(&self, cause: EventId, reason: StopReason, end: End) -> EventId {
+    /// Ends the process. Returns its `NodeStopped` event, or `cause` if it had already ended.
+    fn end(&self, cause: EventId, reason: StopReason, exit: NodeExit) -> EventId {
         let mut stopped = cause;
         if !self.is_dead() {
             stopped = self.emit(cause, EventKind::NodeStopped { reason });
             self.dead.set(true);
-            self.result.replace(Some(end));
+            self.result.replace(Some(exit));
             self.ended.notify_one();
-            if let Some(door) = &self.door {
-                door.process_died(self);
-                drop(self.roused.take());
+            if let Some(gate) = &self.gate {
+                gate.on_process_died(self);
+                drop(self.deferred_wakers.take());
                 self.tasks.take().iter().for_each(AbortHandle::abort);
             }
         }
         stopped
     }
 
-    fn panicked(&self, message: String) {
-        let finding = self.emit(self.started.get(), EventKind::NodePanicked { message: Name::new(&message) });
-        self.end(finding, StopReason::Panic, End::Panicked(message));
+    fn on_panic(&self, message: String) {
+        let panic_event = self.emit(self.started.get(), EventKind::NodePanicked { message: Name::new(&message) });
+        self.end(panic_event, StopReason::Panic, NodeExit::Panicked(message));
     }
 }
 
-/// A task's future: its panic is a finding, and the dead do not run.
-struct Guarded {
+/// Wraps a task's future, to record its panic and to stop polling it while the process is paused or dead.
+struct GuardedFuture {
     process: Rc<Process>,
-    /// Whether it outlives and outruns its process.
+    /// Whether the task does the kernel's work, and so keeps running while the process is paused or dead.
     kernel: bool,
     future: Option<LocalBoxFuture<()>>,
 }
 
-impl Future for Guarded {
+impl Future for GuardedFuture {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let process = self.process.clone();
         let runs = self.kernel || !process.is_dead();
         if !self.kernel && process.paused.get() {
-            process.roused.borrow_mut().push(cx.waker().clone());
+            process.deferred_wakers.borrow_mut().push(cx.waker().clone());
             return Poll::Pending;
         }
         let Some(future) = self.future.as_mut().filter(|_| runs) else {
             return Poll::Pending;
         };
         catch_poll(future.as_mut(), cx).unwrap_or_else(|message| {
-            process.panicked(message);
+            process.on_panic(message);
             Poll::Pending
         })
     }
 }
 
-impl Drop for Guarded {
+impl Drop for GuardedFuture {
     fn drop(&mut self) {
         let future = self.future.take();
         if let Err(message) = catch(|| drop(future)) {
-            self.process.panicked(message);
+            self.process.on_panic(message);
         }
     }
 }
 
-/// The real side of a task.
+/// The real implementation of [`crate::Task`].
 pub(crate) struct RealTask(Option<AbortHandle>);
 
 impl RealTask {
@@ -360,7 +363,7 @@ impl RealTask {
     }
 }
 
-/// The real side of [`Host`].
+/// The real implementation of [`Host`].
 #[derive(Clone)]
 pub(crate) struct RealHost(Rc<Process>);
 
@@ -399,7 +402,7 @@ impl RealHost {
     }
 
     pub fn exit(&self, cause: EventId) {
-        self.0.end(cause, StopReason::Exit, End::Exited);
+        self.0.end(cause, StopReason::Exit, NodeExit::Exited);
     }
 
     pub async fn listen(&self, port: u16, framing: Framing) -> io::Result<crate::Listener> {

@@ -1,4 +1,4 @@
-//! Real TCP with the same framing as in simulation.
+//! Implements connections on real TCP sockets, with the same framing as in simulation.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -17,15 +17,15 @@ use tokio::time::Instant;
 use trace::{CloseReason, ConnectFailure, EventId, EventKind, FrameInfo, Name, Protocol};
 
 use super::Process;
-use super::gate::Door;
+use super::gate::ConnectionGate;
 use super::limits::{LINGER, SEND_BUFFER, Slot, Slots};
-use super::local::{Hold, next_connection};
-use crate::network::{Labels, ReceiverKind, SenderKind, assert_one_frame};
+use super::local::{LocalHandle, next_connection_id};
+use crate::network::{FrameLabeler, ReceiverKind, SenderKind, assert_one_frame};
 use crate::{Address, Connection, Frame, FrameReceiver, FrameSender, Framing};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long accepting rests after an error such as "too many open files".
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
+/// The backoff after an accept error such as "too many open files".
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 pub(crate) struct Listener {
     process: Rc<Process>,
@@ -39,15 +39,15 @@ impl Listener {
         let own = Address { host: process.options.name, port };
         let address = process.options.addresses.get(&own).copied();
         let mut address = address.unwrap_or_else(|| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
-        if let Some(door) = &process.door {
-            if door.find(own).is_some() {
+        if let Some(gate) = &process.gate {
+            if gate.find(own).is_some() {
                 return Err(crate::network::in_use(port));
             }
             address.set_port(0);
         }
         let listener = TcpListener::bind(address).await?;
-        if let Some(door) = &process.door {
-            door.listen(own, listener.local_addr()?);
+        if let Some(gate) = &process.gate {
+            gate.listen(own, listener.local_addr()?);
         }
         Ok(Listener { process: process.clone(), listener, framing, slots: Slots::default() })
     }
@@ -60,12 +60,12 @@ impl Listener {
             }
             match accepted {
                 Ok((stream, peer)) => {
-                    // One too many is closed by dropping it.
+                    // A connection over the limit is closed by dropping it.
                     if let Some(slot) = self.slots.take(self.process.options.limits.connections) {
                         return self.accepted(stream, peer, slot);
                     }
                 }
-                Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
+                Err(_) => tokio::time::sleep(ACCEPT_BACKOFF).await,
             }
         }
     }
@@ -73,49 +73,51 @@ impl Listener {
     fn accepted(&self, stream: TcpStream, peer: SocketAddr, slot: Slot) -> Connection {
         let process = &self.process;
         let recorder = process.options.recorder.as_ref();
-        let wire = recorder.zip(stream.local_addr().ok()).and_then(|(recorder, own)| recorder.wires().find(peer, own));
-        let (peer, cause) = match &wire {
-            Some(hold) => (hold.wire.connector, hold.wire.cause),
+        let local = recorder
+            .zip(stream.local_addr().ok())
+            .and_then(|(recorder, own)| recorder.local_connections().find(peer, own));
+        let (peer, cause) = match &local {
+            Some(handle) => (handle.connection.connector, handle.connection.cause),
             None => (Name::new(&peer.ip().to_canonical().to_string()), EventId::ROOT),
         };
         let clients = self.framing.protocol != Protocol::Quorum;
-        let accepted = Accepted { idle: clients.then_some(process.options.limits.idle), _slot: slot };
-        open(process, stream, peer, self.framing, End { wire, accepted: Some(accepted) }, cause)
+        let accepted = AcceptedLimits { idle: clients.then_some(process.options.limits.idle), _slot: slot };
+        open(process, stream, peer, self.framing, Endpoint { local, accepted: Some(accepted) }, cause)
     }
 }
 
-/// What an accepted connection is allowed.
-struct Accepted {
-    /// After how long without a byte it is closed.
+/// The limits on an accepted connection.
+struct AcceptedLimits {
+    /// The idle timeout, if one applies.
     idle: Option<Duration>,
     _slot: Slot,
 }
 
-/// Which end of a connection this is.
-struct End {
-    /// Shared with the other end, where that is in this process.
-    wire: Option<Hold>,
-    /// None if this end connected.
-    accepted: Option<Accepted>,
+/// Identifies one end of a connection.
+struct Endpoint {
+    /// Shared with the other end, if that is in this process.
+    local: Option<LocalHandle>,
+    /// `None` on the connecting end.
+    accepted: Option<AcceptedLimits>,
 }
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        if let (Some(door), Ok(socket)) = (&self.process.door, self.listener.local_addr()) {
-            door.unlisten(socket);
+        if let (Some(gate), Ok(socket)) = (&self.process.gate, self.listener.local_addr()) {
+            gate.unlisten(socket);
         }
     }
 }
 
-/// Connects to a node of the same world, past its door.
+/// Connects to a node of the same world, through the world's [`ConnectionGate`].
 async fn connect_in_world(
     process: &Process,
-    door: &Door,
+    gate: &ConnectionGate,
     to: Address,
     cause: EventId,
 ) -> Result<Opened, ConnectFailure> {
-    process.links.shake_hands(process.name(), to.host).await;
-    let address = door.find(to).ok_or(ConnectFailure::Refused)?;
+    process.links.wait_for_handshake(process.name(), to.host).await;
+    let address = gate.find(to).ok_or(ConnectFailure::Refused)?;
     connect_to(process, address, cause).await.map_err(|_| ConnectFailure::Refused)
 }
 
@@ -134,15 +136,15 @@ pub(super) async fn connect(
     framing: Framing,
     cause: EventId,
 ) -> Result<Connection, ConnectFailure> {
-    // A node is known by its name, also where it is reached by its address.
+    // Report a known node by its name, even if it was addressed by IP address.
     let mut peer = to.host;
     let connecting = async {
-        if let Some(door) = &process.door {
-            return connect_in_world(process, door, to, cause).await;
+        if let Some(gate) = &process.gate {
+            return connect_in_world(process, gate, to, cause).await;
         }
         let address = resolve(process, to).await?;
         peer = process.names.get(&address).copied().unwrap_or(to.host);
-        process.links.shake_hands(process.name(), peer).await;
+        process.links.wait_for_handshake(process.name(), peer).await;
         let connected = connect_to(process, address, cause).await;
         connected.map_err(|error| match error.kind() {
             io::ErrorKind::TimedOut => ConnectFailure::TimedOut,
@@ -154,7 +156,7 @@ pub(super) async fn connect(
         return std::future::pending().await;
     }
     match connected.unwrap_or(Err(ConnectFailure::TimedOut)) {
-        Ok((stream, wire)) => Ok(open(process, stream, peer, framing, End { wire, accepted: None }, cause)),
+        Ok((stream, local)) => Ok(open(process, stream, peer, framing, Endpoint { local, accepted: None }, cause)),
         Err(reason) => {
             process.emit(cause, EventKind::ConnectFailed { peer, reason });
             Err(reason)
@@ -162,62 +164,62 @@ pub(super) async fn connect(
     }
 }
 
-/// A connection that was opened, and what its other end in this process will know it by.
-type Opened = (TcpStream, Option<Hold>);
+/// A new outgoing stream, and the registration by which an accepting end in this process finds it.
+type Opened = (TcpStream, Option<LocalHandle>);
 
-/// Connects, with the own port known before, so that the other end can tell who comes.
+/// Binds and registers the local port before connecting, so that the accepting end can identify this node.
 async fn connect_to(process: &Process, address: SocketAddr, cause: EventId) -> io::Result<Opened> {
     let (socket, any) = match address {
         SocketAddr::V4(_) => (TcpSocket::new_v4()?, IpAddr::from(Ipv4Addr::UNSPECIFIED)),
         SocketAddr::V6(_) => (TcpSocket::new_v6()?, IpAddr::from(Ipv6Addr::UNSPECIFIED)),
     };
-    let mut wire = None;
+    let mut local = None;
     if let Some(recorder) = &process.options.recorder {
         socket.bind(SocketAddr::new(any, 0))?;
         let own = socket.local_addr()?.port();
-        wire = Some(recorder.wires().open(own, address.port(), process.options.name, cause));
+        local = Some(recorder.local_connections().open(own, address.port(), process.options.name, cause));
     }
     let stream = socket.connect(address).await?;
-    // Where nobody listens, a socket that happens to have that very port would connect to itself.
-    if stream.local_addr()? == address { Err(io::ErrorKind::ConnectionRefused.into()) } else { Ok((stream, wire)) }
+    // If nothing listens on the port, a socket that happens to be bound to that same port connects to itself.
+    if stream.local_addr()? == address { Err(io::ErrorKind::ConnectionRefused.into()) } else { Ok((stream, local)) }
 }
 
-/// What both halves and the writer share.
-pub(super) struct Shared {
+/// The state that a connection's sender, receiver and writer task share.
+pub(super) struct ConnectionShared {
     process: Rc<Process>,
     framing: Framing,
     id: u32,
     peer: Name,
-    end: End,
+    end: Endpoint,
     unknown_api: Name,
     state: RefCell<State>,
-    /// Something is to be written, or nothing ever again.
+    /// Wakes the writer task when a frame is queued, or the connection is closed or broken.
     work: Notify,
-    /// There is room again.
+    /// Notified when the send buffer has room again.
     room: Notify,
-    /// It was closed.
+    /// Notified when this end is closed.
     closed: Notify,
-    /// How long what was sent before may then wait.
+    /// How long unsent data may wait after the close.
     linger: Cell<Duration>,
-    /// When a byte came or went last.
-    active: Cell<Instant>,
-    /// It was broken from outside.
+    /// The time of the last byte received or sent.
+    last_activity: Cell<Instant>,
+    /// Notified when the connection breaks.
     failed: Notify,
-    /// Since when what was sent is not acknowledged, because the way back is cut.
+    /// The time since which sent data is unacknowledged because the reverse link is cut.
     unacknowledged: Cell<Option<Instant>>,
-    last: Cell<EventId>,
+    last_event: Cell<EventId>,
 }
 
 #[derive(Default)]
 struct State {
-    /// Frames, and when each may go where its link is slow.
+    /// The frames to write, each with its earliest send time if the link is slow.
     queue: VecDeque<(Bytes, Option<Instant>)>,
     queued_bytes: usize,
-    /// FIN after the queue.
+    /// Whether to send FIN once the queue is empty.
     closing: bool,
     broken: Option<CloseReason>,
     reported: bool,
-    labels: Labels,
+    labeler: FrameLabeler,
 }
 
 fn open(
@@ -225,14 +227,14 @@ fn open(
     stream: TcpStream,
     peer: Name,
     framing: Framing,
-    end: End,
+    end: Endpoint,
     cause: EventId,
 ) -> Connection {
-    let _ = stream.set_nodelay(true); // a socket that is closed already says so when it is used
-    let id = end.wire.as_ref().map_or_else(next_connection, |hold| hold.wire.connection);
+    let _ = stream.set_nodelay(true); // a closed socket reports its error on first use
+    let id = end.local.as_ref().map_or_else(next_connection_id, |handle| handle.connection.id);
     let opened = process.emit(cause, EventKind::ConnectionOpened { connection: id, peer });
     let (read, write) = stream.into_split();
-    let shared = Rc::new(Shared {
+    let shared = Rc::new(ConnectionShared {
         process: process.clone(),
         framing,
         id,
@@ -244,40 +246,40 @@ fn open(
         room: Notify::new(),
         closed: Notify::new(),
         linger: Cell::new(LINGER),
-        active: Cell::new(Instant::now()),
+        last_activity: Cell::new(Instant::now()),
         failed: Notify::new(),
         unacknowledged: Cell::new(None),
-        last: Cell::new(opened),
+        last_event: Cell::new(opened),
     });
-    if let Some(door) = &process.door {
-        door.opened(&shared);
+    if let Some(gate) = &process.gate {
+        gate.register(&shared);
     }
-    process.spawn_kernel(Box::pin(write_out(shared.clone(), write)));
-    let held = Rc::new(Held(shared));
-    let sender = FrameSender(SenderKind::Real(Sender(held.clone())));
-    let receiver = Receiver { held, read, buffer: BytesMut::new() };
+    process.spawn_kernel(Box::pin(run_writer(shared.clone(), write)));
+    let guard = Rc::new(CloseGuard(shared));
+    let sender = FrameSender(SenderKind::Real(Sender(guard.clone())));
+    let receiver = Receiver { guard, read, buffer: BytesMut::new() };
     Connection { sender, receiver: FrameReceiver(ReceiverKind::Real(receiver)), peer, id }
 }
 
-/// The connection's writer: it alone writes, so that a cancelled send never leaves half a frame.
-async fn write_out(shared: Rc<Shared>, write: OwnedWriteHalf) {
-    let given_up = async {
+/// Runs the connection's writer task. Only this task writes, so that a cancelled send never leaves half a frame.
+async fn run_writer(shared: Rc<ConnectionShared>, write: OwnedWriteHalf) {
+    let linger_expired = async {
         shared.closed.notified().await;
-        if shared.process.door.is_some() {
-            // Behind a cut link it waits for as long as that is cut.
+        if shared.process.gate.is_some() {
+            // In a world there is no linger timeout: the writer waits for as long as the link is cut.
             return std::future::pending().await;
         }
         tokio::time::sleep(shared.linger.get()).await;
-        shared.let_go().await;
+        shared.wait_to_send_fin().await;
     };
     tokio::select! {
         biased;
         () = write_queued(&shared, write) => {}
-        () = given_up => {}
+        () = linger_expired => {}
     }
 }
 
-async fn write_queued(shared: &Shared, mut write: OwnedWriteHalf) {
+async fn write_queued(shared: &ConnectionShared, mut write: OwnedWriteHalf) {
     loop {
         let next = { shared.state.borrow_mut().queue.pop_front() };
         let written = match next {
@@ -290,7 +292,7 @@ async fn write_queued(shared: &Shared, mut write: OwnedWriteHalf) {
                 shared.room.notify_waiters();
                 written
             }
-            None if shared.is_over() => return shared.let_go().await, // dropping the half sends FIN
+            None if shared.is_closing() => return shared.wait_to_send_fin().await, // dropping the half sends FIN
             None => tokio::select! {
                 biased;
                 () = shared.work.notified() => Ok(()),
@@ -298,26 +300,26 @@ async fn write_queued(shared: &Shared, mut write: OwnedWriteHalf) {
             },
         };
         if let Err(error) = written {
-            shared.fail(shared.last.get(), reason_of(&error));
-            return shared.let_go().await;
+            shared.fail(shared.last_event.get(), close_reason(&error));
+            return shared.wait_to_send_fin().await;
         }
     }
 }
 
-fn reason_of(error: &io::Error) -> CloseReason {
+fn close_reason(error: &io::Error) -> CloseReason {
     match error.kind() {
         io::ErrorKind::TimedOut => CloseReason::TimedOut,
         _ => CloseReason::Reset,
     }
 }
 
-impl Shared {
-    /// Whether this end connected: it sends requests.
-    pub fn connector(&self) -> bool {
+impl ConnectionShared {
+    /// Returns whether this is the connecting end, which sends the requests.
+    pub fn is_connector(&self) -> bool {
         self.end.accepted.is_none()
     }
 
-    /// Writes a frame, each part of which is a sign of life.
+    /// Writes a frame. Each partial write resets the idle timeout.
     async fn write(&self, write: &mut OwnedWriteHalf, frame: &[u8]) -> io::Result<()> {
         let mut rest = frame;
         while !rest.is_empty() {
@@ -325,28 +327,28 @@ impl Shared {
                 0 => return Err(io::ErrorKind::WriteZero.into()),
                 written => rest = &rest[written..],
             }
-            self.active.set(Instant::now());
+            self.last_activity.set(Instant::now());
         }
         Ok(())
     }
 
-    /// Done when an accepted connection has been idle for too long; then it is over, also for what was not written yet.
+    /// Completes when an accepted connection exceeds its idle timeout. Unsent data then does not linger.
     async fn idle(&self) -> CloseReason {
         let Some(limit) = self.end.accepted.as_ref().and_then(|accepted| accepted.idle) else {
             return std::future::pending().await;
         };
         loop {
-            let left = limit.saturating_sub(self.active.get().elapsed());
-            if left.is_zero() {
+            let remaining = limit.saturating_sub(self.last_activity.get().elapsed());
+            if remaining.is_zero() {
                 self.linger.set(Duration::ZERO);
-                return self.report(CloseReason::Closed);
+                return self.report_closed(CloseReason::Closed);
             }
-            tokio::time::sleep(left).await;
+            tokio::time::sleep(remaining).await;
         }
     }
 
     fn info(&self, frame: &[u8], response: bool) -> FrameInfo {
-        let label = self.state.borrow_mut().labels.label(&self.framing, frame, response);
+        let label = self.state.borrow_mut().labeler.label(&self.framing, frame, response);
         FrameInfo {
             connection: self.id,
             peer: self.peer,
@@ -358,23 +360,23 @@ impl Shared {
         }
     }
 
-    /// Its own node, and the other's.
+    /// Returns the outgoing link: this node and the peer.
     pub fn link(&self) -> (Name, Name) {
         (self.process.name(), self.peer)
     }
 
-    pub fn is_of(&self, process: &Process) -> bool {
+    pub fn belongs_to(&self, process: &Process) -> bool {
         std::ptr::eq(&*self.process, process)
     }
 
-    /// Whether its process can still use it.
+    /// Returns whether the process can still use the connection.
     pub fn is_open(&self) -> bool {
         let state = self.state.borrow();
         !self.process.is_dead() && state.broken.is_none() && !state.reported
     }
 
-    /// Whether nothing more will be sent.
-    fn is_over(&self) -> bool {
+    /// Returns whether no more frames will be queued.
+    fn is_closing(&self) -> bool {
         let state = self.state.borrow();
         state.closing || state.broken.is_some()
     }
@@ -385,23 +387,23 @@ impl Shared {
         if state.broken.is_none() {
             state.broken = Some(reason);
             state.queue.clear();
-            self.last.set(cause);
+            self.last_event.set(cause);
             self.failed.notify_one();
             self.room.notify_waiters();
             self.work.notify_one();
         }
     }
 
-    /// When a frame that is sent now may go.
+    /// Draws the earliest send time of a frame that is queued now, if the link is slow.
     fn due(&self) -> Option<Instant> {
         self.process.links.due(self.link())
     }
 
-    /// Waits until a frame may go; false if the connection broke meanwhile.
+    /// Waits until a frame may be sent. Returns false if the connection broke in the meantime.
     async fn admit(&self, due: Option<Instant>) -> bool {
         let links = &self.process.links;
         let admitted = links.admit(self.link(), due).await;
-        links.sent(self.link(), &self.unacknowledged);
+        links.on_frame_sent(self.link(), &self.unacknowledged);
         admitted && self.state.borrow().broken.is_none()
     }
 
@@ -409,38 +411,38 @@ impl Shared {
         self.process.links.unacknowledged(self.link(), &self.unacknowledged).await;
     }
 
-    /// Waits until what a program outside has sent may arrive. Nodes wait themselves before they send.
-    async fn arrive(&self) {
-        let is_outside = self.process.door.as_ref().is_some_and(|door| door.is_outside(self.peer));
-        if is_outside || self.end.wire.is_none() {
-            self.process.links.pass((self.peer, self.process.name())).await;
+    /// Holds back a frame from an external process while its link is cut. Our own nodes wait before sending instead.
+    async fn wait_to_deliver(&self) {
+        let is_external = self.process.gate.as_ref().is_some_and(|gate| gate.is_external(self.peer));
+        if is_external || self.end.local.is_none() {
+            self.process.links.wait_until_open((self.peer, self.process.name())).await;
         }
     }
 
-    /// Waits until the other end may learn that this one has closed.
-    async fn let_go(&self) {
-        self.process.links.pass(self.link()).await;
+    /// Waits until the link is not cut, so that the FIN may reach the other end.
+    async fn wait_to_send_fin(&self) {
+        self.process.links.wait_until_open(self.link()).await;
     }
 
     fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
         let id = self.process.emit(cause, kind);
-        self.last.set(id);
+        self.last_event.set(id);
         id
     }
 
-    fn report(&self, reason: CloseReason) -> CloseReason {
+    fn report_closed(&self, reason: CloseReason) -> CloseReason {
         if !std::mem::replace(&mut self.state.borrow_mut().reported, true) {
             let closed = EventKind::ConnectionClosed { connection: self.id, peer: self.peer, reason };
-            self.emit(self.last.get(), closed);
+            self.emit(self.last_event.get(), closed);
         }
         reason
     }
 
-    /// Whether there is room for a frame.
-    fn ready(&self) -> Result<bool, CloseReason> {
+    /// Returns whether the send buffer has room for a frame, or the reason why the connection has ended.
+    fn has_room(&self) -> Result<bool, CloseReason> {
         let State { broken, closing, queued_bytes, .. } = *self.state.borrow();
         match broken {
-            Some(reason) => Err(self.report(reason)),
+            Some(reason) => Err(self.report_closed(reason)),
             None if closing => Err(CloseReason::Closed),
             None => Ok(queued_bytes < SEND_BUFFER),
         }
@@ -453,18 +455,18 @@ impl Shared {
     }
 }
 
-/// The process's hold on the connection: the last one to go closes it.
-struct Held(Rc<Shared>);
+/// Closes the connection when the process drops its last sender or receiver.
+struct CloseGuard(Rc<ConnectionShared>);
 
-impl Drop for Held {
+impl Drop for CloseGuard {
     fn drop(&mut self) {
-        self.0.report(CloseReason::Closed);
+        self.0.report_closed(CloseReason::Closed);
         self.0.close();
     }
 }
 
 #[derive(Clone)]
-pub(crate) struct Sender(Rc<Held>);
+pub(crate) struct Sender(Rc<CloseGuard>);
 
 impl Sender {
     pub async fn send(&self, cause: EventId, frame: Bytes) -> Result<EventId, CloseReason> {
@@ -475,7 +477,7 @@ impl Sender {
                 return std::future::pending().await;
             }
             let room = shared.room.notified();
-            if shared.ready()? {
+            if shared.has_room()? {
                 break;
             }
             tokio::select! {
@@ -484,9 +486,9 @@ impl Sender {
                 ended = shared.idle() => return Err(ended),
             }
         }
-        let sent = shared.emit(cause, EventKind::FrameSent(shared.info(&frame, !shared.connector())));
-        if let Some(hold) = &shared.end.wire {
-            hold.wire.sent(shared.connector(), sent);
+        let sent = shared.emit(cause, EventKind::FrameSent(shared.info(&frame, !shared.is_connector())));
+        if let Some(handle) = &shared.end.local {
+            handle.connection.on_frame_sent(shared.is_connector(), sent);
         }
         let mut state = shared.state.borrow_mut();
         state.queued_bytes += frame.len();
@@ -501,33 +503,37 @@ impl Sender {
 }
 
 pub(crate) struct Receiver {
-    held: Rc<Held>,
+    guard: Rc<CloseGuard>,
     read: OwnedReadHalf,
     buffer: BytesMut,
 }
 
 impl Receiver {
     pub fn last_event(&self) -> EventId {
-        self.held.0.last.get()
+        self.guard.0.last_event.get()
     }
 
     pub async fn next(&mut self) -> Result<Frame, CloseReason> {
         loop {
-            let shared = &*self.held.0;
+            let shared = &*self.guard.0;
             if shared.process.is_dead() {
                 return std::future::pending().await;
             }
-            match whole_frame(&shared.framing, &self.buffer) {
+            match complete_frame_length(&shared.framing, &self.buffer) {
                 Ok(Some(length)) => {
-                    shared.arrive().await;
+                    shared.wait_to_deliver().await;
                     let bytes = self.buffer.split_to(length).freeze();
-                    let sent = shared.end.wire.as_ref().map(|hold| hold.wire.arrived(!shared.connector()));
-                    let info = shared.info(&bytes, shared.connector());
+                    let sent = shared
+                        .end
+                        .local
+                        .as_ref()
+                        .map(|handle| handle.connection.on_frame_arrived(!shared.is_connector()));
+                    let info = shared.info(&bytes, shared.is_connector());
                     let cause = shared.emit(sent.unwrap_or(EventId::ROOT), EventKind::FrameDelivered(info));
                     return Ok(Frame { bytes, cause });
                 }
                 Ok(None) => {}
-                Err(reason) => return Err(shared.report(reason)),
+                Err(reason) => return Err(shared.report_closed(reason)),
             }
             let failed = async {
                 if shared.state.borrow().broken.is_none() {
@@ -542,28 +548,28 @@ impl Receiver {
                     ended = shared.idle() => return Err(ended),
                     () = failed => {
                         let broken = shared.state.borrow().broken;
-                        return Err(shared.report(broken.unwrap_or(CloseReason::Reset)));
+                        return Err(shared.report_closed(broken.unwrap_or(CloseReason::Reset)));
                     }
                 }
             };
             let ended = match read {
                 Ok(0) => CloseReason::PeerClosed,
                 Ok(_) => {
-                    shared.active.set(Instant::now());
+                    shared.last_activity.set(Instant::now());
                     continue;
                 }
-                Err(error) => reason_of(&error),
+                Err(error) => close_reason(&error),
             };
             if shared.process.is_dead() {
                 return std::future::pending().await;
             }
-            return Err(shared.report(ended));
+            return Err(shared.report_closed(ended));
         }
     }
 }
 
-/// The length of the frame that begins the buffer, once it is whole.
-fn whole_frame(framing: &Framing, buffer: &[u8]) -> Result<Option<usize>, CloseReason> {
+/// Returns the length of the frame at the start of the buffer, once that frame is complete.
+fn complete_frame_length(framing: &Framing, buffer: &[u8]) -> Result<Option<usize>, CloseReason> {
     match (framing.length)(buffer) {
         Ok(Some(length)) if length > framing.maximum || length == 0 => Err(CloseReason::BadFrame),
         Ok(Some(length)) => Ok((buffer.len() >= length).then_some(length)),

@@ -1,6 +1,6 @@
-//! A world of real nodes, seen from outside: the counterpart of [`sim::World`](crate::sim::World) on real sockets, files and time.
+//! Runs a world on real sockets, files and time, as the counterpart of [`sim::World`](crate::sim::World).
 //!
-//! One thread runs all nodes, so that what they share with the world (a plan, a ledger) may be as in simulation.
+//! One thread runs all nodes, so that they can share state with the world, such as the plan, as they do in simulation.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -17,38 +17,38 @@ use tokio::sync::Notify;
 use tokio::task::LocalSet;
 use trace::{Event, EventId, EventKind, Mode, Name, Recorder, StopReason};
 
-use super::gate::Door;
-use super::links::{Harm, Hit, LinkFault};
-use super::{Addresses, End, Limits, NodeOptions, Process, RealHost, SharedRecorder};
+use super::gate::ConnectionGate;
+use super::links::{LinkEffect, LinkFault, LinkSelector};
+use super::{Addresses, Limits, NodeExit, NodeOptions, Process, RealHost, SharedRecorder};
 use crate::panic::{catch, catch_poll, install_hook, message};
 use crate::sim::{Finished, Keep, Latency, Panic};
 use crate::{Address, Entropy, Entry, Host, LocalBoxFuture};
 
 type Boot = dyn Fn(Host) -> LocalBoxFuture<()>;
 
-/// A new world.
+/// The configuration of a real world.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WorldOptions {
-    /// Seeds every named stream. What the operating system decides, it does not seed.
+    /// The seed of every named random stream. It has no influence on the operating system's timing.
     pub seed: u64,
-    /// How much of the event stream is kept.
+    /// The trace mode, which decides how many events are kept.
     pub trace: Mode,
-    /// Where every node has a folder of its name for its files.
+    /// The directory in which each node gets a data directory with its name.
     pub data: PathBuf,
 }
 
-/// What faults do to nodes whose processes are other programs: a world stops and cuts off only what runs in its own.
-pub trait Outside {
-    /// A node's processes stop where they stand, or go on.
+/// Applies faults to nodes that run as external processes, which the world cannot pause or disconnect by itself.
+pub trait ExternalFaults {
+    /// Pauses or resumes a node's processes.
     fn set_paused(&self, node: Name, paused: bool);
 
-    /// Nothing passes over these links, from the first to the second node, until the fault is healed.
+    /// Blocks all traffic from the first node of each pair to the second, until the fault is healed.
     fn cut(&self, fault: EventId, links: &[(Name, Name)]);
 
-    /// The fault is over.
+    /// Undoes the cuts of `fault`.
     fn heal(&self, fault: EventId);
 
-    /// How many packets a fault has stopped so far.
+    /// Returns how many packets `fault` has blocked so far.
     fn hits(&self, fault: EventId) -> u64;
 
     /// Kills a node's processes without notifying their peers, and drops the unsynced data that `keep` does not keep.
@@ -62,7 +62,7 @@ pub trait Outside {
     }
 }
 
-/// A machine. It outlives its processes.
+/// A machine, which outlives its processes.
 struct Node {
     boot: Rc<Boot>,
     process: RefCell<Option<Rc<Process>>>,
@@ -79,34 +79,34 @@ struct Inner {
     options: WorldOptions,
     start: Instant,
     recorder: SharedRecorder,
-    door: Rc<Door>,
+    gate: Rc<ConnectionGate>,
     nodes: RefCell<BTreeMap<Name, Rc<Node>>>,
     addresses: Arc<Addresses>,
-    outside: RefCell<Option<Rc<dyn Outside>>>,
+    external: RefCell<Option<Rc<dyn ExternalFaults>>>,
     kept: RefCell<VecDeque<Event>>,
     count: Cell<u64>,
-    /// The panic of one of the world's own tasks.
+    /// The message of the first panic in a world task.
     failure: RefCell<Option<String>>,
     failed: Notify,
     name: Name,
 }
 
-/// The omniscient side of a run on real sockets: starts and stops nodes, injects faults, sees every event. Cheap to clone.
+/// Controls a run on real sockets: starts and stops nodes, injects faults, and sees every event. Cheap to clone.
 #[derive(Clone)]
 pub struct RealWorld(Rc<Inner>);
 
-/// Runs `main` in a new world and returns what it returns. The run ends with it; what else goes on then is dropped.
+/// Runs `main` in a new real world, and returns its output. All other tasks are dropped when `main` completes.
 ///
 /// # Errors
-/// The panic of `main` or of another task of the world (nodes' panics are findings, not errors), or that the operating system
-/// gave no thread or runtime.
+/// If `main` or another world task panics, or the thread or the runtime cannot be created. A node's panic is recorded
+/// as an event instead.
 pub fn run<T: Send + 'static>(
     options: WorldOptions,
     main: impl FnOnce(RealWorld) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
     install_hook();
-    // A fresh OS thread: neither its locals nor a runtime that it may be in are anybody else's.
-    let thread = std::thread::Builder::new().name("real-world".into()).spawn(move || in_thread(options, main));
+    // Use a fresh OS thread, so that no thread-locals and no runtime are shared with the caller.
+    let thread = std::thread::Builder::new().name("real-world".into()).spawn(move || run_in_thread(options, main));
     let thread = thread.map_err(|error| Panic { message: format!("cannot start a thread: {error}") })?;
     match thread.join() {
         Ok(result) => result.map_err(|message| Panic { message }),
@@ -114,7 +114,7 @@ pub fn run<T: Send + 'static>(
     }
 }
 
-fn in_thread<T: 'static>(
+fn run_in_thread<T: 'static>(
     options: WorldOptions,
     main: impl FnOnce(RealWorld) -> LocalBoxFuture<T> + 'static,
 ) -> Result<T, String> {
@@ -127,7 +127,7 @@ fn in_thread<T: 'static>(
         tokio::select! {
             biased;
             () = world.0.failed.notified() => Err(world.0.failure.take().unwrap_or_default()),
-            result = caught(main) => result,
+            result = catch_future(main) => result,
         }
     });
     world.end();
@@ -135,8 +135,8 @@ fn in_thread<T: 'static>(
     result
 }
 
-/// A future's output, or its panic.
-async fn caught<T>(mut future: LocalBoxFuture<T>) -> Result<T, String> {
+/// Awaits a future, and returns its panic as an error.
+async fn catch_future<T>(mut future: LocalBoxFuture<T>) -> Result<T, String> {
     poll_fn(|cx| match catch_poll(future.as_mut(), cx) {
         Ok(poll) => poll.map(Ok),
         Err(message) => Poll::Ready(Err(message)),
@@ -146,15 +146,15 @@ async fn caught<T>(mut future: LocalBoxFuture<T>) -> Result<T, String> {
 
 impl RealWorld {
     fn new(options: WorldOptions) -> RealWorld {
-        // Texts are asked for by `Mode::Full`; the events are kept here.
+        // The recorder's mode only enables record texts. The world keeps the events itself.
         let start = Instant::now();
         RealWorld(Rc::new(Inner {
             recorder: SharedRecorder::new(if options.trace == Mode::Full { Mode::Full } else { Mode::None }),
-            door: Door::new(Entropy::new(options.seed, &["world", "latency"])),
+            gate: ConnectionGate::new(Entropy::new(options.seed, &["world", "latency"])),
             start,
             nodes: RefCell::default(),
             addresses: Arc::default(),
-            outside: RefCell::default(),
+            external: RefCell::default(),
             kept: RefCell::default(),
             count: Cell::new(0),
             failure: RefCell::default(),
@@ -164,11 +164,11 @@ impl RealWorld {
         }))
     }
 
-    /// Ends every process, so that nothing of it has an effect while it is taken apart.
+    /// Ends every process, so that dropping its tasks has no effect.
     fn end(&self) {
         for node in std::mem::take(&mut *self.0.nodes.borrow_mut()).into_values() {
             if let Some(process) = node.running() {
-                process.end(EventId::ROOT, StopReason::Crash, End::Stopped);
+                process.end(EventId::ROOT, StopReason::Crash, NodeExit::Stopped);
             }
         }
     }
@@ -177,7 +177,7 @@ impl RealWorld {
         self.0.nodes.borrow().get(&name).cloned().unwrap_or_else(|| panic!("no node {name}"))
     }
 
-    /// Time since the start of the run, in nanoseconds.
+    /// Returns the real time since the start of the run, in nanoseconds.
     pub fn now_ns(&self) -> u64 {
         crate::clock::nanos(self.0.start.elapsed())
     }
@@ -193,51 +193,53 @@ impl RealWorld {
         tokio::time::sleep(Duration::from_nanos(ns.saturating_sub(self.now_ns()))).await;
     }
 
-    /// Starts a task of the world itself: no node's death ends it. A panic in it ends the run.
+    /// Spawns a task that belongs to the world, so it survives the death of any node. A panic in it ends the run.
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
         let world = self.0.clone();
         drop(tokio::task::spawn_local(async move {
-            if let Err(message) = caught(Box::pin(future)).await {
+            if let Err(message) = catch_future(Box::pin(future)).await {
                 world.failure.borrow_mut().get_or_insert(message);
                 world.failed.notify_one();
             }
         }));
     }
 
-    /// Adds a node that is down. `boot` is its process's main function: when it returns, the process exits.
+    /// Adds a node without starting it. `boot` is the main function of its process, which exits when `boot` returns.
     ///
     /// # Panics
-    /// If there is a node with that name.
+    /// If a node with that name already exists.
     pub fn add_node(&self, name: impl Into<Name>, boot: impl Fn(Host) -> LocalBoxFuture<()> + 'static) {
         let name = name.into();
         let node = Node { boot: Rc::new(boot), process: RefCell::new(None), starts: Cell::new(0) };
         let previous = self.0.nodes.borrow_mut().insert(name, Rc::new(node));
-        assert!(previous.is_none(), "two nodes are called {name}");
+        assert!(previous.is_none(), "duplicate node name {name}");
     }
 
-    /// Some nodes' processes are other programs, and faults reach them by `outside`.
-    pub fn attach(&self, outside: Rc<dyn Outside>) {
-        self.0.outside.replace(Some(outside));
+    /// Sets the handler through which faults reach nodes that run as external processes.
+    pub fn attach(&self, external: Rc<dyn ExternalFaults>) {
+        self.0.external.replace(Some(external));
     }
 
-    fn outside(&self) -> Option<Rc<dyn Outside>> {
-        self.0.outside.borrow().clone()
+    fn external(&self) -> Option<Rc<dyn ExternalFaults>> {
+        self.0.external.borrow().clone()
     }
 
-    /// Another program listens at `socket` for those who connect to `address`, until the node's process ends.
-    pub fn listen_outside(&self, address: Address, socket: SocketAddr) {
-        self.0.door.listen_outside(address, socket);
+    /// Routes connections for `address` to `socket`, on which an external process listens, until that node's process
+    /// ends.
+    pub fn listen_external(&self, address: Address, socket: SocketAddr) {
+        self.0.gate.listen_external(address, socket);
     }
 
-    /// Where a node keeps its files.
+    /// Returns a node's data directory.
     pub fn folder(&self, name: Name) -> PathBuf {
         self.0.options.data.join(name.as_str())
     }
 
-    /// Starts a node; returns its `NodeStarted`.
+    /// Starts a node, and returns its `NodeStarted` event.
     ///
     /// # Panics
-    /// If it is up, or unknown (as with every call that names a node), or its folder cannot be created.
+    /// If the node is already up, or its data directory cannot be created. Like every method that takes a node's name,
+    /// also if the node is unknown.
     pub fn start(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         let name = name.into();
         let node = self.node(name);
@@ -254,47 +256,49 @@ impl RealWorld {
             limits: Limits::default(),
             seed: Some(self.0.options.seed),
         };
-        let process = Process::start(options, Some(self.0.door.clone()), cause);
+        let process = Process::start(options, Some(self.0.gate.clone()), cause);
         node.process.replace(Some(process.clone()));
         let (main, boot, started) = (process.clone(), node.boot.clone(), process.started.get());
         process.spawn(Box::pin(async move {
             boot(Host::real(RealHost(main.clone()))).await;
-            main.end(started, StopReason::Exit, End::Exited);
+            main.end(started, StopReason::Exit, NodeExit::Exited);
         }));
         started
     }
 
-    /// Kills a node's process; its files stay and its kernel closes its connections. Returns its `NodeStopped`, or `cause` if
-    /// it was down.
+    /// Kills a node's process. Its files survive, and its connections are closed. Returns the `NodeStopped` event, or
+    /// `cause` if the node was down.
     pub fn kill(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         let process = self.node(name.into()).running();
-        process.map_or(cause, |process| process.end(cause, StopReason::Crash, End::Stopped))
+        process.map_or(cause, |process| process.end(cause, StopReason::Crash, NodeExit::Stopped))
     }
 
-    /// Imitates a power loss of a node whose process is another program. Returns its `NodeStopped`, or `cause` if it was down.
+    /// Imitates a power loss of a node that runs as an external process. Returns the `NodeStopped` event, or `cause` if
+    /// the node was down.
     ///
     /// # Panics
-    /// If no [`Outside`] is attached that can do this.
+    /// Unless an attached [`ExternalFaults`] supports this.
     pub fn power_loss(&self, name: impl Into<Name>, cause: EventId, keep: Keep) -> EventId {
         let name = name.into();
-        self.outside().expect("a real world cannot take a machine's power").power_loss(name, keep);
-        self.node(name).running().map_or(cause, |process| process.end(cause, StopReason::PowerLoss, End::Stopped))
+        self.external().expect("a real world cannot simulate a power loss").power_loss(name, keep);
+        self.node(name).running().map_or(cause, |process| process.end(cause, StopReason::PowerLoss, NodeExit::Stopped))
     }
 
-    /// Empties the disk of a node that is down, and whose process is another program.
+    /// Empties the disk of a node that is down and runs as an external process.
     ///
     /// # Panics
-    /// If no [`Outside`] is attached that can do this.
+    /// Unless an attached [`ExternalFaults`] supports this.
     pub fn replace_disk(&self, name: impl Into<Name>) {
-        self.outside().expect("a real world cannot replace a disk").replace_disk(name.into());
+        self.external().expect("a real world cannot replace a disk").replace_disk(name.into());
     }
 
-    /// Stops a node's process where it stands; its kernel goes on receiving and acknowledging. Without effect if it is down.
+    /// Pauses a node's process while its kernel keeps receiving and acknowledging data. Does nothing if the node is
+    /// down.
     pub fn pause(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         self.set_paused(name.into(), cause, true)
     }
 
-    /// Lets a paused process go on. Without effect if it is not paused.
+    /// Resumes a paused process. Does nothing if it is not paused.
     pub fn resume(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         self.set_paused(name.into(), cause, false)
     }
@@ -305,50 +309,50 @@ impl RealWorld {
         };
         let event = process.emit(cause, if pause { EventKind::NodePaused } else { EventKind::NodeResumed });
         process.set_paused(pause);
-        if let Some(outside) = self.outside() {
-            outside.set_paused(name, pause);
+        if let Some(external) = self.external() {
+            external.set_paused(name, pause);
         }
         event
     }
 
-    /// Whether a node's process runs (or is paused).
+    /// Returns whether a node's process is running or paused.
     pub fn is_up(&self, name: impl Into<Name>) -> bool {
         self.node(name.into()).running().is_some()
     }
 
-    /// Whether a node's process is paused.
+    /// Returns whether a node's process is paused.
     pub fn is_paused(&self, name: impl Into<Name>) -> bool {
         self.node(name.into()).running().is_some_and(|process| process.paused.get())
     }
 
-    /// All nodes, sorted by name.
+    /// Returns the names of all nodes, sorted.
     pub fn nodes(&self) -> Vec<Name> {
         self.0.nodes.borrow().keys().copied().collect()
     }
 
     /// Records an event of the world itself (node `world`).
     pub fn emit(&self, cause: EventId, kind: EventKind) -> EventId {
-        self.emit_of(self.0.name, cause, kind)
+        self.emit_for(self.0.name, cause, kind)
     }
 
-    /// Records what was seen of a node whose process is another program.
-    pub fn emit_of(&self, node: Name, cause: EventId, kind: EventKind) -> EventId {
+    /// Records an event that was observed on a node that runs as an external process.
+    pub fn emit_for(&self, node: Name, cause: EventId, kind: EventKind) -> EventId {
         let event = self.0.recorder.record(node, cause, kind);
-        self.0.door.recorded().notify_one();
+        self.0.gate.recorded().notify_one();
         event
     }
 
-    /// Waits until there may be events that [`RealWorld::take_events`] has not given out.
+    /// Waits until there may be events that [`RealWorld::take_events`] has not returned yet.
     pub async fn changed(&self) {
-        self.0.door.recorded().notified().await;
+        self.0.gate.recorded().notified().await;
     }
 
-    /// The last event of all.
+    /// Returns the id of the most recent event on any node.
     pub fn last_event(&self) -> EventId {
         self.0.recorder.last()
     }
 
-    /// Moves the events since the last call into `into`, which is cleared first.
+    /// Moves the events recorded since the last call into `into`, which is cleared first.
     pub fn take_events(&self, into: &mut Vec<Event>) {
         self.0.recorder.take_events(into);
         self.0.count.set(self.0.count.get() + into.len() as u64);
@@ -363,73 +367,76 @@ impl RealWorld {
         }
     }
 
-    /// A stream of random numbers, named by the seed and `stream`: the same as in simulation.
+    /// Returns the random stream determined by the seed and the name `stream`. It equals the stream in simulation.
     pub fn entropy(&self, stream: &str) -> Entropy {
         Entropy::new(self.0.options.seed, &["world", stream])
     }
 
-    /// Cuts directed links: what is sent from the first to the second node waits until they are healed, and arrives in order.
-    /// Established connections break by themselves after a while of unacknowledged data.
+    /// Cuts directed links: frames from the first node of a pair to the second wait until the fault is healed, and then
+    /// arrive in order. A connection breaks if its data stays unacknowledged for 15 s.
     pub fn cut(&self, fault: EventId, links: &[(Name, Name)]) {
-        let hit = Hit::Links(links.iter().copied().collect());
-        self.0.door.links().add(LinkFault { fault, hit, harm: Harm::Cut });
-        if let Some(outside) = self.outside() {
-            outside.cut(fault, links);
+        let hit = LinkSelector::Links(links.iter().copied().collect());
+        self.0.gate.links().add(LinkFault { fault, hit, harm: LinkEffect::Cut });
+        if let Some(external) = self.external() {
+            external.cut(fault, links);
         }
     }
 
-    /// Gives directed links a latency on top of the operating system's. Of several the latest counts.
+    /// Adds a latency to directed links, on top of the operating system's. If several faults overlap, the latest
+    /// applies.
     pub fn slow(&self, fault: EventId, links: &[(Name, Name)], latency: Latency) {
-        let hit = Hit::Links(links.iter().copied().collect());
-        self.0.door.links().add(LinkFault { fault, hit, harm: Harm::Slow(latency) });
+        let hit = LinkSelector::Links(links.iter().copied().collect());
+        self.0.gate.links().add(LinkFault { fault, hit, harm: LinkEffect::Slow(latency) });
     }
 
-    /// Removes every network fault of that event.
+    /// Removes every network fault that was injected with the id `fault`.
     pub fn heal(&self, fault: EventId) {
-        self.0.door.links().heal(fault);
-        if let Some(outside) = self.outside() {
-            outside.heal(fault);
+        self.0.gate.links().heal(fault);
+        if let Some(external) = self.external() {
+            external.heal(fault);
         }
     }
 
-    /// Resets the connections between the nodes of `from` and those of `to`, whoever opened them. Returns how many there were.
+    /// Resets all connections between a node in `from` and a node in `to`, whichever side opened them. Returns their
+    /// number.
     pub fn reset_connections(&self, fault: EventId, from: &[Name], to: &[Name]) -> usize {
-        self.0.door.reset(fault, from, to)
+        self.0.gate.reset(fault, from, to)
     }
 
-    /// How many frames, connection attempts and acknowledgements a network fault has hit, also after it was healed.
+    /// Returns how many frames, connection attempts and acknowledgements a network fault has hit, even after it was
+    /// healed.
     pub fn links_hit(&self, fault: EventId) -> u64 {
-        self.0.door.links().hits(fault) + self.outside().map_or(0, |outside| outside.hits(fault))
+        self.0.gate.links().hits(fault) + self.external().map_or(0, |external| external.hits(fault))
     }
 
-    /// A node's files, to look at.
+    /// Returns a read-only view of a node's data directory.
     pub fn disk(&self, name: impl Into<Name>) -> DiskView {
         DiskView(self.folder(name.into()))
     }
 
-    /// Ends the event stream. There is no fingerprint: it is 0.
+    /// Returns the kept events. A real run has no fingerprint, so that field is 0.
     pub fn finish(self) -> Finished {
         self.take_events(&mut Vec::new());
         Finished { events: self.0.kept.take().into(), event_count: self.0.count.get(), fingerprint: 0 }
     }
 }
 
-/// A node's files as the end-of-run checks see them, past its process.
+/// A read-only view of a node's files for the end-of-run checks, which bypasses the node's process.
 pub struct DiskView(PathBuf);
 
 impl DiskView {
-    /// The entries of a directory, sorted by name.
+    /// Lists the entries of a directory, sorted by name.
     ///
     /// # Errors
-    /// Of the operating system.
+    /// Any I/O error.
     pub fn list(&self, dir: &str) -> io::Result<Vec<Entry>> {
         super::disk::entries(&self.0.join(dir))
     }
 
-    /// A file's content.
+    /// Reads a whole file.
     ///
     /// # Errors
-    /// Of the operating system.
+    /// Any I/O error.
     pub fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         std::fs::read(self.0.join(path))
     }

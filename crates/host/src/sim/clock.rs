@@ -1,15 +1,15 @@
-//! A node's clock: an offset, a drift, and jumps of the wall clock. Integers only.
+//! Models a node's clock with an offset, a drift, and jumps of the wall clock. Uses only integer arithmetic.
 
 use super::ClockSetting;
 use crate::Time;
 
 const MILLION: i128 = 1_000_000;
 
-/// Converts between true time (ns since the start of the run) and a node's own.
+/// Converts between true time (nanoseconds since the start of the run) and a node's local time.
 #[derive(Clone, Debug)]
 pub(super) struct NodeClock {
     setting: ClockSetting,
-    /// True and local time where the present drift began.
+    /// The true and the local time at which the current drift began.
     true_base: u64,
     local_base: u64,
     /// Wall minus monotonic time, in nanoseconds.
@@ -17,7 +17,7 @@ pub(super) struct NodeClock {
 }
 
 impl NodeClock {
-    /// A clock whose monotonic side begins at `start` and whose wall clock shows `wall_ms` then.
+    /// Creates a clock whose monotonic time is `start` and whose wall time is `wall_ms` at the start of the run.
     pub fn new(start: Time, wall_ms: i64) -> NodeClock {
         NodeClock {
             setting: ClockSetting::default(),
@@ -27,11 +27,11 @@ impl NodeClock {
         }
     }
 
-    /// The monotonic clock.
+    /// Reads the monotonic clock.
     #[inline]
     pub fn now(&self, true_now: u64) -> Time {
         if self.setting.drift_ppm == 0 {
-            // Nearly always, and asked for all the time: without a division.
+            // Fast path without a division: the clock is read very often and rarely drifts.
             return Time::from_nanos(self.local_base + (true_now - self.true_base));
         }
         self.drifted(true_now)
@@ -43,15 +43,15 @@ impl NodeClock {
         Time::from_nanos(local as u64)
     }
 
-    /// The wall clock, in milliseconds since the epoch.
+    /// Reads the wall clock, in milliseconds since the Unix epoch.
     #[inline]
     pub fn wall(&self, true_now: u64) -> i64 {
         let wall = i128::from(self.now(true_now).as_nanos()) + self.wall_minus_monotonic;
-        // Dividing 128 bits takes ten times as long.
+        // A 128-bit division takes ten times as long as a 64-bit one.
         i64::try_from(wall).map_or_else(|_| wall.div_euclid(MILLION) as i64, |wall| wall.div_euclid(MILLION as i64))
     }
 
-    /// The first true time at which the monotonic clock shows `local` or later, as it runs now.
+    /// Returns the first true time at which the monotonic clock reaches `local`, at the current drift.
     pub fn true_time(&self, local: Time) -> u64 {
         let Some(wait) = local.as_nanos().checked_sub(self.local_base) else {
             return self.true_base;
@@ -64,7 +64,7 @@ impl NodeClock {
         u64::try_from(i128::from(self.true_base) + passed).unwrap_or(u64::MAX)
     }
 
-    /// Gives the clock another offset and drift. The monotonic side goes on from where it is.
+    /// Changes the offset and the drift. The monotonic clock continues without a jump.
     pub fn set(&mut self, true_now: u64, setting: ClockSetting) {
         assert!(setting.drift_ppm > -1_000_000, "a clock cannot run backwards: {setting:?}");
         self.local_base = self.now(true_now).as_nanos();
@@ -73,7 +73,7 @@ impl NodeClock {
         self.setting = setting;
     }
 
-    /// Lets the wall clock jump, forwards or backwards.
+    /// Moves the wall clock forwards or backwards.
     pub fn jump(&mut self, by_ns: i64) {
         self.wall_minus_monotonic += i128::from(by_ns);
     }
@@ -86,7 +86,7 @@ mod tests {
     const SECOND: u64 = 1_000_000_000;
 
     #[test]
-    fn a_fast_clock_gains_its_drift() {
+    fn positive_drift_makes_both_clocks_run_ahead() {
         let mut clock = NodeClock::new(Time::from_nanos(7), 0);
         clock.set(0, ClockSetting { offset_ns: 0, drift_ppm: 200 });
         assert_eq!(clock.now(10_000 * SECOND).as_nanos(), 7 + 10_002 * SECOND);
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn the_wall_clock_jumps_and_the_monotonic_one_does_not() {
+    fn jumps_and_offsets_move_only_the_wall_clock() {
         let mut clock = NodeClock::new(Time::ZERO, 1000);
         let before = clock.now(SECOND);
         clock.jump(-500_000_000);

@@ -1,7 +1,7 @@
-//! One cancellable heap of all that is due later, driven by one timer of the executor.
+//! Keeps all of a world's timers in one cancellable heap, which a single executor timer drives.
 //!
-//! madsim's own `sleep` lasts at least a millisecond, cannot be cancelled, and adds a timer at each poll; so this heap arms a
-//! single one, and only for a deadline earlier than every armed one.
+//! madsim's `sleep` lasts at least a millisecond, cannot be cancelled, and adds a timer at each poll. The heap
+//! therefore arms the executor's timer only for a deadline that is earlier than all armed ones.
 
 use std::cell::{Cell, RefCell};
 use std::future::Future;
@@ -12,61 +12,61 @@ use std::task::{Context, Poll, Waker};
 use super::executor::Executor;
 #[cfg(madsim)]
 use super::madsim_timer::MadsimTimer;
-pub(super) use super::timers::Key;
+pub(super) use super::timers::TimerKey;
 use super::timers::Timers;
 use super::wake::{self, TaskId};
 use super::world::Inner;
 use super::{disk, net};
 
-/// What happens at a deadline.
+/// The action to perform at a deadline.
 pub(super) enum Action {
-    /// A task of the scheduler is woken.
-    Turn(TaskId),
-    /// Any other task is woken.
+    /// Wakes a task of the scheduler by its id.
+    WakeTask(TaskId),
+    /// Wakes any other task.
     Wake(Waker),
     Net(net::Timer),
     Disk(disk::Timer),
 }
 
-pub(super) struct Heap {
-    /// None where the scheduler calls [`Heap::move_to`].
+pub(super) struct TimerHeap {
+    /// `None` under the scheduler, which calls [`TimerHeap::advance_to`] instead.
     #[cfg(madsim)]
     timer: Option<MadsimTimer>,
-    /// The time: during a poll, and always where the scheduler keeps it.
+    /// The current time in nanoseconds. Always set under the scheduler, and under madsim only during a poll.
     instant: Cell<Option<u64>>,
     entries: RefCell<Timers<Action>>,
     alarm: RefCell<Alarm>,
-    /// The earliest deadline that is armed. Every turn and every new timer look at it.
+    /// The earliest armed deadline, cached because every poll and every new timer checks it.
     next_alarm: Cell<Option<u64>>,
 }
 
 struct Alarm {
-    /// Deadlines armed and not yet passed, latest first: madsim cannot take them back.
+    /// The armed deadlines that have not passed yet, latest first. madsim cannot cancel them.
     armed: Vec<u64>,
     driver: Waker,
 }
 
-impl Heap {
-    pub fn new(executor: &Executor) -> Heap {
-        let is_own = matches!(executor, Executor::Own(_));
-        Heap {
+impl TimerHeap {
+    pub fn new(executor: &Executor) -> TimerHeap {
+        let uses_scheduler = matches!(executor, Executor::Scheduler(_));
+        TimerHeap {
             #[cfg(madsim)]
-            timer: (!is_own).then(MadsimTimer::new),
-            instant: Cell::new(is_own.then_some(0)),
+            timer: (!uses_scheduler).then(MadsimTimer::new),
+            instant: Cell::new(uses_scheduler.then_some(0)),
             entries: RefCell::default(),
             alarm: RefCell::new(Alarm { armed: Vec::new(), driver: Waker::noop().clone() }),
             next_alarm: Cell::new(None),
         }
     }
 
-    /// The earliest deadline that is armed.
+    /// Returns the earliest armed deadline.
     pub fn next_alarm(&self) -> Option<u64> {
         self.next_alarm.get()
     }
 
-    /// The scheduler lets time pass.
+    /// Sets the current time, and wakes the driver task if a deadline has passed. Called by the scheduler.
     #[inline]
-    pub fn move_to(&self, now: u64) {
+    pub fn advance_to(&self, now: u64) {
         self.instant.set(Some(now));
         if self.next_alarm().is_some_and(|alarm| alarm <= now) {
             self.wake_driver();
@@ -88,7 +88,7 @@ impl Heap {
         unreachable!("the scheduler always sets the time")
     }
 
-    /// Runs one poll of a task. No time passes in it, so madsim's clock, which takes a lock, is read once.
+    /// Runs one poll of a task. No time passes during a poll, so madsim's clock, which takes a lock, is read only once.
     #[inline]
     pub fn in_one_instant<T>(&self, poll: impl FnOnce() -> T) -> T {
         let outer = self.instant.replace(Some(self.now()));
@@ -97,24 +97,25 @@ impl Heap {
         result
     }
 
-    /// Lets `action` happen at `deadline`; at once (but never before this returns) if that has passed.
+    /// Schedules `action` for `deadline`. If that has passed, the action runs as soon as possible, but not during this
+    /// call.
     #[inline(always)]
-    pub fn insert(&self, deadline: u64, action: Action) -> Key {
+    pub fn insert(&self, deadline: u64, action: Action) -> TimerKey {
         let key = self.entries.borrow_mut().insert(self.now(), deadline, action);
         self.arm(deadline);
         key
     }
 
-    /// Takes an entry out; nothing happens if it is gone.
+    /// Cancels a timer. Does nothing if it has already fired or been cancelled.
     #[inline]
-    pub fn cancel(&self, key: Key) {
+    pub fn cancel(&self, key: TimerKey) {
         if self.entries.borrow().get(key).is_some() {
             self.remove(key);
         }
     }
 
     #[inline(never)]
-    fn remove(&self, key: Key) {
+    fn remove(&self, key: TimerKey) {
         let removed = self.entries.borrow_mut().remove(key);
         drop(removed); // after the borrow: a waker's drop may run a task's destructors
     }
@@ -136,7 +137,7 @@ impl Heap {
         }
     }
 
-    /// Lets the executor wake `driver` at the deadline. Returns whether that has passed.
+    /// Makes the executor wake `driver` at the deadline. Returns whether the deadline has already passed.
     #[cfg_attr(not(madsim), expect(unused_variables, reason = "the scheduler reads `next_alarm`"))]
     fn set_timer(&self, deadline: u64, driver: &Waker) -> bool {
         #[cfg(madsim)]
@@ -150,27 +151,27 @@ impl Heap {
         self.entries.borrow_mut().pop_due(now)
     }
 
-    /// Whether the entry wakes this task.
-    fn wakes(&self, key: Key, task: &Waker) -> bool {
+    /// Returns whether the timer `key` wakes `task`.
+    fn wakes(&self, key: TimerKey, task: &Waker) -> bool {
         match self.entries.borrow().get(key) {
-            Some(Action::Turn(id)) => wake::task_of(task) == Some(*id),
+            Some(Action::WakeTask(id)) => wake::task_of(task) == Some(*id),
             Some(Action::Wake(waker)) => waker.will_wake(task),
             _ => false,
         }
     }
 
-    /// Lets the driver task run soon.
+    /// Schedules a poll of the driver task.
     pub fn wake_driver(&self) {
         self.alarm.borrow().driver.wake_by_ref();
     }
 
-    /// Does what is due. The driver task's poll.
+    /// Performs all actions that are due. Called on each poll of the driver task.
     fn drive(&self, world: &Rc<Inner>, cx: &Context<'_>) {
         let now = self.now();
         {
             let mut alarm = self.alarm.borrow_mut();
             if !alarm.driver.will_wake(cx.waker()) {
-                // Only the first time: what was armed before would wake nobody.
+                // Only on the first poll: deadlines armed before it have a no-op waker.
                 alarm.driver = cx.waker().clone();
                 alarm.armed.clear();
             }
@@ -181,7 +182,7 @@ impl Heap {
         }
         while let Some(action) = self.pop_due(now) {
             match action {
-                Action::Turn(task) => wake::wake(task),
+                Action::WakeTask(task) => wake::wake(task),
                 Action::Wake(waker) => waker.wake(),
                 Action::Net(timer) => net::fire(world, timer),
                 Action::Disk(timer) => disk::fire(world, timer),
@@ -193,7 +194,7 @@ impl Heap {
         }
     }
 
-    /// Forgets everything: the run is over, and wakers hold tasks that hold the world.
+    /// Drops all timers at the end of a run, to break the reference cycle from wakers to tasks to the world.
     pub fn clear(&self) {
         let entries = self.entries.take();
         drop(entries);
@@ -201,7 +202,7 @@ impl Heap {
     }
 }
 
-/// The driver task's future.
+/// Returns the future of the driver task, which fires timers and starts world tasks.
 pub(super) fn drive(world: Rc<Inner>) -> impl Future<Output = ()> {
     std::future::poll_fn(move |cx| {
         world.start_spawned();
@@ -210,16 +211,16 @@ pub(super) fn drive(world: Rc<Inner>) -> impl Future<Output = ()> {
     })
 }
 
-/// Waits for an instant of simulated time. Yields at least once; dropping it takes it out of the heap.
+/// Waits for an instant of simulated time. Yields at least once, and cancels its timer when dropped.
 pub(super) struct Deadline<'a> {
-    heap: &'a Heap,
+    heap: &'a TimerHeap,
     at: u64,
-    entry: Option<Key>,
+    entry: Option<TimerKey>,
 }
 
 impl Deadline<'_> {
     #[inline]
-    pub fn new(heap: &Heap, at: u64) -> Deadline<'_> {
+    pub fn new(heap: &TimerHeap, at: u64) -> Deadline<'_> {
         Deadline { heap, at, entry: None }
     }
 }
@@ -240,7 +241,7 @@ impl Future for Deadline<'_> {
             }
             self.heap.cancel(*key);
         }
-        let action = wake::task_of(cx.waker()).map_or_else(|| Action::Wake(cx.waker().clone()), Action::Turn);
+        let action = wake::task_of(cx.waker()).map_or_else(|| Action::Wake(cx.waker().clone()), Action::WakeTask);
         self.entry = Some(self.heap.insert(self.at, action));
         Poll::Pending
     }

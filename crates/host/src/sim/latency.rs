@@ -1,4 +1,4 @@
-//! Log-normal latencies from two percentiles, drawn with integers only.
+//! Draws log-normal latencies that are specified by two percentiles. A draw uses only integer arithmetic.
 
 use std::sync::OnceLock;
 
@@ -7,17 +7,17 @@ use rand::Rng;
 use super::Latency;
 use crate::Entropy;
 
-/// Quantiles that a distribution is tabulated at; between them it is interpolated.
+/// The number of tabulated quantiles. Draws interpolate between them.
 const POINTS: usize = 257;
 /// The standard normal distribution's 99th percentile.
 const Z99: f64 = 2.326_347_874_040_841;
 
-/// A latency distribution, ready to draw from.
+/// The tabulated quantiles of a latency distribution, in nanoseconds.
 #[derive(Clone, Debug)]
-pub(crate) struct Table(Box<[u64; POINTS]>);
+pub(crate) struct LatencyTable(Box<[u64; POINTS]>);
 
-impl Table {
-    pub fn new(latency: Latency) -> Table {
+impl LatencyTable {
+    pub fn new(latency: Latency) -> LatencyTable {
         assert!(latency.p50_ns <= latency.p99_ns, "the median is over the 99th percentile: {latency:?}");
         let median = latency.p50_ns.max(1) as f64;
         // libm, not std: the C library picks CPU-specific variants, and the last bit would differ between machines.
@@ -26,25 +26,26 @@ impl Table {
         for (quantile, z) in table.iter_mut().zip(normal_quantiles()) {
             *quantile = (median * libm::exp(sigma * z)) as u64;
         }
-        Table(table)
+        LatencyTable(table)
     }
 
-    /// A latency in nanoseconds.
+    /// Draws a latency in nanoseconds.
     pub fn draw(&self, entropy: &mut Entropy) -> u64 {
         let random = entropy.next_u64();
-        let place = (random >> 56) as usize;
+        let index = (random >> 56) as usize;
         let fraction = (random >> 24) & 0xffff_ffff;
-        let (low, high) = (self.0[place], self.0[place + 1]);
+        let (low, high) = (self.0[index], self.0[index + 1]);
         low + ((u128::from(high - low) * u128::from(fraction)) >> 32) as u64
     }
 }
 
-/// The standard normal distribution's quantiles in the middles of `POINTS` equal parts: tails end at about 2.9 sigma.
+/// Returns the standard normal quantiles at the midpoints of `POINTS` equal intervals. The tails end at about 2.9
+/// sigma.
 fn normal_quantiles() -> &'static [f64; POINTS] {
     static QUANTILES: OnceLock<[f64; POINTS]> = OnceLock::new();
     QUANTILES.get_or_init(|| {
-        std::array::from_fn(|place| {
-            let wanted = (place as f64 + 0.5) / POINTS as f64;
+        std::array::from_fn(|index| {
+            let wanted = (index as f64 + 0.5) / POINTS as f64;
             let (mut low, mut high) = (-8.0, 8.0);
             for _ in 0..60 {
                 let middle = (low + high) / 2.0;
@@ -61,8 +62,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn draws_have_the_percentiles_asked_for() {
-        let table = Table::new(Latency { p50_ns: 1_000_000, p99_ns: 10_000_000 });
+    fn draws_match_the_configured_percentiles() {
+        let table = LatencyTable::new(Latency { p50_ns: 1_000_000, p99_ns: 10_000_000 });
         let mut entropy = Entropy::new(1, &["test"]);
         let mut draws: Vec<u64> = (0..20_000).map(|_| table.draw(&mut entropy)).collect();
         draws.sort_unstable();
@@ -72,8 +73,8 @@ mod tests {
     }
 
     #[test]
-    fn equal_percentiles_are_a_constant() {
-        let table = Table::new(Latency { p50_ns: 5_000, p99_ns: 5_000 });
+    fn equal_percentiles_give_a_constant_latency() {
+        let table = LatencyTable::new(Latency { p50_ns: 5_000, p99_ns: 5_000 });
         let mut entropy = Entropy::new(1, &["test"]);
         assert!((0..100).all(|_| table.draw(&mut entropy).abs_diff(5_000) <= 1));
     }

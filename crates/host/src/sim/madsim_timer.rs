@@ -1,4 +1,4 @@
-//! madsim's clock and one of its timers, for a world that runs in a madsim runtime.
+//! Wraps madsim's clock and one of its timers, for a world that runs in a madsim runtime.
 
 use std::cell::RefCell;
 use std::future::Future;
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use madsim::time::{Sleep, TimeHandle};
 
-/// A timer that can be set again. Times are nanoseconds since the start of the run.
+/// A resettable timer. Times are nanoseconds since the start of the run.
 pub(super) struct MadsimTimer {
     time: TimeHandle,
     start: Instant,
@@ -27,7 +27,7 @@ impl MadsimTimer {
         crate::clock::nanos(self.time.elapsed())
     }
 
-    /// Wakes `task` at the deadline. Returns whether that has passed.
+    /// Wakes `task` at the deadline. Returns whether the deadline has already passed.
     pub fn set(&self, deadline: u64, task: &Waker) -> bool {
         let mut sleep = self.sleep.borrow_mut();
         sleep.as_mut().reset(self.start + Duration::from_nanos(deadline));

@@ -1,9 +1,9 @@
-//! The simulated host: a world of nodes in virtual time, with a network, disks and clocks of our own.
+//! Simulates a world of nodes in virtual time, with its own network, disks and clocks.
 //!
-//! madsim 0.2.34 gives the executor, virtual time, kill, restart and pause of nodes, and the interception of std's time and
-//! entropy. Its TCP, endpoints and file system are not used: a partitioned TCP connection never breaks there, unsynced data
-//! survives, nothing is per link, and no clock is skewed. A world without users' services runs on scheduler.rs, which gives the same run
-//! and needs no `--cfg madsim`.
+//! madsim 0.2.34 provides the executor, virtual time, kill, restart and pause of nodes, and the interception of std's
+//! time and entropy. Its TCP, endpoints and file system are not used, because there a partitioned TCP connection never
+//! breaks, unsynced data survives, nothing is configurable per link, and clocks cannot be skewed. A world without user
+//! services runs on scheduler.rs instead, which gives the same run and needs no `--cfg madsim`.
 
 mod clock;
 pub(crate) mod disk;
@@ -35,18 +35,20 @@ use crate::{Address, Connection, Disk, Entropy, Framing, Listener, LocalBoxFutur
 use heap::Deadline;
 use node::Process;
 
+#[allow(deprecated)]
+pub use crate::compat::run_without_guests;
 pub use disk::DiskView;
-pub(crate) use latency::Table as LatencyTable;
+pub(crate) use latency::LatencyTable;
 pub use options::{ClockSetting, DiskFault, Finished, HoldRule, Keep, Latency, Panic, WorldOptions};
-pub use run::{run, run_without_guests};
+pub use run::{run, run_on_scheduler};
 pub(crate) use task::SimTask;
 pub use world::World;
 
-/// The simulated side of [`crate::Host`].
+/// The simulated implementation of [`crate::Host`].
 #[derive(Clone)]
 pub(crate) struct SimHost(Rc<Process>);
 
-/// A process's wait for its own clock.
+/// A sleep until a time on the node's clock. Never completes once the process is dead.
 pub(crate) struct Sleep<'a> {
     process: &'a Process,
     deadline: Deadline<'a>,
@@ -58,7 +60,7 @@ impl Sleep<'_> {
     }
 }
 
-/// The host of the task that runs now, if it is a node's.
+/// Returns the host of the running task, if that task belongs to a node.
 #[cfg(madsim)]
 pub(crate) fn current() -> Option<SimHost> {
     let process = world::current(world::Inner::running).flatten()?;
@@ -67,13 +69,13 @@ pub(crate) fn current() -> Option<SimHost> {
 
 impl SimHost {
     #[cfg(madsim)]
-    pub fn act_on(&self, event: EventId) {
-        self.0.acting_on.set(event);
+    pub fn set_current_cause(&self, event: EventId) {
+        self.0.current_cause.set(event);
     }
 
     #[cfg(madsim)]
-    pub fn acting_on(&self) -> EventId {
-        self.0.acting_on.get()
+    pub fn current_cause(&self) -> EventId {
+        self.0.current_cause.get()
     }
 
     #[inline]
@@ -136,7 +138,7 @@ impl SimHost {
 
     #[inline]
     pub fn buggify(&self, mark: &'static str, cause: EventId) -> bool {
-        let fires = !self.0.is_dead() && self.0.world.is_marked(mark) && self.0.flips(mark);
+        let fires = !self.0.is_dead() && self.0.world.is_mark_enabled(mark) && self.0.draw_mark(mark);
         if fires {
             self.0.emit(cause, EventKind::Mark { mark: Name::new(mark) });
         }

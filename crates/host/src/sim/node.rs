@@ -1,4 +1,4 @@
-//! Nodes, and the process (incarnation) that runs on one.
+//! Models nodes, and starts and stops the processes (incarnations) that run on them.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -12,33 +12,33 @@ use sorted::Map;
 use trace::{EventId, EventKind, Name, StopReason};
 
 use super::clock::NodeClock;
-use super::executor::Handle;
-use super::task::{SimTask, TaskState, Work, is_current};
+use super::executor::TaskHandle;
+use super::task::{SimTask, TaskFuture, TaskState, is_current};
 use super::world::Inner;
 use super::{disk, net};
 use crate::{Entropy, Host, LocalBoxFuture};
 
 type Boot = dyn Fn(Host) -> LocalBoxFuture<()>;
-/// A task spawned from outside of its node, on its way to the root task.
-type Spawned = (Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<Handle>>>);
+/// A task spawned from outside its node, which waits for the node's root task to start it.
+type PendingSpawn = (Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<TaskHandle>>>);
 
-/// A machine. It outlives its processes.
+/// A machine, which outlives its processes.
 pub(super) struct Node {
     pub name: Name,
     boot: RefCell<Option<Rc<Boot>>>,
-    /// madsim's node, from the first start on, where madsim runs the tasks.
+    /// The node's id in madsim. Set at the first start, and only under madsim's executor.
     #[cfg(madsim)]
     pub id: Cell<Option<NodeId>>,
     pub process: RefCell<Option<Rc<Process>>>,
     starts: Cell<u32>,
     pub paused: Cell<bool>,
-    /// A machine without power answers nothing.
+    /// False after a power loss, when the machine responds to no packets.
     pub powered: Cell<bool>,
-    /// The `NodeStopped` of the last process: the cause of refused connections.
+    /// The `NodeStopped` event of the last process, used as the cause of refused connections.
     pub stopped: Cell<EventId>,
     pub clock: RefCell<NodeClock>,
     pub disk: RefCell<Rc<disk::SimDisk>>,
-    pub listeners: RefCell<Map<u16, Rc<net::Listening>>>,
+    pub listeners: RefCell<Map<u16, Rc<net::ListenSocket>>>,
 }
 
 impl Node {
@@ -68,26 +68,26 @@ impl Node {
         self.id.get().expect("a started node has an id")
     }
 
-    /// Forgets what keeps the world alive.
+    /// Breaks the reference cycles that keep the world alive.
     pub fn clear(&self) {
         drop((self.boot.take(), self.process.take(), self.listeners.take()));
     }
 }
 
-/// One incarnation of a node's process. Once dead, it stays dead.
+/// One incarnation of a node. A restart creates a new `Process`, so a dead one stays dead.
 pub(crate) struct Process {
     pub(super) world: Rc<Inner>,
     pub(super) node: Rc<Node>,
     pub(super) incarnation: u32,
-    /// Its `NodeStarted`.
+    /// The process's `NodeStarted` event.
     pub(super) started: EventId,
-    /// See [`crate::acting_on`].
+    /// See [`crate::current_cause`].
     #[cfg(madsim)]
-    pub(super) acting_on: Cell<EventId>,
+    pub(super) current_cause: Cell<EventId>,
     dead: Cell<bool>,
-    spawned: RefCell<VecDeque<Spawned>>,
+    spawned: RefCell<VecDeque<PendingSpawn>>,
     root: RefCell<Option<Waker>>,
-    /// What decides whether buggify marks fire, by mark.
+    /// One random stream per buggify mark, which decides whether the mark fires.
     marks: RefCell<Map<&'static str, Entropy>>,
 }
 
@@ -97,8 +97,8 @@ impl Process {
         self.dead.get()
     }
 
-    /// Whether an active buggify mark fires this time.
-    pub fn flips(&self, mark: &'static str) -> bool {
+    /// Draws whether an enabled buggify mark fires this time, with probability 1/4.
+    pub fn draw_mark(&self, mark: &'static str) -> bool {
         let mut marks = self.marks.borrow_mut();
         let entropy = marks.entry(mark).or_insert_with(|| {
             let (seed, incarnation) = (self.world.options.seed, self.incarnation.to_string());
@@ -117,10 +117,10 @@ impl Process {
 
     pub fn spawn(self: &Rc<Self>, future: LocalBoxFuture<()>) -> SimTask {
         if self.is_dead() {
-            return SimTask(TaskState::Never);
+            return SimTask(TaskState::NeverStarted);
         }
         if is_current(self) {
-            return SimTask(TaskState::Running(self.world.executor.spawn(Work::of(self.clone(), future))));
+            return SimTask(TaskState::Running(self.world.executor.spawn(TaskFuture::for_node(self.clone(), future))));
         }
         let future = Rc::new(RefCell::new(Some(future)));
         let handle = Rc::new(RefCell::new(None));
@@ -131,13 +131,13 @@ impl Process {
         SimTask(TaskState::Waiting(future, handle))
     }
 
-    /// Starts what was spawned from outside; the rest of the root task's life.
+    /// Starts the tasks that were spawned from outside the node. The root task runs this until the process dies.
     async fn start_spawned(self: Rc<Self>) {
         poll_fn(|cx| {
             self.root.replace(Some(cx.waker().clone()));
             while let Some((future, handle)) = { self.spawned.borrow_mut().pop_front() } {
                 if let Some(future) = future.take() {
-                    handle.replace(Some(self.world.executor.spawn(Work::of(self.clone(), future))));
+                    handle.replace(Some(self.world.executor.spawn(TaskFuture::for_node(self.clone(), future))));
                 }
             }
             Poll::<()>::Pending
@@ -145,23 +145,23 @@ impl Process {
         .await;
     }
 
-    /// The run is over: nothing has an effect any more.
-    pub fn bury(&self) {
+    /// Marks the process as dead at the end of the run, without recording an event.
+    pub fn mark_dead(&self) {
         self.dead.set(true);
         drop((self.spawned.take(), self.root.take()));
     }
 
-    /// A task panicked: a finding, and the end of the process.
-    pub fn panicked(self: &Rc<Self>, message: &str) {
+    /// Records a task's panic as `NodePanicked`, and stops the process.
+    pub fn on_panic(self: &Rc<Self>, message: &str) {
         if self.is_dead() {
             return;
         }
         let message = Name::new(message);
-        let finding = self.emit(self.started, EventKind::NodePanicked { message });
-        self.stop(finding, StopReason::Panic);
+        let panic_event = self.emit(self.started, EventKind::NodePanicked { message });
+        self.stop(panic_event, StopReason::Panic);
     }
 
-    /// Ends the process; returns its `NodeStopped`.
+    /// Stops the process. Returns its `NodeStopped` event, or `cause` if it was already dead.
     pub fn stop(self: &Rc<Self>, cause: EventId, reason: StopReason) -> EventId {
         if self.is_dead() {
             return cause;
@@ -174,9 +174,9 @@ impl Process {
         node.process.take();
         node.powered.set(reason != StopReason::PowerLoss);
         let listeners = node.listeners.take();
-        net::process_died(self, stopped, reason == StopReason::PowerLoss);
+        net::on_process_died(self, stopped, reason == StopReason::PowerLoss);
         drop((listeners, self.spawned.take(), self.root.take()));
-        // Last, and with nothing borrowed: killing a paused node drops its futures in here.
+        // This must come last, with no `RefCell` borrowed: killing a paused node drops its futures during the call.
         self.world.executor.kill(self);
         stopped
     }
@@ -194,7 +194,7 @@ pub(super) fn start(world: &Rc<Inner>, node: &Rc<Node>, cause: EventId) -> Event
         incarnation,
         started,
         #[cfg(madsim)]
-        acting_on: Cell::new(started),
+        current_cause: Cell::new(started),
         dead: Cell::new(false),
         spawned: RefCell::default(),
         root: RefCell::default(),
@@ -205,9 +205,9 @@ pub(super) fn start(world: &Rc<Inner>, node: &Rc<Node>, cause: EventId) -> Event
     started
 }
 
-/// The root task of a node's new process. It starts `boot` as a task of its own, since it must outlive it: its own return would
-/// be an exit that madsim does behind our back.
-pub(super) fn root(process: Rc<Process>) -> Work {
+/// Creates the root task of a new process. The root task spawns `boot` separately and never returns, because madsim
+/// would treat its return as an exit without notifying the world.
+pub(super) fn root_task(process: Rc<Process>) -> TaskFuture {
     let starter = process.clone();
     let start = async move {
         let Some(boot) = starter.node.boot.borrow().clone() else { return };
@@ -218,5 +218,5 @@ pub(super) fn root(process: Rc<Process>) -> Work {
         })));
         starter.start_spawned().await;
     };
-    Work::of(process, Box::pin(start))
+    TaskFuture::for_node(process, Box::pin(start))
 }

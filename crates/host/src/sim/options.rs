@@ -1,4 +1,4 @@
-//! What a world is made from.
+//! Defines the configuration, the fault parameters and the results of a simulated world.
 
 use trace::{Mode, Name};
 
@@ -11,14 +11,14 @@ pub struct Latency {
     pub p99_ns: u64,
 }
 
-/// A new world.
+/// The configuration of a simulated world.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WorldOptions {
-    /// Seeds every named stream: latencies, faults, what power losses destroy.
+    /// The seed of every named random stream, such as those for latencies, faults, and the data lost in a power loss.
     pub seed: u64,
     /// Seeds the order in which ready tasks run.
     pub schedule_seed: u64,
-    /// How much of the event stream is kept.
+    /// The trace mode, which decides how many events are kept.
     pub trace: Mode,
     /// One-way latency of every link.
     pub latency: Latency,
@@ -30,13 +30,13 @@ pub struct WorldOptions {
     pub disk_sync: Latency,
     /// Size of every disk in bytes.
     pub disk_capacity: u64,
-    /// What the wall clocks show at the start, in milliseconds since the epoch.
+    /// The initial time of all wall clocks, in milliseconds since the Unix epoch.
     pub start_wall_ms: i64,
     /// How long data may stay unacknowledged before its connection breaks, in nanoseconds (TCP_USER_TIMEOUT).
     pub user_timeout_ns: u64,
     /// Size of every socket's send buffer and receive window, in bytes.
     pub socket_buffer: usize,
-    /// The buggify marks that are switched on; see [`crate::Host::buggify`].
+    /// The enabled buggify marks. See [`crate::Host::buggify`].
     pub buggify: Vec<Name>,
 }
 
@@ -59,71 +59,73 @@ impl Default for WorldOptions {
     }
 }
 
-/// Which unsynced pages and directory entries survive a power loss.
+/// Selects the unsynced pages and directory entries that survive a power loss.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Keep {
-    /// None: the disk is as at the last syncs.
+    /// Nothing unsynced survives.
     None,
-    /// All of them.
+    /// Everything survives.
     All,
-    /// Any subset, torn pages included.
+    /// A random subset survives, and pages may be torn.
     Random,
 }
 
-/// Keeps back the n-th frame of an API from some nodes to others, and all that follows on its connection.
+/// Holds back the n-th frame of an API between two sets of nodes, and all later frames in the same direction of its
+/// connection.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HoldRule {
-    /// The API, as the protocol's describe function calls it.
+    /// The API's name, as [`Framing::describe`](crate::Framing::describe) returns it.
     pub api: Name,
-    /// Whether the response is meant, not the request.
+    /// Whether the rule matches responses rather than requests.
     pub response: bool,
     /// The sending nodes.
     pub from: Vec<Name>,
     /// The receiving nodes.
     pub to: Vec<Name>,
-    /// Which one of them all, counted from 1 since the rule was set.
+    /// The matching frame to hold back, counted from 1 since the rule was added.
     pub nth: u64,
 }
 
-/// What can be wrong with a disk. Every one is an overlay that [`World::heal`](super::World::heal) takes away; the data below stays pristine.
+/// A fault of a disk. Each is an overlay that leaves the underlying data intact, and that
+/// [`World::heal`](super::World::heal) removes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum DiskFault {
-    /// Reads of this range of a file find `flips` bits flipped, until it is written anew.
+    /// Reads of a range of a file return `flips` flipped bits, until those bytes are overwritten.
     BitRot {
-        /// The file.
+        /// The file's path.
         path: String,
-        /// First byte of the range.
+        /// The position of the range's first byte.
         position: u64,
         /// Length of the range in bytes.
         length: u64,
-        /// How many bits.
+        /// The number of bits to flip.
         flips: u32,
     },
-    /// The next write to a file whose path begins so lands elsewhere in that file: the range meant keeps its old bytes, another
-    /// one is overwritten.
+    /// The next write to a file whose path starts with `prefix` goes to the wrong position in that file. The intended
+    /// range keeps its old bytes, and another range is overwritten.
     MisdirectedWrite {
-        /// Beginning of the path; `""` is any file.
+        /// The prefix of the affected paths. `""` matches any file.
         prefix: String,
     },
-    /// Nothing more fits.
+    /// Creating or growing a file fails with `StorageFull`.
     Full,
-    /// Syncs take this long, and [`Disk::admit`](crate::Disk::admit) grants this much.
+    /// Syncs take longer, and [`Disk::admit`](crate::Disk::admit) may limit the write rate.
     Slow {
-        /// How long a sync takes.
+        /// The latency of a sync.
         sync: Latency,
-        /// Bytes a second that the device takes; `None` is unlimited.
+        /// The write rate in bytes per second. `None` is unlimited.
         bandwidth: Option<u64>,
     },
-    /// The device answers nothing: `sync`, `sync_dir` and `admit` wait until it is healed.
+    /// The device hangs: `sync`, `sync_dir` and `admit` wait until the fault is healed.
     Stalled,
-    /// Reads, writes and syncs of files whose path begins so fail with EIO.
+    /// Reads, writes and syncs of files whose path starts with `prefix` fail with EIO.
     Error {
-        /// Beginning of the path; `""` is any file.
+        /// The prefix of the affected paths. `""` matches any file.
         prefix: String,
     },
 }
 
-/// How a node's clock runs.
+/// The skew of a node's clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ClockSetting {
     /// Offset of the wall clock from true time, in nanoseconds.
@@ -132,21 +134,21 @@ pub struct ClockSetting {
     pub drift_ppm: i32,
 }
 
-/// A run that is over.
+/// The result of a finished run.
 #[derive(Clone, Debug)]
 pub struct Finished {
-    /// The events kept.
+    /// The events that the trace mode kept, oldest first.
     pub events: Vec<trace::Event>,
-    /// How many there were.
+    /// The total number of events, including those that were not kept.
     pub event_count: u64,
-    /// Differs as soon as two runs do.
+    /// A hash of the whole run, which differs whenever two runs differ.
     pub fingerprint: u64,
 }
 
-/// A panic of the run itself, not of a node: a bug in the harness.
+/// A panic outside any node, which indicates a bug in the harness.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Panic {
-    /// Message and place.
+    /// The panic's message and source location.
     pub message: String,
 }

@@ -9,7 +9,7 @@ use std::task::Poll;
 use super::executor::Executor;
 use super::heap;
 use super::scheduler::Scheduler;
-use super::task::Work;
+use super::task::TaskFuture;
 use super::world::{self, Inner, World};
 use super::{Panic, WorldOptions};
 use crate::LocalBoxFuture;
@@ -17,12 +17,13 @@ use crate::panic::{catch, catch_poll, install_hook, message};
 
 type Main = Box<dyn FnOnce(World) -> LocalBoxFuture<()> + Send>;
 
-/// Runs `main` in a new world and returns what it returns. The run ends with it; what else goes on then is dropped.
-/// In a build with `--cfg madsim` the world runs in a madsim runtime. In other builds this is [`run_without_guests`].
+/// Runs `main` in a new simulated world, and returns its output. All other tasks are dropped when `main` completes.
+///
+/// With `--cfg madsim` the world runs in a madsim runtime. In other builds this is [`run_on_scheduler`].
 ///
 /// # Errors
-/// The panic of `main` or of another task of the world (nodes' panics are findings, not errors), or that nothing can ever
-/// happen any more.
+/// If `main` or another world task panics, or all tasks are blocked forever. A node's panic is recorded as an event
+/// instead.
 pub fn run<T: Send + 'static>(
     options: WorldOptions,
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
@@ -30,15 +31,15 @@ pub fn run<T: Send + 'static>(
     #[cfg(madsim)]
     return run_with(on_madsim, options, main);
     #[cfg(not(madsim))]
-    run_without_guests(options, main)
+    run_on_scheduler(options, main)
 }
 
-/// As [`run`], with the same result bit for bit and in less time, for a world whose nodes do everything through their [`crate::Host`].
-/// They cannot use madsim's tasks and timers, the standard library's clocks or `current`.
+/// Like [`run`], with the same result bit for bit, but faster. Nodes must do everything through their [`crate::Host`]:
+/// unlike user services, they cannot use madsim's tasks and timers, the standard library's clocks or `current`.
 ///
 /// # Errors
-/// As [`run`].
-pub fn run_without_guests<T: Send + 'static>(
+/// The same as [`run`].
+pub fn run_on_scheduler<T: Send + 'static>(
     options: WorldOptions,
     main: impl FnOnce(World) -> LocalBoxFuture<T> + Send + 'static,
 ) -> Result<T, Panic> {
@@ -62,18 +63,19 @@ fn run_with<T: Send + 'static>(
             let main = main(world);
             Box::pin(async move {
                 let value = main.await;
-                slot.lock().expect("nobody panics with it").replace(value);
+                slot.lock().expect("the output lock is not poisoned").replace(value);
             })
         }),
     )?;
-    let value = output.lock().expect("nobody panics with it").take();
-    Ok(value.expect("the run has ended well"))
+    let value = output.lock().expect("the output lock is not poisoned").take();
+    Ok(value.expect("a successful run has an output"))
 }
 
-/// Without a type parameter, so that the runtime is compiled once and not anew for each test.
+/// Not generic, so that the runtime is compiled once instead of once per test.
 fn run_boxed(runner: Runner, options: WorldOptions, main: Main) -> Result<(), Panic> {
     install_hook();
-    // A fresh OS thread: std's RandomState is seeded once a thread, by madsim from the schedule seed.
+    // Use a fresh OS thread, because std seeds `RandomState` once per thread, and madsim derives that from the schedule
+    // seed.
     let thread = std::thread::Builder::new().name("simulation".into()).spawn(move || runner(options, main));
     let thread = thread.map_err(|error| Panic { message: format!("cannot start a thread: {error}") })?;
     match thread.join() {
@@ -100,11 +102,11 @@ fn on_madsim(options: WorldOptions, main: Main) -> Result<(), String> {
 fn on_scheduler(options: WorldOptions, main: Main) -> Result<(), String> {
     let result = catch(|| {
         let scheduler = Rc::new(Scheduler::new(options.schedule_seed));
-        let inner = Rc::new(Inner::new(options, Executor::Own(scheduler.clone())));
+        let inner = Rc::new(Inner::new(options, Executor::Scheduler(scheduler.clone())));
         world::enter(&inner);
         let (whole, result) = (run_world(inner.clone(), main), Rc::new(Cell::new(None)));
         let slot = result.clone();
-        scheduler.run(&inner.heap, Work::OfWorld(Box::pin(async move { slot.set(Some(whole.await)) })));
+        scheduler.run(&inner.heap, TaskFuture::World(Box::pin(async move { slot.set(Some(whole.await)) })));
         result.take().expect("the main task has ended")
     });
     world::leave();
@@ -112,7 +114,7 @@ fn on_scheduler(options: WorldOptions, main: Main) -> Result<(), String> {
 }
 
 async fn run_world(inner: Rc<Inner>, main: Main) -> Result<(), String> {
-    let driver = inner.executor.spawn(Work::OfWorld(Box::pin(heap::drive(inner.clone()))));
+    let driver = inner.executor.spawn(TaskFuture::World(Box::pin(heap::drive(inner.clone()))));
     let result = run_main(&inner, main).await;
     inner.end();
     driver.abort();

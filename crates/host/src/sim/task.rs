@@ -1,4 +1,4 @@
-//! A node's tasks: each poll is guarded, so that a panic is a finding and the dead never run.
+//! Wraps the futures of tasks, so that a node's panic is recorded and a dead process is never polled.
 
 use std::cell::{Cell, RefCell};
 use std::future::Future;
@@ -6,13 +6,13 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll};
 
-use super::executor::Handle;
+use super::executor::TaskHandle;
 use super::node::Process;
 use crate::LocalBoxFuture;
 use crate::panic::{catch, catch_poll};
 
 thread_local! {
-    /// The process whose task is being polled: madsim spawns onto the node of the current task.
+    /// The process whose task is being polled. Needed because madsim spawns onto the node of the current task.
     static CURRENT: Cell<*const Process> = const { Cell::new(std::ptr::null()) };
 }
 
@@ -21,49 +21,49 @@ pub(super) fn is_current(process: &Rc<Process>) -> bool {
     CURRENT.get() == Rc::as_ptr(process)
 }
 
-/// What a task does.
-pub(super) enum Work {
-    OfNode(Guarded),
-    OfWorld(LocalBoxFuture<()>),
+/// The future of a task, which belongs to a node or to the world.
+pub(super) enum TaskFuture {
+    Node(GuardedFuture),
+    World(LocalBoxFuture<()>),
 }
 
-impl Work {
-    pub fn of(process: Rc<Process>, future: LocalBoxFuture<()>) -> Work {
-        Work::OfNode(Guarded { process, future: Some(future) })
+impl TaskFuture {
+    pub fn for_node(process: Rc<Process>, future: LocalBoxFuture<()>) -> TaskFuture {
+        TaskFuture::Node(GuardedFuture { process, future: Some(future) })
     }
 
     pub fn process(&self) -> Option<Rc<Process>> {
         match self {
-            Work::OfNode(guarded) => Some(guarded.process.clone()),
-            Work::OfWorld(_) => None,
+            TaskFuture::Node(guarded) => Some(guarded.process.clone()),
+            TaskFuture::World(_) => None,
         }
     }
 }
 
-impl Future for Work {
+impl Future for TaskFuture {
     type Output = ();
 
     #[inline]
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         match self.get_mut() {
-            Work::OfNode(guarded) => Pin::new(guarded).poll(cx),
-            Work::OfWorld(future) => future.as_mut().poll(cx),
+            TaskFuture::Node(guarded) => Pin::new(guarded).poll(cx),
+            TaskFuture::World(future) => future.as_mut().poll(cx),
         }
     }
 }
 
-/// The future of a node's task.
-pub(super) struct Guarded {
+/// Wraps the future of a node's task, to record its panic and to stop polling it once the process is dead.
+pub(super) struct GuardedFuture {
     process: Rc<Process>,
     future: Option<LocalBoxFuture<()>>,
 }
 
-impl Future for Guarded {
+impl Future for GuardedFuture {
     type Output = ();
 
     #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        let Guarded { process, future } = &mut *self;
+        let GuardedFuture { process, future } = &mut *self;
         let Some(future) = future.as_mut().filter(|_| !process.is_dead()) else {
             return Poll::Pending;
         };
@@ -74,31 +74,31 @@ impl Future for Guarded {
             Ok(Poll::Ready(())) if !process.is_dead() => Poll::Ready(()),
             Ok(_) => Poll::Pending,
             Err(message) => {
-                process.panicked(&message);
+                process.on_panic(&message);
                 Poll::Pending
             }
         }
     }
 }
 
-impl Drop for Guarded {
+impl Drop for GuardedFuture {
     fn drop(&mut self) {
         let future = self.future.take();
         if let Err(message) = catch(|| drop(future)) {
-            self.process.panicked(&message);
+            self.process.on_panic(&message);
         }
     }
 }
 
-/// A task that can be cancelled.
+/// The simulated implementation of [`crate::Task`].
 pub(crate) struct SimTask(pub(super) TaskState);
 
 pub(super) enum TaskState {
-    Running(Handle),
-    /// Spawned from outside of its node; the node's root task starts it.
-    Waiting(Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<Handle>>>),
-    /// Its process was dead already.
-    Never,
+    Running(TaskHandle),
+    /// Spawned from outside its node, so the node's root task starts it.
+    Waiting(Rc<RefCell<Option<LocalBoxFuture<()>>>>, Rc<RefCell<Option<TaskHandle>>>),
+    /// Never started, because the process was already dead.
+    NeverStarted,
 }
 
 impl SimTask {
@@ -112,7 +112,7 @@ impl SimTask {
                     handle.abort();
                 }
             }
-            TaskState::Never => {}
+            TaskState::NeverStarted => {}
         }
     }
 }

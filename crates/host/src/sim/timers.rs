@@ -1,30 +1,32 @@
-//! Values in the order of their deadlines. Cancelling a late one takes constant time: most timers are timeouts that never fire.
+//! Orders timers by deadline. Cancelling a distant timer takes constant time, because most timers are timeouts that
+//! never fire.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// Deadlines within this time are few and are kept sorted, ns. In the heap they would pass every timeout on their way to the top.
+/// Timers due within this many nanoseconds are few, and are kept in a sorted vector. In the heap, each would have to
+/// sift up past every timeout.
 const SOON: u64 = 20_000_000;
-/// Cancelled keys that may stay in the heap, beyond two per slot.
+/// The number of cancelled keys that may stay in the heap, in addition to two per slot.
 const SLACK: usize = 64;
 
-/// A timer's place: its deadline, then the order of insertion.
+/// Identifies a timer. Keys sort by deadline, then by order of insertion.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Key(u128);
+pub(super) struct TimerKey(u128);
 
-/// The lowest bits of a key name its slot. As one number, keys are compared without a branch.
+/// The lowest bits of a key hold its slot. Packing a key into one integer makes comparisons branch-free.
 const SLOT_BITS: u32 = 24;
 
-impl Key {
-    /// After all keys.
-    const NONE: Key = Key(u128::MAX);
+impl TimerKey {
+    /// A sentinel that sorts after all keys.
+    const NONE: TimerKey = TimerKey(u128::MAX);
 
     fn deadline(self) -> u64 {
         (self.0 >> 64) as u64
     }
 
-    /// What no other timer has: its sequence and its slot.
-    fn ticket(self) -> u64 {
+    /// Returns the sequence number and the slot, which together are unique to this timer.
+    fn id(self) -> u64 {
         self.0 as u64
     }
 
@@ -33,15 +35,15 @@ impl Key {
     }
 }
 
-/// A timer's value, with the ticket of its key.
+/// A timer's id and value, or `None` if the slot is free.
 type Slot<T> = Option<(u64, T)>;
 
-/// See the module.
+/// A priority queue of cancellable timers, each with a value.
 pub(super) struct Timers<T> {
-    /// What is due soon, latest first.
-    soon: Vec<Key>,
-    /// The rest. Its top is never cancelled.
-    later: BinaryHeap<Reverse<Key>>,
+    /// The timers that were due within [`SOON`] when they were inserted, latest first.
+    soon: Vec<TimerKey>,
+    /// All other timers. Cancelled keys are removed lazily, but the top key is always live.
+    distant: BinaryHeap<Reverse<TimerKey>>,
     slots: Vec<Slot<T>>,
     free: Vec<usize>,
     sequence: u64,
@@ -49,31 +51,32 @@ pub(super) struct Timers<T> {
 
 impl<T> Default for Timers<T> {
     fn default() -> Timers<T> {
-        Timers { soon: Vec::new(), later: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), sequence: 0 }
+        Timers { soon: Vec::new(), distant: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), sequence: 0 }
     }
 }
 
 impl<T> Timers<T> {
-    /// The value is written where the caller makes it: a copy would wait for the stores of its fields.
+    /// Adds a timer. Inlined so that the caller constructs the value in its slot, since a copy would stall on the
+    /// stores of its fields.
     #[inline(always)]
-    pub fn insert(&mut self, now: u64, deadline: u64, value: T) -> Key {
+    pub fn insert(&mut self, now: u64, deadline: u64, value: T) -> TimerKey {
         let key = self.schedule(now, deadline);
         // The slot is free, so there is nothing to drop.
-        std::mem::forget(self.slots[key.slot()].replace((key.ticket(), value)));
+        std::mem::forget(self.slots[key.slot()].replace((key.id(), value)));
         key
     }
 
     #[inline(never)]
-    fn schedule(&mut self, now: u64, deadline: u64) -> Key {
+    fn schedule(&mut self, now: u64, deadline: u64) -> TimerKey {
         let slot = self.free.pop().unwrap_or_else(|| {
             assert!(self.slots.len() < 1 << SLOT_BITS, "over 16 million timers at once");
             self.slots.push(None);
             self.slots.len() - 1
         });
         self.sequence += 1 << SLOT_BITS;
-        let key = Key(u128::from(deadline) << 64 | u128::from(self.sequence | slot as u64));
+        let key = TimerKey(u128::from(deadline) << 64 | u128::from(self.sequence | slot as u64));
         if deadline.saturating_sub(now) > SOON {
-            self.later.push(Reverse(key));
+            self.distant.push(Reverse(key));
         } else {
             self.soon.insert(self.soon.partition_point(|other| *other > key), key);
         }
@@ -81,22 +84,22 @@ impl<T> Timers<T> {
     }
 
     /// The value of a timer that has neither fired nor been removed.
-    pub fn get(&self, key: Key) -> Option<&T> {
+    pub fn get(&self, key: TimerKey) -> Option<&T> {
         value(&self.slots, key)
     }
 
-    /// Takes a timer out, unless it is gone.
+    /// Cancels a timer and returns its value, unless it has already fired or been removed.
     #[inline]
-    pub fn remove(&mut self, key: Key) -> Option<T> {
+    pub fn remove(&mut self, key: TimerKey) -> Option<T> {
         let removed = self.release(key)?;
-        if self.later.peek() == Some(&Reverse(key)) {
-            self.pop_later();
+        if self.distant.peek() == Some(&Reverse(key)) {
+            self.pop_distant();
         } else if self.soon.first().is_some_and(|latest| key <= *latest)
-            && let Ok(place) = self.soon.binary_search_by(|other| key.cmp(other))
+            && let Ok(index) = self.soon.binary_search_by(|other| key.cmp(other))
         {
-            self.soon.remove(place);
-        } else if self.later.len() > 2 * self.slots.len() + SLACK {
-            self.later.retain(|key| value(&self.slots, key.0).is_some());
+            self.soon.remove(index);
+        } else if self.distant.len() > 2 * self.slots.len() + SLACK {
+            self.distant.retain(|key| value(&self.slots, key.0).is_some());
         }
         Some(removed)
     }
@@ -106,43 +109,43 @@ impl<T> Timers<T> {
         self.first().map(|key| key.deadline())
     }
 
-    /// Takes out the first timer, if it is due.
+    /// Removes the earliest timer and returns its value, if it is due.
     #[inline]
     pub fn pop_due(&mut self, now: u64) -> Option<T> {
         let key = self.first().filter(|key| key.deadline() <= now)?;
         if self.soon.pop_if(|first| *first == key).is_none() {
-            self.pop_later();
+            self.pop_distant();
         }
         self.release(key)
     }
 
-    /// Frees the slot of a timer that is still there.
+    /// Frees the slot of a live timer, and returns its value.
     #[inline]
-    fn release(&mut self, key: Key) -> Option<T> {
-        let (_, value) = self.slots.get_mut(key.slot())?.take_if(|(ticket, _)| *ticket == key.ticket())?;
+    fn release(&mut self, key: TimerKey) -> Option<T> {
+        let (_, value) = self.slots.get_mut(key.slot())?.take_if(|(id, _)| *id == key.id())?;
         self.free.push(key.slot());
         Some(value)
     }
 
-    /// Takes the top off the heap, and the cancelled keys below it.
+    /// Pops the top of the heap, and then any cancelled keys that reach the top.
     #[inline(never)]
-    fn pop_later(&mut self) {
-        self.later.pop();
-        while self.later.peek().is_some_and(|key| value(&self.slots, key.0).is_none()) {
-            self.later.pop();
+    fn pop_distant(&mut self) {
+        self.distant.pop();
+        while self.distant.peek().is_some_and(|key| value(&self.slots, key.0).is_none()) {
+            self.distant.pop();
         }
     }
 
     #[inline]
-    fn first(&self) -> Option<Key> {
-        let later = self.later.peek().map_or(Key::NONE, |key| key.0);
-        Some(self.soon.last().map_or(later, |soon| later.min(*soon))).filter(|key| *key != Key::NONE)
+    fn first(&self) -> Option<TimerKey> {
+        let distant = self.distant.peek().map_or(TimerKey::NONE, |key| key.0);
+        Some(self.soon.last().map_or(distant, |soon| distant.min(*soon))).filter(|key| *key != TimerKey::NONE)
     }
 }
 
-fn value<T>(slots: &[Slot<T>], key: Key) -> Option<&T> {
-    let (ticket, value) = slots.get(key.slot())?.as_ref()?;
-    (*ticket == key.ticket()).then_some(value)
+fn value<T>(slots: &[Slot<T>], key: TimerKey) -> Option<&T> {
+    let (id, value) = slots.get(key.slot())?.as_ref()?;
+    (*id == key.id()).then_some(value)
 }
 
 #[cfg(test)]
@@ -153,7 +156,7 @@ mod tests {
     use crate::Entropy;
 
     #[test]
-    fn timers_fire_in_the_order_of_a_sorted_map_whatever_is_cancelled() {
+    fn timers_fire_in_key_order_under_random_cancellations() {
         let mut entropy = Entropy::new(1, &["timers"]);
         let (mut timers, mut model) = (Timers::default(), BTreeMap::new());
         let (mut keys, mut now) = (Vec::new(), 0);
@@ -180,7 +183,7 @@ mod tests {
             let key = timers.insert(0, 3 * SOON, "is cancelled");
             timers.remove(key);
         }
-        assert!(timers.later.len() <= 2 * timers.slots.len() + SLACK && timers.slots.len() == 2);
+        assert!(timers.distant.len() <= 2 * timers.slots.len() + SLACK && timers.slots.len() == 2);
         assert_eq!(timers.pop_due(u64::MAX), Some("stays"));
     }
 }

@@ -1,34 +1,35 @@
-//! Which tasks of the scheduler are ready. A waker is the id of its task, so making, cloning and dropping one costs nothing.
+//! Tracks which of the scheduler's tasks are ready. A waker is just a task id, so creating, cloning and dropping one is
+//! free.
 
 use std::cell::RefCell;
 use std::task::{RawWaker, RawWakerVTable, Waker};
 
-/// A task: the order in which it was spawned, and in the lowest bits its place among those that live.
+/// Identifies a task. The high bits hold its spawn order, and the low bits its slot among the live tasks.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct TaskId(usize);
 
-const PLACES: usize = 1 << 24;
+const MAX_TASKS: usize = 1 << 24;
 
 impl TaskId {
-    pub fn place(self) -> usize {
-        self.0 % PLACES
+    pub fn slot(self) -> usize {
+        self.0 % MAX_TASKS
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum State {
     Waiting,
-    /// In the queue, or held back while its node is paused.
+    /// In the queue, or held while its node is paused.
     Ready,
     Running,
-    /// Running, and ready again after that.
+    /// Woken while running, so it is queued again after the poll.
     Woken,
     Ended,
 }
 
-/// The tasks of a thread's world.
-pub(super) struct Tasks {
-    /// By place.
+/// The task states and the ready queue of this thread's world.
+pub(super) struct ReadyQueue {
+    /// Indexed by [`TaskId::slot`].
     states: Vec<(TaskId, State)>,
     free: Vec<usize>,
     spawned: usize,
@@ -36,72 +37,72 @@ pub(super) struct Tasks {
 }
 
 thread_local! {
-    static TASKS: RefCell<Tasks> =
-        const { RefCell::new(Tasks { states: Vec::new(), free: Vec::new(), spawned: 0, queue: Vec::new() }) };
+    static READY_QUEUE: RefCell<ReadyQueue> =
+        const { RefCell::new(ReadyQueue { states: Vec::new(), free: Vec::new(), spawned: 0, queue: Vec::new() }) };
 }
 
-/// Gives `change` this thread's tasks.
+/// Calls `f` with this thread's ready queue.
 #[inline]
-pub(super) fn with_tasks<T>(change: impl FnOnce(&mut Tasks) -> T) -> T {
-    TASKS.with_borrow_mut(change)
+pub(super) fn with_ready_queue<T>(f: impl FnOnce(&mut ReadyQueue) -> T) -> T {
+    READY_QUEUE.with_borrow_mut(f)
 }
 
-/// As [`with_tasks`], for a caller that looks at them again and again.
+/// Like [`with_ready_queue`], but passes the cell, for a caller that borrows it repeatedly.
 #[inline]
-pub(super) fn holding_tasks(hold: impl FnOnce(&RefCell<Tasks>)) {
-    TASKS.with(hold);
+pub(super) fn with_ready_queue_cell(f: impl FnOnce(&RefCell<ReadyQueue>)) {
+    READY_QUEUE.with(f);
 }
 
-impl Tasks {
-    /// A new task, which is ready.
+impl ReadyQueue {
+    /// Allocates an id for a new task, and queues it.
     pub fn add(&mut self) -> TaskId {
-        let place = self.free.pop().unwrap_or(self.states.len());
-        assert!(place < PLACES, "over 16 million tasks at once");
+        let slot = self.free.pop().unwrap_or(self.states.len());
+        assert!(slot < MAX_TASKS, "over 16 million tasks at once");
         self.spawned += 1;
-        let id = TaskId(self.spawned * PLACES + place);
-        self.states.resize(self.states.len().max(place + 1), (id, State::Ended));
-        self.states[place] = (id, State::Ready);
+        let id = TaskId(self.spawned * MAX_TASKS + slot);
+        self.states.resize(self.states.len().max(slot + 1), (id, State::Ended));
+        self.states[slot] = (id, State::Ready);
         self.queue.push(id);
         id
     }
 
-    /// Takes the task that `choose` picks among so many out of the queue. It counts as running.
+    /// Dequeues a task and marks it as running. `choose` gets the queue's length and returns an index.
     #[inline]
     pub fn take(&mut self, choose: impl FnOnce(usize) -> usize) -> Option<TaskId> {
         if self.queue.is_empty() {
             return None;
         }
         let id = self.queue.swap_remove(choose(self.queue.len()));
-        self.states[id.place()].1 = State::Running;
+        self.states[id.slot()].1 = State::Running;
         Some(id)
     }
 
-    /// A task that was taken does not run until [`Tasks::release`].
+    /// Keeps a dequeued task from running until [`ReadyQueue::release`].
     pub fn hold(&mut self, id: TaskId) {
-        self.states[id.place()].1 = State::Ready;
+        self.states[id.slot()].1 = State::Ready;
     }
 
     pub fn release(&mut self, id: TaskId) {
         self.queue.push(id);
     }
 
-    /// A task has had its turn, and goes on later.
+    /// Marks a task as waiting after a pending poll, or queues it again if it was woken during the poll.
     #[inline]
     pub fn suspend(&mut self, id: TaskId) {
-        if std::mem::replace(&mut self.states[id.place()].1, State::Waiting) == State::Woken {
+        if std::mem::replace(&mut self.states[id.slot()].1, State::Waiting) == State::Woken {
             self.wake(id);
         }
     }
 
-    /// From now on the task's wakers do nothing.
+    /// Frees a task's slot. Its wakers then do nothing.
     pub fn end(&mut self, id: TaskId) {
-        self.states[id.place()].1 = State::Ended;
-        self.free.push(id.place());
+        self.states[id.slot()].1 = State::Ended;
+        self.free.push(id.slot());
     }
 
     #[inline]
     fn wake(&mut self, id: TaskId) {
-        let Some((_, state)) = self.states.get_mut(id.place()).filter(|(known, _)| *known == id) else { return };
+        let Some((_, state)) = self.states.get_mut(id.slot()).filter(|(known, _)| *known == id) else { return };
         if *state == State::Waiting {
             *state = State::Ready;
             self.queue.push(id);
@@ -111,10 +112,10 @@ impl Tasks {
     }
 }
 
-/// Makes a task ready, unless it is already or has ended.
+/// Queues a task, unless it is already queued or has ended.
 pub(super) fn wake(id: TaskId) {
-    // A value in another thread-local may wake a task while the thread ends.
-    let _ = TASKS.try_with(|tasks| tasks.borrow_mut().wake(id));
+    // The destructor of another thread-local may wake a task while the thread exits.
+    let _ = READY_QUEUE.try_with(|queue| queue.borrow_mut().wake(id));
 }
 
 static VTABLE: RawWakerVTable =
@@ -124,14 +125,15 @@ fn wake_by_address(id: *const ()) {
     wake(TaskId(id.addr()));
 }
 
-/// The waker of a task.
+/// Creates a waker for a task.
 #[inline]
 pub(super) fn waker(id: TaskId) -> Waker {
-    // SAFETY: the pointer is a number that no function of the table reads through, and they touch the calling thread's state only.
+    // SAFETY: the pointer is only a number. The vtable's functions never dereference it, and touch only the calling
+    // thread's state.
     unsafe { Waker::new(std::ptr::without_provenance(id.0), &VTABLE) }
 }
 
-/// The task of a waker that [`waker`] made.
+/// Returns the task of a waker, if [`waker`] created it.
 #[inline]
 pub(super) fn task_of(waker: &Waker) -> Option<TaskId> {
     std::ptr::eq(waker.vtable(), &VTABLE).then(|| TaskId(waker.data().addr()))

@@ -1,4 +1,4 @@
-//! The world: nodes, network, disks, clocks and the event stream, seen from outside.
+//! Controls a simulated world: its nodes, network, disks, clocks and event stream.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -10,23 +10,23 @@ use sorted::Map;
 use trace::{Event, EventId, EventKind, EventRanges, Name, Recorder, StopReason};
 
 use super::clock::NodeClock;
-use super::executor::{Executor, Handle};
-use super::heap::{Deadline, Heap};
+use super::executor::{Executor, TaskHandle};
+use super::heap::{Deadline, TimerHeap};
 use super::node::{self, Node};
-use super::task::Work;
+use super::task::TaskFuture;
 use super::{ClockSetting, DiskFault, DiskView, Finished, HoldRule, Keep, Latency, WorldOptions};
 use super::{disk, net};
 use crate::panic::catch;
 use crate::{Entropy, Host, LocalBoxFuture, Time};
 
-/// Among so many orders of scheduling a reseeded world chooses.
+/// The number of different task schedules that a reseed can select.
 const RESEED_SKIPS: u64 = 1 << 14;
 
 thread_local! {
     static CURRENT: RefCell<Option<Rc<Inner>>> = const { RefCell::new(None) };
 }
 
-/// Gives `f` this thread's world.
+/// Calls `f` with this thread's world, if there is one.
 #[cfg(madsim)]
 pub(super) fn current<T>(f: impl FnOnce(&Inner) -> T) -> Option<T> {
     CURRENT.with_borrow(|world| world.as_ref().map(|world| f(world)))
@@ -40,7 +40,7 @@ pub(super) fn leave() {
     drop(CURRENT.take());
 }
 
-/// A panic in one of the world's own tasks, on its way to the run's end.
+/// Passes a panic of a world task to the main task, which then ends the run.
 #[derive(Default)]
 pub(super) struct Failure {
     message: RefCell<Option<String>>,
@@ -67,42 +67,42 @@ impl Failure {
 pub(super) struct Inner {
     pub options: WorldOptions,
     pub executor: Executor,
-    pub heap: Heap,
+    pub heap: TimerHeap,
     pub recorder: RefCell<Recorder>,
     pub net: net::Net,
-    pub namesakes: disk::Namesakes,
+    pub shared_buffers: disk::SharedBuffers,
     pub failure: Failure,
     nodes: RefCell<Map<Name, Rc<Node>>>,
-    /// Tasks that wait for the next event, and whether there is any.
-    followers: RefCell<Vec<Waker>>,
-    is_followed: Cell<bool>,
-    /// The last event that they know to be there.
+    /// The tasks that wait for the next event. `has_event_waiters` caches whether there are any.
+    event_waiters: RefCell<Vec<Waker>>,
+    has_event_waiters: Cell<bool>,
+    /// The last event that those tasks have been notified of.
     seen: Cell<EventId>,
     spawned: RefCell<VecDeque<LocalBoxFuture<()>>>,
-    tasks: RefCell<Vec<Handle>>,
+    tasks: RefCell<Vec<TaskHandle>>,
     finished: Cell<bool>,
-    /// Buggify marks fire no more.
-    calm: Cell<bool>,
+    /// Set when no buggify mark may fire.
+    buggify_disabled: Cell<bool>,
     name: Name,
 }
 
 impl Inner {
     pub fn new(options: WorldOptions, executor: Executor) -> Inner {
         Inner {
-            heap: Heap::new(&executor),
+            heap: TimerHeap::new(&executor),
             executor,
             recorder: RefCell::new(Recorder::new(options.trace)),
             net: net::Net::new(&options),
-            namesakes: disk::Namesakes::default(),
+            shared_buffers: disk::SharedBuffers::default(),
             failure: Failure::default(),
             nodes: RefCell::default(),
-            followers: RefCell::default(),
-            is_followed: Cell::new(false),
+            event_waiters: RefCell::default(),
+            has_event_waiters: Cell::new(false),
             seen: Cell::default(),
             spawned: RefCell::default(),
             tasks: RefCell::default(),
             finished: Cell::new(false),
-            calm: Cell::new(options.buggify.is_empty()),
+            buggify_disabled: Cell::new(options.buggify.is_empty()),
             name: Name::new("world"),
             options,
         }
@@ -119,34 +119,34 @@ impl Inner {
             return cause;
         }
         let id = self.recorder.borrow_mut().record_with(self.heap.now(), node, cause, kind);
-        if self.is_followed.get() {
-            self.wake_followers();
+        if self.has_event_waiters.get() {
+            self.wake_event_waiters();
         }
         id
     }
 
-    fn wake_followers(&self) {
-        self.is_followed.set(false);
-        while let Some(follower) = self.followers.borrow_mut().pop() {
-            follower.wake();
+    fn wake_event_waiters(&self) {
+        self.has_event_waiters.set(false);
+        while let Some(waker) = self.event_waiters.borrow_mut().pop() {
+            waker.wake();
         }
     }
 
-    /// Whether there are events that were not there at the last call. If not, the next one wakes the task.
+    /// Is ready if events were recorded since the last call. Otherwise the next event wakes the task.
     #[inline]
     fn poll_changed(&self, cx: &Context<'_>) -> Poll<()> {
         let last = EventId(self.recorder.borrow().count());
         if self.seen.replace(last) < last {
             return Poll::Ready(());
         }
-        self.followers.borrow_mut().push(cx.waker().clone());
-        self.is_followed.set(true);
+        self.event_waiters.borrow_mut().push(cx.waker().clone());
+        self.has_event_waiters.set(true);
         Poll::Pending
     }
 
     #[inline]
-    pub fn is_marked(&self, mark: &str) -> bool {
-        !self.calm.get() && self.options.buggify.iter().any(|on| on.as_str() == mark)
+    pub fn is_mark_enabled(&self, mark: &str) -> bool {
+        !self.buggify_disabled.get() && self.options.buggify.iter().any(|on| on.as_str() == mark)
     }
 
     pub fn find(&self, name: Name) -> Option<Rc<Node>> {
@@ -166,24 +166,25 @@ impl Inner {
         self.find(name).unwrap_or_else(|| panic!("no node {name}"))
     }
 
-    /// Starts what was spawned: here, in the driver's poll, madsim's current node is the main one, whoever called spawn.
+    /// Starts the pending world tasks. This runs in the driver task, so madsim's current node is the main node,
+    /// whichever task called `spawn`.
     #[inline]
     pub fn start_spawned(&self) {
         while let Some(future) = { self.spawned.borrow_mut().pop_front() } {
             let mut tasks = self.tasks.borrow_mut();
             tasks.retain(|task| !task.is_finished());
-            tasks.push(self.executor.spawn(Work::OfWorld(future)));
+            tasks.push(self.executor.spawn(TaskFuture::World(future)));
         }
     }
 
-    /// Takes the world apart: wakers hold tasks, tasks hold the world, and the world holds the wakers. The executor drops the futures
-    /// of what is killed and aborted here before it returns.
+    /// Tears down the world, breaking the reference cycle from wakers to tasks to the world. The executor drops the
+    /// futures of the killed and aborted tasks before it returns.
     pub fn end(&self) {
         self.finished.set(true);
         for node in self.nodes.take().values() {
             let process = node.process.borrow().clone();
             if let Some(process) = process {
-                process.bury();
+                process.mark_dead();
                 self.executor.kill(&process);
             }
             node.clear();
@@ -194,16 +195,16 @@ impl Inner {
         }
         self.heap.clear();
         self.net.clear();
-        drop((self.spawned.take(), self.followers.take(), self.failure.waker.take()));
+        drop((self.spawned.take(), self.event_waiters.take(), self.failure.waker.take()));
     }
 }
 
-/// The omniscient side of a run: starts and stops nodes, injects faults, sees every event. Cheap to clone.
+/// Controls a run from outside its nodes: starts and stops them, injects faults, and sees every event. Cheap to clone.
 #[derive(Clone)]
 pub struct World(pub(super) Rc<Inner>);
 
 impl World {
-    /// Simulated time since the start of the run, in nanoseconds. No node's clock shows it.
+    /// Returns the simulated time since the start of the run, in nanoseconds. This is independent of the nodes' clocks.
     pub fn now_ns(&self) -> u64 {
         self.0.heap.now()
     }
@@ -218,7 +219,7 @@ impl World {
         Deadline::new(&self.0.heap, ns).await;
     }
 
-    /// Starts a task of the world itself: no node's death ends it. A panic in it ends the run.
+    /// Spawns a task that belongs to the world, so it survives the death of any node. A panic in it ends the run.
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
         let world = self.0.clone();
         let mut future = Box::pin(future);
@@ -233,57 +234,59 @@ impl World {
         self.0.heap.wake_driver();
     }
 
-    /// Adds a node that is down. `boot` is its process's main function: when it returns, the process exits.
+    /// Adds a node without starting it. `boot` is the main function of its process, which exits when `boot` returns.
     ///
     /// # Panics
-    /// If there is a node with that name.
+    /// If a node with that name already exists.
     pub fn add_node(&self, name: impl Into<Name>, boot: impl Fn(Host) -> LocalBoxFuture<()> + 'static) {
         let name = name.into();
         let options = &self.0.options;
-        // Clocks that start at different values find code that compares them across nodes.
+        // Clocks start at different values, to expose code that compares them across nodes.
         let start = 1 + Entropy::new(options.seed, &["clock", name.as_str()]).below(1000);
         let clock = NodeClock::new(Time::from_millis(start * 1000), options.start_wall_ms);
         let disk = disk::SimDisk::new(&self.0, name, 0);
         let node = Rc::new(Node::new(name, Rc::new(boot), clock, disk));
         let previous = self.0.nodes.borrow_mut().insert(name, node);
-        assert!(previous.is_none(), "two nodes are called {name}");
+        assert!(previous.is_none(), "duplicate node name {name}");
     }
 
-    /// Starts a node; returns its `NodeStarted`.
+    /// Starts a node, and returns its `NodeStarted` event.
     ///
     /// # Panics
-    /// If it is up, or unknown (as with every call that names a node).
+    /// If the node is already up. Like every method that takes a node's name, also if the node is unknown.
     pub fn start(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         node::start(&self.0, &self.0.node(name.into()), cause)
     }
 
-    /// Kills a node's process; its page cache stays and its kernel closes its connections. Returns its `NodeStopped`, or
-    /// `cause` if it was down.
+    /// Kills a node's process. The page cache survives, and the kernel closes the connections. Returns the
+    /// `NodeStopped` event, or `cause` if the node was down.
     pub fn kill(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         let process = self.0.node(name.into()).process.borrow().clone();
         process.map_or(cause, |process| process.stop(cause, StopReason::Crash))
     }
 
-    /// Takes the power from a node's machine, running or not: `keep` of its unsynced data survives, its connections are
-    /// forgotten without a word, and it answers nothing until it is started again. Returns its `NodeStopped`, or `cause` if
-    /// it was down.
+    /// Cuts the power of a node's machine, whether or not its process is running. `keep` selects the unsynced data that
+    /// survives. Connections vanish without FIN or RST, and the machine is unreachable until the node is started again.
+    ///
+    /// Returns the `NodeStopped` event, or `cause` if the node was down.
     pub fn power_loss(&self, name: impl Into<Name>, cause: EventId, keep: Keep) -> EventId {
         let node = self.0.node(name.into());
         let process = node.process.borrow().clone();
         let stopped = process.map_or(cause, |process| process.stop(cause, StopReason::PowerLoss));
         node.powered.set(false);
-        net::machine_died(&self.0, &node, stopped);
+        net::on_machine_died(&self.0, &node, stopped);
         let lost = node.disk.borrow().power_loss(keep);
         self.0.record(node.name, stopped, lost);
         stopped
     }
 
-    /// Stops a node's process where it stands; its kernel goes on receiving and acknowledging. Without effect if it is down.
+    /// Pauses a node's process while its kernel keeps receiving and acknowledging data. Does nothing if the node is
+    /// down.
     pub fn pause(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         self.set_paused(name.into(), cause, true)
     }
 
-    /// Lets a paused process go on. Without effect if it is not paused.
+    /// Resumes a paused process. Does nothing if it is not paused.
     pub fn resume(&self, name: impl Into<Name>, cause: EventId) -> EventId {
         self.set_paused(name.into(), cause, false)
     }
@@ -304,17 +307,17 @@ impl World {
         }
     }
 
-    /// Whether a node's process runs (or is paused).
+    /// Returns whether a node's process is running or paused.
     pub fn is_up(&self, name: impl Into<Name>) -> bool {
         self.0.node(name.into()).is_up()
     }
 
-    /// Whether a node's process is paused.
+    /// Returns whether a node's process is paused.
     pub fn is_paused(&self, name: impl Into<Name>) -> bool {
         self.0.node(name.into()).paused.get()
     }
 
-    /// All nodes, sorted by name.
+    /// Returns the names of all nodes, sorted.
     pub fn nodes(&self) -> Vec<Name> {
         self.0.nodes.borrow().keys().copied().collect()
     }
@@ -324,92 +327,93 @@ impl World {
         self.0.record(self.0.name, cause, kind)
     }
 
-    /// Waits until there are events that were not there when the last call returned.
+    /// Waits until events have been recorded since the last call returned.
     pub async fn changed(&self) {
         poll_fn(|cx| self.0.poll_changed(cx)).await;
     }
 
-    /// Starts a task of the world that calls `follower` whenever [`World::changed`] would return. The two share what was seen, so a world has
-    /// one follower or one task that waits.
-    pub fn follow(&self, follower: impl Fn() + 'static) {
+    /// Spawns a world task that calls `callback` whenever [`World::changed`] would return. Both share one cursor, so a
+    /// world can have either one callback or one waiting task.
+    pub fn follow(&self, callback: impl Fn() + 'static) {
         let world = self.0.clone();
         self.spawn(poll_fn(move |cx| {
             while world.poll_changed(cx).is_ready() {
-                follower();
+                callback();
             }
             Poll::Pending
         }));
     }
 
-    /// The last event of all.
+    /// Returns the id of the most recent event on any node.
     #[inline]
     pub fn last_event(&self) -> EventId {
         EventId(self.0.recorder.borrow().count())
     }
 
-    /// Moves the events since the last call into `into`, which is cleared first.
+    /// Moves the events recorded since the last call into `into`, which is cleared first.
     pub fn take_events(&self, into: &mut Vec<Event>) {
         self.0.recorder.borrow_mut().take_fresh(into);
     }
 
-    /// As [`World::take_events`], and leaves what came after `last` for the next call.
+    /// Like [`World::take_events`], but leaves the events after `last` for the next call.
     pub fn take_events_until(&self, last: EventId, into: &mut Vec<Event>) {
         self.0.recorder.borrow_mut().take_fresh_until(last, into);
     }
 
-    /// As [`World::take_events`], with the events of a batch together.
+    /// Like [`World::take_events`], but groups the events of a batch into one range.
     pub fn take_ranges(&self, into: &mut EventRanges) {
         self.0.recorder.borrow_mut().take_ranges(into);
     }
 
-    /// As [`World::take_ranges`], and leaves the ranges that begin after `last` for the next call.
+    /// Like [`World::take_ranges`], but leaves the ranges that begin after `last` for the next call.
     pub fn take_ranges_until(&self, last: EventId, into: &mut EventRanges) {
         self.0.recorder.borrow_mut().take_ranges_until(last, into);
     }
 
-    /// From now on no buggify mark fires: what must heal is left to heal.
-    pub fn calm(&self) {
-        self.0.calm.set(true);
+    /// Stops all buggify marks from firing for the rest of the run, so that the cluster can recover undisturbed.
+    pub fn disable_buggify(&self) {
+        self.0.buggify_disabled.set(true);
     }
 
-    /// A stream of random numbers, named by the seed and `stream`.
+    /// Returns the random stream determined by the seed and the name `stream`.
     pub fn entropy(&self, stream: &str) -> Entropy {
         Entropy::new(self.0.options.seed, &["world", stream])
     }
 
-    /// From here on all randomness is drawn anew, as `seed` decides: every named stream, and the order of scheduling.
+    /// Makes all further randomness depend on `seed`: every named stream, and the order in which tasks run.
     pub fn reseed(&self, seed: u64) {
         crate::entropy::reseed(seed);
-        // The executor's generator cannot be seeded in a run, but it can be led elsewhere: each number drawn here is one that
-        // scheduling does not see.
+        // The executor's generator cannot be reseeded during a run, so change the schedule by skipping some of its
+        // numbers.
         let skipped = self.entropy("reseed").below(RESEED_SKIPS);
         for _ in 0..=skipped {
             self.0.executor.random();
         }
     }
 
-    /// Cuts directed links: from here on nothing that goes from the first to the second node arrives. Established connections
-    /// break by themselves after a while of unacknowledged data.
+    /// Cuts directed links: nothing sent from the first node of a pair to the second arrives. A connection breaks if
+    /// its data stays unacknowledged for [`WorldOptions::user_timeout_ns`].
     pub fn cut(&self, fault: EventId, links: &[(Name, Name)]) {
         self.0.net.add_fault(fault, links, net::LinkFault::Cut);
     }
 
-    /// Gives directed links another latency. Of several the latest counts.
+    /// Replaces the latency of directed links. If several faults overlap, the latest applies.
     pub fn slow(&self, fault: EventId, links: &[(Name, Name)], latency: Latency) {
         self.0.net.add_fault(fault, links, net::LinkFault::slow(latency));
     }
 
-    /// Lets directed links lose so many of a million frames: TCP repeats them later. Of several the worst counts.
+    /// Makes directed links lose frames, with a probability in parts per million. TCP retransmits them later. If
+    /// several faults overlap, the highest probability applies.
     pub fn lossy(&self, fault: EventId, links: &[(Name, Name)], probability_ppm: u32) {
         self.0.net.add_fault(fault, links, net::LinkFault::Lossy(probability_ppm));
     }
 
-    /// Limits directed links to so many bytes a second. Of several the least counts.
+    /// Limits the bandwidth of directed links. If several faults overlap, the lowest limit applies.
     pub fn limit_bandwidth(&self, fault: EventId, links: &[(Name, Name)], bytes_per_second: u64) {
         self.0.net.add_fault(fault, links, net::LinkFault::Bandwidth(bytes_per_second.max(1)));
     }
 
-    /// Removes every network and disk fault of that event.
+    /// Removes every network and disk fault that was injected with the id `fault`.
     pub fn heal(&self, fault: EventId) {
         self.0.net.heal(fault);
         self.release(fault);
@@ -419,43 +423,45 @@ impl World {
         }
     }
 
-    /// Resets the connections between the nodes of `from` and those of `to`, whoever opened them. Returns how many there were.
+    /// Resets all connections between a node in `from` and a node in `to`, whichever side opened them. Returns their
+    /// number.
     pub fn reset_connections(&self, fault: EventId, from: &[Name], to: &[Name]) -> usize {
         net::reset_connections(&self.0, fault, from, to)
     }
 
-    /// Sets a rule that keeps a frame back until [`World::release`] or [`World::heal`].
+    /// Adds a rule that holds back a frame until [`World::release`] or [`World::heal`].
     pub fn hold(&self, fault: EventId, rule: HoldRule) {
         self.0.net.hold(fault, rule);
     }
 
-    /// Lets go on what a hold rule keeps back, and removes the rule.
+    /// Releases the frames that a hold rule holds back, and removes the rule.
     pub fn release(&self, fault: EventId) {
         net::release(&self.0, fault);
     }
 
-    /// Whether a hold rule has caught its frame.
+    /// Returns whether a hold rule has matched a frame.
     pub fn hold_hit(&self, fault: EventId) -> bool {
         self.0.net.hits(fault) > 0
     }
 
-    /// How many frames, connection attempts and acknowledgements a network fault has hit, also after it was healed.
+    /// Returns how many frames, connection attempts and acknowledgements a network fault has hit, even after it was
+    /// healed.
     pub fn links_hit(&self, fault: EventId) -> u64 {
         self.0.net.hits(fault)
     }
 
-    /// Puts a fault on a node's disk.
-    pub fn disk_fault(&self, fault: EventId, node: impl Into<Name>, what: DiskFault) {
+    /// Injects a fault into a node's disk. [`World::heal`] removes it.
+    pub fn disk_fault(&self, fault: EventId, node: impl Into<Name>, disk_fault: DiskFault) {
         let disk = self.0.node(node.into()).disk.borrow().clone();
-        disk.add_fault(fault, what);
+        disk.add_fault(fault, disk_fault);
     }
 
-    /// How many operations of its disk a disk fault has hit, also after it was healed.
+    /// Returns how many disk operations a disk fault has hit, even after it was healed.
     pub fn disk_hit(&self, fault: EventId, node: impl Into<Name>) -> u64 {
         self.0.node(node.into()).disk.borrow().hits(fault)
     }
 
-    /// Puts an empty disk into a node.
+    /// Replaces a node's disk with an empty one.
     ///
     /// # Panics
     /// If the node is up.
@@ -466,26 +472,27 @@ impl World {
         node.disk.replace(disk::SimDisk::new(&self.0, node.name, generation));
     }
 
-    /// A node's disk, to look at.
+    /// Returns a read-only view of a node's disk.
     pub fn disk(&self, node: impl Into<Name>) -> DiskView {
         DiskView::new(self.0.node(node.into()).disk.borrow().clone())
     }
 
-    /// Sets a node's clock. Timers that run already keep the pace they were set with.
+    /// Sets the offset and the drift of a node's clock. Pending timers are not adjusted to the new drift.
     pub fn set_clock(&self, node: impl Into<Name>, setting: ClockSetting) {
         self.0.node(node.into()).clock.borrow_mut().set(self.now_ns(), setting);
     }
 
-    /// Lets a node's wall clock jump, forwards or backwards.
+    /// Moves a node's wall clock forwards or backwards by `by_ns` nanoseconds.
     pub fn jump_clock(&self, node: impl Into<Name>, by_ns: i64) {
         self.0.node(node.into()).clock.borrow_mut().jump(by_ns);
     }
 
-    /// Ends the event stream. The fingerprint covers it, all disks, and the runtime's next random number.
+    /// Stops recording, and returns the kept events. The fingerprint covers all events, all disks, and the executor's
+    /// next random number.
     pub fn finish(self) -> Finished {
         self.0.finished.set(true);
         let mut recorder = self.0.recorder.take();
-        let mut hashes = disk::Hashes::default();
+        let mut hashes = disk::HashCache::default();
         for node in self.0.nodes.borrow().values() {
             recorder.fingerprint_mut().number(node.disk.borrow().hash(&mut hashes));
         }

@@ -1,4 +1,4 @@
-//! Whatever faults come together, the network keeps its promises.
+//! Checks that the simulated network keeps its guarantees under random combinations of faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,8 +14,8 @@ fn pick(entropy: &mut Entropy) -> &'static str {
     NODES[entropy.below(3) as usize]
 }
 
-/// One random fault. Returns it if it must be healed.
-fn strike(world: &World, entropy: &mut Entropy) -> EventId {
+/// Injects one random fault, and returns its id.
+fn inject_random_fault(world: &World, entropy: &mut Entropy) -> EventId {
     let fault = fault(world);
     let (a, b) = (pick(entropy), pick(entropy));
     let links = [link(a, b)];
@@ -46,7 +46,7 @@ fn strike(world: &World, entropy: &mut Entropy) -> EventId {
     fault
 }
 
-async fn storm(world: World, seed: u64) -> Vec<Event> {
+async fn run_with_random_faults(world: World, seed: u64) -> Vec<Event> {
     for name in NODES {
         node(&world, name, peer);
     }
@@ -54,7 +54,7 @@ async fn storm(world: World, seed: u64) -> Vec<Event> {
     let mut faults = Vec::new();
     for _ in 0..60 {
         world.sleep(entropy.below(2 * SECOND)).await;
-        faults.push(strike(&world, &mut entropy));
+        faults.push(inject_random_fault(&world, &mut entropy));
         if entropy.below(3) == 0 {
             let healed = faults.swap_remove(entropy.below(faults.len() as u64) as usize);
             world.heal(healed);
@@ -83,7 +83,7 @@ async fn storm(world: World, seed: u64) -> Vec<Event> {
     world.finish().events
 }
 
-fn check(events: &[Event]) {
+fn assert_frame_guarantees(events: &[Event]) {
     let panic = events.iter().find(|event| matches!(event.kind, EventKind::NodePanicked { .. }));
     assert_eq!(panic, None);
     let mut sent: BTreeMap<(u32, bool), Vec<EventId>> = BTreeMap::new();
@@ -118,23 +118,23 @@ fn check(events: &[Event]) {
     }
 }
 
-/// Pairs of nodes between which requests were answered after all was healed.
-fn talking(events: &[Event]) -> BTreeSet<(Name, Name)> {
+/// Returns the pairs of nodes between which a response was delivered after all faults were healed.
+fn communicating_pairs(events: &[Event]) -> BTreeSet<(Name, Name)> {
     let settled = events.iter().position(|event| matches!(event.kind, EventKind::Mark { .. })).unwrap();
-    let answered = |event: &Event| match event.kind {
+    let responded = |event: &Event| match event.kind {
         EventKind::FrameDelivered(info) if info.response => Some((event.node, info.peer)),
         _ => None,
     };
-    events[settled..].iter().filter_map(answered).collect()
+    events[settled..].iter().filter_map(responded).collect()
 }
 
 #[test]
-fn frames_arrive_in_order_once_or_are_dropped_and_after_healing_all_talk() {
+fn random_faults_never_reorder_or_duplicate_frames_and_all_nodes_reconnect() {
     for seed in 0..15 {
         let latency = Latency { p50_ns: MS, p99_ns: 20 * MS };
         let options = WorldOptions { seed, schedule_seed: seed, latency, trace: Mode::Full, ..options() };
-        let events = simulate_with(options, move |world| storm(world, seed));
-        check(&events);
-        assert_eq!(talking(&events).len(), 9, "seed {seed}");
+        let events = simulate_with(options, move |world| run_with_random_faults(world, seed));
+        assert_frame_guarantees(&events);
+        assert_eq!(communicating_pairs(&events).len(), 9, "seed {seed}");
     }
 }

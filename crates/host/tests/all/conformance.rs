@@ -1,6 +1,6 @@
-//! What simulated and real hosts promise alike: each body runs on both.
+//! Runs each test on both the simulated and the real host, to check that they behave alike.
 
-// The client that the real host answers is a real one.
+// The tests of the real host use real sockets and files.
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)]
 
 use std::cell::RefCell;
@@ -10,19 +10,19 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use host::real::{Addresses, End, Limits, NodeOptions, NodeThread, SharedRecorder};
+use host::real::{Addresses, Limits, NodeExit, NodeOptions, NodeThread, SharedRecorder};
 use host::{Address, CloseReason, ConnectFailure, Connection, Host, LocalBoxFuture, Open, Time};
 use rand::Rng;
 use trace::{EventKind, Mode, Name, StopReason};
 
 use crate::support::*;
 
-/// A port that was free a moment ago.
+/// Returns a port that was free a moment ago.
 pub fn free_port() -> u16 {
     TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
 
-/// A directory that is removed in the end.
+/// A temporary directory that is removed on drop.
 pub struct Directory(std::path::PathBuf);
 
 impl Directory {
@@ -52,26 +52,26 @@ pub fn real_options(directory: &Directory, addresses: Addresses, recorder: &Shar
     }
 }
 
-/// Runs `body` as the main function of a node called `server`, on both hosts; PORT is free to listen on.
-fn conform<F: Future<Output = ()> + 'static>(name: &str, body: impl Fn(Host) -> F + Clone + Send + 'static) {
+/// Runs `body` on both hosts as the main function of a node named `server`, which may listen on `PORT`.
+fn run_on_both_hosts<F: Future<Output = ()> + 'static>(name: &str, body: impl Fn(Host) -> F + Clone + Send + 'static) {
     let simulated = body.clone();
     simulate(|world| async move {
         node(&world, "server", simulated);
         world.sleep(100 * SECOND).await;
-        check_events(&events(&world), "simulated");
+        assert_clean_exit(&events(&world), "simulated");
     });
     let (directory, recorder) = (Directory::new(name), SharedRecorder::new(Mode::None));
     let address = (server(), ([127, 0, 0, 1], free_port()).into());
     let options = real_options(&directory, Addresses::from([address]), &recorder);
     let thread = NodeThread::start(options, move |host| -> LocalBoxFuture<()> { Box::pin(body(host)) }).unwrap();
-    assert_eq!(thread.join(), End::Exited, "on the real host");
+    assert_eq!(thread.join(), NodeExit::Exited, "on the real host");
     let mut events = Vec::new();
     recorder.take_events(&mut events);
-    check_events(&events, "real");
+    assert_clean_exit(&events, "real");
 }
 
-/// The node ran to its end, and every cause came before.
-fn check_events(events: &[trace::Event], host: &str) {
+/// Asserts that the node exited without a panic, and that every event has a valid cause.
+fn assert_clean_exit(events: &[trace::Event], host: &str) {
     let panics = events.iter().find(|event| matches!(event.kind, EventKind::NodePanicked { .. }));
     assert_eq!(panics, None, "on the {host} host");
     let exit = EventKind::NodeStopped { reason: StopReason::Exit };
@@ -85,7 +85,7 @@ fn check_events(events: &[trace::Event], host: &str) {
     }
 }
 
-/// A connection of the node to itself: its connecting and its accepting end.
+/// Connects the node to itself, and returns the connecting and the accepting end.
 async fn both_ends(host: &Host) -> (Connection, Connection) {
     let listener = host.listen(PORT, FRAMING).await.unwrap();
     let near = host.connect(server(), FRAMING, ROOT).await.ok().unwrap();
@@ -93,8 +93,8 @@ async fn both_ends(host: &Host) -> (Connection, Connection) {
 }
 
 #[test]
-fn identity_clock_and_entropy() {
-    conform("identity", |host| async move {
+fn host_provides_its_identity_clocks_and_repeatable_entropy() {
+    run_on_both_hosts("identity", |host| async move {
         assert_eq!((host.name().as_str(), host.incarnation()), ("server", 0));
         let before = host.now();
         host.sleep(Duration::from_millis(20)).await;
@@ -108,20 +108,20 @@ fn identity_clock_and_entropy() {
 }
 
 #[test]
-fn tasks_timeouts_and_cancellation() {
-    conform("tasks", |host| async move {
+fn tasks_run_in_deadline_order_unless_cancelled_or_timed_out() {
+    run_on_both_hosts("tasks", |host| async move {
         let log = Rc::new(RefCell::new(Vec::new()));
-        let say = |what: &'static str, after: u64| {
+        let log_after = |label: &'static str, after: u64| {
             let (host, log) = (host.clone(), log.clone());
             async move {
                 host.sleep(Duration::from_millis(after)).await;
-                log.borrow_mut().push(what);
+                log.borrow_mut().push(label);
             }
         };
-        host.spawn("late", say("late", 60));
-        host.spawn("early", say("early", 20));
-        host.spawn("never", say("never", 40)).cancel();
-        assert!(host.timeout(Duration::from_millis(1), say("neither", 30)).await.is_err());
+        host.spawn("late", log_after("late", 60));
+        host.spawn("early", log_after("early", 20));
+        host.spawn("never", log_after("never", 40)).cancel();
+        assert!(host.timeout(Duration::from_millis(1), log_after("neither", 30)).await.is_err());
         assert_eq!(host.timeout(Duration::ZERO, async { 7 }).await, Ok(7));
         host.yield_now().await;
         host.sleep(Duration::from_millis(120)).await;
@@ -131,7 +131,7 @@ fn tasks_timeouts_and_cancellation() {
 
 #[test]
 fn frames_flow_both_ways_in_order() {
-    conform("frames", |host| async move {
+    run_on_both_hosts("frames", |host| async move {
         let (mut near, mut far) = both_ends(&host).await;
         assert_eq!(near.peer.as_str(), "server");
         for n in 0..100 {
@@ -149,8 +149,8 @@ fn frames_flow_both_ways_in_order() {
 }
 
 #[test]
-fn back_pressure_holds_a_sender_up_until_the_receiver_reads() {
-    conform("pressure", |host| async move {
+fn back_pressure_blocks_a_sender_until_the_receiver_reads() {
+    run_on_both_hosts("pressure", |host| async move {
         let (near, mut far) = both_ends(&host).await;
         let sending = async {
             for n in 0..100 {
@@ -164,8 +164,8 @@ fn back_pressure_holds_a_sender_up_until_the_receiver_reads() {
 }
 
 #[test]
-fn closing_ends_the_peer_after_what_was_sent() {
-    conform("closing", |host| async move {
+fn peer_sees_the_close_after_all_sent_frames() {
+    run_on_both_hosts("closing", |host| async move {
         let (near, mut far) = both_ends(&host).await;
         near.sender.send(ROOT, frame(b'a', 1, b"")).await.unwrap();
         drop(near);
@@ -177,7 +177,7 @@ fn closing_ends_the_peer_after_what_was_sent() {
 
 #[test]
 fn half_closing_leaves_the_other_direction_open() {
-    conform("half-closing", |host| async move {
+    run_on_both_hosts("half-closing", |host| async move {
         let (mut near, mut far) = both_ends(&host).await;
         near.sender.close();
         assert_eq!(near.sender.send(ROOT, frame(b'a', 1, b"")).await, Err(CloseReason::Closed));
@@ -188,8 +188,8 @@ fn half_closing_leaves_the_other_direction_open() {
 }
 
 #[test]
-fn who_sends_to_a_peer_that_is_gone_learns_of_it() {
-    conform("gone", |host| async move {
+fn sending_to_a_dropped_peer_fails_with_a_reset() {
+    run_on_both_hosts("gone", |host| async move {
         let (mut near, far) = both_ends(&host).await;
         near.sender.send(ROOT, frame(b'a', 1, b"never read")).await.unwrap();
         host.sleep(Duration::from_secs(1)).await;
@@ -209,8 +209,8 @@ fn who_sends_to_a_peer_that_is_gone_learns_of_it() {
 }
 
 #[test]
-fn a_frame_may_come_in_pieces_larger_than_any_buffer() {
-    conform("large", |host| async move {
+fn frame_larger_than_the_buffers_arrives_intact() {
+    run_on_both_hosts("large", |host| async move {
         let (near, mut far) = both_ends(&host).await;
         let large = frame(b'a', 1, &vec![7; 3 << 20]);
         let sent = large.clone();
@@ -225,8 +225,8 @@ fn a_frame_may_come_in_pieces_larger_than_any_buffer() {
 }
 
 #[test]
-fn waiting_for_a_frame_can_be_given_up_and_taken_up_again() {
-    conform("waiting", |host| async move {
+fn cancelled_receive_loses_no_frame() {
+    run_on_both_hosts("waiting", |host| async move {
         let (near, mut far) = both_ends(&host).await;
         for n in 0..3 {
             assert!(host.timeout(Duration::from_millis(20), far.receiver.next()).await.is_err());
@@ -238,7 +238,7 @@ fn waiting_for_a_frame_can_be_given_up_and_taken_up_again() {
 
 #[test]
 fn several_senders_of_one_connection_never_mix_their_frames() {
-    conform("senders", |host| async move {
+    run_on_both_hosts("senders", |host| async move {
         let (near, mut far) = both_ends(&host).await;
         for sender in 0..4 {
             let (host, connection) = (host.clone(), near.sender.clone());
@@ -261,8 +261,8 @@ fn several_senders_of_one_connection_never_mix_their_frames() {
 }
 
 #[test]
-fn clocks_go_on_and_timers_fire_in_order() {
-    conform("clock", |host| async move {
+fn clocks_advance_and_timers_fire_in_order() {
+    run_on_both_hosts("clock", |host| async move {
         let (now, wall) = (host.now(), host.wall());
         let fired = Rc::new(RefCell::new(Vec::new()));
         for after in [90_u64, 30, 60] {
@@ -276,15 +276,15 @@ fn clocks_go_on_and_timers_fire_in_order() {
         host.sleep(Duration::from_millis(150)).await;
         assert_eq!(*fired.borrow(), [30, 60, 90]);
         assert!(host.now().since(now) >= Duration::from_millis(150));
-        assert!(host.wall() - wall >= 100, "the wall clock goes on too");
+        assert!(host.wall() - wall >= 100, "the wall clock advances too");
         host.sleep(Duration::ZERO).await;
         assert!(host.timeout(Duration::ZERO, std::future::pending::<()>()).await.is_err());
     });
 }
 
 #[test]
-fn connecting_to_nobody_fails() {
-    conform("nobody", |host| async move {
+fn connecting_without_a_listener_or_listening_twice_fails() {
+    run_on_both_hosts("nobody", |host| async move {
         assert_eq!(host.connect(server(), FRAMING, ROOT).await.err(), Some(ConnectFailure::Refused));
         let nowhere = Address::new("no-such-node.invalid", 1);
         assert_eq!(host.connect(nowhere, FRAMING, ROOT).await.err(), Some(ConnectFailure::Unknown));
@@ -296,8 +296,8 @@ fn connecting_to_nobody_fails() {
 }
 
 #[test]
-fn files_are_written_read_and_cut() {
-    conform("files", |host| async move {
+fn files_are_written_read_and_truncated() {
+    run_on_both_hosts("files", |host| async move {
         let disk = host.disk();
         disk.admit(100).await;
         assert_eq!(disk.open("a", Open::Existing).err().map(|error| error.kind()), Some(ErrorKind::NotFound));
@@ -321,7 +321,7 @@ fn files_are_written_read_and_cut() {
 
 #[test]
 fn directories_are_listed_renamed_and_deleted() {
-    conform("directories", |host| async move {
+    run_on_both_hosts("directories", |host| async move {
         let disk = host.disk();
         disk.create_dir_all("logs/orders-0").unwrap();
         disk.create_dir_all("logs/orders-0").unwrap();
@@ -350,8 +350,8 @@ fn directories_are_listed_renamed_and_deleted() {
 }
 
 #[test]
-fn the_disk_says_what_is_wrong() {
-    conform("errors", |host| async move {
+fn invalid_disk_operations_return_the_right_error_kind() {
+    run_on_both_hosts("errors", |host| async move {
         let disk = host.disk();
         disk.create_dir_all("dir").unwrap();
         disk.open("dir/file", Open::New).unwrap().append(b"x").unwrap();
@@ -367,13 +367,13 @@ fn the_disk_says_what_is_wrong() {
         assert_eq!(kind(disk.delete_dir_all("none")), Err(ErrorKind::NotFound));
         assert_eq!(kind(disk.sync_dir("none").await), Err(ErrorKind::NotFound));
         assert_eq!(kind(disk.read("none").map(drop)), Err(ErrorKind::NotFound));
-        assert_eq!(disk.read("dir/file").unwrap(), b"x", "nothing of that did anything");
+        assert_eq!(disk.read("dir/file").unwrap(), b"x", "the failed operations had no effect");
     });
 }
 
 #[test]
-fn an_open_file_outlives_its_name() {
-    conform("names", |host| async move {
+fn open_file_stays_usable_after_rename_and_delete() {
+    run_on_both_hosts("names", |host| async move {
         let disk = host.disk();
         let file = disk.open("old", Open::New).unwrap();
         file.append(b"first").unwrap();
@@ -388,13 +388,13 @@ fn an_open_file_outlives_its_name() {
         assert_eq!(file.read_at(0, 100).unwrap(), "first second third");
         assert!(!disk.exists("new") && !disk.exists("old"));
         let again = disk.open("new", Open::New).unwrap();
-        assert_eq!((again.len(), file.len()), (0, 18), "a new file of that name is another");
+        assert_eq!((again.len(), file.len()), (0, 18), "a new file with the same name is a different file");
     });
 }
 
 #[test]
 fn an_atomic_write_replaces_a_file() {
-    conform("atomic", |host| async move {
+    run_on_both_hosts("atomic", |host| async move {
         host.disk().create_dir_all("meta").unwrap();
         for content in ["first, and longer", "second"] {
             host.disk().write_atomically("meta/checkpoint", content.as_bytes()).await.unwrap();

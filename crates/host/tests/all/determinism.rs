@@ -1,11 +1,11 @@
-//! Same seeds, same run.
+//! Checks that the same seeds give the same run, and different seeds a different one.
 
 use host::sim::{DiskFault, Keep, Latency, WorldOptions};
 use trace::Mode;
 
 use crate::support::*;
 
-/// Three nodes that talk, store and sync at random, under several faults. Returns the fingerprint.
+/// Runs three nodes that send, write and sync at random under several faults, and returns the fingerprint.
 fn fingerprint(options: WorldOptions) -> u64 {
     simulate_with(options, |world| async move {
         for name in ["n-0", "n-1", "n-2"] {
@@ -48,7 +48,7 @@ fn the_same_seeds_give_the_same_run_in_every_trace_mode() {
 }
 
 #[test]
-fn another_seed_or_schedule_gives_another_run() {
+fn different_seed_or_schedule_gives_a_different_run() {
     let first = fingerprint(seeded(1, 1, Mode::None));
     assert_ne!(fingerprint(seeded(2, 1, Mode::None)), first);
     assert_ne!(fingerprint(seeded(1, 2, Mode::None)), first);

@@ -1,4 +1,4 @@
-//! The simulated disk: what survives, and every fault.
+//! Tests which data survives on the simulated disk, and each disk fault.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -12,10 +12,10 @@ use trace::EventKind;
 
 use crate::support::*;
 
-/// Adds a node that runs `first` in its first process and idles in every later one, and runs it for a minute.
-async fn once<F: Future<Output = ()> + 'static>(world: &World, first: impl Fn(Host) -> F + 'static) {
+/// Adds a node that runs `first` in its first incarnation and idles in later ones, and simulates one minute.
+async fn run_once<F: Future<Output = ()> + 'static>(world: &World, first: impl Fn(Host) -> F + 'static) {
     let first = Rc::new(first);
-    idling(world, "a", move |host| {
+    idle_node(world, "a", move |host| {
         let first = first.clone();
         async move {
             if host.incarnation() == 0 {
@@ -27,11 +27,11 @@ async fn once<F: Future<Output = ()> + 'static>(world: &World, first: impl Fn(Ho
     assert!(world.is_up("a"), "the node's own assertions hold");
 }
 
-/// Gives out a handle on a disk.
+/// Starts an idle node, and returns a handle to its disk.
 async fn borrowed_disk(world: &World) -> Disk {
     let disk = Rc::new(RefCell::new(None));
     let disk2 = disk.clone();
-    idling(world, "a", move |host| {
+    idle_node(world, "a", move |host| {
         disk2.replace(Some(host.disk()));
         async {}
     });
@@ -42,7 +42,7 @@ async fn borrowed_disk(world: &World) -> Disk {
 #[test]
 fn a_crash_keeps_the_page_cache_and_the_disk_outlives_the_process() {
     simulate(|world| async move {
-        once(&world, |host| async move {
+        run_once(&world, |host| async move {
             host.disk().create_dir_all("data/orders-0").unwrap();
             host.disk().open("data/orders-0/0.log", Open::New).unwrap().append(b"unsynced").unwrap();
         })
@@ -55,9 +55,9 @@ fn a_crash_keeps_the_page_cache_and_the_disk_outlives_the_process() {
 }
 
 #[test]
-fn a_power_loss_keeps_what_was_synced_and_reports_what_was_not() {
+fn power_loss_keeps_synced_data_and_reports_the_losses() {
     simulate(|world| async move {
-        once(&world, |host| async move {
+        run_once(&world, |host| async move {
             let file = host.disk().open("log", Open::New).unwrap();
             file.append(b"durable").unwrap();
             file.sync().await.unwrap();
@@ -75,7 +75,7 @@ fn a_power_loss_keeps_what_was_synced_and_reports_what_was_not() {
 }
 
 #[test]
-fn a_power_loss_after_a_crash_takes_the_page_cache_too() {
+fn power_loss_after_a_crash_drops_the_page_cache() {
     simulate(|world| async move {
         borrowed_disk(&world).await.open("log", Open::New).unwrap().append(b"unsynced").unwrap();
         world.kill("a", ROOT);
@@ -86,11 +86,11 @@ fn a_power_loss_after_a_crash_takes_the_page_cache_too() {
 }
 
 #[test]
-fn a_file_whose_directory_was_never_synced_can_vanish_though_its_data_was() {
+fn synced_file_can_vanish_if_its_directory_was_not_synced() {
     let survived: BTreeSet<bool> = (0..20)
         .map(|seed| {
             simulate_with(WorldOptions { seed, ..options() }, |world| async move {
-                once(&world, |host| async move {
+                run_once(&world, |host| async move {
                     let file = host.disk().open("log", Open::New).unwrap();
                     file.append(b"fsynced").unwrap();
                     file.sync().await.unwrap();
@@ -104,7 +104,7 @@ fn a_file_whose_directory_was_never_synced_can_vanish_though_its_data_was() {
             })
         })
         .collect();
-    assert_eq!(survived.len(), 2, "sometimes it is there, sometimes not");
+    assert_eq!(survived.len(), 2, "the file survives for some seeds only");
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn an_atomic_write_leaves_the_old_or_the_new_content_after_any_power_loss() {
     let found: BTreeSet<Vec<u8>> = (0..40)
         .map(|seed| {
             simulate_with(WorldOptions { seed, ..options() }, move |world| async move {
-                idling(&world, "a", |host| async move {
+                idle_node(&world, "a", |host| async move {
                     host.disk().write_atomically("checkpoint", b"old").await.unwrap();
                     host.sleep(Duration::from_millis(100)).await;
                     host.disk().write_atomically("checkpoint", b"the new content").await.unwrap();
@@ -132,7 +132,7 @@ fn an_unsynced_rename_survives_whole_or_not_at_all() {
     let found: BTreeSet<Vec<String>> = (0..20)
         .map(|seed| {
             simulate_with(WorldOptions { seed, ..options() }, |world| async move {
-                once(&world, |host| async move {
+                run_once(&world, |host| async move {
                     host.disk().write_atomically("a", b"content").await.unwrap();
                     host.disk().rename("a", "b").unwrap();
                 })
@@ -146,10 +146,10 @@ fn an_unsynced_rename_survives_whole_or_not_at_all() {
 }
 
 #[test]
-fn power_losses_draw_from_a_stream_of_their_own() {
+fn power_loss_result_does_not_depend_on_the_schedule() {
     let after = |schedule_seed| {
         simulate_with(WorldOptions { schedule_seed, ..options() }, |world| async move {
-            once(&world, |host| async move {
+            run_once(&world, |host| async move {
                 let file = host.disk().open("log", Open::New).unwrap();
                 host.disk().sync_dir("").await.unwrap();
                 for n in 0..100 {
@@ -165,9 +165,9 @@ fn power_losses_draw_from_a_stream_of_their_own() {
 }
 
 #[test]
-fn fsyncs_take_their_time_one_after_the_other() {
+fn concurrent_fsyncs_complete_one_at_a_time() {
     simulate(|world| async move {
-        once(&world, |host| async move {
+        run_once(&world, |host| async move {
             let start = host.now();
             let finished = Rc::new(RefCell::new(Vec::new()));
             for n in 0..3 {
@@ -184,7 +184,7 @@ fn fsyncs_take_their_time_one_after_the_other() {
             let file = host.disk().open("file-0", Open::Existing).unwrap();
             let start = host.now();
             file.sync().await.unwrap();
-            assert_eq!(host.now(), start, "nothing to sync takes no time");
+            assert_eq!(host.now(), start, "syncing a clean file takes no time");
         })
         .await;
     });
@@ -210,7 +210,7 @@ fn a_full_disk_refuses_growth_and_nothing_else() {
 }
 
 #[test]
-fn a_disk_holds_its_capacity() {
+fn writes_beyond_the_capacity_fail() {
     simulate_with(WorldOptions { disk_capacity: 10_000, ..options() }, |world| async move {
         let disk = borrowed_disk(&world).await;
         let file = disk.open("log", Open::New).unwrap();
@@ -225,7 +225,7 @@ fn a_disk_holds_its_capacity() {
 }
 
 #[test]
-fn rotten_bits_are_read_until_healed_and_the_data_below_is_pristine() {
+fn bit_rot_corrupts_reads_until_healed_but_not_the_stored_data() {
     simulate(|world| async move {
         let disk = borrowed_disk(&world).await;
         let file = disk.open("log", Open::New).unwrap();
@@ -240,7 +240,7 @@ fn rotten_bits_are_read_until_healed_and_the_data_below_is_pristine() {
         assert_eq!(world.disk("a").read("log").unwrap(), [0; 10_000]);
         assert_ne!(world.disk("a").read_through_faults("log").unwrap(), [0; 10_000]);
         world.heal(first);
-        assert!(flipped(1_000) == 0 && flipped(2_000) > 0, "removable one by one");
+        assert!(flipped(1_000) == 0 && flipped(2_000) > 0, "faults are healed independently");
         assert!(world.disk_hit(second, "a") > 0);
     });
 }
@@ -257,17 +257,17 @@ fn a_misdirected_write_happens_once() {
         file.append(&[3; 512]).unwrap();
         let read = file.read_at(0, 100_000).unwrap();
         assert_eq!(read.len(), 21_024);
-        assert_eq!(read[20_000..20_512], [0; 512], "missing where it was meant to be");
-        assert_eq!(read[..20_000].iter().filter(|byte| **byte == 2).count(), 512, "found where it should not be");
+        assert_eq!(read[20_000..20_512], [0; 512], "missing at the intended position");
+        assert_eq!(read[..20_000].iter().filter(|byte| **byte == 2).count(), 512, "present at a wrong position");
         assert_eq!(read[20_512..], [3; 512]);
-        assert_eq!(world.disk_hit(fault, "a"), 1 + 2, "once written, twice seen by one read");
+        assert_eq!(world.disk_hit(fault, "a"), 1 + 2, "one write, and two corruptions in one read");
         world.heal(fault);
         assert_eq!(file.read_at(20_000, 512).unwrap(), vec![2; 512]);
     });
 }
 
 #[test]
-fn a_disk_error_fails_what_touches_its_files() {
+fn disk_error_fails_only_files_with_the_prefix() {
     simulate(|world| async move {
         let disk = borrowed_disk(&world).await;
         let (bad, good) = (disk.open("bad-0", Open::New).unwrap(), disk.open("good-0", Open::New).unwrap());
@@ -295,12 +295,12 @@ fn a_replaced_disk_is_empty() {
     });
 }
 
-/// How long a sync of a dirty file takes under a fault that is healed after 10 s, and how long admission of 1 MB does.
-fn delays(what: DiskFault) -> (u64, u64) {
+/// Returns how many milliseconds a sync and then an admission of 1 MB take, under a fault that is healed after 10 s.
+fn delays(disk_fault: DiskFault) -> (u64, u64) {
     simulate(move |world| async move {
         let taken = Rc::new(Cell::new((0, 0)));
         let (taken2, world2) = (taken.clone(), world.clone());
-        idling(&world, "a", move |host| {
+        idle_node(&world, "a", move |host| {
             let (taken, world) = (taken2.clone(), world2.clone());
             async move {
                 let file = host.disk().open("log", Open::New).unwrap();
@@ -315,7 +315,7 @@ fn delays(what: DiskFault) -> (u64, u64) {
         });
         world.sleep(SECOND / 2).await;
         let fault = fault(&world);
-        world.disk_fault(fault, "a", what);
+        world.disk_fault(fault, "a", disk_fault);
         world.sleep(10 * SECOND).await;
         world.heal(fault);
         world.sleep(10 * SECOND).await;
@@ -325,22 +325,22 @@ fn delays(what: DiskFault) -> (u64, u64) {
 }
 
 #[test]
-fn a_slow_disk_is_slow_and_a_stalled_one_waits_until_healed() {
+fn slow_disk_delays_io_and_stalled_disk_blocks_until_healed() {
     let slow = Latency { p50_ns: 300 * MS, p99_ns: 300 * MS };
     assert_eq!(delays(DiskFault::Slow { sync: slow, bandwidth: None }), (300, 0));
     assert_eq!(delays(DiskFault::Slow { sync: slow, bandwidth: Some(500_000) }), (300, 2000));
-    // It would take 1000 s, and is healed 9.2 s after the fault began: just less after it was asked.
+    // The admission would take 1000 s, but the fault is healed just under 9.2 s after it began to wait.
     assert_eq!(delays(DiskFault::Slow { sync: slow, bandwidth: Some(1_000) }), (300, 9199));
-    // Stalled from 0.5 s to 10.5 s, asked at 1 s.
+    // The disk is stalled from 0.5 s to 10.5 s, and the sync begins at 1 s.
     assert_eq!(delays(DiskFault::Stalled), (9502, 0));
 }
 
 #[test]
-fn a_sync_in_progress_waits_out_a_stall() {
+fn sync_in_progress_completes_only_after_a_stall_is_healed() {
     simulate(|world| async move {
         let synced = Rc::new(Cell::new(0));
         let (synced2, world2) = (synced.clone(), world.clone());
-        idling(&world, "a", move |host| {
+        idle_node(&world, "a", move |host| {
             let (synced, world) = (synced2.clone(), world2.clone());
             async move {
                 let file = host.disk().open("log", Open::New).unwrap();
@@ -363,7 +363,7 @@ fn a_sync_in_progress_waits_out_a_stall() {
 #[test]
 fn admission_costs_nothing_without_a_fault() {
     simulate(|world| async move {
-        once(&world, |host| async move {
+        run_once(&world, |host| async move {
             let start = host.now();
             host.disk().admit(usize::MAX).await;
             assert_eq!(host.now(), start);

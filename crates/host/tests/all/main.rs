@@ -1,4 +1,4 @@
-//! What the host promises.
+//! Tests the guarantees of the simulated and the real host.
 
 #[cfg(not(madsim))]
 compile_error!(

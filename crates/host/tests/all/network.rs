@@ -1,4 +1,4 @@
-//! Connections as processes see them, without partitions.
+//! Tests simulated connections without network partitions.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -18,7 +18,7 @@ fn sent(event: &Event) -> Option<&FrameInfo> {
     }
 }
 
-/// Sends the numbers 0..count in frames of `bytes` to a server that notes when each arrives.
+/// Sends the numbers `0..count` in frames of `bytes` bytes, and returns the server's log of numbers and arrival times.
 fn stream(world: &World, count: i32, bytes: usize) -> Rc<RefCell<Vec<(i32, u64)>>> {
     let arrivals = Rc::new(RefCell::new(Vec::new()));
     let (arrivals2, world2) = (arrivals.clone(), world.clone());
@@ -33,7 +33,7 @@ fn stream(world: &World, count: i32, bytes: usize) -> Rc<RefCell<Vec<(i32, u64)>
             std::future::pending::<()>().await;
         }
     });
-    idling(world, "client", move |host| async move {
+    idle_node(world, "client", move |host| async move {
         let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
         for n in 0..count {
             connection.sender.send(ROOT, frame(b'a', n, &vec![0; bytes - 9])).await.unwrap();
@@ -44,10 +44,10 @@ fn stream(world: &World, count: i32, bytes: usize) -> Rc<RefCell<Vec<(i32, u64)>
 }
 
 #[test]
-fn events_tell_a_frames_story_and_responses_are_named_after_their_requests() {
+fn deliveries_are_caused_by_sends_and_responses_get_the_request_api() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             let sender = connection.sender.clone();
             for (api, n) in [(b'a', 1), (b'b', 2)] {
@@ -59,15 +59,15 @@ fn events_tell_a_frames_story_and_responses_are_named_after_their_requests() {
         });
         world.sleep(SECOND).await;
         let events = events(&world);
-        let story: Vec<_> = events.iter().filter_map(|event| Some((event.node.as_str(), sent(event)?))).collect();
-        let apis: Vec<_> = story.iter().map(|(node, info)| (*node, info.api.as_str(), info.response)).collect();
+        let frames: Vec<_> = events.iter().filter_map(|event| Some((event.node.as_str(), sent(event)?))).collect();
+        let apis: Vec<_> = frames.iter().map(|(node, info)| (*node, info.api.as_str(), info.response)).collect();
         let alpha = [("client", "Alpha", false), ("client", "Beta", false)];
         let beta = [("server", "Alpha", true), ("server", "Beta", true)];
         assert_eq!(apis, [alpha, beta].concat());
         for event in &events {
             if let EventKind::FrameDelivered(delivered) = &event.kind {
                 let cause = &events[event.cause.0 as usize - 1];
-                let info = sent(cause).expect("its cause is its FrameSent");
+                let info = sent(cause).expect("a delivery is caused by its FrameSent");
                 assert_eq!((info.peer, delivered.peer), (event.node, cause.node));
                 assert!(event.at >= cause.at + MS, "a frame takes its latency");
             }
@@ -111,10 +111,10 @@ fn a_network_with_loss_delivers_every_frame_in_order_but_later() {
 }
 
 #[test]
-fn nobody_listening_refuses_at_once_and_no_such_node_is_unknown() {
+fn connect_is_refused_without_a_listener_and_fails_for_an_unknown_node() {
     simulate(|world| async move {
-        idling(&world, "server", |_| async {});
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "server", |_| async {});
+        idle_node(&world, "client", |host| async move {
             let start = host.now();
             let refused = host.connect(server(), FRAMING, ROOT).await.err();
             assert_eq!(refused, Some(ConnectFailure::Refused));
@@ -128,9 +128,9 @@ fn nobody_listening_refuses_at_once_and_no_such_node_is_unknown() {
 }
 
 #[test]
-fn a_port_is_listened_on_once_until_the_listener_is_dropped() {
+fn port_is_in_use_until_the_listener_is_dropped() {
     simulate(|world| async move {
-        idling(&world, "server", |host| async move {
+        idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let again = host.listen(PORT, FRAMING).await.err().map(|error| error.kind());
             assert_eq!(again, Some(std::io::ErrorKind::AddrInUse));
@@ -143,11 +143,11 @@ fn a_port_is_listened_on_once_until_the_listener_is_dropped() {
 }
 
 #[test]
-fn a_receiver_that_does_not_read_holds_its_sender_up() {
+fn receiver_that_does_not_read_blocks_the_sender() {
     simulate(|world| async move {
         let sent = Rc::new(Cell::new(0));
         let sent2 = sent.clone();
-        idling(&world, "server", |host| async move {
+        idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let mut connection = listener.accept().await;
             host.sleep(Duration::from_secs(100)).await;
@@ -155,7 +155,7 @@ fn a_receiver_that_does_not_read_holds_its_sender_up() {
                 assert_eq!(number(&connection.receiver.next().await.unwrap().bytes), n);
             }
         });
-        idling(&world, "client", move |host| {
+        idle_node(&world, "client", move |host| {
             let sent = sent2.clone();
             async move {
                 let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
@@ -176,7 +176,7 @@ fn a_receiver_that_does_not_read_holds_its_sender_up() {
 }
 
 #[test]
-fn a_closed_connection_delivers_what_was_sent_and_then_ends() {
+fn closed_connection_delivers_all_sent_frames_and_then_ends() {
     simulate(|world| async move {
         node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
@@ -187,7 +187,7 @@ fn a_closed_connection_delivers_what_was_sent_and_then_ends() {
             assert_eq!(connection.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
             std::future::pending::<()>().await;
         });
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             for n in 0..5 {
                 connection.sender.send(ROOT, frame(b'a', n, b"")).await.unwrap();
@@ -205,10 +205,10 @@ fn a_closed_connection_delivers_what_was_sent_and_then_ends() {
 }
 
 #[test]
-fn after_a_half_close_the_other_direction_goes_on() {
+fn responses_still_arrive_after_a_half_close() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             connection.sender.send(ROOT, frame(b'a', 1, b"")).await.unwrap();
             connection.sender.close();
@@ -223,13 +223,13 @@ fn after_a_half_close_the_other_direction_goes_on() {
 }
 
 #[test]
-fn sending_to_a_closed_end_is_answered_with_a_reset() {
+fn sending_to_a_closed_end_causes_a_reset() {
     simulate(|world| async move {
-        idling(&world, "server", |host| async move {
+        idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             drop(listener.accept().await);
         });
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             host.sleep(Duration::from_millis(10)).await;
             connection.sender.send(ROOT, frame(b'a', 1, b"")).await.unwrap();
@@ -248,13 +248,13 @@ fn sending_to_a_closed_end_is_answered_with_a_reset() {
 #[test]
 fn closing_with_unread_frames_resets_and_drops_them() {
     simulate(|world| async move {
-        idling(&world, "server", |host| async move {
+        idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let connection = listener.accept().await;
             host.sleep(Duration::from_millis(100)).await;
             drop(connection);
         });
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             connection.sender.send(ROOT, frame(b'a', 1, b"")).await.unwrap();
             assert_eq!(connection.receiver.next().await.unwrap_err(), CloseReason::Reset);
@@ -266,10 +266,10 @@ fn closing_with_unread_frames_resets_and_drops_them() {
 }
 
 #[test]
-fn a_frame_that_is_none_is_the_senders_bug() {
+fn sending_two_frames_as_one_panics_the_sender() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             let two = [frame(b'a', 1, b""), frame(b'a', 2, b"")].concat();
             connection.sender.send(ROOT, Bytes::from(two)).await.unwrap();
@@ -297,7 +297,7 @@ fn next_and_accept_may_be_cancelled_and_lose_nothing() {
                 }
             }
         });
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             host.sleep(Duration::from_millis(10)).await;
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             for n in 0..20 {
@@ -317,11 +317,11 @@ fn next_and_accept_may_be_cancelled_and_lose_nothing() {
 #[test]
 fn a_cancelled_connect_leaves_no_connection_behind() {
     simulate(|world| async move {
-        idling(&world, "server", |host| async move {
+        idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             assert!(host.timeout(Duration::from_secs(1), listener.accept()).await.is_err());
         });
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let connecting = host.connect(server(), FRAMING, ROOT);
             assert!(host.timeout(Duration::from_micros(1500), connecting).await.is_err());
         });
@@ -331,10 +331,10 @@ fn a_cancelled_connect_leaves_no_connection_behind() {
 }
 
 #[test]
-fn a_crashed_process_is_closed_by_its_kernel() {
+fn crash_closes_connections_and_refuses_new_ones() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
-        idling(&world, "client", |host| async move {
+        idle_node(&world, "client", |host| async move {
             let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             assert_eq!(connection.receiver.next().await.unwrap_err(), CloseReason::PeerClosed);
             assert_eq!((host.now() - host.now()).as_millis(), 0);
@@ -354,9 +354,9 @@ fn a_crashed_process_is_closed_by_its_kernel() {
 }
 
 #[test]
-fn what_a_process_sent_before_its_crash_still_arrives() {
+fn frames_sent_before_a_crash_still_arrive() {
     simulate(|world| async move {
-        idling(&world, "server", |host| async move {
+        idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let mut connection = listener.accept().await;
             assert_eq!(number(&connection.receiver.next().await.unwrap().bytes), 7);
@@ -364,7 +364,7 @@ fn what_a_process_sent_before_its_crash_still_arrives() {
             host.exit(ROOT);
         });
         let world2 = world.clone();
-        idling(&world, "client", move |host| {
+        idle_node(&world, "client", move |host| {
             let world = world2.clone();
             async move {
                 let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
@@ -378,11 +378,12 @@ fn what_a_process_sent_before_its_crash_still_arrives() {
     });
 }
 
-/// A client that connects, waits until the server has lost its power, and reports when and how sending ended.
+/// Starts a client that connects, idles while the server loses power, and then sends. Reports how long after that, and
+/// why, the connection ended.
 fn surviving_client(world: &World) -> Rc<RefCell<Option<(u64, CloseReason)>>> {
     let result = Rc::new(RefCell::new(None));
     let (result2, world2) = (result.clone(), world.clone());
-    idling(world, "client", move |host| {
+    idle_node(world, "client", move |host| {
         let (result, world) = (result2.clone(), world2.clone());
         async move {
             let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
@@ -415,7 +416,7 @@ fn a_machine_without_power_is_silent_and_the_connection_times_out() {
 }
 
 #[test]
-fn a_machine_that_is_back_answers_a_half_open_connection_with_a_reset() {
+fn restarted_machine_resets_a_half_open_connection() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
         let result = surviving_client(&world);
@@ -437,7 +438,7 @@ fn connecting_to_a_machine_without_power_takes_the_syn_timeout() {
         world.sleep(SECOND).await;
         let stopped = world.power_loss("server", ROOT, host::sim::Keep::All);
         let world2 = world.clone();
-        idling(&world, "client", move |host| {
+        idle_node(&world, "client", move |host| {
             let world = world2.clone();
             async move {
                 let start = world.now_ns();
@@ -453,30 +454,30 @@ fn connecting_to_a_machine_without_power_takes_the_syn_timeout() {
 }
 
 #[test]
-fn a_paused_process_is_served_by_its_kernel() {
+fn connections_to_a_paused_process_do_not_time_out() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
-        let answered = Rc::new(Cell::new(0));
-        let (answered2, world2) = (answered.clone(), world.clone());
-        idling(&world, "client", move |host: Host| {
-            let (answered, world) = (answered2.clone(), world2.clone());
+        let responded = Rc::new(Cell::new(0));
+        let (responded2, world2) = (responded.clone(), world.clone());
+        idle_node(&world, "client", move |host: Host| {
+            let (responded, world) = (responded2.clone(), world2.clone());
             async move {
                 host.sleep(Duration::from_secs(1)).await;
                 // The kernel accepts, receives and acknowledges: nothing times out in a minute.
                 let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
                 connection.sender.send(ROOT, frame(b'a', 1, b"")).await.unwrap();
                 connection.receiver.next().await.unwrap();
-                answered.set(world.now_ns());
+                responded.set(world.now_ns());
             }
         });
         world.sleep(SECOND / 2).await;
         world.pause("server", ROOT);
         world.sleep(60 * SECOND).await;
-        assert_eq!(answered.get(), 0);
+        assert_eq!(responded.get(), 0);
         let resumed = world.now_ns();
         world.resume("server", ROOT);
         world.sleep(SECOND).await;
-        assert!((resumed..resumed + 3 * MS).contains(&answered.get()));
+        assert!((resumed..resumed + 3 * MS).contains(&responded.get()));
     });
 }
 
@@ -489,7 +490,7 @@ fn reset_connections_ends_both_sides_at_once() {
             ends.set(ends.get() + 1);
         };
         let (ends2, ends3) = (ends.clone(), ends.clone());
-        idling(&world, "server", move |host| {
+        idle_node(&world, "server", move |host| {
             let ends = ends2.clone();
             async move {
                 let listener = host.listen(PORT, FRAMING).await.unwrap();
@@ -497,7 +498,7 @@ fn reset_connections_ends_both_sides_at_once() {
                 count(&ends, connection.receiver.next().await.unwrap_err());
             }
         });
-        idling(&world, "client", move |host| {
+        idle_node(&world, "client", move |host| {
             let ends = ends3.clone();
             async move {
                 let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
@@ -515,7 +516,7 @@ fn reset_connections_ends_both_sides_at_once() {
 }
 
 #[test]
-fn a_hold_rule_keeps_the_nth_frame_and_all_behind_it_until_released() {
+fn hold_rule_blocks_the_nth_and_later_frames_until_released() {
     simulate(|world| async move {
         let arrivals = stream(&world, 0, 9);
         world.sleep(10 * MS).await;
@@ -526,7 +527,7 @@ fn a_hold_rule_keeps_the_nth_frame_and_all_behind_it_until_released() {
         world.hold(fault, HoldRule { api: Name::new("Beta"), response: false, from: vec![from], to: vec![to], nth: 2 });
         let got = Rc::new(RefCell::new(Vec::new()));
         let got2 = got.clone();
-        idling(&world, "server2", move |host| {
+        idle_node(&world, "server2", move |host| {
             let got = got2.clone();
             async move {
                 let listener = host.listen(PORT, FRAMING).await.unwrap();
@@ -536,7 +537,7 @@ fn a_hold_rule_keeps_the_nth_frame_and_all_behind_it_until_released() {
                 }
             }
         });
-        idling(&world, "client2", |host| async move {
+        idle_node(&world, "client2", |host| async move {
             let connection = host.connect(Address::new("server2", PORT), FRAMING, ROOT).await.unwrap();
             for (n, api) in [b'a', b'b', b'a', b'b', b'a'].into_iter().enumerate() {
                 connection.sender.send(ROOT, frame(api, n as i32, b"")).await.unwrap();
@@ -544,7 +545,7 @@ fn a_hold_rule_keeps_the_nth_frame_and_all_behind_it_until_released() {
             host.sleep(Duration::from_secs(1000)).await;
         });
         world.sleep(100 * SECOND).await;
-        assert_eq!(*got.borrow(), [0, 1, 2], "the second Beta and what is behind it wait");
+        assert_eq!(*got.borrow(), [0, 1, 2], "the second Beta and all later frames are held");
         assert!(world.hold_hit(fault));
         let held = |event: &&Event| matches!(event.kind, EventKind::FrameHeld(_)) && event.cause == fault;
         assert_eq!(events(&world).iter().filter(held).count(), 2);
@@ -555,12 +556,12 @@ fn a_hold_rule_keeps_the_nth_frame_and_all_behind_it_until_released() {
 }
 
 #[test]
-fn a_slow_link_is_slow_in_its_direction_until_healed() {
+fn slow_link_delays_one_direction_until_healed() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
         let round_trips = Rc::new(RefCell::new(Vec::new()));
         let round_trips2 = round_trips.clone();
-        idling(&world, "client", move |host| {
+        idle_node(&world, "client", move |host| {
             let round_trips = round_trips2.clone();
             async move {
                 let mut connection = host.connect(server(), FRAMING, ROOT).await.unwrap();

@@ -1,4 +1,4 @@
-//! Cut and lossy links.
+//! Tests simulated connections over cut and lossy links.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -10,7 +10,7 @@ use trace::{EventKind, Name};
 
 use crate::support::*;
 
-/// What the two ends of a connection saw.
+/// The observations of both ends of a connection.
 #[derive(Default)]
 struct Seen {
     /// Numbers that arrived at the server, with the time in ms.
@@ -19,11 +19,11 @@ struct Seen {
     server_end: Cell<Option<(u64, CloseReason)>>,
 }
 
-/// A client that sends a number each `every`, to a server that never answers.
-fn ticking(world: &World, every: Duration) -> Rc<Seen> {
+/// Starts a client that sends a number at each `interval`, and a server that never responds.
+fn start_periodic_sender(world: &World, interval: Duration) -> Rc<Seen> {
     let seen = Rc::new(Seen::default());
     let (seen2, world2) = (seen.clone(), world.clone());
-    idling(world, "server", move |host| {
+    idle_node(world, "server", move |host| {
         let (seen, world) = (seen2.clone(), world2.clone());
         async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
@@ -38,13 +38,13 @@ fn ticking(world: &World, every: Duration) -> Rc<Seen> {
         }
     });
     let (seen2, world2) = (seen.clone(), world.clone());
-    idling(world, "client", move |host| {
+    idle_node(world, "client", move |host| {
         let (seen, world) = (seen2.clone(), world2.clone());
         async move {
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             let reason = 'ended: {
                 for n in 0.. {
-                    host.sleep(every).await;
+                    host.sleep(interval).await;
                     if let Err(reason) = connection.sender.send(ROOT, frame(b'a', n, b"")).await {
                         break 'ended reason;
                     }
@@ -64,7 +64,7 @@ fn arrived(seen: &Seen) -> usize {
 #[test]
 fn frames_sent_into_a_short_cut_arrive_in_order_after_it() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         assert_eq!(arrived(&seen), 2);
         let fault = fault(&world);
@@ -78,14 +78,17 @@ fn frames_sent_into_a_short_cut_arrive_in_order_after_it() {
         assert!(world.links_hit(fault) > 0);
         let held = events(&world).into_iter().filter(|event| matches!(event.kind, EventKind::FrameHeld(_)));
         let held: Vec<_> = held.map(|event| event.cause).collect();
-        assert!(held.len() >= 10 && held.iter().all(|cause| *cause == fault), "each frame kept back says so: {held:?}");
+        assert!(
+            held.len() >= 10 && held.iter().all(|cause| *cause == fault),
+            "each held frame names the fault: {held:?}"
+        );
     });
 }
 
 #[test]
 fn retransmissions_back_off_exponentially() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_millis(2900));
+        let seen = start_periodic_sender(&world, Duration::from_millis(2900));
         world.sleep(SECOND).await;
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
@@ -99,9 +102,9 @@ fn retransmissions_back_off_exponentially() {
 }
 
 #[test]
-fn a_long_cut_breaks_the_connection_for_who_sends_and_idle_ends_notice_nothing() {
+fn long_cut_times_out_the_sender_but_not_the_idle_end() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server"), link("server", "client")]);
@@ -109,7 +112,7 @@ fn a_long_cut_breaks_the_connection_for_who_sends_and_idle_ends_notice_nothing()
         let (at, reason) = seen.client_end.get().expect("the sender noticed");
         assert_eq!(reason, CloseReason::TimedOut);
         assert!((18 * SECOND..24 * SECOND).contains(&at), "{at}");
-        assert_eq!(seen.server_end.get(), None, "who sends nothing notices nothing");
+        assert_eq!(seen.server_end.get(), None, "the idle end notices nothing");
         let events = events(&world);
         let dropped = events.iter().filter(|event| matches!(event.kind, EventKind::FrameDropped(_)));
         let dropped: Vec<_> = dropped.map(|event| event.cause).collect();
@@ -122,12 +125,12 @@ fn a_long_cut_breaks_the_connection_for_who_sends_and_idle_ends_notice_nothing()
 #[test]
 fn a_cut_of_the_acknowledgements_lets_frames_through_until_the_connection_times_out() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.cut(fault, &[link("server", "client")]);
         world.sleep(10 * SECOND).await;
-        assert_eq!(arrived(&seen), 12, "what flows towards the server arrives");
+        assert_eq!(arrived(&seen), 12, "frames to the server still arrive");
         world.sleep(50 * SECOND).await;
         let (at, reason) = seen.client_end.get().expect("nothing was acknowledged");
         assert_eq!(reason, CloseReason::TimedOut);
@@ -137,9 +140,9 @@ fn a_cut_of_the_acknowledgements_lets_frames_through_until_the_connection_times_
 }
 
 #[test]
-fn a_healed_cut_of_the_acknowledgements_is_forgotten() {
+fn short_cuts_of_acknowledgements_do_not_add_up_to_a_timeout() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(500 * MS).await;
         for _ in 0..5 {
             let fault = fault(&world);
@@ -156,7 +159,7 @@ fn a_healed_cut_of_the_acknowledgements_is_forgotten() {
 #[test]
 fn cuts_are_counted_by_fault_and_only_the_last_heal_opens_the_link() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         let (first, second) = (fault(&world), fault(&world));
         world.sleep(500 * MS).await;
         world.cut(first, &[link("client", "server")]);
@@ -173,9 +176,9 @@ fn cuts_are_counted_by_fault_and_only_the_last_heal_opens_the_link() {
 }
 
 #[test]
-fn a_frame_in_the_air_does_not_cross_a_cut_that_begins_meanwhile() {
+fn frame_in_flight_is_blocked_by_a_new_cut() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_millis(100));
+        let seen = start_periodic_sender(&world, Duration::from_millis(100));
         world.sleep(102_500_000).await; // sent at about 102 ms, due at 103 ms
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
@@ -196,7 +199,7 @@ fn connecting_across_a_cut_takes_the_syn_timeout_in_either_direction() {
             world.cut(fault, &[cut]);
             let took = Rc::new(Cell::new(0));
             let took2 = took.clone();
-            idling(&world, "client", move |host| {
+            idle_node(&world, "client", move |host| {
                 let took = took2.clone();
                 async move {
                     let start = host.now();
@@ -206,7 +209,7 @@ fn connecting_across_a_cut_takes_the_syn_timeout_in_either_direction() {
             });
             world.sleep(30 * SECOND).await;
             assert_eq!(took.get(), 10_000);
-            assert_eq!(world.links_hit(fault), 4, "one SYN and three repetitions");
+            assert_eq!(world.links_hit(fault), 4, "one SYN and three retransmissions");
             let failed = events(&world).into_iter().find(|event| matches!(event.kind, EventKind::ConnectFailed { .. }));
             assert_eq!(failed.unwrap().cause, fault);
         });
@@ -214,14 +217,14 @@ fn connecting_across_a_cut_takes_the_syn_timeout_in_either_direction() {
 }
 
 #[test]
-fn a_syn_is_repeated_after_one_three_and_seven_seconds() {
+fn connect_succeeds_at_the_next_syn_retransmission_after_a_heal() {
     simulate(|world| async move {
         node(&world, "server", echo_server);
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
         let took = Rc::new(Cell::new(0));
         let took2 = took.clone();
-        idling(&world, "client", move |host| {
+        idle_node(&world, "client", move |host| {
             let took = took2.clone();
             async move {
                 let start = host.now();
@@ -237,9 +240,9 @@ fn a_syn_is_repeated_after_one_three_and_seven_seconds() {
 }
 
 #[test]
-fn a_crash_behind_a_cut_is_noticed_only_after_it() {
+fn crash_behind_a_cut_is_noticed_only_after_the_heal() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.cut(fault, &[link("client", "server")]);
@@ -255,7 +258,7 @@ fn a_crash_behind_a_cut_is_noticed_only_after_it() {
 #[test]
 fn a_reset_does_not_cross_a_cut() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(2500 * MS).await;
         let fault = fault(&world);
         world.kill("server", ROOT);
@@ -269,9 +272,9 @@ fn a_reset_does_not_cross_a_cut() {
 }
 
 #[test]
-fn a_lossy_link_delays_and_a_hopeless_one_breaks() {
+fn partial_loss_delays_frames_and_total_loss_times_out() {
     simulate(|world| async move {
-        let seen = ticking(&world, Duration::from_secs(1));
+        let seen = start_periodic_sender(&world, Duration::from_secs(1));
         world.sleep(500 * MS).await;
         let fault = fault(&world);
         world.lossy(fault, &[link("client", "server")], 300_000);
@@ -288,16 +291,16 @@ fn a_lossy_link_delays_and_a_hopeless_one_breaks() {
 }
 
 #[test]
-fn a_full_window_over_a_cut_of_the_acknowledgements_holds_the_sender_up() {
+fn cut_of_acknowledgements_fills_the_send_buffer_and_blocks_the_sender() {
     simulate(|world| async move {
         let sent = Rc::new(Cell::new(0));
         let sent2 = sent.clone();
-        idling(&world, "server", |host| async move {
+        idle_node(&world, "server", |host| async move {
             let listener = host.listen(PORT, FRAMING).await.unwrap();
             let mut connection = listener.accept().await;
             while connection.receiver.next().await.is_ok() {}
         });
-        idling(&world, "client", move |host| {
+        idle_node(&world, "client", move |host| {
             let sent = sent2.clone();
             async move {
                 let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();

@@ -1,6 +1,6 @@
-//! What a world of real nodes promises: faults at its network door, processes that are stopped from outside, files that stay.
+//! Tests a world of real nodes: link faults, paused and killed processes, and files that survive a restart.
 
-// Its sockets and files are real.
+// These tests use real sockets and files.
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)]
 
 use std::cell::RefCell;
@@ -15,8 +15,8 @@ use trace::{Event, EventKind, Mode, Name};
 
 use crate::support::*;
 
-/// Runs a world whose files are removed in the end.
-fn really<F: Future<Output = ()> + 'static>(test: &str, main: impl FnOnce(RealWorld) -> F + Send + 'static) {
+/// Runs a real world in a temporary directory, which is removed afterwards.
+fn run_real_world<F: Future<Output = ()> + 'static>(test: &str, main: impl FnOnce(RealWorld) -> F + Send + 'static) {
     let data = std::env::temp_dir().join(format!("odradek-world-{}-{test}", std::process::id()));
     let options = WorldOptions { seed: 1, trace: Mode::Full, data: data.clone() };
     let done = host::real::run(options, |world| Box::pin(main(world)));
@@ -31,16 +31,16 @@ fn node<F: Future<Output = ()> + 'static>(world: &RealWorld, name: &str, boot: i
 
 type Log = Rc<RefCell<Vec<i32>>>;
 
-/// Waits until something is so; tests wait for conditions, never for times.
-async fn until(world: &RealWorld, what: &str, mut holds: impl FnMut() -> bool) {
+/// Waits until `holds` returns true, for at most 20 s. Tests wait for conditions rather than for fixed times.
+async fn wait_until(world: &RealWorld, description: &str, mut holds: impl FnMut() -> bool) {
     let deadline = world.now_ns() + 20 * SECOND;
     while !holds() {
-        assert!(world.now_ns() < deadline, "waited in vain until {what}");
+        assert!(world.now_ns() < deadline, "timed out waiting until {description}");
         world.sleep(MS).await;
     }
 }
 
-/// A server that notes every frame's number and answers it.
+/// Runs a server that logs each frame's number and responds to it.
 async fn serve(host: Host, log: Log) {
     let listener = host.listen(PORT, FRAMING).await.unwrap();
     loop {
@@ -50,8 +50,8 @@ async fn serve(host: Host, log: Log) {
         host.spawn("connection", async move {
             while let Ok(request) = connection.receiver.next().await {
                 log.borrow_mut().push(number(&request.bytes));
-                let answer = frame(0, number(&request.bytes), b"");
-                if connection.sender.send(request.cause, answer).await.is_err() {
+                let response = frame(0, number(&request.bytes), b"");
+                if connection.sender.send(request.cause, response).await.is_err() {
                     return;
                 }
             }
@@ -68,7 +68,7 @@ async fn connect(host: &Host) -> Connection {
     }
 }
 
-/// A client that sends a frame every 2 ms, from number 0 on, over one connection.
+/// Runs a client that sends numbered frames, from 0, every 2 ms over one connection.
 async fn send(host: Host) {
     let connection = connect(&host).await;
     for n in 0.. {
@@ -93,7 +93,7 @@ fn is_in_order(log: &Log) -> bool {
     log.borrow().iter().copied().eq(0..log.borrow().len() as i32)
 }
 
-/// A server and a client that sends to it; the server's log.
+/// Starts a server and a client that sends to it, and returns the server's log.
 fn pair(world: &RealWorld) -> Log {
     let log = Log::default();
     let served = log.clone();
@@ -104,52 +104,52 @@ fn pair(world: &RealWorld) -> Log {
 
 #[test]
 fn a_cut_link_holds_frames_back_until_it_is_healed_and_they_arrive_in_order() {
-    really("cut", |world| async move {
+    run_real_world("cut", |world| async move {
         let log = pair(&world);
-        until(&world, "frames flow", || log.borrow().len() > 5).await;
+        wait_until(&world, "frames flow", || log.borrow().len() > 5).await;
         let fault = world.emit(ROOT, EventKind::RunEnded);
         world.cut(fault, &links("client", "server"));
-        world.sleep(20 * MS).await; // what was on its way arrives
+        world.sleep(20 * MS).await; // frames in flight arrive
         let before = log.borrow().len();
-        until(&world, "a frame waits at the door", || world.links_hit(fault) > 0).await;
+        wait_until(&world, "a frame is held back", || world.links_hit(fault) > 0).await;
         world.sleep(100 * MS).await;
         assert_eq!(log.borrow().len(), before, "nothing passes");
         world.heal(fault);
-        until(&world, "what waited arrives", || log.borrow().len() > before + 20).await;
+        wait_until(&world, "the held frames arrive", || log.borrow().len() > before + 20).await;
         assert!(is_in_order(&log), "{:?}", log.borrow());
     });
 }
 
 #[test]
-fn connecting_over_a_cut_link_waits_and_over_none_to_nobody_is_refused() {
-    really("connect", |world| async move {
+fn connect_waits_over_a_cut_link_and_is_refused_without_a_listener() {
+    run_real_world("connect", |world| async move {
         let fault = world.emit(ROOT, EventKind::RunEnded);
         world.cut(fault, &links("server", "client"));
-        let answers = Rc::new(RefCell::new(Vec::new()));
-        let got = answers.clone();
+        let results = Rc::new(RefCell::new(Vec::new()));
+        let got = results.clone();
         node(&world, "server", |host| serve(host, Log::default()));
         node(&world, "client", move |host| {
             let got = got.clone();
             async move {
-                let nobody = host.connect(Address::new("nobody", PORT), FRAMING, ROOT).await;
-                got.borrow_mut().push(nobody.err());
+                let no_listener = host.connect(Address::new("nobody", PORT), FRAMING, ROOT).await;
+                got.borrow_mut().push(no_listener.err());
                 let connected = host.connect(Address::new("server", PORT), FRAMING, ROOT).await;
                 got.borrow_mut().push(connected.err());
                 pending().await
             }
         });
-        until(&world, "it waits", || world.links_hit(fault) > 0).await;
+        wait_until(&world, "the connect is held back", || world.links_hit(fault) > 0).await;
         world.sleep(50 * MS).await;
-        assert_eq!(*answers.borrow(), [Some(ConnectFailure::Refused)]);
+        assert_eq!(*results.borrow(), [Some(ConnectFailure::Refused)]);
         world.heal(fault);
-        until(&world, "it connects", || answers.borrow().len() == 2).await;
-        assert_eq!(answers.borrow()[1], None);
+        wait_until(&world, "the client connects", || results.borrow().len() == 2).await;
+        assert_eq!(results.borrow()[1], None);
     });
 }
 
 #[test]
-fn a_slow_link_delays_each_frame_but_not_one_after_the_other() {
-    really("slow", |world| async move {
+fn slow_link_delays_frames_without_adding_up_the_delays() {
+    run_real_world("slow", |world| async move {
         let spent = Rc::new(RefCell::new(Vec::new()));
         let noted = spent.clone();
         node(&world, "server", |host| serve(host, Log::default()));
@@ -170,7 +170,7 @@ fn a_slow_link_delays_each_frame_but_not_one_after_the_other() {
                 pending().await
             }
         });
-        until(&world, "all are answered", || spent.borrow().len() == 50).await;
+        wait_until(&world, "all responses arrive", || spent.borrow().len() == 50).await;
         assert!(spent.borrow()[0] >= Duration::from_millis(199), "{:?}", spent.borrow());
         assert!(
             spent.borrow()[49] < Duration::from_secs(5),
@@ -182,10 +182,10 @@ fn a_slow_link_delays_each_frame_but_not_one_after_the_other() {
 }
 
 #[test]
-fn a_paused_process_stands_still_while_its_kernel_takes_frames_and_goes_on_when_resumed() {
-    really("pause", |world| async move {
+fn frames_for_a_paused_process_are_buffered_until_it_resumes() {
+    run_real_world("pause", |world| async move {
         let log = pair(&world);
-        until(&world, "frames flow", || log.borrow().len() > 5).await;
+        wait_until(&world, "frames flow", || log.borrow().len() > 5).await;
         world.pause("server", ROOT);
         assert!(world.is_up("server") && world.is_paused("server"));
         events(&world);
@@ -195,16 +195,16 @@ fn a_paused_process_stands_still_while_its_kernel_takes_frames_and_goes_on_when_
         let while_paused = events(&world);
         assert!(while_paused.iter().all(|event| event.node != Name::new("server")), "{while_paused:?}");
         let sent = |event: &Event| matches!(event.kind, EventKind::FrameSent(_)) && event.node == Name::new("client");
-        assert!(while_paused.iter().filter(|event| sent(event)).count() > 5, "the client goes on");
+        assert!(while_paused.iter().filter(|event| sent(event)).count() > 5, "the client keeps sending");
         world.resume("server", ROOT);
-        until(&world, "it catches up", || log.borrow().len() > before + 20).await;
+        wait_until(&world, "the server catches up", || log.borrow().len() > before + 20).await;
         assert!(is_in_order(&log) && !world.is_paused("server"));
     });
 }
 
 #[test]
-fn killing_a_process_closes_its_connections_and_nobody_listens_any_more() {
-    really("kill", |world| async move {
+fn killing_a_process_closes_its_connections_and_listeners() {
+    run_real_world("kill", |world| async move {
         let ends = Rc::new(RefCell::new(Vec::new()));
         let seen = ends.clone();
         node(&world, "server", |host| serve(host, Log::default()));
@@ -220,19 +220,19 @@ fn killing_a_process_closes_its_connections_and_nobody_listens_any_more() {
                 pending().await
             }
         });
-        until(&world, "it is connected", || ends.borrow().len() == 1).await;
+        wait_until(&world, "the client is connected", || ends.borrow().len() == 1).await;
         let stopped = world.kill("server", ROOT);
         assert!(stopped > ROOT && !world.is_up("server"));
-        assert_eq!(world.kill("server", ROOT), ROOT, "who is down stays down");
-        until(&world, "its client knows", || ends.borrow().len() == 2).await;
+        assert_eq!(world.kill("server", ROOT), ROOT, "killing a stopped node does nothing");
+        wait_until(&world, "the client notices", || ends.borrow().len() == 2).await;
         assert_eq!(ends.borrow()[1], "Some(Refused)");
         assert!(events(&world).iter().all(|event| !matches!(event.kind, EventKind::NodePanicked { .. })));
     });
 }
 
 #[test]
-fn who_dies_behind_a_cut_link_is_not_missed_until_it_is_healed() {
-    really("silent", |world| async move {
+fn death_behind_a_cut_link_is_noticed_only_after_the_heal() {
+    run_real_world("silent", |world| async move {
         let ended = Rc::new(RefCell::new(None));
         let (seen, connected) = (ended.clone(), Rc::new(RefCell::new(false)));
         let mark = connected.clone();
@@ -248,20 +248,20 @@ fn who_dies_behind_a_cut_link_is_not_missed_until_it_is_healed() {
                 pending().await
             }
         });
-        until(&world, "they are connected", || *connected.borrow()).await;
+        wait_until(&world, "the client is connected", || *connected.borrow()).await;
         let fault = world.emit(ROOT, EventKind::RunEnded);
         world.cut(fault, &links("server", "client"));
         world.kill("server", fault);
         world.sleep(100 * MS).await;
         assert_eq!(*ended.borrow(), None);
         world.heal(fault);
-        until(&world, "it is missed", || ended.borrow().is_some()).await;
+        wait_until(&world, "the client notices", || ended.borrow().is_some()).await;
     });
 }
 
 #[test]
 fn reset_connections_end_at_both_ends_and_new_ones_succeed() {
-    really("reset", |world| async move {
+    run_real_world("reset", |world| async move {
         let ends = Rc::new(RefCell::new(Vec::new()));
         let seen = ends.clone();
         node(&world, "server", |host| serve(host, Log::default()));
@@ -276,11 +276,11 @@ fn reset_connections_end_at_both_ends_and_new_ones_succeed() {
                 }
             }
         });
-        until(&world, "they are connected", || !ends.borrow().is_empty()).await;
+        wait_until(&world, "the client is connected", || !ends.borrow().is_empty()).await;
         world.sleep(20 * MS).await; // the other end accepts
         let fault = world.emit(ROOT, EventKind::RunEnded);
         assert_eq!(world.reset_connections(fault, &[Name::new("server")], &[Name::new("client")]), 1);
-        until(&world, "they are connected anew", || ends.borrow().len() == 3).await;
+        wait_until(&world, "the client has reconnected", || ends.borrow().len() == 3).await;
         assert_eq!(*ends.borrow(), [None, Some(CloseReason::Reset), None]);
         let reset =
             |event: &&Event| matches!(event.kind, EventKind::ConnectionClosed { reason: CloseReason::Reset, .. });
@@ -290,7 +290,7 @@ fn reset_connections_end_at_both_ends_and_new_ones_succeed() {
 
 #[test]
 fn a_restarted_node_finds_its_files_and_the_world_sees_them() {
-    really("restart", |world| async move {
+    run_real_world("restart", |world| async move {
         let found = Rc::new(RefCell::new(Vec::new()));
         let noted = found.clone();
         node(&world, "server", move |host| {
@@ -302,10 +302,10 @@ fn a_restarted_node_finds_its_files_and_the_world_sees_them() {
             }
         });
         let disk = world.disk("server");
-        until(&world, "the file is there", || disk.read("file").is_ok()).await;
+        wait_until(&world, "the file is there", || disk.read("file").is_ok()).await;
         let stopped = world.kill("server", ROOT);
         let started = world.start("server", stopped);
-        until(&world, "it looks for it", || found.borrow().len() == 2).await;
+        wait_until(&world, "the new process reads the file", || found.borrow().len() == 2).await;
         assert_eq!(*found.borrow(), [(0, None), (1, Some(b"kept".to_vec()))]);
         assert_eq!(disk.list("").unwrap().iter().filter(|entry| entry.name == "file").count(), 1);
         let event = events(&world).into_iter().find(|event| event.id == started).unwrap();
@@ -314,10 +314,10 @@ fn a_restarted_node_finds_its_files_and_the_world_sees_them() {
 }
 
 #[test]
-fn a_panic_of_a_node_is_a_finding_and_one_of_the_world_ends_the_run() {
-    really("panic", |world| async move {
+fn node_panic_is_recorded_and_world_panic_ends_the_run() {
+    run_real_world("panic", |world| async move {
         node(&world, "server", |_| async { panic!("oh") });
-        until(&world, "it is down", || !world.is_up("server")).await;
+        wait_until(&world, "the server is down", || !world.is_up("server")).await;
         let panicked = |event: &&Event| matches!(event.kind, EventKind::NodePanicked { .. });
         assert_eq!(events(&world).iter().filter(panicked).count(), 1);
     });
@@ -332,17 +332,17 @@ fn a_panic_of_a_node_is_a_finding_and_one_of_the_world_ends_the_run() {
 }
 
 #[test]
-fn who_waits_behind_a_cut_link_is_given_up_as_in_simulation() {
-    type Told = (Option<ConnectFailure>, Option<CloseReason>);
-    really("patience", |world| async move {
-        let told: Rc<RefCell<Told>> = Rc::default();
-        let (connecting, sending) = (told.clone(), told.clone());
+fn connect_and_send_time_out_behind_a_cut_link() {
+    type Failures = (Option<ConnectFailure>, Option<CloseReason>);
+    run_real_world("timeouts", |world| async move {
+        let failures: Rc<RefCell<Failures>> = Rc::default();
+        let (connecting, sending) = (failures.clone(), failures.clone());
         node(&world, "server", |host| serve(host, Log::default()));
         node(&world, "client", move |host| {
             let (connecting, sending) = (connecting.clone(), sending.clone());
             async move {
                 let server = Address::new("server", PORT);
-                let connection = host.connect(server, FRAMING, ROOT).await.expect("it listens");
+                let connection = host.connect(server, FRAMING, ROOT).await.expect("the server listens");
                 let other = host.clone();
                 host.spawn("connects", async move {
                     while connecting.borrow().0.is_none() {
@@ -362,7 +362,7 @@ fn who_waits_behind_a_cut_link_is_given_up_as_in_simulation() {
         world.sleep(200 * MS).await;
         let fault = world.emit(ROOT, EventKind::RunEnded);
         world.cut(fault, &links("server", "client"));
-        until(&world, "both gave up", || matches!(*told.borrow(), (Some(_), Some(_)))).await;
-        assert_eq!(*told.borrow(), (Some(ConnectFailure::TimedOut), Some(CloseReason::TimedOut)));
+        wait_until(&world, "both time out", || matches!(*failures.borrow(), (Some(_), Some(_)))).await;
+        assert_eq!(*failures.borrow(), (Some(ConnectFailure::TimedOut), Some(CloseReason::TimedOut)));
     });
 }

@@ -1,4 +1,4 @@
-//! A tiny protocol, and short ways to build worlds.
+//! Provides a minimal test protocol, and helpers to build worlds.
 
 use std::future::Future;
 use std::rc::Rc;
@@ -14,7 +14,8 @@ pub const MS: u64 = 1_000_000;
 pub const SECOND: u64 = 1_000_000_000;
 pub const PORT: u16 = 9092;
 
-/// length (4 bytes, of what follows), API (1 byte: `a` is "Alpha", `b` is "Beta", 0 leaves it out), correlation id (4), payload.
+/// A frame is: the length of the rest (4 bytes), the API (1 byte: `a` is "Alpha", `b` is "Beta", 0 is none), the
+/// correlation id (4 bytes), and the payload.
 pub const FRAMING: Framing = Framing { protocol: Protocol::Other, maximum: 16 << 20, length, describe };
 
 fn length(buffered: &[u8]) -> Result<Option<usize>, BadFrame> {
@@ -72,7 +73,7 @@ pub fn node<F: Future<Output = ()> + 'static>(world: &World, name: &str, boot: i
 }
 
 /// Adds a node that runs `boot` once and then idles.
-pub fn idling<F: Future<Output = ()> + 'static>(world: &World, name: &str, boot: impl Fn(Host) -> F + 'static) {
+pub fn idle_node<F: Future<Output = ()> + 'static>(world: &World, name: &str, boot: impl Fn(Host) -> F + 'static) {
     let boot = Rc::new(boot);
     node(world, name, move |host| {
         let boot = boot.clone();
@@ -83,7 +84,7 @@ pub fn idling<F: Future<Output = ()> + 'static>(world: &World, name: &str, boot:
     });
 }
 
-/// A process that answers every request with an equal frame without API.
+/// Runs a process that responds to every request with the same frame, without the API.
 pub async fn echo_server(host: Host) {
     let listener = host.listen(PORT, FRAMING).await.unwrap();
     loop {
@@ -113,20 +114,20 @@ pub fn link(from: &str, to: &str) -> (Name, Name) {
     (Name::new(from), Name::new(to))
 }
 
-/// Events so far, as the judge sees them.
+/// Takes the events recorded since the last call.
 pub fn events(world: &World) -> Vec<Event> {
     let mut events = Vec::new();
     world.take_events(&mut events);
     events
 }
 
-/// A fault's beginning, to name a fault by.
+/// Records a `FaultBegan` event, whose id identifies a fault.
 pub fn fault(world: &World) -> EventId {
     let (fault, kind, target) = (Name::new("fault"), Name::new("test"), Name::new("test"));
     world.emit(ROOT, EventKind::FaultBegan { fault, kind, target })
 }
 
-/// A process of one of the nodes `n-0` to `n-2`: it calls the others, answers, stores and syncs, all at random.
+/// Runs one of the nodes `n-0` to `n-2`, which serves requests, and calls other nodes, writes and syncs at random.
 pub async fn peer(host: Host) {
     let listener = host.listen(PORT, FRAMING).await.unwrap();
     let (host2, host3) = (host.clone(), host.clone());

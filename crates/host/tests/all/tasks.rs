@@ -1,4 +1,4 @@
-//! Tasks, time, and the death of processes.
+//! Tests tasks, time, and the death of processes in simulation.
 
 use std::cell::{Cell, RefCell};
 use std::future::pending;
@@ -20,7 +20,7 @@ fn stopped(events: &[trace::Event]) -> Vec<StopReason> {
 }
 
 #[test]
-fn a_sleep_lasts_as_long_as_it_says_even_below_a_millisecond() {
+fn sleep_is_accurate_even_below_a_millisecond() {
     simulate(|world| async move {
         for nanos in [0, 1, 1_000, 500_000, 30 * SECOND] {
             let start = world.now_ns();
@@ -49,9 +49,9 @@ fn timers_fire_in_the_order_of_their_deadlines() {
 }
 
 #[test]
-fn a_dropped_sleep_neither_fires_nor_holds_up_the_end() {
+fn dropped_sleep_neither_fires_nor_delays_the_run() {
     simulate(|world| async move {
-        idling(&world, "a", |host| async move {
+        idle_node(&world, "a", |host| async move {
             let start = host.now();
             for _ in 0..100 {
                 let slept = host.timeout(Duration::from_millis(1), host.sleep(Duration::from_secs(1000))).await;
@@ -65,13 +65,13 @@ fn a_dropped_sleep_neither_fires_nor_holds_up_the_end() {
 }
 
 #[test]
-fn a_run_in_which_nothing_can_happen_any_more_is_an_error() {
+fn deadlocked_run_is_an_error() {
     let result = run(options(), |_| Box::pin(pending::<()>()));
     assert!(result.unwrap_err().message.contains("no events"));
 }
 
 #[test]
-fn a_panic_of_a_world_task_is_the_runs_error() {
+fn panic_in_a_world_task_fails_the_run() {
     let result = run(options(), |world| {
         Box::pin(async move {
             let world2 = world.clone();
@@ -87,12 +87,12 @@ fn a_panic_of_a_world_task_is_the_runs_error() {
 }
 
 #[test]
-fn a_panic_of_a_task_is_a_finding_and_ends_its_node_only() {
+fn panic_in_a_node_task_is_recorded_and_ends_only_that_node() {
     simulate(|world| async move {
-        idling(&world, "a", |host| async move {
+        idle_node(&world, "a", |host| async move {
             host.spawn("faulty", async { panic!("offset {} out of range", 7) });
         });
-        idling(&world, "b", |host| async move { host.sleep(Duration::from_secs(1)).await });
+        idle_node(&world, "b", |host| async move { host.sleep(Duration::from_secs(1)).await });
         world.sleep(2 * SECOND).await;
         assert!(!world.is_up("a") && world.is_up("b"));
         let events = events(&world);
@@ -100,7 +100,7 @@ fn a_panic_of_a_task_is_a_finding_and_ends_its_node_only() {
             EventKind::NodePanicked { message } => Some(message.as_str()),
             _ => None,
         });
-        let message = message.expect("a finding");
+        let message = message.expect("the panic is recorded");
         assert!(message.starts_with("offset 7 out of range at ") && message.contains("tasks.rs:"), "{message}");
         assert_eq!(stopped(&events), [StopReason::Panic]);
         world.start("a", ROOT);
@@ -125,7 +125,7 @@ fn a_process_ends_when_its_main_function_returns_or_exits() {
 }
 
 #[test]
-fn a_restarted_node_boots_anew_and_nothing_of_the_old_process_runs() {
+fn restart_boots_a_new_process_and_runs_nothing_of_the_old_one() {
     simulate(|world| async move {
         let log = Rc::new(RefCell::new(Vec::new()));
         let log2 = log.clone();
@@ -146,17 +146,17 @@ fn a_restarted_node_boots_anew_and_nothing_of_the_old_process_runs() {
     });
 }
 
-/// Does all it can to have an effect when it is dropped, and counts that it was.
-struct Restless {
+/// Attempts every kind of side effect when dropped, and counts the drops.
+struct EffectsOnDrop {
     host: Host,
     file: host::File,
     sender: host::FrameSender,
     dropped: Rc<Cell<u32>>,
 }
 
-impl Drop for Restless {
+impl Drop for EffectsOnDrop {
     fn drop(&mut self) {
-        let Restless { host, file, sender, dropped } = self;
+        let EffectsOnDrop { host, file, sender, dropped } = self;
         dropped.set(dropped.get() + 1);
         let cause = host.emit(ROOT, EventKind::Mark { mark: Name::new("from the grave") });
         assert_eq!(cause, ROOT);
@@ -181,10 +181,10 @@ impl Drop for Restless {
     }
 }
 
-fn restless(world: &host::sim::World, dropped: &Rc<Cell<u32>>) {
+fn start_node_with_effects_on_drop(world: &host::sim::World, dropped: &Rc<Cell<u32>>) {
     node(world, "server", echo_server);
     let dropped = dropped.clone();
-    idling(world, "a", move |host| {
+    idle_node(world, "a", move |host| {
         let dropped = dropped.clone();
         async move {
             if host.incarnation() > 0 {
@@ -194,9 +194,9 @@ fn restless(world: &host::sim::World, dropped: &Rc<Cell<u32>>) {
             file.append(b"alive").unwrap();
             let connection = host.connect(server(), FRAMING, ROOT).await.unwrap();
             let sender = connection.sender.clone();
-            let restless = Restless { host: host.clone(), file, sender, dropped };
+            let effects = EffectsOnDrop { host: host.clone(), file, sender, dropped };
             host.spawn("restless", async move {
-                let _both = (restless, connection);
+                let _both = (effects, connection);
                 pending::<()>().await;
             });
         }
@@ -207,7 +207,7 @@ fn restless(world: &host::sim::World, dropped: &Rc<Cell<u32>>) {
 fn after_a_kill_no_call_of_the_dead_process_has_an_effect_not_even_from_a_drop() {
     simulate(|world| async move {
         let dropped = Rc::new(Cell::new(0));
-        restless(&world, &dropped);
+        start_node_with_effects_on_drop(&world, &dropped);
         world.sleep(SECOND).await;
         events(&world);
         world.kill("a", ROOT);
@@ -227,7 +227,7 @@ fn after_a_kill_no_call_of_the_dead_process_has_an_effect_not_even_from_a_drop()
 fn killing_a_paused_process_drops_it_without_effect() {
     simulate(|world| async move {
         let dropped = Rc::new(Cell::new(0));
-        restless(&world, &dropped);
+        start_node_with_effects_on_drop(&world, &dropped);
         world.sleep(SECOND).await;
         world.pause("a", ROOT);
         world.sleep(SECOND).await;
@@ -241,7 +241,7 @@ fn killing_a_paused_process_drops_it_without_effect() {
 }
 
 #[test]
-fn a_paused_process_stands_still_and_then_catches_up() {
+fn timers_of_a_paused_process_fire_when_it_resumes() {
     simulate(|world| async move {
         let ticks = Rc::new(RefCell::new(Vec::new()));
         let ticks2 = ticks.clone();
@@ -278,7 +278,7 @@ fn a_node_killed_while_paused_starts_unpaused() {
     simulate(|world| async move {
         let boots = Rc::new(Cell::new(0));
         let boots2 = boots.clone();
-        idling(&world, "a", move |host| {
+        idle_node(&world, "a", move |host| {
             let boots = boots2.clone();
             async move {
                 host.sleep(Duration::from_millis(1)).await;
@@ -296,11 +296,11 @@ fn a_node_killed_while_paused_starts_unpaused() {
 }
 
 #[test]
-fn a_cancelled_task_is_dropped_and_a_detached_one_goes_on() {
+fn cancelled_task_is_dropped_and_detached_task_keeps_running() {
     simulate(|world| async move {
         let count = Rc::new(Cell::new(0));
         let count2 = count.clone();
-        idling(&world, "a", move |host| {
+        idle_node(&world, "a", move |host| {
             let count = count2.clone();
             async move {
                 let tick = |step: u32| {
@@ -329,15 +329,15 @@ fn a_world_task_may_spawn_on_a_node_through_its_host() {
     simulate(|world| async move {
         let host = Rc::new(RefCell::new(None));
         let (host2, ran) = (host.clone(), Rc::new(Cell::new(false)));
-        idling(&world, "a", move |host| {
+        idle_node(&world, "a", move |host| {
             host2.replace(Some(host));
             async {}
         });
         world.sleep(MS).await;
         let (host, ran2) = (host.take().unwrap(), ran.clone());
-        host.spawn("guest", async move {
+        host.spawn("external", async move {
             ran2.set(true);
-            panic!("the guest's panic is the node's");
+            panic!("this panic belongs to the node");
         });
         world.sleep(MS).await;
         assert!(ran.get());
@@ -346,7 +346,7 @@ fn a_world_task_may_spawn_on_a_node_through_its_host() {
 }
 
 #[test]
-fn clocks_drift_and_jump_apart_and_sleeps_follow_their_own() {
+fn sleeps_follow_clock_drift_but_not_wall_clock_jumps() {
     simulate(|world| async move {
         let woke = Rc::new(Cell::new(0));
         let host = Rc::new(RefCell::new(None));
@@ -376,9 +376,9 @@ fn clocks_drift_and_jump_apart_and_sleeps_follow_their_own() {
 }
 
 #[test]
-fn changed_wakes_the_judge_and_take_events_gives_each_event_once() {
+fn changed_wakes_on_new_events_and_take_events_returns_each_once() {
     simulate(|world| async move {
-        idling(&world, "a", |host| async move {
+        idle_node(&world, "a", |host| async move {
             host.sleep(Duration::from_secs(5)).await;
             host.emit(ROOT, EventKind::Mark { mark: Name::new("late") });
         });

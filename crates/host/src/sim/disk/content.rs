@@ -1,4 +1,4 @@
-//! A file's bytes: what the page cache shows, and what would survive a power loss.
+//! Tracks a file's content in the page cache, and the part of it that would survive a power loss.
 
 use std::cell::Ref;
 
@@ -8,64 +8,64 @@ use sorted::Map;
 use trace::EventId;
 
 use super::super::Keep;
-use super::Data;
+use super::FileData;
 use crate::Entropy;
 
-/// What the kernel writes back as one.
+/// The unit in which the kernel writes back, in bytes.
 pub(super) const PAGE: usize = 4096;
-/// What the device writes as one: a page can be torn between sectors.
+/// The unit that the device writes atomically, in bytes. A page can be torn between sectors.
 const SECTOR: usize = 512;
 
-/// The durable bytes of a page that is dirty, shorter than a page where the durable file ends in it.
-type Image = Box<[u8]>;
+/// The durable bytes of a dirty page. Shorter than a page if the durable file ends within it.
+type PageImage = Box<[u8]>;
 
 /// The content of a file.
 #[derive(Default)]
 pub(super) struct Content {
-    /// What a process reads, faults aside.
-    data: Data,
+    /// The bytes in the page cache, without faults.
+    data: FileData,
     durable_length: usize,
-    /// Dirty pages and what they were when last captured by a sync.
-    dirty: Map<usize, Image>,
-    /// The dirty page written last: appending asks for it again and again.
+    /// The dirty pages by index, each with its content as of the start of the last sync.
+    dirty: Map<usize, PageImage>,
+    /// The most recently dirtied page, cached because appends hit it repeatedly.
     last_dirty: Option<usize>,
-    /// What a sync in progress has captured.
+    /// The pages and the length that the sync in progress covers.
     syncing: Option<Syncing>,
-    /// What faults show instead of the data, as differences.
+    /// The corruptions that faults apply to reads.
     masks: Vec<Mask>,
 }
 
 struct Syncing {
-    pages: Map<usize, Image>,
+    pages: Map<usize, PageImage>,
     length: usize,
 }
 
-/// Bytes that a fault changes: exclusive-or of what is read and what was written.
+/// A corruption caused by a fault: reads return the written bytes XOR `bytes`.
 struct Mask {
     fault: EventId,
     position: usize,
     bytes: Vec<u8>,
 }
 
-/// How many dirty pages survived.
+/// Counts the dirty pages that a power loss kept and lost.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Survivors {
+pub(super) struct PageCounts {
     pub kept: u32,
     pub lost: u32,
 }
 
 impl Content {
-    /// The content of a new file.
-    pub fn new(data: Data) -> Content {
+    /// Creates the content of a new file from empty `data`.
+    pub fn new(data: FileData) -> Content {
         assert_eq!(data.len(), 0, "a new file is empty");
         Content { data, ..Content::default() }
     }
 
-    pub fn data(&self) -> &Data {
+    pub fn data(&self) -> &FileData {
         &self.data
     }
 
-    /// Whether a fault may change what is read.
+    /// Returns whether a fault may corrupt reads.
     pub fn is_masked(&self) -> bool {
         !self.masks.is_empty()
     }
@@ -74,7 +74,7 @@ impl Content {
         self.data.len()
     }
 
-    /// The data without faults.
+    /// Returns the bytes as they were written, ignoring faults.
     pub fn pristine(&self) -> Ref<'_, [u8]> {
         self.data.bytes()
     }
@@ -106,7 +106,7 @@ impl Content {
         self.data.resize(length);
     }
 
-    /// Returns what is read, and the faults that changed it.
+    /// Returns the bytes that a process reads, and the faults that corrupted them.
     pub fn read(&self, position: u64, length: usize) -> (Bytes, Vec<EventId>) {
         let from = usize::try_from(position).unwrap_or(usize::MAX).min(self.data.len());
         let to = from.saturating_add(length).min(self.data.len());
@@ -117,8 +117,8 @@ impl Content {
         let (mut shown, mut faults) = (pristine.to_vec(), Vec::new());
         for mask in &self.masks {
             let mut hit = false;
-            for (place, byte) in overlap(mask, from, to) {
-                shown[place - from] ^= byte;
+            for (offset, byte) in overlap(mask, from, to) {
+                shown[offset - from] ^= byte;
                 hit |= *byte != 0;
             }
             faults.extend(hit.then_some(mask.fault));
@@ -126,14 +126,15 @@ impl Content {
         (shown.into(), faults)
     }
 
-    /// Keeps the durable state of the pages that are about to change, and ends faults on the bytes that are written anew.
+    /// Prepares a write: saves the durable state of the affected pages, and clears corruptions of the overwritten
+    /// bytes.
     fn touch(&mut self, position: usize, length: usize) {
         if length == 0 {
             return;
         }
         for page in position / PAGE..=(position + length - 1) / PAGE {
             if self.last_dirty != Some(page) {
-                self.keep_image(page);
+                self.save_page_image(page);
             }
         }
         for mask in &mut self.masks {
@@ -143,7 +144,7 @@ impl Content {
         }
     }
 
-    fn keep_image(&mut self, page: usize) {
+    fn save_page_image(&mut self, page: usize) {
         self.last_dirty = Some(page);
 
         let captured = self.syncing.as_ref().map_or(self.durable_length, |syncing| syncing.length);
@@ -153,7 +154,7 @@ impl Content {
 
     // ---- syncing
 
-    /// A sync begins: it covers what was written up to here.
+    /// Begins a sync, which covers everything written so far.
     pub fn begin_sync(&mut self) {
         assert!(self.syncing.is_none(), "a device syncs one at a time");
         self.last_dirty = None;
@@ -161,7 +162,7 @@ impl Content {
         self.syncing = Some(Syncing { pages, length: self.data.len() });
     }
 
-    /// The sync is over. After an error nothing it captured is durable.
+    /// Completes the sync. If it failed, none of the data that it covered becomes durable.
     pub fn end_sync(&mut self, ok: bool) {
         let syncing = self.syncing.take().expect("a sync was in progress");
         if ok {
@@ -175,8 +176,8 @@ impl Content {
 
     // ---- power loss
 
-    /// The machine loses its power: `keep` of the unsynced pages survives.
-    pub fn power_loss(&mut self, keep: Keep, entropy: &mut Entropy) -> Survivors {
+    /// Applies a power loss. `keep` selects the unsynced pages that survive.
+    pub fn power_loss(&mut self, keep: Keep, entropy: &mut Entropy) -> PageCounts {
         let captured = self.syncing.take().map_or_else(Map::new, |syncing| syncing.pages);
         let dirty = std::mem::take(&mut self.dirty);
         self.last_dirty = None;
@@ -187,17 +188,17 @@ impl Content {
             Keep::Random => random_length(self.durable_length, current.len(), entropy),
         };
         let pages: std::collections::BTreeSet<usize> = captured.keys().chain(dirty.keys()).copied().collect();
-        let mut survivors = Survivors::default();
+        let mut counts = PageCounts::default();
         let mut data = current.to_vec();
         data.resize(length.max(current.len()), 0);
         for page in pages {
-            let durable = captured.get(&page).or(dirty.get(&page)).expect("a page of either");
+            let durable = captured.get(&page).or(dirty.get(&page)).expect("the page is captured or dirty");
             let versions = [Some(durable), dirty.get(&page)];
             let whole = restore_page(&mut data, &current, page, versions, keep, entropy);
-            if whole { survivors.kept += 1 } else { survivors.lost += 1 }
+            if whole { counts.kept += 1 } else { counts.lost += 1 }
         }
         data.truncate(length);
-        // A file that only lost its end goes on sharing its memory.
+        // A file that only lost its tail keeps sharing its buffer.
         let is_shortened = current.starts_with(&data);
         drop(current);
         if is_shortened {
@@ -206,13 +207,13 @@ impl Content {
             self.data = data.into()
         }
         self.durable_length = length;
-        survivors
+        counts
     }
 
     // ---- faults
 
     /// Flips `flips` bits of a range.
-    pub fn rot(&mut self, fault: EventId, position: u64, length: u64, flips: u32, entropy: &mut Entropy) {
+    pub fn flip_bits(&mut self, fault: EventId, position: u64, length: u64, flips: u32, entropy: &mut Entropy) {
         let position = usize::try_from(position).unwrap_or(usize::MAX).min(self.data.len());
         let length = usize::try_from(length).unwrap_or(usize::MAX).min(self.data.len() - position);
         if length == 0 {
@@ -225,24 +226,25 @@ impl Content {
         self.masks.push(Mask { fault, position, bytes });
     }
 
-    /// Writes, but so that reads find the bytes at another place than the one meant. False if the file has no other place.
-    pub fn write_elsewhere(&mut self, fault: EventId, position: usize, bytes: &[u8], entropy: &mut Entropy) -> bool {
+    /// Misdirects a write, so that reads find the bytes at the wrong position. Returns false, without writing, if no
+    /// other position was found.
+    pub fn write_misdirected(&mut self, fault: EventId, position: usize, bytes: &[u8], entropy: &mut Entropy) -> bool {
         let before = self.data.len();
         let Some(room) = before.checked_sub(bytes.len()).filter(|room| *room > 0) else { return false };
         let wrong = entropy.below(room as u64) as usize / SECTOR * SECTOR;
         if wrong == position || bytes.is_empty() {
             return false;
         }
-        let meant: Vec<u8> = bytes
+        let intended_mask: Vec<u8> = bytes
             .iter()
             .enumerate()
-            .map(|(place, byte)| byte ^ self.pristine().get(position + place).unwrap_or(&0))
+            .map(|(offset, byte)| byte ^ self.pristine().get(position + offset).unwrap_or(&0))
             .collect();
         self.write(position, bytes);
-        let there: Vec<u8> =
+        let wrong_mask: Vec<u8> =
             self.pristine()[wrong..wrong + bytes.len()].iter().zip(bytes).map(|(old, new)| old ^ new).collect();
-        self.masks.push(Mask { fault, position, bytes: meant });
-        self.masks.push(Mask { fault, position: wrong, bytes: there });
+        self.masks.push(Mask { fault, position, bytes: intended_mask });
+        self.masks.push(Mask { fault, position: wrong, bytes: wrong_mask });
         true
     }
 
@@ -251,13 +253,14 @@ impl Content {
     }
 }
 
-/// The bytes of `mask` that lie in `from..to`, with their places in the file.
+/// Yields the bytes of `mask` within `from..to`, with their positions in the file.
 fn overlap(mask: &Mask, from: usize, to: usize) -> impl Iterator<Item = (usize, &u8)> {
-    let places = mask.position..mask.position + mask.bytes.len();
-    places.zip(&mask.bytes).filter(move |(place, _)| (from..to).contains(place))
+    let offsets = mask.position..mask.position + mask.bytes.len();
+    offsets.zip(&mask.bytes).filter(move |(offset, _)| (from..to).contains(offset))
 }
 
-/// A file's length is metadata with a life of its own: it may persist before the data, or not at all.
+/// Draws a file's length after a power loss. The length is metadata, and may be persisted before the data, or not at
+/// all.
 fn random_length(durable: usize, current: usize, entropy: &mut Entropy) -> usize {
     let (low, high) = (durable.min(current), durable.max(current));
     match entropy.below(3) {
@@ -267,12 +270,12 @@ fn random_length(durable: usize, current: usize, entropy: &mut Entropy) -> usize
     }
 }
 
-/// Decides which version of a dirty page survives; true if it is the newest.
+/// Decides which version of a dirty page survives. Returns true if the newest version survives intact.
 fn restore_page(
     data: &mut [u8],
     current: &[u8],
     page: usize,
-    versions: [Option<&Image>; 2],
+    versions: [Option<&PageImage>; 2],
     keep: Keep,
     entropy: &mut Entropy,
 ) -> bool {
@@ -282,13 +285,13 @@ fn restore_page(
         return keep == Keep::All;
     }
     let random = if keep == Keep::Random { entropy.next_u64() } else { 0 };
-    // Which sectors survive: all, none, or any subset.
+    // One bit per surviving sector: all, none, or a random subset.
     let sectors: u8 = match (keep, random % 8) {
         (Keep::All, _) | (Keep::Random, 0..4) => 0xff,
         (Keep::None, _) | (Keep::Random, 4..6) => 0,
         (Keep::Random, _) => (random >> 8) as u8,
     };
-    // A sync in progress may have written its own version already.
+    // A sync in progress may have already written its version of the page.
     let captured = versions[1].filter(|_| keep == Keep::Random && (random >> 16).is_multiple_of(2));
     let old = captured.or(versions[0]).expect("a dirty page has a durable version");
     for (offset, byte) in data[start..end].iter_mut().enumerate() {
@@ -317,16 +320,16 @@ mod tests {
     }
 
     #[test]
-    fn what_was_synced_survives_every_power_loss() {
+    fn synced_data_survives_every_power_loss() {
         for keep in [Keep::None, Keep::All, Keep::Random] {
             let mut content = synced(&[7; 10_000]);
-            assert_eq!(content.power_loss(keep, &mut entropy(1)), Survivors::default());
+            assert_eq!(content.power_loss(keep, &mut entropy(1)), PageCounts::default());
             assert_eq!(*content.pristine(), [7; 10_000]);
         }
     }
 
     #[test]
-    fn without_luck_the_file_is_as_it_was_synced() {
+    fn power_loss_that_keeps_nothing_restores_the_synced_content() {
         let mut content = synced(&[1; 9000]);
         content.write(4000, &[2; 300]);
         content.append(&[3; 5000]);
@@ -337,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_during_a_sync_is_not_covered_by_it() {
+    fn writes_during_a_sync_are_not_made_durable() {
         let mut content = synced(&[1; 100]);
         content.write(0, &[2; 100]);
         content.begin_sync();
@@ -379,10 +382,10 @@ mod tests {
     }
 
     #[test]
-    fn rot_is_seen_by_reads_until_healed_or_overwritten() {
+    fn bit_rot_corrupts_reads_until_overwritten() {
         let fault = EventId(9);
         let mut content = synced(&[0; 1000]);
-        content.rot(fault, 100, 10, 3, &mut entropy(1));
+        content.flip_bits(fault, 100, 10, 3, &mut entropy(1));
         let (read, faults) = content.read(0, 1000);
         assert_ne!(read, vec![0; 1000]);
         assert_eq!(faults, [fault]);
@@ -392,10 +395,10 @@ mod tests {
     }
 
     #[test]
-    fn a_misdirected_write_is_missing_here_and_found_there() {
+    fn misdirected_write_appears_at_the_wrong_position_until_healed() {
         let fault = EventId(9);
         let mut content = synced(&[1; 10_000]);
-        assert!(content.write_elsewhere(fault, 9_000, &[2; 100], &mut entropy(1)));
+        assert!(content.write_misdirected(fault, 9_000, &[2; 100], &mut entropy(1)));
         let (read, _) = content.read(0, 10_000);
         assert!(read[9_000..9_100].iter().all(|byte| *byte == 1), "the old bytes are still there");
         assert_eq!(read.iter().filter(|byte| **byte == 2).count(), 100);

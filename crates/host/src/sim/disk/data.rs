@@ -1,6 +1,8 @@
-//! The memory behind files. Replicas write the same bytes to files of the same name, so such files share one buffer as long as they agree.
+//! Stores the bytes of files. Replicas write the same bytes to files with the same name, so such files share one buffer
+//! until they diverge.
 //!
-//! No process can observe it: every byte is compared before it is shared, and a file that differs gets its own copy.
+//! Processes cannot observe the sharing: every byte is compared before it is shared, and a file that differs gets its
+//! own copy.
 
 use std::cell::{Ref, RefCell};
 use std::collections::BTreeMap;
@@ -8,30 +10,32 @@ use std::rc::{Rc, Weak};
 
 use trace::Fingerprint;
 
-/// A buffer that outgrows this gets [`AMPLE`] room at least. Room that no one writes to costs no memory, and moving the bytes does.
-const LARGE: usize = 1 << 19;
-const AMPLE: usize = 1 << 24;
+/// A buffer that grows beyond this size reserves at least [`LARGE_RESERVE`] bytes. Untouched capacity costs no memory,
+/// whereas reallocating copies the bytes.
+const LARGE_BUFFER: usize = 1 << 19;
+const LARGE_RESERVE: usize = 1 << 24;
 
-/// The bytes of one file: the first `length` of a buffer. A clone keeps them, whatever happens to the file.
+/// The bytes of one file: the first `length` bytes of a shared buffer. A clone is a snapshot that later writes do not
+/// change.
 #[derive(Clone, Default)]
-pub(crate) struct Data {
+pub(crate) struct FileData {
     buffer: Rc<RefCell<Vec<u8>>>,
     length: usize,
 }
 
-impl From<Vec<u8>> for Data {
-    fn from(bytes: Vec<u8>) -> Data {
-        Data { length: bytes.len(), buffer: Rc::new(RefCell::new(bytes)) }
+impl From<Vec<u8>> for FileData {
+    fn from(bytes: Vec<u8>) -> FileData {
+        FileData { length: bytes.len(), buffer: Rc::new(RefCell::new(bytes)) }
     }
 }
 
-impl PartialEq for Data {
-    fn eq(&self, other: &Data) -> bool {
+impl PartialEq for FileData {
+    fn eq(&self, other: &FileData) -> bool {
         self.length == other.length && (Rc::ptr_eq(&self.buffer, &other.buffer) || *self.bytes() == *other.bytes())
     }
 }
 
-impl Data {
+impl FileData {
     pub fn len(&self) -> usize {
         self.length
     }
@@ -46,34 +50,34 @@ impl Data {
             ahead.starts_with(bytes) || bytes.starts_with(ahead)
         };
         if !agrees {
-            self.part();
+            self.unshare();
         }
         let mut buffer = self.buffer.borrow_mut();
         let new = bytes.get(buffer.len() - self.length..).unwrap_or_default();
         self.length += bytes.len();
-        if self.length > buffer.capacity().max(LARGE) {
-            buffer.reserve(AMPLE.max(3 * self.length));
+        if self.length > buffer.capacity().max(LARGE_BUFFER) {
+            buffer.reserve(LARGE_RESERVE.max(3 * self.length));
         }
         buffer.extend_from_slice(new);
     }
 
-    /// Cuts the end off, or appends zeros.
+    /// Truncates the data, or extends it with zeros.
     pub fn resize(&mut self, length: usize) {
         if length > self.length {
-            self.part();
+            self.unshare();
             self.buffer.borrow_mut().resize(length, 0);
         }
         self.length = length;
     }
 
-    /// Replaces bytes that are there.
+    /// Overwrites existing bytes.
     pub fn overwrite(&mut self, position: usize, bytes: &[u8]) {
-        self.part();
+        self.unshare();
         self.buffer.borrow_mut()[position..position + bytes.len()].copy_from_slice(bytes);
     }
 
-    /// Makes the buffer this file's own, and as long as the file.
-    fn part(&mut self) {
+    /// Gives this file an unshared buffer of exactly its length, by copying if necessary.
+    fn unshare(&mut self) {
         if Rc::strong_count(&self.buffer) == 1 {
             self.buffer.borrow_mut().truncate(self.length);
         } else {
@@ -83,12 +87,12 @@ impl Data {
     }
 }
 
-/// The hashes of files that no one changes any more. Files that share their bytes are read once.
+/// Caches the hashes of files that no longer change, so that a shared buffer is hashed only once.
 #[derive(Default)]
-pub(crate) struct Hashes(BTreeMap<(*const RefCell<Vec<u8>>, usize), u64>);
+pub(crate) struct HashCache(BTreeMap<(*const RefCell<Vec<u8>>, usize), u64>);
 
-impl Hashes {
-    pub(super) fn of(&mut self, data: &Data) -> u64 {
+impl HashCache {
+    pub(super) fn of(&mut self, data: &FileData) -> u64 {
         *self.0.entry((Rc::as_ptr(&data.buffer), data.length)).or_insert_with(|| {
             let mut fingerprint = Fingerprint::default();
             fingerprint.bytes(&data.bytes());
@@ -97,19 +101,20 @@ impl Hashes {
     }
 }
 
-/// The buffers of a world's files, by the names of file and directory: replicas may lie in different log directories.
+/// The buffers of a world's files, keyed by the last two path components, because replicas may be in different log
+/// directories.
 #[derive(Default)]
-pub(crate) struct Namesakes(RefCell<BTreeMap<String, Weak<RefCell<Vec<u8>>>>>);
+pub(crate) struct SharedBuffers(RefCell<BTreeMap<String, Weak<RefCell<Vec<u8>>>>>);
 
-impl Namesakes {
-    /// The bytes of a new, empty file.
-    pub(super) fn create(&self, path: &str) -> Data {
+impl SharedBuffers {
+    /// Creates the data of a new, empty file, which shares the buffer of any file with the same key.
+    pub(super) fn create(&self, path: &str) -> FileData {
         let name = path.rmatch_indices('/').nth(1).map_or(path, |(slash, _)| &path[slash + 1..]);
-        let mut all = self.0.borrow_mut();
-        let known = all.entry(name.to_owned()).or_default();
+        let mut buffers = self.0.borrow_mut();
+        let known = buffers.entry(name.to_owned()).or_default();
         let buffer = known.upgrade().unwrap_or_default();
         *known = Rc::downgrade(&buffer);
-        Data { buffer, length: 0 }
+        FileData { buffer, length: 0 }
     }
 }
 
@@ -119,9 +124,10 @@ mod tests {
     use crate::Entropy;
 
     #[test]
-    fn replicas_that_agree_keep_their_bytes_once() {
-        let namesakes = Namesakes::default();
-        let (mut leader, mut follower) = (namesakes.create("a/mail-0/0.log"), namesakes.create("b/mail-0/0.log"));
+    fn identical_replicas_share_one_buffer() {
+        let shared_buffers = SharedBuffers::default();
+        let (mut leader, mut follower) =
+            (shared_buffers.create("a/mail-0/0.log"), shared_buffers.create("b/mail-0/0.log"));
         leader.append(b"one ");
         leader.append(b"two");
         assert_eq!(*follower.bytes(), *b"");
@@ -131,16 +137,16 @@ mod tests {
     }
 
     #[test]
-    fn no_write_to_a_file_shows_in_another() {
+    fn writes_never_show_in_a_file_that_shares_the_buffer() {
         let mut entropy = Entropy::new(1, &["data"]);
         for _ in 0..2000 {
-            let namesakes = Namesakes::default();
-            let mut files = [(); 3].map(|()| (namesakes.create("log"), Vec::new()));
+            let shared_buffers = SharedBuffers::default();
+            let mut files = [(); 3].map(|()| (shared_buffers.create("log"), Vec::new()));
             for _ in 0..20 {
                 let (data, model) = &mut files[entropy.below(3) as usize];
                 let (byte, number) = (1 + u8::from(entropy.below(8) == 0), entropy.below(6) as usize);
                 match entropy.below(8) {
-                    0 => (*data, *model) = (namesakes.create("log"), Vec::new()),
+                    0 => (*data, *model) = (shared_buffers.create("log"), Vec::new()),
                     1 => {
                         data.resize(number);
                         model.resize(number, 0);

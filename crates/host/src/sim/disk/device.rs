@@ -1,4 +1,4 @@
-//! The device below the page cache: one sync at a time, and what slows it.
+//! Models the device below the page cache, which performs one sync at a time and can be slow or stalled.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -9,54 +9,54 @@ use std::rc::Rc;
 use std::task::{Poll, Waker};
 
 use super::super::heap::{Action, Deadline};
-use super::super::latency::Table;
+use super::super::latency::LatencyTable;
 use super::super::world::Inner;
 use super::tree::{Directory, File};
 use super::{DiskFault, SimDisk};
 use crate::Entropy;
 
-/// What the heap does for a disk: its sync is done.
+/// The timer that completes a disk's current sync.
 pub(crate) struct Timer {
     disk: Rc<SimDisk>,
     power_losses: u32,
 }
 
-/// The device's queue.
+/// The device's queue of syncs, and its write throttle.
 pub(super) struct Device {
-    latency: Table,
+    latency: LatencyTable,
     entropy: Entropy,
-    waiting: VecDeque<Job>,
-    current: Option<Job>,
-    /// The current sync would be done, but the disk is stalled.
+    waiting: VecDeque<SyncJob>,
+    current: Option<SyncJob>,
+    /// Set if the current sync is due to complete, but the disk is stalled.
     parked: bool,
-    /// Who waits to be admitted by a stalled or slow disk.
+    /// The tasks that wait in [`admit`] on a stalled or slow disk.
     admissions: Vec<Waker>,
-    /// With limited bandwidth: when it will have taken all that was admitted.
+    /// With limited bandwidth, the time at which all admitted bytes will have been written.
     busy_until: u64,
 }
 
-struct Job {
-    what: Target,
+struct SyncJob {
+    target: SyncTarget,
     path: String,
-    done: Rc<Done>,
+    completion: Rc<Completion>,
 }
 
-pub(super) enum Target {
+pub(super) enum SyncTarget {
     File(Rc<File>),
-    /// With the number of changes that the sync covers, known once it begins.
+    /// A directory, and the number of changes that the sync covers, which is set when the sync begins.
     Directory(Rc<Directory>, usize),
 }
 
 #[derive(Default)]
-struct Done {
+struct Completion {
     result: RefCell<Option<io::Result<()>>>,
     waker: RefCell<Option<Waker>>,
-    /// The disk forgot it: the power went.
+    /// Set if a power loss discarded the sync, which then never completes.
     abandoned: Cell<bool>,
 }
 
 impl Device {
-    pub fn new(latency: Table, entropy: Entropy) -> Device {
+    pub fn new(latency: LatencyTable, entropy: Entropy) -> Device {
         Device {
             latency,
             entropy,
@@ -70,8 +70,8 @@ impl Device {
 
     pub fn power_loss(&mut self) {
         for job in self.waiting.drain(..).chain(self.current.take()) {
-            job.done.abandoned.set(true);
-            job.done.waker.take();
+            job.completion.abandoned.set(true);
+            job.completion.waker.take();
         }
         self.parked = false;
         self.admissions.clear();
@@ -85,10 +85,10 @@ impl SimDisk {
     }
 
     fn is_limited(&self) -> bool {
-        self.faults.borrow().iter().any(|(_, fault)| matches!(fault.what, DiskFault::Slow { bandwidth: Some(_), .. }))
+        self.faults.borrow().iter().any(|(_, fault)| matches!(fault.kind, DiskFault::Slow { bandwidth: Some(_), .. }))
     }
 
-    fn sync_takes(&self, device: &mut Device) -> u64 {
+    fn draw_sync_latency(&self, device: &mut Device) -> u64 {
         let faults = self.faults.borrow();
         let slow = faults.iter().rev().find_map(|(id, fault)| Some((*id, fault.latency.as_ref()?)));
         let table = match slow {
@@ -101,17 +101,18 @@ impl SimDisk {
         table.draw(&mut device.entropy)
     }
 
-    /// When the device will have taken `bytes` more, if a fault limits it.
-    fn takes_until(&self, now: u64, bytes: usize) -> Option<u64> {
+    /// Reserves bandwidth for `bytes`, and returns when they will have been written. Returns `None` if no fault limits
+    /// the bandwidth.
+    fn reserve_bandwidth(&self, now: u64, bytes: usize) -> Option<u64> {
         let faults = self.faults.borrow();
-        let (id, rate) = faults.iter().rev().find_map(|(id, fault)| match fault.what {
+        let (id, rate) = faults.iter().rev().find_map(|(id, fault)| match fault.kind {
             DiskFault::Slow { bandwidth: Some(rate), .. } => Some((*id, rate)),
             _ => None,
         })?;
         self.hit(id);
-        let takes = bytes as u128 * 1_000_000_000 / u128::from(rate.max(1));
+        let duration = bytes as u128 * 1_000_000_000 / u128::from(rate.max(1));
         let mut device = self.device.borrow_mut();
-        device.busy_until = device.busy_until.max(now) + takes as u64;
+        device.busy_until = device.busy_until.max(now) + duration as u64;
         Some(device.busy_until)
     }
 }
@@ -123,17 +124,17 @@ fn start_next(world: &Rc<Inner>, disk: &Rc<SimDisk>) {
         return;
     }
     let mut job = device.waiting.pop_front().expect("not empty");
-    match &mut job.what {
-        Target::File(file) => file.content.borrow_mut().begin_sync(),
-        Target::Directory(directory, count) => *count = directory.begin_sync(),
+    match &mut job.target {
+        SyncTarget::File(file) => file.content.borrow_mut().begin_sync(),
+        SyncTarget::Directory(directory, count) => *count = directory.begin_sync(),
     }
     device.current = Some(job);
-    let done_at = world.heap.now() + disk.sync_takes(device);
+    let done_at = world.heap.now() + disk.draw_sync_latency(device);
     let timer = Timer { disk: disk.clone(), power_losses: disk.power_losses.get() };
     world.heap.insert(done_at, Action::Disk(timer));
 }
 
-/// The current sync is done.
+/// Completes the current sync, unless the disk is stalled or has lost power since it began.
 pub(in super::super) fn fire(world: &Rc<Inner>, timer: Timer) {
     let disk = &timer.disk;
     if timer.power_losses == disk.power_losses.get() {
@@ -148,19 +149,19 @@ pub(in super::super) fn fire(world: &Rc<Inner>, timer: Timer) {
 fn complete(world: &Rc<Inner>, disk: &Rc<SimDisk>) {
     let Some(job) = disk.device.borrow_mut().current.take() else { return };
     let result = disk.check(&job.path);
-    match &job.what {
-        Target::File(file) => file.content.borrow_mut().end_sync(result.is_ok()),
-        Target::Directory(directory, count) if result.is_ok() => directory.end_sync(*count),
-        Target::Directory(..) => {}
+    match &job.target {
+        SyncTarget::File(file) => file.content.borrow_mut().end_sync(result.is_ok()),
+        SyncTarget::Directory(directory, count) if result.is_ok() => directory.end_sync(*count),
+        SyncTarget::Directory(..) => {}
     }
-    job.done.result.replace(Some(result));
-    if let Some(waker) = job.done.waker.take() {
+    job.completion.result.replace(Some(result));
+    if let Some(waker) = job.completion.waker.take() {
         waker.wake();
     }
     start_next(world, disk);
 }
 
-/// A fault was healed: what it kept back goes on.
+/// Resumes the syncs and admissions that waited for a fault to be healed.
 pub(super) fn resume(world: &Rc<Inner>, disk: &Rc<SimDisk>) {
     if disk.is_stalled() {
         return;
@@ -174,24 +175,24 @@ pub(super) fn resume(world: &Rc<Inner>, disk: &Rc<SimDisk>) {
     if parked { complete(world, disk) } else { start_next(world, disk) }
 }
 
-/// Syncs, in turn with others.
-pub(super) async fn sync(world: &Rc<Inner>, disk: &Rc<SimDisk>, what: Target, path: &str) -> io::Result<()> {
-    let done = Rc::new(Done::default());
-    disk.device.borrow_mut().waiting.push_back(Job { what, path: path.into(), done: done.clone() });
+/// Queues a sync of `target`, and waits until it completes.
+pub(super) async fn sync(world: &Rc<Inner>, disk: &Rc<SimDisk>, target: SyncTarget, path: &str) -> io::Result<()> {
+    let completion = Rc::new(Completion::default());
+    disk.device.borrow_mut().waiting.push_back(SyncJob { target, path: path.into(), completion: completion.clone() });
     start_next(world, disk);
     poll_fn(|cx| {
-        if let Some(result) = done.result.take() {
+        if let Some(result) = completion.result.take() {
             return Poll::Ready(result);
         }
-        if !done.abandoned.get() {
-            done.waker.replace(Some(cx.waker().clone()));
+        if !completion.abandoned.get() {
+            completion.waker.replace(Some(cx.waker().clone()));
         }
         Poll::Pending
     })
     .await
 }
 
-/// Waits until the device takes `bytes` more.
+/// Waits until the device accepts `bytes` more.
 pub(super) async fn admit(world: &Rc<Inner>, disk: &Rc<SimDisk>, bytes: usize) {
     poll_fn(|cx| {
         if disk.is_stalled() {
@@ -201,11 +202,11 @@ pub(super) async fn admit(world: &Rc<Inner>, disk: &Rc<SimDisk>, bytes: usize) {
         Poll::Ready(())
     })
     .await;
-    let Some(until) = disk.takes_until(world.heap.now(), bytes) else { return };
-    let mut taken = pin!(Deadline::new(&world.heap, until));
+    let Some(until) = disk.reserve_bandwidth(world.heap.now(), bytes) else { return };
+    let mut deadline = pin!(Deadline::new(&world.heap, until));
     poll_fn(|cx| {
-        // A device that is healed takes the rest at once.
-        if !disk.is_limited() || taken.as_mut().poll(cx).is_ready() {
+        // Once the fault is healed, the device accepts the remaining bytes immediately.
+        if !disk.is_limited() || deadline.as_mut().poll(cx).is_ready() {
             return Poll::Ready(());
         }
         disk.device.borrow_mut().admissions.push(cx.waker().clone());

@@ -1,4 +1,4 @@
-//! A process's handles on its disk and files. Once it is dead, they fail.
+//! Implements a process's handles to its simulated disk and files. The handles fail once the process is dead.
 
 use std::io::{self, ErrorKind};
 use std::rc::Rc;
@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::super::node::Process;
 use super::SimDisk;
 use super::content::Content;
-use super::device::{self, Target};
+use super::device::{self, SyncTarget};
 use super::tree::{Directory, File, Item};
 use crate::disk::parent;
 use crate::{Entry, Open};
@@ -24,11 +24,11 @@ pub(crate) struct FileHandle {
     process: Rc<Process>,
     disk: Rc<SimDisk>,
     file: Rc<File>,
-    /// As it was opened.
+    /// The path by which the file was opened. A rename does not update it.
     path: Rc<str>,
 }
 
-fn died() -> io::Error {
+fn dead_process_error() -> io::Error {
     io::Error::other("this process has died")
 }
 
@@ -46,7 +46,7 @@ impl DiskHandle {
     }
 
     fn check(&self, path: &str) -> io::Result<()> {
-        if self.process.is_dead() { Err(died()) } else { self.disk.check(path) }
+        if self.process.is_dead() { Err(dead_process_error()) } else { self.disk.check(path) }
     }
 
     fn parent(&self, path: &str) -> io::Result<Rc<Directory>> {
@@ -85,7 +85,7 @@ impl DiskHandle {
             (None, Open::Existing) => return Err(error(ErrorKind::NotFound, path)),
             (None, Open::Create | Open::New) => {
                 self.disk.check_space(path, 0)?;
-                let content = Content::new(self.process.world.namesakes.create(path));
+                let content = Content::new(self.process.world.shared_buffers.create(path));
                 let file = Rc::new(File { content: content.into(), linked: true.into() });
                 directory.link(name, Item::File(file.clone()));
                 file
@@ -116,8 +116,8 @@ impl DiskHandle {
             (Some(Item::File(_)), Item::Directory(_)) => return Err(error(ErrorKind::NotADirectory, to)),
             _ => {}
         }
-        if let Some(replaced) = target.take_over(&source, file_name(from), file_name(to)) {
-            self.disk.unlinked(&replaced);
+        if let Some(replaced) = target.rename_from(&source, file_name(from), file_name(to)) {
+            self.disk.on_unlinked(&replaced);
         }
         Ok(())
     }
@@ -129,7 +129,7 @@ impl DiskHandle {
             None => Err(error(ErrorKind::NotFound, path)),
             Some(Item::Directory(_)) => Err(error(ErrorKind::IsADirectory, path)),
             Some(item) => {
-                self.disk.unlinked(&item);
+                self.disk.on_unlinked(&item);
                 directory.unlink(file_name(path));
                 Ok(())
             }
@@ -143,7 +143,7 @@ impl DiskHandle {
             None => Err(error(ErrorKind::NotFound, path)),
             Some(Item::File(_)) => Err(error(ErrorKind::NotADirectory, path)),
             Some(item) => {
-                self.disk.unlinked(&item);
+                self.disk.on_unlinked(&item);
                 directory.unlink(file_name(path));
                 Ok(())
             }
@@ -168,7 +168,7 @@ impl DiskHandle {
         self.disk.check(dir)?;
         let directory = self.disk.root.find_directory(dir)?;
         if directory.is_dirty() {
-            device::sync(&self.process.world, &self.disk, Target::Directory(directory, 0), dir).await?;
+            device::sync(&self.process.world, &self.disk, SyncTarget::Directory(directory, 0), dir).await?;
         }
         Ok(())
     }
@@ -185,7 +185,7 @@ impl DiskHandle {
 
 impl FileHandle {
     fn check(&self) -> io::Result<()> {
-        if self.process.is_dead() { Err(died()) } else { self.disk.check(&self.path) }
+        if self.process.is_dead() { Err(dead_process_error()) } else { self.disk.check(&self.path) }
     }
 
     pub fn append(&self, bytes: &[u8]) -> io::Result<u64> {
@@ -204,16 +204,16 @@ impl FileHandle {
             self.disk.check_space(&self.path, (after - before) as u64)?;
         }
         let mut content = self.file.content.borrow_mut();
-        let misdirected = self.disk.misdirects(&self.path);
-        let elsewhere = misdirected.is_some_and(|fault| {
-            content.write_elsewhere(fault, position, bytes, &mut self.disk.stream("misdirected", fault.0))
+        let misdirected = self.disk.misdirecting_fault(&self.path);
+        let was_misdirected = misdirected.is_some_and(|fault| {
+            content.write_misdirected(fault, position, bytes, &mut self.disk.stream("misdirected", fault.0))
         });
         match misdirected {
-            Some(fault) if elsewhere => self.disk.hit(fault),
+            Some(fault) if was_misdirected => self.disk.hit(fault),
             _ if position == before => drop(content.append(bytes)),
             _ => content.write(position, bytes),
         }
-        self.disk.resized(&self.file, before, after);
+        self.disk.on_resized(&self.file, before, after);
         Ok(())
     }
 
@@ -224,15 +224,15 @@ impl FileHandle {
         Ok(bytes)
     }
 
-    pub fn look_at<T>(&self, position: u64, length: usize, look: impl FnOnce(&[u8]) -> T) -> io::Result<T> {
+    pub fn with_bytes_at<T>(&self, position: u64, length: usize, inspect: impl FnOnce(&[u8]) -> T) -> io::Result<T> {
         let content = self.file.content.borrow();
         if content.is_masked() {
-            return Ok(look(&self.read_at(position, length)?));
+            return Ok(inspect(&self.read_at(position, length)?));
         }
         self.check()?;
         let bytes = content.pristine();
         let rest = usize::try_from(position).ok().and_then(|from| bytes.get(from..)).unwrap_or_default();
-        Ok(look(&rest[..length.min(rest.len())]))
+        Ok(inspect(&rest[..length.min(rest.len())]))
     }
 
     pub fn len(&self) -> u64 {
@@ -246,7 +246,7 @@ impl FileHandle {
             self.disk.check_space(&self.path, (after - before) as u64)?;
         }
         self.file.content.borrow_mut().set_len(after);
-        self.disk.resized(&self.file, before, after);
+        self.disk.on_resized(&self.file, before, after);
         Ok(())
     }
 
@@ -256,7 +256,7 @@ impl FileHandle {
         }
         self.disk.check(&self.path)?;
         if self.file.content.borrow().is_dirty() {
-            device::sync(&self.process.world, &self.disk, Target::File(self.file.clone()), &self.path).await?;
+            device::sync(&self.process.world, &self.disk, SyncTarget::File(self.file.clone()), &self.path).await?;
         }
         Ok(())
     }

@@ -1,5 +1,7 @@
-//! SimDisk: a page cache over durable extents. A crash keeps the page cache; a power loss keeps any subset of what was not
-//! synced. Faults are an overlay on pristine data, and the disk outlives its node's processes.
+//! Simulates a disk as a page cache over durable data.
+//!
+//! A crash keeps the page cache, while a power loss keeps an arbitrary subset of the unsynced data. Faults are overlays
+//! that leave the underlying data intact. The disk outlives its node's processes.
 
 mod content;
 mod data;
@@ -15,11 +17,11 @@ use std::rc::Rc;
 use sorted::Map;
 use trace::{EventId, EventKind, Fingerprint, Name};
 
-use super::latency::Table;
+use super::latency::LatencyTable;
 use super::world::Inner;
 use super::{DiskFault, Keep};
 use crate::Entropy;
-pub(crate) use data::{Data, Hashes, Namesakes};
+pub(crate) use data::{FileData, HashCache, SharedBuffers};
 use device::Device;
 pub(super) use device::{Timer, fire};
 pub(crate) use handle::{DiskHandle, FileHandle};
@@ -30,22 +32,22 @@ pub use view::DiskView;
 pub(crate) struct SimDisk {
     node: Name,
     seed: u64,
-    /// How many disks the node had before.
+    /// The number of disks that the node had before this one.
     generation: u32,
     capacity: u64,
     used: Cell<u64>,
     root: Rc<Directory>,
     device: RefCell<Device>,
-    faults: RefCell<Vec<(EventId, Fault)>>,
+    faults: RefCell<Vec<(EventId, ActiveFault)>>,
     hits: RefCell<Map<EventId, u64>>,
     power_losses: Cell<u32>,
 }
 
-/// A fault with what it needs while it is in effect.
-struct Fault {
-    what: DiskFault,
-    /// How long a sync takes on a slow disk.
-    latency: Option<Table>,
+/// An active fault, with its precomputed state.
+struct ActiveFault {
+    kind: DiskFault,
+    /// The sync latency, for a slow disk.
+    latency: Option<LatencyTable>,
 }
 
 impl SimDisk {
@@ -59,7 +61,7 @@ impl SimDisk {
             capacity: options.disk_capacity,
             used: Cell::new(0),
             root: Rc::default(),
-            device: RefCell::new(Device::new(Table::new(options.disk_sync), entropy)),
+            device: RefCell::new(Device::new(LatencyTable::new(options.disk_sync), entropy)),
             faults: RefCell::default(),
             hits: RefCell::default(),
             power_losses: Cell::new(0),
@@ -76,7 +78,7 @@ impl SimDisk {
 
     // ---- power loss
 
-    /// Destroys unsynced data; returns the event that says how much.
+    /// Discards unsynced data, and returns the `UnsyncedLost` event that counts it.
     pub fn power_loss(&self, keep: Keep) -> EventKind {
         self.device.borrow_mut().power_loss();
         let number = self.power_losses.replace(self.power_losses.get() + 1);
@@ -97,19 +99,19 @@ impl SimDisk {
 
     // ---- faults
 
-    pub fn add_fault(&self, id: EventId, what: DiskFault) {
+    pub fn add_fault(&self, id: EventId, kind: DiskFault) {
         let mut latency = None;
-        match &what {
+        match &kind {
             DiskFault::BitRot { path, position, length, flips } => {
                 if let Ok(Item::File(file)) = self.root.find(path) {
                     let mut entropy = self.stream("bit-rot", id.0);
-                    file.content.borrow_mut().rot(id, *position, *length, *flips, &mut entropy);
+                    file.content.borrow_mut().flip_bits(id, *position, *length, *flips, &mut entropy);
                 }
             }
-            DiskFault::Slow { sync, .. } => latency = Some(Table::new(*sync)),
+            DiskFault::Slow { sync, .. } => latency = Some(LatencyTable::new(*sync)),
             _ => {}
         }
-        self.faults.borrow_mut().push((id, Fault { what, latency }));
+        self.faults.borrow_mut().push((id, ActiveFault { kind, latency }));
     }
 
     pub(super) fn heal(self: &Rc<Self>, world: &Rc<Inner>, id: EventId) {
@@ -129,15 +131,15 @@ impl SimDisk {
         self.hits.borrow().get(&fault).copied().unwrap_or(0)
     }
 
-    /// The first fault that `matches`, counted as hit.
+    /// Returns the first fault for which `matches` is true, and counts a hit for it.
     fn fault(&self, matches: impl Fn(&DiskFault) -> bool) -> Option<EventId> {
         let faults = self.faults.borrow();
-        let (id, _) = faults.iter().find(|(_, fault)| matches(&fault.what))?;
+        let (id, _) = faults.iter().find(|(_, fault)| matches(&fault.kind))?;
         self.hit(*id);
         Some(*id)
     }
 
-    /// EIO where a fault says so.
+    /// Fails with EIO if an error fault covers `path`.
     fn check(&self, path: &str) -> io::Result<()> {
         let failing =
             |fault: &DiskFault| matches!(fault, DiskFault::Error { prefix } if path.starts_with(prefix.as_str()));
@@ -147,7 +149,7 @@ impl SimDisk {
         }
     }
 
-    /// ENOSPC where `bytes` more do not fit.
+    /// Fails with ENOSPC if the disk has no room for `bytes` more.
     fn check_space(&self, path: &str, bytes: u64) -> io::Result<()> {
         if self.used.get().saturating_add(bytes) > self.capacity || self.is_full() {
             return Err(io::Error::new(io::ErrorKind::StorageFull, path.to_string()));
@@ -159,10 +161,10 @@ impl SimDisk {
         self.fault(|fault| matches!(fault, DiskFault::Full)).is_some()
     }
 
-    /// The fault that sends this write elsewhere, if one does: it is spent then.
-    fn misdirects(&self, path: &str) -> Option<EventId> {
+    /// Returns the fault that misdirects a write to `path`, if any. Each such fault fires only once.
+    fn misdirecting_fault(&self, path: &str) -> Option<EventId> {
         let faults = self.faults.borrow();
-        let found = faults.iter().find(|(id, fault)| match &fault.what {
+        let found = faults.iter().find(|(id, fault)| match &fault.kind {
             DiskFault::MisdirectedWrite { prefix } => path.starts_with(prefix.as_str()) && self.hits(*id) == 0,
             _ => false,
         });
@@ -171,30 +173,30 @@ impl SimDisk {
 
     // ---- space
 
-    fn resized(&self, file: &File, before: usize, after: usize) {
+    fn on_resized(&self, file: &File, before: usize, after: usize) {
         if file.linked.get() {
             let used = self.used.get() + after as u64 - before as u64;
             self.used.set(used);
         }
     }
 
-    fn unlinked(&self, item: &Item) {
+    fn on_unlinked(&self, item: &Item) {
         match item {
             Item::File(file) => {
                 let length = file.content.borrow().len();
-                self.resized(file, length, 0);
+                self.on_resized(file, length, 0);
                 file.linked.set(false);
             }
             Item::Directory(directory) => {
                 let mut files = Vec::new();
                 directory.walk("", &mut |_, file| files.push(file.clone()));
-                files.into_iter().for_each(|file| self.unlinked(&Item::File(file)));
+                files.into_iter().for_each(|file| self.on_unlinked(&Item::File(file)));
             }
         }
     }
 
-    /// A hash of everything a process would find, faults aside.
-    pub fn hash(&self, hashes: &mut Hashes) -> u64 {
+    /// Hashes the paths and contents of all files, ignoring faults.
+    pub fn hash(&self, hashes: &mut HashCache) -> u64 {
         let mut fingerprint = Fingerprint::default();
         self.root.walk("", &mut |path, file| {
             fingerprint.bytes(path.as_bytes());
@@ -203,7 +205,7 @@ impl SimDisk {
         fingerprint.finish()
     }
 
-    /// Drops wakers: they hold tasks.
+    /// Drops the stored wakers, which keep tasks alive.
     pub fn clear(&self) {
         self.device.borrow_mut().power_loss();
     }

@@ -1,4 +1,5 @@
-//! The directory tree: what processes see, what is durable, and the changes in between.
+//! Models the directory tree: the entries that processes see, the durable entries, and the unsynced changes between
+//! them.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,18 +7,18 @@ use std::io::{self, ErrorKind};
 use std::rc::Rc;
 
 use super::super::Keep;
-use super::content::{Content, Survivors};
+use super::content::{Content, PageCounts};
 use crate::{Entropy, Entry};
 
-/// A file. It lives as long as a name or a handle leads to it.
+/// A file, which exists as long as a directory entry or a handle refers to it.
 #[derive(Default)]
 pub(super) struct File {
     pub content: RefCell<Content>,
-    /// Whether a name leads to it, so that its bytes take space.
+    /// Whether a directory entry refers to the file. Only then do its bytes count as used space.
     pub linked: Cell<bool>,
 }
 
-/// What a name leads to.
+/// The target of a directory entry.
 #[derive(Clone)]
 pub(super) enum Item {
     File(Rc<File>),
@@ -26,13 +27,13 @@ pub(super) enum Item {
 
 type Names = BTreeMap<String, Item>;
 
-/// A directory.
+/// A directory, with its visible and its durable entries.
 #[derive(Default)]
 pub(super) struct Directory {
     live: RefCell<Names>,
     durable: RefCell<Names>,
-    /// What was done since the last sync, in order.
-    journal: RefCell<Vec<Change>>,
+    /// The changes since the last sync, oldest first.
+    unsynced: RefCell<Vec<Change>>,
 }
 
 enum Change {
@@ -43,7 +44,7 @@ enum Change {
     Unlink {
         name: String,
     },
-    /// Atomic. `from` is in the directory given, or in this one.
+    /// An atomic rename. `from` is in `source`, or in this directory if that is `None`.
     Rename {
         source: Option<Rc<Directory>>,
         from: String,
@@ -52,10 +53,10 @@ enum Change {
     },
 }
 
-/// What a power loss destroyed below a directory.
+/// Counts the pages and directory changes that a power loss affected.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Losses {
-    pub pages: Survivors,
+    pub pages: PageCounts,
     pub entries: u32,
 }
 
@@ -76,7 +77,7 @@ impl Directory {
         self.live.borrow().iter().map(entry).collect()
     }
 
-    /// What `path` leads to, from here.
+    /// Resolves `path` relative to this directory.
     pub fn find(self: &Rc<Self>, path: &str) -> io::Result<Item> {
         let mut item = Item::Directory(self.clone());
         for part in path.split('/').filter(|part| !part.is_empty()) {
@@ -97,36 +98,36 @@ impl Directory {
 
     pub fn link(&self, name: &str, item: Item) {
         self.live.borrow_mut().insert(name.into(), item.clone());
-        self.journal.borrow_mut().push(Change::Link { name: name.into(), item });
+        self.unsynced.borrow_mut().push(Change::Link { name: name.into(), item });
     }
 
     pub fn unlink(&self, name: &str) -> Option<Item> {
         let item = self.live.borrow_mut().remove(name)?;
-        self.journal.borrow_mut().push(Change::Unlink { name: name.into() });
+        self.unsynced.borrow_mut().push(Change::Unlink { name: name.into() });
         Some(item)
     }
 
-    /// Moves `from` in `source` to `to` in this directory; returns what was there.
-    pub fn take_over(self: &Rc<Self>, source: &Rc<Directory>, from: &str, to: &str) -> Option<Item> {
+    /// Moves the entry `from` of `source` to `to` in this directory. Returns the item that it replaced.
+    pub fn rename_from(self: &Rc<Self>, source: &Rc<Directory>, from: &str, to: &str) -> Option<Item> {
         let item = source.live.borrow_mut().remove(from).expect("the caller looked it up");
         let replaced = self.live.borrow_mut().insert(to.into(), item.clone());
         let source = (!Rc::ptr_eq(self, source)).then(|| source.clone());
-        self.journal.borrow_mut().push(Change::Rename { source, from: from.into(), to: to.into(), item });
+        self.unsynced.borrow_mut().push(Change::Rename { source, from: from.into(), to: to.into(), item });
         replaced
     }
 
     pub fn is_dirty(&self) -> bool {
-        !self.journal.borrow().is_empty()
+        !self.unsynced.borrow().is_empty()
     }
 
-    /// How many changes a sync that begins now covers.
+    /// Returns the number of changes that a sync beginning now covers.
     pub fn begin_sync(&self) -> usize {
-        self.journal.borrow().len()
+        self.unsynced.borrow().len()
     }
 
-    /// The first `count` changes are durable.
+    /// Makes the first `count` changes durable.
     pub fn end_sync(&self, count: usize) {
-        let changes: Vec<Change> = self.journal.borrow_mut().drain(..count).collect();
+        let changes: Vec<Change> = self.unsynced.borrow_mut().drain(..count).collect();
         for change in changes {
             self.persist(change);
         }
@@ -144,7 +145,7 @@ impl Directory {
         }
     }
 
-    /// The machine loses its power: what is live afterwards is what is durable then.
+    /// Applies a power loss recursively. Afterwards only the durable entries are visible.
     pub fn power_loss(&self, keep: Keep, entropy: &mut Entropy, losses: &mut Losses) {
         self.lose_changes(keep, entropy, losses);
         let survivors = self.durable.borrow().clone();
@@ -161,10 +162,10 @@ impl Directory {
         self.live.replace(survivors);
     }
 
-    /// Any subset of the changes survives, but none that builds on a lost change of the same name.
+    /// Persists a subset of the unsynced changes, but none that follows a lost change of the same name.
     fn lose_changes(&self, keep: Keep, entropy: &mut Entropy, losses: &mut Losses) {
         let mut lost_names = BTreeSet::new();
-        for change in self.journal.take() {
+        for change in self.unsynced.take() {
             let names: Vec<String> = match &change {
                 Change::Link { name, .. } | Change::Unlink { name } => vec![name.clone()],
                 Change::Rename { from, to, .. } => vec![from.clone(), to.clone()],
@@ -183,7 +184,7 @@ impl Directory {
         }
     }
 
-    /// Calls `each` with every file below, in order of their paths.
+    /// Calls `each` for every file in this subtree, in path order.
     pub fn walk(&self, path: &str, each: &mut dyn FnMut(&str, &Rc<File>)) {
         for (name, item) in &*self.live.borrow() {
             let path = if path.is_empty() { name.clone() } else { format!("{path}/{name}") };

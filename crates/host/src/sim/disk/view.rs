@@ -1,13 +1,13 @@
-//! A disk as the end-of-run checks see it.
+//! Lets the end-of-run checks read a simulated disk.
 
 use std::io;
 use std::rc::Rc;
 
 use super::tree::{File, Item};
-use super::{Data, SimDisk};
+use super::{FileData, SimDisk};
 use crate::Entry;
 
-/// A node's disk, to look at only: what is in its page cache, with faults or without.
+/// A read-only view of a node's page cache, with or without the effects of faults.
 pub struct DiskView(Rc<SimDisk>);
 
 impl DiskView {
@@ -15,7 +15,7 @@ impl DiskView {
         DiskView(disk)
     }
 
-    /// The entries of a directory, sorted by name.
+    /// Lists the entries of a directory, sorted by name.
     ///
     /// # Errors
     /// `NotFound`, `NotADirectory`.
@@ -23,7 +23,7 @@ impl DiskView {
         Ok(self.0.root.find_directory(dir)?.entries())
     }
 
-    /// The paths of all files, sorted.
+    /// Returns the paths of all files, sorted.
     pub fn files(&self) -> Vec<String> {
         let mut paths = Vec::new();
         self.0.root.walk("", &mut |path, _| paths.push(path.into()));
@@ -38,7 +38,7 @@ impl DiskView {
         }
     }
 
-    /// A file's content as it was written, whatever faults show.
+    /// Reads a file as it was written, ignoring disk faults.
     ///
     /// # Errors
     /// `NotFound`, `IsADirectory`.
@@ -46,11 +46,11 @@ impl DiskView {
         Ok(self.file(path)?.content.borrow().pristine().to_vec())
     }
 
-    pub(crate) fn data(&self, path: &str) -> io::Result<Data> {
+    pub(crate) fn data(&self, path: &str) -> io::Result<FileData> {
         Ok(self.file(path)?.content.borrow().data().clone())
     }
 
-    /// A file's content as its process would read it: with rotten bits and misdirected writes.
+    /// Reads a file as the node's process would, including bit rot and misdirected writes.
     ///
     /// # Errors
     /// `NotFound`, `IsADirectory`.
@@ -60,8 +60,8 @@ impl DiskView {
         Ok(file.content.borrow().read(0, length).0.to_vec())
     }
 
-    /// A hash of all paths and contents, faults aside.
+    /// Hashes the paths and contents of all files, ignoring faults.
     pub fn hash(&self) -> u64 {
-        self.0.hash(&mut super::Hashes::default())
+        self.0.hash(&mut super::HashCache::default())
     }
 }

@@ -1,4 +1,4 @@
-//! Listening, and the three-way handshake as far as processes can tell.
+//! Simulates listening ports, and the TCP handshake as far as processes can observe it.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -9,24 +9,24 @@ use std::task::{Poll, Waker};
 
 use trace::{ConnectFailure, EventId, EventKind};
 
-use super::super::heap::{Action, Key};
+use super::super::heap::{Action, TimerKey};
 use super::super::node::{Node, Process};
 use super::super::world::Inner;
 use super::connection::{Connection as Established, End};
 use super::link::Link;
-use super::{Timer, What};
+use super::{NetAction, Timer};
 use crate::network::in_use;
 use crate::{Address, Connection, Framing};
 
-/// A SYN is repeated so long after the first one (Linux doubles from one second) ...
-const SYN_REPEATS: [u64; 3] = [1_000_000_000, 3_000_000_000, 7_000_000_000];
-/// ... until the connecting process gets its timeout.
+/// The times of SYN retransmissions, in nanoseconds after the first SYN. Linux doubles the interval from one second.
+const SYN_RETRANSMITS: [u64; 3] = [1_000_000_000, 3_000_000_000, 7_000_000_000];
+/// The time after which a connection attempt fails, in nanoseconds.
 const SYN_TIMEOUT: u64 = 10_000_000_000;
-/// Connections that wait for accept; a SYN that finds no room is dropped.
+/// The maximum number of connections that wait to be accepted. Further SYNs are dropped.
 const BACKLOG: usize = 1024;
 
-/// A port that a process listens on, as the kernel sees it.
-pub(crate) struct Listening {
+/// The kernel's state of a listening port.
+pub(crate) struct ListenSocket {
     process: Rc<Process>,
     port: u16,
     framing: Framing,
@@ -34,8 +34,8 @@ pub(crate) struct Listening {
     acceptor: RefCell<Option<Waker>>,
 }
 
-/// The process's side of [`Listening`].
-pub(crate) struct Listener(Rc<Listening>);
+/// The process's handle to a [`ListenSocket`].
+pub(crate) struct Listener(Rc<ListenSocket>);
 
 impl Listener {
     pub fn new(process: &Rc<Process>, port: u16, framing: Framing) -> io::Result<Listener> {
@@ -43,15 +43,15 @@ impl Listener {
         if listeners.contains_key(&port) {
             return Err(in_use(port));
         }
-        let listening = Rc::new(Listening {
+        let socket = Rc::new(ListenSocket {
             process: process.clone(),
             port,
             framing,
             waiting: RefCell::default(),
             acceptor: RefCell::default(),
         });
-        listeners.insert(port, listening.clone());
-        Ok(Listener(listening))
+        listeners.insert(port, socket.clone());
+        Ok(Listener(socket))
     }
 
     pub async fn accept(&self) -> Connection {
@@ -94,87 +94,87 @@ pub(super) struct Attempt {
 struct State {
     result: Option<Result<End, ConnectFailure>>,
     waker: Option<Waker>,
-    /// Nobody waits for an answer any more.
-    over: bool,
-    /// What swallowed the last SYN or its answer.
-    swallowed_by: Option<EventId>,
-    timers: Vec<Key>,
+    /// Set once the attempt has completed or was cancelled.
+    done: bool,
+    /// The cause of the loss of the last SYN or of its response.
+    lost_by: Option<EventId>,
+    timers: Vec<TimerKey>,
 }
 
-/// What the heap does for an attempt.
+/// A step of a connection attempt that the timer heap performs at a deadline.
 pub(super) struct Step(Rc<Attempt>, Stage);
 
 enum Stage {
     /// The kernel sends a SYN.
     Syn,
-    /// It reaches the other kernel.
+    /// The SYN reaches the other kernel.
     SynArrives,
-    /// The answer is back: SYN-ACK, or RST.
-    Answered {
+    /// The response arrives: SYN-ACK if `accepted`, otherwise RST.
+    ResponseArrives {
         accepted: bool,
     },
     TimedOut,
 }
 
 pub(super) fn step(world: &Rc<Inner>, Step(attempt, stage): Step) {
-    if attempt.process.is_dead() || attempt.state.borrow().over {
+    if attempt.process.is_dead() || attempt.state.borrow().done {
         return;
     }
     match stage {
         Stage::Syn => attempt.send_syn(world),
-        Stage::SynArrives => attempt.syn_arrives(world),
-        Stage::Answered { accepted } => attempt.answered(world, accepted),
+        Stage::SynArrives => attempt.on_syn(world),
+        Stage::ResponseArrives { accepted } => attempt.on_response(world, accepted),
         Stage::TimedOut => attempt.finish(world, Err(ConnectFailure::TimedOut)),
     }
 }
 
 impl Attempt {
-    fn later(self: &Rc<Self>, world: &Rc<Inner>, at: u64, stage: Stage) -> Key {
-        world.heap.insert(at, Action::Net(Timer(What::Connect(Step(self.clone(), stage)))))
+    fn schedule(self: &Rc<Self>, world: &Rc<Inner>, at: u64, stage: Stage) -> TimerKey {
+        world.heap.insert(at, Action::Net(Timer(NetAction::Connect(Step(self.clone(), stage)))))
     }
 
     fn send_syn(self: &Rc<Self>, world: &Rc<Inner>) {
-        match self.forward.segment(&world.net, world.heap.now()) {
-            Ok(at) => drop(self.later(world, at, Stage::SynArrives)),
-            Err(lost) => self.swallowed(lost.by),
+        match self.forward.transmit_segment(&world.net, world.heap.now()) {
+            Ok(at) => drop(self.schedule(world, at, Stage::SynArrives)),
+            Err(lost) => self.on_lost(lost.by),
         }
     }
 
-    fn swallowed(&self, by: EventId) {
-        self.state.borrow_mut().swallowed_by = Some(by);
+    fn on_lost(&self, by: EventId) {
+        self.state.borrow_mut().lost_by = Some(by);
     }
 
-    fn syn_arrives(self: &Rc<Self>, world: &Rc<Inner>) {
+    fn on_syn(self: &Rc<Self>, world: &Rc<Inner>) {
         if let Some(cut) = self.forward.cut(&world.net) {
-            return self.swallowed(cut);
+            return self.on_lost(cut);
         }
         if !self.node.powered.get() {
-            return self.swallowed(self.node.stopped.get());
+            return self.on_lost(self.node.stopped.get());
         }
         let listeners = self.node.listeners.borrow();
         let accepted = match listeners.get(&self.to.port) {
-            Some(listening) if listening.waiting.borrow().len() >= BACKLOG => return,
-            listening => listening.is_some(),
+            Some(socket) if socket.waiting.borrow().len() >= BACKLOG => return,
+            socket => socket.is_some(),
         };
-        match self.back.segment(&world.net, world.heap.now()) {
-            Ok(at) => drop(self.later(world, at, Stage::Answered { accepted })),
-            Err(lost) => self.swallowed(lost.by),
+        match self.back.transmit_segment(&world.net, world.heap.now()) {
+            Ok(at) => drop(self.schedule(world, at, Stage::ResponseArrives { accepted })),
+            Err(lost) => self.on_lost(lost.by),
         }
     }
 
-    fn answered(self: &Rc<Self>, world: &Rc<Inner>, accepted: bool) {
+    fn on_response(self: &Rc<Self>, world: &Rc<Inner>, accepted: bool) {
         if let Some(cut) = self.back.cut(&world.net) {
-            return self.swallowed(cut);
+            return self.on_lost(cut);
         }
-        let listening = self.node.listeners.borrow().get(&self.to.port).filter(|_| accepted).cloned();
-        let Some(listening) = listening else {
+        let socket = self.node.listeners.borrow().get(&self.to.port).filter(|_| accepted).cloned();
+        let Some(socket) = socket else {
             return self.finish(world, Err(ConnectFailure::Refused));
         };
-        let sides = [(self.process.clone(), self.framing), (listening.process.clone(), listening.framing)];
+        let sides = [(self.process.clone(), self.framing), (socket.process.clone(), socket.framing)];
         let links = [self.forward.clone(), self.back.clone()];
         let [near, far] = Established::open(world, sides, links, self.cause);
-        listening.waiting.borrow_mut().push_back(far);
-        if let Some(acceptor) = listening.acceptor.take() {
+        socket.waiting.borrow_mut().push_back(far);
+        if let Some(acceptor) = socket.acceptor.take() {
             acceptor.wake();
         }
         self.finish(world, Ok(near));
@@ -185,14 +185,14 @@ impl Attempt {
             let state = self.state.borrow();
             let down = Some(self.node.stopped.get()).filter(|_| !self.node.is_up());
             let cause = match reason {
-                ConnectFailure::TimedOut => state.swallowed_by,
+                ConnectFailure::TimedOut => state.lost_by,
                 ConnectFailure::Refused | ConnectFailure::Unknown => down.filter(|stopped| *stopped != EventId::ROOT),
             };
             let failed = EventKind::ConnectFailed { peer: self.to.host, reason };
             world.record(self.process.node.name, cause.unwrap_or(self.cause), failed);
         }
         let mut state = self.state.borrow_mut();
-        state.over = true;
+        state.done = true;
         state.result = Some(result);
         for key in state.timers.drain(..) {
             world.heap.cancel(key);
@@ -203,19 +203,19 @@ impl Attempt {
     }
 }
 
-/// Ends an attempt whose future is dropped.
-struct Waiting(Rc<Attempt>);
+/// Cancels an attempt when its future is dropped.
+struct AttemptGuard(Rc<Attempt>);
 
-impl Drop for Waiting {
+impl Drop for AttemptGuard {
     fn drop(&mut self) {
         let mut state = self.0.state.borrow_mut();
-        state.over = true;
+        state.done = true;
         for key in state.timers.drain(..) {
             self.0.process.world.heap.cancel(key);
         }
         let (result, waker) = (state.result.take(), state.waker.take());
         drop(state);
-        drop((result, waker)); // an established connection that nobody wants is closed here
+        drop((result, waker)); // closes the connection if it was established but never returned
     }
 }
 
@@ -246,13 +246,13 @@ pub(crate) async fn connect(
         state: RefCell::default(),
     });
     let now = world.heap.now();
-    let mut timers = vec![attempt.later(world, now + SYN_TIMEOUT, Stage::TimedOut)];
-    timers.extend(SYN_REPEATS.map(|after| attempt.later(world, now + after, Stage::Syn)));
+    let mut timers = vec![attempt.schedule(world, now + SYN_TIMEOUT, Stage::TimedOut)];
+    timers.extend(SYN_RETRANSMITS.map(|after| attempt.schedule(world, now + after, Stage::Syn)));
     attempt.state.borrow_mut().timers = timers;
     attempt.send_syn(world);
-    let waiting = Waiting(attempt);
+    let guard = AttemptGuard(attempt);
     poll_fn(|cx| {
-        let attempt = &waiting.0;
+        let attempt = &guard.0;
         let mut state = attempt.state.borrow_mut();
         if attempt.process.is_dead() {
             return Poll::Pending;

@@ -1,4 +1,4 @@
-//! One directed link between two nodes: latency, bandwidth, loss, and the faults laid over it.
+//! Models one directed link between two nodes: its latency, bandwidth, loss and faults.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -6,34 +6,34 @@ use std::rc::Rc;
 use trace::EventId;
 
 use super::super::Latency;
-use super::super::latency::Table;
+use super::super::latency::LatencyTable;
 use super::Net;
 use crate::Entropy;
 
-/// The first retransmission timeout; each further one is twice as long.
-const FIRST_RTO: u64 = 200_000_000;
-/// Doublings of the retransmission timeout: it grows to 3.2 s.
-const DOUBLINGS: u32 = 4;
-/// Losses in a row after which a frame counts as lost for good in this attempt.
-const MOST_LOSSES: u32 = 8;
+/// The initial retransmission timeout, in nanoseconds. It doubles with each retransmission.
+const INITIAL_RTO: u64 = 200_000_000;
+/// Caps the retransmission timeout at 3.2 s.
+const MAX_RTO_DOUBLINGS: u32 = 4;
+/// The number of consecutive losses after which [`Link::transmit_frame`] reports a frame as lost.
+const MAX_LOSSES: u32 = 8;
 
-/// How long the kernel waits for an acknowledgement before the repetition number `backoff` (from 0).
+/// Returns the timeout before retransmission number `backoff` (from 0), in nanoseconds.
 pub(super) fn retransmission_timeout(backoff: u32) -> u64 {
-    FIRST_RTO << backoff.min(DOUBLINGS)
+    INITIAL_RTO << backoff.min(MAX_RTO_DOUBLINGS)
 }
 
-/// A fault of a link.
+/// A fault of a link. `Lossy` is in parts per million, and `Bandwidth` in bytes per second.
 #[derive(Clone)]
 pub(crate) enum LinkFault {
     Cut,
-    Slow(Rc<Table>),
+    Slow(Rc<LatencyTable>),
     Lossy(u32),
     Bandwidth(u64),
 }
 
 impl LinkFault {
     pub fn slow(latency: Latency) -> LinkFault {
-        LinkFault::Slow(Rc::new(Table::new(latency)))
+        LinkFault::Slow(Rc::new(LatencyTable::new(latency)))
     }
 }
 
@@ -41,24 +41,32 @@ impl LinkFault {
 pub(super) struct Lost {
     /// The fault, or [`EventId::ROOT`] for the link's own loss.
     pub by: EventId,
-    /// When the kernel would repeat it next, where the link knows better than the connection's own back-off.
+    /// The time of the next retransmission, if it overrides the connection's own backoff.
     pub retry_at: Option<u64>,
 }
 
-/// A directed link. Its draws come from streams of its own, so that no other link's traffic or faults can shift them.
+/// A directed link. Each link has its own random streams, so that traffic or faults on other links cannot change its
+/// draws.
 pub(super) struct Link {
-    latency: Rc<Table>,
+    latency: Rc<LatencyTable>,
     bandwidth: Option<u64>,
     loss_ppm: u32,
     delays: RefCell<Entropy>,
     losses: RefCell<Entropy>,
-    /// When the last frame will have left, with limited bandwidth.
+    /// With limited bandwidth, the time at which the last frame will have been sent.
     busy_until: Cell<u64>,
     faults: RefCell<Vec<(EventId, LinkFault)>>,
 }
 
 impl Link {
-    pub fn new(seed: u64, from: &str, to: &str, latency: Rc<Table>, bandwidth: Option<u64>, loss_ppm: u32) -> Link {
+    pub fn new(
+        seed: u64,
+        from: &str,
+        to: &str,
+        latency: Rc<LatencyTable>,
+        bandwidth: Option<u64>,
+        loss_ppm: u32,
+    ) -> Link {
         Link {
             latency,
             bandwidth,
@@ -78,7 +86,7 @@ impl Link {
         self.faults.borrow_mut().retain(|(fault, _)| *fault != id);
     }
 
-    /// The fault that cuts this link, counted as hit.
+    /// Returns the fault that cuts this link, if any, and counts a hit for it.
     pub fn cut(&self, net: &Net) -> Option<EventId> {
         let faults = self.faults.borrow();
         let cut = faults.iter().find(|(_, fault)| matches!(fault, LinkFault::Cut))?.0;
@@ -86,23 +94,24 @@ impl Link {
         Some(cut)
     }
 
-    /// When a frame that is handed over now arrives. Losses are repeated by the kernel and show as delay.
-    pub fn frame(&self, net: &Net, now: u64, bytes: usize) -> Result<u64, Lost> {
+    /// Returns the arrival time of a frame that is sent now. Random losses are retransmitted, and appear as extra
+    /// delay.
+    pub fn transmit_frame(&self, net: &Net, now: u64, bytes: usize) -> Result<u64, Lost> {
         if let Some(by) = self.cut(net) {
             return Err(Lost { by, retry_at: None });
         }
         let mut arrival = self.departure(net, now, bytes) + self.delay(net);
         let mut by = EventId::ROOT;
-        for repetition in 0..MOST_LOSSES {
+        for attempt in 0..MAX_LOSSES {
             let Some(cause) = self.draw_loss(net) else { return Ok(arrival) };
             by = cause;
-            arrival += retransmission_timeout(repetition);
+            arrival += retransmission_timeout(attempt);
         }
         Err(Lost { by, retry_at: Some(arrival) })
     }
 
-    /// When a bare segment (SYN, RST, window update), which nobody repeats for us, arrives.
-    pub fn segment(&self, net: &Net, now: u64) -> Result<u64, Lost> {
+    /// Returns the arrival time of a control segment (SYN, RST, window update), which the link does not retransmit.
+    pub fn transmit_segment(&self, net: &Net, now: u64) -> Result<u64, Lost> {
         if let Some(by) = self.cut(net) {
             return Err(Lost { by, retry_at: None });
         }
@@ -144,7 +153,7 @@ impl Link {
         losses.max_by_key(|(_, ppm)| *ppm)
     }
 
-    /// When the last byte leaves.
+    /// Reserves bandwidth for a frame, and returns the time at which its last byte is sent.
     fn departure(&self, net: &Net, now: u64, bytes: usize) -> u64 {
         let faults = self.faults.borrow();
         let limits = faults.iter().filter_map(|(id, fault)| match fault {
@@ -155,10 +164,10 @@ impl Link {
         if let Some(fault) = fault {
             net.hit(fault);
         }
-        // Fewer than 8 bits a second arrive here as 0 bytes.
-        let takes = u128::from(bytes as u64) * 1_000_000_000 / u128::from(rate.max(1));
-        let leaves = self.busy_until.get().max(now) + takes as u64;
-        self.busy_until.set(leaves);
-        leaves
+        // A rate below 8 bits per second has been rounded down to 0 bytes.
+        let duration = u128::from(bytes as u64) * 1_000_000_000 / u128::from(rate.max(1));
+        let sent_at = self.busy_until.get().max(now) + duration as u64;
+        self.busy_until.set(sent_at);
+        sent_at
     }
 }

@@ -1,7 +1,7 @@
-//! SimNet: TCP as processes see it, with whole frames as segments.
+//! Simulates TCP as processes see it, with whole frames as segments.
 //!
-//! Kernels repeat what is lost, keep order, acknowledge, and give up after a while; processes see latency, back-pressure, FIN,
-//! RST and timeouts. Everything obeys partitions.
+//! Kernels retransmit lost frames, keep their order, acknowledge them, and eventually time out. Processes see latency,
+//! back-pressure, FIN, RST and timeouts. All packets are subject to network partitions.
 
 mod connect;
 mod connection;
@@ -13,37 +13,37 @@ use std::rc::Rc;
 use sorted::Map;
 use trace::{CloseReason, EventId, FrameInfo, Name};
 
-use super::latency::Table;
+use super::latency::LatencyTable;
 use super::node::{Node, Process};
 use super::world::Inner;
 use super::{HoldRule, Latency, WorldOptions};
-pub(super) use connect::Listening;
+pub(super) use connect::ListenSocket;
 pub(crate) use connect::{Listener, connect};
 use connection::Connection;
 pub(crate) use connection::End;
 use link::Link;
 pub(super) use link::LinkFault;
 
-/// A node's connections to itself do not leave the machine.
+/// The latency of a node's connections to itself.
 const LOOPBACK: Latency = Latency { p50_ns: 20_000, p99_ns: 60_000 };
 
-/// What the heap does for the network.
-pub(super) struct Timer(What);
+/// A network action that the timer heap performs at a deadline.
+pub(super) struct Timer(NetAction);
 
-enum What {
+enum NetAction {
     /// A frame arrives at the receiver's kernel.
     Arrive {
         connection: Rc<Connection>,
         sender: usize,
-        place: u64,
+        sequence: u64,
         generation: u32,
     },
-    /// The sender's kernel repeats what is not acknowledged.
+    /// The sender's kernel retransmits unacknowledged frames.
     Retransmit {
         connection: Rc<Connection>,
         sender: usize,
     },
-    /// The receiver has room again.
+    /// A window update reaches the sender: the receiver has room again.
     Window {
         connection: Rc<Connection>,
         sender: usize,
@@ -59,31 +59,33 @@ enum What {
 
 pub(super) fn fire(world: &Rc<Inner>, timer: Timer) {
     match timer.0 {
-        What::Arrive { connection, sender, place, generation } => connection.arrive(world, sender, place, generation),
-        What::Retransmit { connection, sender } => connection.retransmit(world, sender),
-        What::Window { connection, sender } => connection.window_opened(world, sender),
-        What::Reset { connection, to, cause } => connection.reset_arrives(world, to, cause),
-        What::Connect(step) => connect::step(world, step),
+        NetAction::Arrive { connection, sender, sequence, generation } => {
+            connection.on_frame_arrived(world, sender, sequence, generation)
+        }
+        NetAction::Retransmit { connection, sender } => connection.retransmit(world, sender),
+        NetAction::Window { connection, sender } => connection.on_window_update(world, sender),
+        NetAction::Reset { connection, to, cause } => connection.on_reset(world, to, cause),
+        NetAction::Connect(step) => connect::step(world, step),
     }
 }
 
 /// The network of a world.
 pub(super) struct Net {
     seed: u64,
-    latency: Rc<Table>,
-    loopback: Rc<Table>,
+    latency: Rc<LatencyTable>,
+    loopback: Rc<LatencyTable>,
     bandwidth: Option<u64>,
     loss_ppm: u32,
     links: RefCell<Map<(Name, Name), Rc<Link>>>,
     hits: RefCell<Map<EventId, u64>>,
-    holds: RefCell<Map<EventId, Hold>>,
-    /// Connections that a kernel still knows of.
+    holds: RefCell<Map<EventId, ActiveHold>>,
+    /// The connections that at least one kernel still tracks, by id.
     connections: RefCell<Map<u32, Rc<Connection>>>,
     last_connection: Cell<u32>,
     unknown_api: Name,
 }
 
-struct Hold {
+struct ActiveHold {
     rule: HoldRule,
     seen: u64,
 }
@@ -92,8 +94,8 @@ impl Net {
     pub fn new(options: &WorldOptions) -> Net {
         Net {
             seed: options.seed,
-            latency: Rc::new(Table::new(options.latency)),
-            loopback: Rc::new(Table::new(LOOPBACK)),
+            latency: Rc::new(LatencyTable::new(options.latency)),
+            loopback: Rc::new(LatencyTable::new(LOOPBACK)),
             bandwidth: options.bandwidth,
             loss_ppm: options.loss_ppm,
             links: RefCell::default(),
@@ -138,32 +140,32 @@ impl Net {
 
     pub fn hold(&self, fault: EventId, rule: HoldRule) {
         assert!(rule.nth > 0, "held frames are counted from 1");
-        self.holds.borrow_mut().insert(fault, Hold { rule, seen: 0 });
+        self.holds.borrow_mut().insert(fault, ActiveHold { rule, seen: 0 });
     }
 
-    /// The rule that catches this frame, if one does.
-    fn caught(&self, from: Name, info: &FrameInfo) -> Option<EventId> {
+    /// Counts a frame against the hold rules, and returns the fault whose rule holds it back, if any.
+    fn matching_hold(&self, from: Name, info: &FrameInfo) -> Option<EventId> {
         if self.holds.borrow().is_empty() {
             return None;
         }
-        let mut caught = None;
-        for (fault, Hold { rule, seen }) in self.holds.borrow_mut().iter_mut() {
+        let mut matching_hold = None;
+        for (fault, ActiveHold { rule, seen }) in self.holds.borrow_mut().iter_mut() {
             let same = rule.api == info.api && rule.response == info.response;
             if same && rule.from.contains(&from) && rule.to.contains(&info.peer) {
                 *seen += 1;
                 if *seen == rule.nth {
-                    caught = Some(*fault);
+                    matching_hold = Some(*fault);
                 }
             }
         }
-        caught.inspect(|fault| self.hit(*fault))
+        matching_hold.inspect(|fault| self.hit(*fault))
     }
 
-    fn all(&self) -> Vec<Rc<Connection>> {
+    fn all_connections(&self) -> Vec<Rc<Connection>> {
         self.connections.borrow().values().cloned().collect()
     }
 
-    /// Forgets what keeps the world alive.
+    /// Breaks the reference cycles that keep the world alive.
     pub fn clear(&self) {
         for connection in self.connections.take().into_values() {
             connection.clear();
@@ -171,23 +173,23 @@ impl Net {
     }
 }
 
-/// A process died: its kernel closes its connections, unless the power is gone.
-pub(super) fn process_died(process: &Rc<Process>, stopped: EventId, power_loss: bool) {
-    for connection in process.world.net.all() {
-        connection.process_died(process, stopped, power_loss);
+/// Closes the connections of a dead process, as its kernel would. After a power loss they vanish silently instead.
+pub(super) fn on_process_died(process: &Rc<Process>, stopped: EventId, power_loss: bool) {
+    for connection in process.world.net.all_connections() {
+        connection.on_process_died(process, stopped, power_loss);
     }
 }
 
-/// A machine lost its power: its kernel's connections, those of earlier processes too, are forgotten.
-pub(super) fn machine_died(world: &Rc<Inner>, node: &Node, stopped: EventId) {
-    for connection in world.net.all() {
-        connection.machine_died(world, node.name, stopped);
+/// Silently drops all connections of a machine that lost power, including those left by earlier processes.
+pub(super) fn on_machine_died(world: &Rc<Inner>, node: &Node, stopped: EventId) {
+    for connection in world.net.all_connections() {
+        connection.on_machine_died(world, node.name, stopped);
     }
 }
 
 pub(super) fn reset_connections(world: &Rc<Inner>, fault: EventId, from: &[Name], to: &[Name]) -> usize {
     let mut count = 0;
-    for connection in world.net.all() {
+    for connection in world.net.all_connections() {
         let [a, b] = connection.names();
         let between = (from.contains(&a) && to.contains(&b)) || (from.contains(&b) && to.contains(&a));
         if between && connection.break_both(world, CloseReason::Reset, fault) {
@@ -200,7 +202,7 @@ pub(super) fn reset_connections(world: &Rc<Inner>, fault: EventId, from: &[Name]
 
 pub(super) fn release(world: &Rc<Inner>, fault: EventId) {
     if world.net.holds.borrow_mut().remove(&fault).is_some() {
-        for connection in world.net.all() {
+        for connection in world.net.all_connections() {
             connection.release(world, fault);
         }
     }

@@ -1,4 +1,4 @@
-//! A process's end of a connection.
+//! Implements sending, receiving and closing on a process's end of a connection.
 
 use std::future::poll_fn;
 use std::rc::Rc;
@@ -7,11 +7,11 @@ use std::task::{Context, Poll};
 use bytes::Bytes;
 use trace::{CloseReason, EventId, EventKind, FrameInfo};
 
-use super::{Arrived, Connection};
+use super::{Connection, ReceivedFrame};
 use crate::network::{ReceiverKind, SenderKind, assert_one_frame};
 use crate::{Frame, FrameReceiver, FrameSender};
 
-/// A process's hold on its end of a connection. When the last clone is dropped, the end is closed.
+/// A process's handle to its end of a connection. Dropping the last clone closes the end.
 #[derive(Clone)]
 pub(crate) struct End(Rc<Handle>);
 
@@ -35,10 +35,10 @@ impl Drop for Handle {
         }
         let world = &process.world;
         let state = &mut *connection.state.borrow_mut();
-        let last = state.ends[side].last;
-        let closed = connection.report(world, state, side, CloseReason::Closed, last);
-        connection.take_leave(world, state, side, closed);
-        connection.collect(world, state);
+        let last_event = state.ends[side].last_event;
+        let closed = connection.report_closed(world, state, side, CloseReason::Closed, last_event);
+        connection.close_socket(world, state, side, closed);
+        connection.remove_if_done(world, state);
     }
 }
 
@@ -68,10 +68,10 @@ impl End {
         let state = &mut *connection.state.borrow_mut();
         let end = &mut state.ends[side];
         if let Some((reason, cause)) = end.broken {
-            connection.report(world, state, side, reason, cause);
+            connection.report_closed(world, state, side, reason, cause);
             return Poll::Ready(Err(reason));
         }
-        if end.fin {
+        if end.fin_sent {
             return Poll::Ready(Err(CloseReason::Closed));
         }
         if state.pipes[side].buffered_bytes >= world.options.socket_buffer {
@@ -88,8 +88,8 @@ impl End {
         let process = &connection.sides[*side].process;
         if !process.is_dead() {
             let state = &mut *connection.state.borrow_mut();
-            if state.ends[*side].gone.is_none() {
-                let cause = state.ends[*side].last;
+            if state.ends[*side].discarded.is_none() {
+                let cause = state.ends[*side].last_event;
                 connection.send_fin(&process.world, state, *side, cause);
             }
         }
@@ -101,7 +101,7 @@ impl End {
 
     pub fn last_event(&self) -> EventId {
         let Handle { connection, side } = &*self.0;
-        connection.state.borrow().ends[*side].last
+        connection.state.borrow().ends[*side].last_event
     }
 
     fn poll_next(&self, cx: &Context<'_>) -> Poll<Result<Frame, CloseReason>> {
@@ -113,17 +113,17 @@ impl End {
         let world = &process.world;
         let state = &mut *connection.state.borrow_mut();
         let end = &mut state.ends[side];
-        if let Some(Arrived { bytes, info, sent }) = end.queue.pop_front() {
+        if let Some(ReceivedFrame { bytes, info, sent }) = end.queue.pop_front() {
             end.queued_bytes -= bytes.len();
             let info = FrameInfo { peer: connection.name(1 - side), ..info };
             let cause = world.record_with(process.node.name, sent, || EventKind::FrameDelivered(info));
-            end.last = cause;
-            connection.taken(world, state, 1 - side);
+            end.last_event = cause;
+            connection.on_frame_read(world, state, 1 - side);
             return Poll::Ready(Ok(Frame { bytes, cause }));
         }
-        let ended = end.broken.or(end.finished.map(|cause| (CloseReason::PeerClosed, cause)));
+        let ended = end.broken.or(end.fin_received.map(|cause| (CloseReason::PeerClosed, cause)));
         if let Some((reason, cause)) = ended {
-            connection.report(world, state, side, reason, cause);
+            connection.report_closed(world, state, side, reason, cause);
             return Poll::Ready(Err(reason));
         }
         end.receiver = Some(cx.waker().clone());

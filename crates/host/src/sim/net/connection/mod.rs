@@ -1,6 +1,6 @@
-//! One connection: two kernels, two pipes.
+//! Models one TCP connection as two ends and two pipes.
 //!
-//! Side 0 connected, side 1 accepted; the pipe of a side carries what it sends.
+//! Side 0 is the connecting side, and side 1 the accepting side. A side's pipe carries the frames that it sends.
 
 mod end;
 mod ending;
@@ -20,7 +20,7 @@ use super::super::node::Process;
 use super::super::world::Inner;
 use super::link::Link;
 use crate::Framing;
-use crate::network::Labels;
+use crate::network::FrameLabeler;
 pub(crate) use end::End;
 use pipe::Pipe;
 
@@ -30,43 +30,43 @@ pub(super) struct Connection {
     state: RefCell<State>,
 }
 
-/// What never changes of a side.
+/// The immutable properties of one side.
 struct Side {
     process: Rc<Process>,
     framing: Framing,
-    /// Where what it sends goes.
+    /// The side's outgoing link.
     link: Rc<Link>,
 }
 
 struct State {
     ends: [EndState; 2],
     pipes: [Pipe; 2],
-    labels: Labels,
+    labeler: FrameLabeler,
 }
 
-/// One end, as its kernel and its process see it.
+/// The mutable state of one end, in its kernel and its process.
 struct EndState {
-    /// The last event here that concerns this connection: the cause of a close, which has none of its own.
-    last: EventId,
-    /// The process closed it or died.
+    /// This end's latest event for the connection. Used as the cause of a close, for which the process passes none.
+    last_event: EventId,
+    /// The event at which the process closed this end or died.
     closed: Option<EventId>,
-    /// A FIN was sent or waits to be.
-    fin: bool,
-    /// A FIN arrived.
-    finished: Option<EventId>,
-    /// It ended under the process.
+    /// Whether a FIN was sent or queued.
+    fin_sent: bool,
+    /// The cause of the peer's FIN, once it has arrived.
+    fin_received: Option<EventId>,
+    /// The reason and the cause, if the connection was reset or timed out.
     broken: Option<(CloseReason, EventId)>,
-    /// The kernel knows nothing of this connection any more, since this event.
-    gone: Option<EventId>,
-    /// `ConnectionClosed` was recorded.
+    /// The event at which the kernel discarded its state of this connection.
+    discarded: Option<EventId>,
+    /// Whether `ConnectionClosed` was recorded.
     reported: bool,
-    queue: VecDeque<Arrived>,
+    queue: VecDeque<ReceivedFrame>,
     queued_bytes: usize,
     receiver: Option<Waker>,
     senders: Vec<Waker>,
 }
 
-struct Arrived {
+struct ReceivedFrame {
     bytes: Bytes,
     info: FrameInfo,
     sent: EventId,
@@ -75,12 +75,12 @@ struct Arrived {
 impl EndState {
     fn new(opened: EventId) -> EndState {
         EndState {
-            last: opened,
+            last_event: opened,
             closed: None,
-            fin: false,
-            finished: None,
+            fin_sent: false,
+            fin_received: None,
             broken: None,
-            gone: None,
+            discarded: None,
             reported: false,
             queue: VecDeque::new(),
             queued_bytes: 0,
@@ -121,7 +121,7 @@ impl Connection {
         let state = State {
             ends: [EndState::new(near_opened), EndState::new(far_opened)],
             pipes: [Pipe::new(), Pipe::new()],
-            labels: Labels::default(),
+            labeler: FrameLabeler::default(),
         };
         let sides = [
             Side { process: near, framing: near_framing, link: forward },
@@ -140,7 +140,7 @@ impl Connection {
         self.sides[side].process.node.name
     }
 
-    /// Drops wakers: they hold tasks.
+    /// Drops the stored wakers, which keep tasks alive.
     pub fn clear(&self) {
         let mut state = self.state.borrow_mut();
         for end in &mut state.ends {

@@ -1,54 +1,54 @@
-//! What one side has sent and the other has not acknowledged.
+//! Tracks the frames that one side has sent and the other has not acknowledged.
 //!
-//! A frame in the pipe is delivered but not acknowledged, in flight, or waiting:
-//! `base <= delivered <= transmitted <= base + frames`.
+//! A frame in the pipe is delivered but unacknowledged, in flight, or waiting. Frames have consecutive sequence
+//! numbers, and `base <= delivered <= transmitted <= base + frames.len()`.
 
 use std::collections::VecDeque;
 
 use bytes::Bytes;
 use trace::{EventId, FrameInfo};
 
-use super::super::super::heap::Key;
+use super::super::super::heap::TimerKey;
 
-/// What one side sends.
+/// The send buffer and the retransmission state of one side.
 pub(super) struct Pipe {
-    pub(super) frames: VecDeque<Flight>,
-    /// The place of `frames[0]`.
+    pub(super) frames: VecDeque<Segment>,
+    /// The sequence number of `frames[0]`.
     pub(super) base: u64,
     pub(super) delivered: u64,
     pub(super) transmitted: u64,
-    /// Counts losses: what was in flight before one does not arrive.
+    /// Incremented at each loss. Frames transmitted in an earlier generation do not arrive.
     pub(super) generation: u32,
     pub(super) buffered_bytes: usize,
-    /// Transmitted and not acknowledged.
+    /// The bytes that were transmitted but not acknowledged.
     pub(super) unacknowledged_bytes: usize,
-    /// TCP keeps order: nothing arrives before this.
+    /// The latest scheduled arrival. TCP keeps the order, so no later frame may arrive before it.
     pub(super) last_arrival: u64,
-    /// A transmission was lost and must be repeated before anything else is sent.
+    /// Whether a lost transmission must be retransmitted before anything else is sent.
     pub(super) lost: bool,
-    /// The window is full.
+    /// Whether the receive window is full.
     pub(super) blocked: bool,
     pub(super) backoff: u32,
     pub(super) unacknowledged_since: Option<u64>,
-    pub(super) timer: Option<Key>,
-    /// What swallowed the last transmission or acknowledgement, and whether it is a fault.
-    pub(super) swallowed_by: Option<(EventId, bool)>,
-    /// The hold rule that something in here waits for.
+    pub(super) timer: Option<TimerKey>,
+    /// The cause of the loss of the last transmission or acknowledgement, and whether that cause is a link fault.
+    pub(super) lost_by: Option<(EventId, bool)>,
+    /// The fault whose hold rule blocks a frame in this pipe.
     pub(super) held_by: Option<EventId>,
 }
 
-/// A frame on its way, or the FIN.
-pub(super) struct Flight {
+/// A frame in a pipe, or the FIN if `frame` is `None`.
+pub(super) struct Segment {
     pub(super) frame: Option<(Bytes, FrameInfo)>,
-    /// Its `FrameSent`; of a FIN, the close.
+    /// The frame's `FrameSent` event, or for a FIN the cause of the close.
     pub(super) sent: EventId,
-    /// The hold rule that caught it.
+    /// The fault whose hold rule matched this frame.
     pub(super) held: Option<EventId>,
-    /// `FrameHeld` was recorded.
+    /// Whether `FrameHeld` was recorded.
     pub(super) reported: bool,
 }
 
-impl Flight {
+impl Segment {
     pub(super) fn size(&self) -> usize {
         self.frame.as_ref().map_or(0, |(bytes, _)| bytes.len())
     }
@@ -70,25 +70,25 @@ impl Pipe {
             backoff: 0,
             unacknowledged_since: None,
             timer: None,
-            swallowed_by: None,
+            lost_by: None,
             held_by: None,
         }
     }
 
-    pub(super) fn index_of(&self, place: u64) -> usize {
-        (place - self.base) as usize
+    pub(super) fn index_of(&self, sequence: u64) -> usize {
+        (sequence - self.base) as usize
     }
 
-    /// Forgets the transmissions in flight: they must be repeated.
+    /// Discards the transmissions in flight, so that they are retransmitted.
     pub(super) fn rewind(&mut self) {
         let lost = self.index_of(self.delivered)..self.index_of(self.transmitted);
-        let bytes: usize = self.frames.range(lost).map(Flight::size).sum();
+        let bytes: usize = self.frames.range(lost).map(Segment::size).sum();
         self.unacknowledged_bytes -= bytes;
         self.transmitted = self.delivered;
         self.generation += 1;
     }
 
-    /// Takes out what was delivered.
+    /// Removes the delivered frames, and resets the backoff.
     pub(super) fn acknowledge(&mut self) {
         while self.base < self.delivered {
             let size = self.frames.pop_front().expect("delivered frames are in the pipe").size();

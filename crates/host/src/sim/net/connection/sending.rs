@@ -1,4 +1,4 @@
-//! The sending kernel: transmits, repeats, and gives up.
+//! Models the sending kernel, which transmits and retransmits frames, and times out.
 
 use std::rc::Rc;
 
@@ -8,8 +8,8 @@ use trace::{CloseReason, EventId, EventKind, FrameInfo};
 use super::super::super::heap::Action;
 use super::super::super::world::Inner;
 use super::super::link::retransmission_timeout;
-use super::super::{Timer, What};
-use super::pipe::{Flight, Pipe};
+use super::super::{NetAction, Timer};
+use super::pipe::{Pipe, Segment};
 use super::{Connection, State};
 
 impl Connection {
@@ -23,26 +23,26 @@ impl Connection {
         frame: Bytes,
     ) -> EventId {
         let name = self.name(side);
-        let info = self.info(world, state, side, &frame);
+        let info = self.frame_info(world, state, side, &frame);
         let sent = world.record_with(name, cause, || EventKind::FrameSent(info));
-        state.ends[side].last = sent;
-        let caught = world.net.caught(name, &info);
+        state.ends[side].last_event = sent;
+        let matching_hold = world.net.matching_hold(name, &info);
         let pipe = &mut state.pipes[side];
-        pipe.held_by = pipe.held_by.or(caught);
+        pipe.held_by = pipe.held_by.or(matching_hold);
         if let Some(fault) = pipe.held_by {
             world.record(name, fault, EventKind::FrameHeld(info));
         }
         pipe.buffered_bytes += frame.len();
         let reported = pipe.held_by.is_some();
-        pipe.frames.push_back(Flight { frame: Some((frame, info)), sent, held: caught, reported });
-        self.pump(world, state, side);
+        pipe.frames.push_back(Segment { frame: Some((frame, info)), sent, held: matching_hold, reported });
+        self.transmit_queued(world, state, side);
         sent
     }
 
-    pub(super) fn info(&self, world: &Rc<Inner>, state: &mut State, side: usize, frame: &Bytes) -> FrameInfo {
+    pub(super) fn frame_info(&self, world: &Rc<Inner>, state: &mut State, side: usize, frame: &Bytes) -> FrameInfo {
         let framing = &self.sides[side].framing;
         let response = side == 1;
-        let label = state.labels.label(framing, frame, response);
+        let label = state.labeler.label(framing, frame, response);
         FrameInfo {
             connection: self.id,
             peer: self.name(1 - side),
@@ -54,45 +54,45 @@ impl Connection {
         }
     }
 
-    /// Transmits what may be transmitted.
-    pub(super) fn pump(self: &Rc<Self>, world: &Rc<Inner>, state: &mut State, sender: usize) {
+    /// Transmits queued frames until a loss, a hold rule or a full window stops it.
+    pub(super) fn transmit_queued(self: &Rc<Self>, world: &Rc<Inner>, state: &mut State, sender: usize) {
         let window = world.options.socket_buffer;
         loop {
             let queued = state.ends[1 - sender].queued_bytes;
             let pipe = &mut state.pipes[sender];
             let index = pipe.index_of(pipe.transmitted);
-            let Some(flight) = pipe.frames.get(index) else { return };
+            let Some(segment) = pipe.frames.get(index) else { return };
             if pipe.lost {
                 return self.report_held(world, pipe, sender, index);
             }
-            if flight.held.is_some() {
+            if segment.held.is_some() {
                 return;
             }
-            if pipe.unacknowledged_bytes + queued >= window && flight.frame.is_some() {
+            if pipe.unacknowledged_bytes + queued >= window && segment.frame.is_some() {
                 pipe.blocked = true;
                 return;
             }
-            let (now, size) = (world.heap.now(), flight.size());
-            match self.sides[sender].link.frame(&world.net, now, size) {
+            let (now, size) = (world.heap.now(), segment.size());
+            match self.sides[sender].link.transmit_frame(&world.net, now, size) {
                 Ok(at) => {
                     let at = at.max(pipe.last_arrival);
                     pipe.last_arrival = at;
-                    let (place, generation) = (pipe.transmitted, pipe.generation);
+                    let (sequence, generation) = (pipe.transmitted, pipe.generation);
                     pipe.transmitted += 1;
                     pipe.unacknowledged_bytes += size;
-                    let what = What::Arrive { connection: self.clone(), sender, place, generation };
-                    world.heap.insert(at, Action::Net(Timer(what)));
+                    let action = NetAction::Arrive { connection: self.clone(), sender, sequence, generation };
+                    world.heap.insert(at, Action::Net(Timer(action)));
                 }
                 Err(lost) => {
-                    self.lose(world, state, sender, (lost.by, true), lost.retry_at);
+                    self.on_loss(world, state, sender, (lost.by, true), lost.retry_at);
                     return;
                 }
             }
         }
     }
 
-    /// What is in flight, and the next frame, do not arrive: they are repeated later.
-    pub(super) fn lose(
+    /// Handles a loss: the frames in flight and the next frame do not arrive, and are retransmitted later.
+    pub(super) fn on_loss(
         self: &Rc<Self>,
         world: &Rc<Inner>,
         state: &mut State,
@@ -103,33 +103,39 @@ impl Connection {
         let pipe = &mut state.pipes[sender];
         pipe.rewind();
         pipe.lost = true;
-        pipe.swallowed_by = Some(by);
-        if state.ends[sender].gone.is_some() {
-            return self.drop_frames(world, state, sender, by.0); // nobody will repeat it
+        pipe.lost_by = Some(by);
+        if state.ends[sender].discarded.is_some() {
+            return self.drop_frames(world, state, sender, by.0); // no kernel is left to retransmit
         }
         let first = pipe.index_of(pipe.delivered);
         self.report_held(world, pipe, sender, first);
-        self.arm(world, pipe, sender, retry_at);
+        self.arm_retransmit_timer(world, pipe, sender, retry_at);
     }
 
-    /// Records which frames a fault keeps back, from `first` on.
+    /// Records `FrameHeld` for the frames from index `first` on, if a link fault holds them back.
     pub(super) fn report_held(&self, world: &Rc<Inner>, pipe: &mut Pipe, sender: usize, first: usize) {
-        let Some((fault, true)) = pipe.swallowed_by else { return };
-        for flight in pipe.frames.range_mut(first..).filter(|flight| !flight.reported) {
-            flight.reported = true;
-            if let Some((_, info)) = &flight.frame {
+        let Some((fault, true)) = pipe.lost_by else { return };
+        for segment in pipe.frames.range_mut(first..).filter(|segment| !segment.reported) {
+            segment.reported = true;
+            if let Some((_, info)) = &segment.frame {
                 world.record(self.name(sender), fault, EventKind::FrameHeld(*info));
             }
         }
     }
 
-    pub(super) fn arm(self: &Rc<Self>, world: &Rc<Inner>, pipe: &mut Pipe, sender: usize, at: Option<u64>) {
+    pub(super) fn arm_retransmit_timer(
+        self: &Rc<Self>,
+        world: &Rc<Inner>,
+        pipe: &mut Pipe,
+        sender: usize,
+        at: Option<u64>,
+    ) {
         let now = world.heap.now();
         pipe.unacknowledged_since.get_or_insert(now);
         if pipe.timer.is_none() {
             let at = at.unwrap_or(now + retransmission_timeout(pipe.backoff));
-            let what = What::Retransmit { connection: self.clone(), sender };
-            pipe.timer = Some(world.heap.insert(at, Action::Net(Timer(what))));
+            let action = NetAction::Retransmit { connection: self.clone(), sender };
+            pipe.timer = Some(world.heap.insert(at, Action::Net(Timer(action))));
         }
     }
 
@@ -137,50 +143,50 @@ impl Connection {
         let state = &mut *self.state.borrow_mut();
         let pipe = &mut state.pipes[sender];
         pipe.timer = None;
-        if state.ends[sender].gone.is_some() {
+        if state.ends[sender].discarded.is_some() {
             return;
         }
         let since = pipe.unacknowledged_since.unwrap_or(u64::MAX);
         if world.heap.now().saturating_sub(since) >= world.options.user_timeout_ns {
-            let cause = pipe.swallowed_by.map_or(state.ends[sender].last, |(by, _)| by);
+            let cause = pipe.lost_by.map_or(state.ends[sender].last_event, |(by, _)| by);
             self.break_end(world, state, sender, CloseReason::TimedOut, cause);
-            return self.collect(world, state);
+            return self.remove_if_done(world, state);
         }
         pipe.backoff += 1;
         pipe.lost = false;
         if pipe.base < pipe.delivered {
-            // It arrived, its acknowledgement did not: a repetition draws another one.
+            // The frame arrived but its acknowledgement was lost. The retransmission triggers a new acknowledgement.
             let cut = self.sides[sender].link.cut(&world.net).or_else(|| self.sides[1 - sender].link.cut(&world.net));
             match cut {
                 Some(cut) => {
-                    pipe.swallowed_by = Some((cut, true));
-                    self.arm(world, pipe, sender, None);
+                    pipe.lost_by = Some((cut, true));
+                    self.arm_retransmit_timer(world, pipe, sender, None);
                 }
-                None => self.acknowledged(state, sender),
+                None => self.on_acknowledged(state, sender),
             }
         }
-        self.pump(world, state, sender);
-        self.collect(world, state);
+        self.transmit_queued(world, state, sender);
+        self.remove_if_done(world, state);
     }
 
-    pub(super) fn acknowledged(&self, state: &mut State, sender: usize) {
+    pub(super) fn on_acknowledged(&self, state: &mut State, sender: usize) {
         state.pipes[sender].acknowledge();
         state.ends[sender].wake_senders();
     }
 
-    /// What has not arrived never will.
+    /// Drops all undelivered frames, including those in flight.
     pub(super) fn drop_frames(&self, world: &Rc<Inner>, state: &mut State, sender: usize, cause: EventId) {
         let pipe = &mut state.pipes[sender];
         pipe.rewind();
         self.drop_waiting(world, pipe, sender, cause);
     }
 
-    /// What was not transmitted never will be.
+    /// Drops the frames that have not been transmitted. Frames in flight may still arrive.
     pub(super) fn drop_waiting(&self, world: &Rc<Inner>, pipe: &mut Pipe, sender: usize, cause: EventId) {
         let index = pipe.index_of(pipe.transmitted);
-        for flight in pipe.frames.split_off(index) {
-            pipe.buffered_bytes -= flight.size();
-            if let Some((_, info)) = flight.frame {
+        for segment in pipe.frames.split_off(index) {
+            pipe.buffered_bytes -= segment.size();
+            if let Some((_, info)) = segment.frame {
                 world.record(self.name(sender), cause, EventKind::FrameDropped(info));
             }
         }
@@ -190,17 +196,17 @@ impl Connection {
         }
     }
 
-    /// Lets go on what waits for `fault`.
+    /// Releases the frames that the hold rule of `fault` holds back.
     pub fn release(self: &Rc<Self>, world: &Rc<Inner>, fault: EventId) {
         let state = &mut *self.state.borrow_mut();
         for sender in [0, 1] {
             let pipe = &mut state.pipes[sender];
-            for flight in pipe.frames.iter_mut().filter(|flight| flight.held == Some(fault)) {
-                flight.held = None;
+            for segment in pipe.frames.iter_mut().filter(|segment| segment.held == Some(fault)) {
+                segment.held = None;
             }
             if pipe.held_by == Some(fault) {
-                pipe.held_by = pipe.frames.iter().find_map(|flight| flight.held);
-                self.pump(world, state, sender);
+                pipe.held_by = pipe.frames.iter().find_map(|segment| segment.held);
+                self.transmit_queued(world, state, sender);
             }
         }
     }
