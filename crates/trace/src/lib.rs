@@ -3,7 +3,7 @@
 //! Everything that happens in a run is an [`Event`], which is small, typed, and names the event that caused it.
 //! Oracles, the state fold, digests and the visualizer read nothing else. This crate uses no clock and no network.
 
-mod about;
+mod classify;
 mod compat;
 mod event;
 mod file;
