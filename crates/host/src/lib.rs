@@ -8,10 +8,10 @@
 
 mod clock;
 mod compat;
+#[cfg(madsim)]
+mod current;
 mod disk;
 mod entropy;
-#[cfg(madsim)]
-mod guest;
 mod host;
 mod network;
 mod notify;
@@ -30,10 +30,10 @@ pub use compat::Later;
 #[cfg(madsim)]
 #[allow(deprecated)]
 pub use compat::{act_on, acting_on};
+#[cfg(madsim)]
+pub use current::{current, current_cause, set_current_cause};
 pub use disk::{Disk, Entry, File, Open};
 pub use entropy::Entropy;
-#[cfg(madsim)]
-pub use guest::{current, current_cause, set_current_cause};
 pub use host::{Host, Task};
 pub use network::{Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener};
 pub use notify::{Notified, Notify};

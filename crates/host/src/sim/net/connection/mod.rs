@@ -2,8 +2,8 @@
 //!
 //! Side 0 is the connecting side, and side 1 the accepting side. A side's pipe carries the frames that it sends.
 
+mod closing;
 mod end;
-mod ending;
 mod pipe;
 mod receiving;
 mod sending;
