@@ -6,8 +6,8 @@ use sorted::Set;
 use trace::{Event, EventKind, Name};
 
 use crate::compare::{Row, compare, violation_name};
-use crate::observable;
-use crate::outage::late_broker;
+use crate::kafka::observable;
+use crate::kafka::outage::late_broker;
 use crate::plan::{Obstacle, RealPlan};
 use crate::simulation::warmup;
 

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::Plan;
 use sim::{Outcome, ViolationRecord};
-use trace::{Event, EventKind, Partition};
 
-use crate::observable;
-use crate::outage::startup_seconds;
+use crate::kafka::leaders::leader_rows;
+use crate::kafka::observable;
+use crate::kafka::outage::startup_seconds;
 
 /// Records may differ by so many, or by half: a run catches those that are on their way.
 const FEW_RECORDS: f64 = 20.0;
@@ -29,19 +29,7 @@ pub struct Row {
 
 /// All that is worth a row: what is zero in both is not.
 pub fn compare(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
-    let mut rows = Vec::new();
-    for topic in plan.topics.iter().filter(|topic| !topic.is_internal()) {
-        let of = |outcome: &Outcome| leaders(&outcome.events, &topic.name);
-        let (ours, theirs) = (of(ours), of(theirs));
-        for partition in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
-            let shown = |all: &BTreeMap<Partition, Vec<i32>>| {
-                let ids = all.get(partition).into_iter().flatten().map(i32::to_string);
-                ids.collect::<Vec<_>>().join(", ")
-            };
-            let (ours, theirs) = (shown(&ours), shown(&theirs));
-            rows.push(Row { what: format!("leaders of {partition}"), agrees: ours == theirs, ours, theirs });
-        }
-    }
+    let mut rows = leader_rows(plan, ours, theirs);
     let (a, b) = (&ours.record, &theirs.record);
     for topic in a.blocked_seconds.keys().chain(b.blocked_seconds.keys()).collect::<BTreeSet<_>>() {
         let seconds = |all: &BTreeMap<String, f64>| all.get(topic).copied().unwrap_or(0.0);
@@ -118,23 +106,6 @@ fn errors(ours: &Outcome, theirs: &Outcome) -> Option<Row> {
     let agrees = ours == theirs || ours.is_empty() || theirs.is_empty();
     let is_news = !(ours.is_empty() && theirs.is_empty());
     is_news.then(|| Row { what: "error of most failed writes".to_owned(), agrees, ours, theirs })
-}
-
-/// Who led each partition, one after the other.
-fn leaders(events: &[Event], topic: &str) -> BTreeMap<Partition, Vec<i32>> {
-    let mut all: BTreeMap<Partition, Vec<i32>> = BTreeMap::new();
-    for event in events {
-        if let EventKind::LeadershipDecided { partition, leader, .. } = &event.kind
-            && partition.topic.as_str() == topic
-            && *leader > 0
-        {
-            let led = all.entry(*partition).or_default();
-            if led.last() != Some(leader) {
-                led.push(*leader);
-            }
-        }
-    }
-    all
 }
 
 /// Whether two figures differ by so little, or by so small a share of the greater one.

@@ -9,6 +9,8 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use crate::kafka::files::is_index;
+
 /// Compiles the library into `folder`, and returns its path.
 ///
 /// # Errors
@@ -97,22 +99,15 @@ impl Disk {
         Ok(())
     }
 
-    /// Leaves only what an operator puts on a new disk: ZooKeeper's `myid` and, in a KRaft cluster, the result of formatting.
-    pub fn replace(&self, is_kraft: bool) -> io::Result<()> {
+    /// Imitates a new disk: deletes each top-level entry of the data directories unless `preserve` returns true for it.
+    pub fn replace(&self, preserve: impl Fn(&Path) -> io::Result<bool>) -> io::Result<()> {
         for directory in self.directories()? {
             for entry in fs::read_dir(directory)? {
                 let path = entry?.path();
-                match path.file_name().and_then(|name| name.to_str()) {
-                    Some("myid" | "bootstrap.checkpoint") => {}
-                    // Kafka draws a new id for a directory that has none (KIP-858).
-                    Some("meta.properties") if is_kraft => {
-                        let text = fs::read_to_string(&path)?;
-                        let lines = text.split_inclusive('\n').filter(|line| !line.starts_with("directory.id="));
-                        fs::write(&path, lines.collect::<String>())?;
-                    }
-                    _ if path.is_dir() => fs::remove_dir_all(path)?,
-                    _ => fs::remove_file(path)?,
+                if preserve(&path)? {
+                    continue;
                 }
+                if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
             }
         }
         self.keep_unsynced()
@@ -140,14 +135,10 @@ impl Disk {
     }
 }
 
-/// Kafka writes indexes through memory maps, which the library does not see, and rebuilds missing ones from the segment.
-fn is_index(file: &Path) -> bool {
-    file.extension().is_some_and(|extension| extension == "index" || extension == "timeindex")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kafka::files::preserve_on_new_disk;
 
     /// A disk on which a shell has run `script` with the library loaded. `sync FILE` calls fsync, `sync -d FILE` fdatasync.
     fn disk_after(folder: &Path, script: &str) -> Disk {
@@ -203,10 +194,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let script = "mkdir orders-0; printf a >orders-0/log; printf 'directory.id=x\\nnode.id=1' >meta.properties";
         let disk = disk_after(folder.path(), script);
-        disk.replace(true).unwrap();
+        disk.replace(|path| preserve_on_new_disk(path, true)).unwrap();
         disk.drop_unsynced().unwrap();
         assert_eq!(contents(&disk), ["meta.properties=node.id=1"]);
-        disk.replace(false).unwrap();
+        disk.replace(|path| preserve_on_new_disk(path, false)).unwrap();
         assert_eq!(contents(&disk), [""; 0]);
     }
 }

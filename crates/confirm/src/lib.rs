@@ -8,29 +8,24 @@
 
 mod answer;
 mod compare;
-mod connection;
 mod disk;
+mod error;
 #[cfg(test)]
 mod fixtures;
+mod kafka;
 mod machines;
 mod namespaces;
 mod network;
-mod observable;
-mod observer;
-mod outage;
 mod plan;
-mod properties;
-mod release;
 mod run;
 mod simulation;
-mod startup;
-mod version;
 
 pub use answer::{Answer, Comparison};
 pub use compare::{Row, compare};
+pub use error::ConfirmError;
+pub use kafka::release::{Kafka, ReleaseError};
+pub use kafka::version::check_mode;
 pub use namespaces::{MEMORY_FOLDER, go_inside, is_inside, wait_for_parent_exit};
 pub use plan::{Obstacle, RealPlan};
-pub use release::{Kafka, ReleaseError};
-pub use run::{Cluster, ConfirmError, prepare, run_on_kafka};
+pub use run::{Cluster, prepare, run_on_kafka};
 pub use simulation::ours;
-pub use version::check_mode;

@@ -10,29 +10,18 @@ use std::time::Duration;
 use sorted::Map;
 
 use crate::disk::Disk;
-use crate::plan::RealPlan;
-use crate::properties::{Role, properties};
-use crate::release::Kafka;
-use crate::run::ConfirmError;
+use crate::error::ConfirmError;
+use crate::kafka::launcher::Launcher;
 
 /// How many lines of its log are shown of one that did not start.
 const LAST_LINES: usize = 12;
-/// How Kafka 3 and Kafka 4 are told to log to where their output goes.
-const LOG4J: &str = "log4j.rootLogger=INFO, out\n\
-    log4j.appender.out=org.apache.log4j.ConsoleAppender\n\
-    log4j.appender.out.layout=org.apache.log4j.PatternLayout\n\
-    log4j.appender.out.layout.ConversionPattern=%d %p %m (%c{1})%n\n";
-const LOG4J2: &str = r#"<Configuration status="off"><Appenders><Console name="out"><PatternLayout pattern="%d %p %m (%c{1})%n"/></Console></Appenders>
-<Loggers><Root level="INFO"><AppenderRef ref="out"/></Root></Loggers></Configuration>"#;
-/// The id of every cluster.
-const CLUSTER: &str = "b2RyYWRlay1jb25maXJtcw";
 
 /// The processes of a cluster.
 pub struct Machines {
-    kafka: Kafka,
+    launcher: Launcher,
     /// Where every machine has a folder of its name.
     data: PathBuf,
-    roles: Map<String, (Role, Ipv4Addr)>,
+    sockets: Map<String, SocketAddr>,
     /// The library that records what a process has synced; see [`Disk`].
     fsync_shim: Option<PathBuf>,
     running: Mutex<Map<String, Process>>,
@@ -51,80 +40,33 @@ impl Process {
 }
 
 impl Machines {
-    /// Writes down how each machine of the plan is configured. None is started.
-    ///
-    /// # Errors
-    /// If a file cannot be written.
+    /// Creates the machines without starting them. `address` maps a machine's name to its IP address.
     pub fn new(
-        kafka: Kafka,
-        real: &RealPlan,
+        launcher: Launcher,
         data: &Path,
-        hosts: &str,
+        fsync_shim: Option<PathBuf>,
         address: impl Fn(&str) -> Ipv4Addr,
-    ) -> Result<Machines, ConfirmError> {
-        let mut roles = Map::new();
-        for (name, content) in [("hosts", hosts), ("log4j.properties", LOG4J), ("log4j2.xml", LOG4J2)] {
-            write_new(&data.join(name), content)?;
-        }
-        for role in Role::all(&real.plan) {
-            let (name, folder) = (role.name(), data.join(role.name()));
-            // Fails if the folder exists: a power loss changes every file in it.
-            std::fs::create_dir(&folder)?;
-            Disk::new(folder.clone()).create()?;
-            write_new(&folder.join("properties"), &properties(&real.plan, &kafka, role, &folder))?;
-            if let Role::ZooKeeper(id) = role {
-                write_new(&folder.join("data/myid"), &id.to_string())?;
-            }
-            roles.insert(name.clone(), (role, address(&name)));
-        }
-        let fsync_shim = real.fsync_shim.clone();
-        Ok(Machines { kafka, data: data.to_owned(), roles, fsync_shim, running: Mutex::default() })
+    ) -> Machines {
+        let socket = |(name, port): (&str, u16)| (name.to_owned(), SocketAddr::from((address(name), port)));
+        let sockets = launcher.ports().map(socket).collect();
+        Machines { launcher, data: data.to_owned(), sockets, fsync_shim, running: Mutex::default() }
     }
 
-    /// Starts Kafka's storage tool as the machine's process: a KRaft node needs directories that were formatted for its cluster.
+    /// The builder of the machines' command lines.
+    pub fn launcher(&self) -> &Launcher {
+        &self.launcher
+    }
+
+    /// Runs `command` as the machine's process, and appends its output to the machine's log.
     ///
     /// # Errors
-    /// If the system refuses.
-    pub fn format(&self, name: &str, options: &[String]) -> Result<(), ConfirmError> {
-        let mut java = self.java(name, "kafka.tools.StorageTool", "128m");
-        java.args(["format", "-t", CLUSTER]).args(options).arg("-c");
-        self.spawn(name, java)
-    }
-
-    /// Runs `java` with the machine's properties as its last argument.
-    fn spawn(&self, name: &str, mut java: Command) -> Result<(), ConfirmError> {
+    /// If the log cannot be opened or the process cannot be spawned.
+    pub fn spawn(&self, name: &str, mut command: Command) -> Result<(), ConfirmError> {
         let folder = self.data.join(name);
         let log = File::options().create(true).append(true).open(folder.join("log"))?;
-        java.arg(folder.join("properties")).stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
-        self.running().insert(name.to_owned(), Process { child: java.spawn()?, terminating: false });
+        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
+        self.running().insert(name.to_owned(), Process { child: command.spawn()?, terminating: false });
         Ok(())
-    }
-
-    fn java(&self, name: &str, class: &str, memory: &str) -> Command {
-        let mut java = Command::new("ip");
-        java.args([
-            "netns",
-            "exec",
-            name,
-            "java",
-            &format!("-Xmx{memory}"),
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            // Verifying the classes of Kafka's jars is a good part of each start.
-            "-XX:+IgnoreUnrecognizedVMOptions",
-            "-XX:+UnlockDiagnosticVMOptions",
-            "-XX:-BytecodeVerificationRemote",
-            // The file of performance counters is named after the process id, which a JVM outside this namespace may have too.
-            "-XX:-UsePerfData",
-        ]);
-        let file = |name: &str| self.data.join(name).display().to_string();
-        // Compression libraries unpack themselves there, and a killed JVM does not remove them.
-        java.arg(format!("-Djava.io.tmpdir={}", file(name)));
-        java.arg(format!("-Djdk.net.hosts.file={}", file("hosts")));
-        java.arg(format!("-Dlog4j.configuration=file:{}", file("log4j.properties")));
-        java.arg(format!("-Dlog4j2.configurationFile={}", file("log4j2.xml")));
-        java.args(["-Dzookeeper.admin.enableServer=false", "-cp", &self.kafka.classpath(), class]);
-        java
     }
 
     fn running(&self) -> MutexGuard<'_, Map<String, Process>> {
@@ -133,7 +75,7 @@ impl Machines {
 
     /// Where a machine is reached.
     pub fn socket(&self, name: &str) -> Option<SocketAddr> {
-        self.roles.get(name).map(|(role, address)| SocketAddr::from((*address, role.port())))
+        self.sockets.get(name).copied()
     }
 
     /// Starts a machine's process, unless it runs.
@@ -144,15 +86,11 @@ impl Machines {
         if !self.has_ended(name) {
             return Ok(());
         }
-        let (class, memory) = match self.roles[name].0 {
-            Role::ZooKeeper(_) => ("org.apache.zookeeper.server.quorum.QuorumPeerMain", "128m"),
-            Role::Controller(_) | Role::Broker(_) => ("kafka.Kafka", "384m"),
-        };
-        let mut java = self.java(name, class, memory);
+        let mut command = self.launcher.server_command(name);
         if let Some(shim) = &self.fsync_shim {
-            self.disk(name).record_syncs(&mut java, shim);
+            self.disk(name).record_syncs(&mut command, shim);
         }
-        self.spawn(name, java)
+        self.spawn(name, command)
     }
 
     /// A machine's files.
@@ -218,11 +156,6 @@ impl Machines {
             let _ = Command::new("sh").args(["-c", &format!("kill -{signal} {}", process.child.id())]).status();
         }
     }
-}
-
-/// Writes a file that must not exist yet.
-fn write_new(path: &Path, content: &str) -> std::io::Result<()> {
-    std::io::Write::write_all(&mut File::create_new(path)?, content.as_bytes())
 }
 
 impl Drop for Machines {

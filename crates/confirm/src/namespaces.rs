@@ -5,7 +5,7 @@
 
 use std::process::{Command, ExitStatus, Stdio};
 
-use crate::run::ConfirmError;
+use crate::error::ConfirmError;
 
 /// Says that this process runs inside already.
 const INSIDE: &str = "ODRADEK_CONFIRM_INSIDE";

@@ -7,7 +7,7 @@ use std::process::Command;
 use sorted::{Map, Set};
 use trace::{EventId, Name};
 
-use crate::run::ConfirmError;
+use crate::error::ConfirmError;
 
 /// Runs a few commands of the shell.
 fn shell(script: &str) -> Result<String, ConfirmError> {

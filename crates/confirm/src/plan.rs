@@ -8,9 +8,10 @@ use sim::Skipped;
 use sorted::Set;
 use trace::{Event, Name};
 
-use crate::release::Kafka;
-use crate::simulation::{self, InternalTopic};
-use crate::{MEMORY_FOLDER, disk, observable, version};
+use crate::kafka::release::Kafka;
+use crate::kafka::topics::{self, InternalTopic};
+use crate::kafka::{observable, version};
+use crate::{MEMORY_FOLDER, disk, simulation};
 
 /// The defaults of `[network] latency` and `[disk] sync`: a local network and an SSD. The real run has the machine's own, which are no slower.
 const LOCAL_NETWORK: Latency = Latency { p50: Duration::from_millis(1), p99: Duration::from_millis(10) };
@@ -78,7 +79,7 @@ impl RealPlan {
         left_out.extend(simulator_only(whole));
         left_out.extend(version::obstacles(whole, kafka));
         left_out.extend(remove_unobservable_checks(&mut plan));
-        left_out.extend(simulation::compacted_topics(simulated).iter().map(|topic| {
+        left_out.extend(topics::compacted_topics(simulated).iter().map(|topic| {
             let reason = "real Kafka does not report how far it has compacted, so a compacted record cannot be told from a lost one";
             Obstacle::new(format!("compaction of {topic}"), reason)
         }));
@@ -88,7 +89,7 @@ impl RealPlan {
             skipped,
             version_note: version::note(whole, kafka),
             fsync_shim: shim.ok().flatten(),
-            internal_topics: simulation::internal_topics(whole, simulated),
+            internal_topics: topics::internal_topics(whole, simulated),
             clean_exits: simulation::clean_exits(simulated),
             plan,
         }

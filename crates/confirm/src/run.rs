@@ -13,64 +13,19 @@ use scenario::Plan;
 use sim::{Machine, Outcome, RunError, RunOptions, Skipped};
 use trace::{EventId, Name};
 
+use crate::error::ConfirmError;
+use crate::kafka::launcher::Launcher;
+use crate::kafka::properties::Role;
+use crate::kafka::release::Kafka;
+use crate::kafka::{files, observer, startup, version};
 use crate::machines::Machines;
 use crate::network::Network;
 use crate::plan::RealPlan;
-use crate::properties::Role;
-use crate::release::{Kafka, ReleaseError};
-use crate::{observer, startup, version};
 
 /// How often it is looked whether a process has ended.
 const LOOK: Duration = Duration::from_millis(20);
 /// How long a restart waits for a shutdown that was complete in the simulation.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Why there is nothing to compare.
-#[derive(Debug, thiserror::Error)]
-pub enum ConfirmError {
-    /// There is no Kafka to run.
-    #[error(transparent)]
-    Release(#[from] ReleaseError),
-    /// A tool of the system is missing.
-    #[error("there is no `{tool}` on this machine: install the package {package}")]
-    NoTool {
-        /// The tool.
-        tool: &'static str,
-        /// What Debian calls its package.
-        package: &'static str,
-    },
-    /// The system makes no namespaces.
-    #[error("this system allows no network namespaces ({0}); run it as root, or in a container with --privileged")]
-    NoNamespaces(String),
-    /// A command about the network failed.
-    #[error("the network between the machines cannot be made: {0}")]
-    Network(String),
-    /// A process did not start.
-    #[error("{machine} did not start; its log ends with:\n{log}")]
-    NotStarted {
-        /// Whose.
-        machine: String,
-        /// Its last lines.
-        log: String,
-    },
-    /// The processes run, and the cluster did not become ready.
-    #[error("Kafka did not become ready within {seconds} s: {waiting}; --data DIR keeps the logs")]
-    NotReady {
-        /// The timeout.
-        seconds: u64,
-        /// The step that did not finish.
-        waiting: String,
-    },
-    /// The plan wants what this Kafka is not.
-    #[error("{0}")]
-    Mismatch(String),
-    /// A file or a program could not be used.
-    #[error(transparent)]
-    System(#[from] std::io::Error),
-    /// The run broke.
-    #[error(transparent)]
-    Run(#[from] RunError),
-}
 
 /// The plan as both can run it, and the faults that are left out. [`RealPlan`] also names the settings and checks that are left out.
 ///
@@ -123,7 +78,8 @@ impl Cluster {
         let names: Vec<String> = Role::all(&real.plan).into_iter().map(Role::name).collect();
         let network = Network::new(&names)?;
         let address = |name: &str| network.address(Name::new(name)).unwrap_or(Ipv4Addr::LOCALHOST);
-        let machines = Machines::new(kafka.clone(), real, &data, &network.hosts(), address)?;
+        let launcher = Launcher::new(kafka.clone(), &real.plan, &data, &network.hosts())?;
+        let machines = Machines::new(launcher, &data, real.fsync_shim.clone(), address);
         startup::start(&machines, real, kafka, progress)?;
         Ok(Cluster { real: real.clone(), data, machines: Arc::new(machines), network })
     }
@@ -182,7 +138,8 @@ impl Outside for Reach {
     }
 
     fn replace_disk(&self, node: Name) {
-        let result = self.machines.disk(node.as_str()).replace(self.real.plan.cluster.controllers > 0);
+        let is_kraft = self.real.plan.cluster.controllers > 0;
+        let result = self.machines.disk(node.as_str()).replace(|path| files::preserve_on_new_disk(path, is_kraft));
         result.unwrap_or_else(|error| panic!("cannot empty the disk of {node}: {error}"));
     }
 }

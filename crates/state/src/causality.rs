@@ -148,7 +148,7 @@ fn last_begun<'a>(events: impl DoubleEndedIterator<Item = &'a Event>, before: Ev
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use trace::Name;
 
     use super::*;
@@ -207,7 +207,7 @@ mod tests {
         assert!(chain(&events, EventId(3)).is_empty());
     }
 
-    fn told(story: &[(&str, u64, EventKind)]) -> Vec<Event> {
+    pub fn told(story: &[(&str, u64, EventKind)]) -> Vec<Event> {
         let event = |(i, (node, cause, kind)): (usize, &(&str, u64, EventKind))| Event {
             id: EventId(i as u64 + 1),
             at: i as u64 * 1_000_000_000,
@@ -218,7 +218,7 @@ mod tests {
         story.iter().enumerate().map(event).collect()
     }
 
-    fn began(fault: &str, kind: &str, target: &str) -> EventKind {
+    pub fn began(fault: &str, kind: &str, target: &str) -> EventKind {
         EventKind::FaultBegan { fault: Name::new(fault), kind: Name::new(kind), target: Name::new(target) }
     }
 
@@ -228,7 +228,7 @@ mod tests {
         EventKind::Violation { oracle, signature, summary: "a record is lost".into(), evidence }
     }
 
-    fn ids(events: &[&Event]) -> Vec<u64> {
+    pub fn ids(events: &[&Event]) -> Vec<u64> {
         events.iter().map(|event| event.id.0).collect()
     }
 
@@ -255,20 +255,5 @@ mod tests {
         ]);
         let (why, suspect) = Causes::new(&events).explain(EventId(4));
         assert_eq!((ids(&why), suspect.map(|fault| fault.id.0)), (vec![4, 2], Some(1)));
-    }
-
-    #[test]
-    fn a_member_that_did_not_answer_leads_to_the_fault_that_had_hold_of_it() {
-        let (group, member, none) = (Name::new("mail"), Name::new("m-1"), Name::new(""));
-        let joined =
-            EventKind::MemberJoined { group, member, instance: none, client: Name::new("mail-0"), generation: 0 };
-        let left = EventKind::MemberLeft { group, member, reason: Name::new("session-timeout"), generation: 1 };
-        let events = told(&[
-            ("broker-1", 0, joined),
-            ("world", 0, began("slow", "slow-consumer", "mail-0, mail-1")),
-            ("world", 0, began("other", "crash", "broker-3")),
-            ("broker-1", 1, left),
-        ]);
-        assert_eq!(ids(&Causes::new(&events).why(EventId(4))), [4, 2]);
     }
 }

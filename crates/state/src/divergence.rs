@@ -10,7 +10,7 @@
 use sorted::Map;
 use trace::{Event, EventKind};
 
-use crate::describe;
+use crate::{describe, kafka};
 
 /// One trace at the place where it parts from another.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -124,11 +124,7 @@ fn story(events: &[Event]) -> Map<String, Vec<(String, &Event)>> {
             | EventKind::NodePaused
             | EventKind::NodeResumed
             | EventKind::NodePanicked { .. } => told(event.node.to_string()),
-            EventKind::ControllerElected { .. } => Some(("controller".into(), event.node.to_string())),
-            EventKind::LeadershipDecided { partition, .. } | EventKind::IsrChanged { partition, .. } => {
-                told(partition.to_string())
-            }
-            _ => None,
+            _ => kafka::story_entry(event),
         };
         if let Some((subject, words)) = told {
             story.entry(subject).or_default().push((words, event));

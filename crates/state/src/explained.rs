@@ -5,7 +5,7 @@ use std::fmt::Write;
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Phase};
 
-use crate::{Causes, describe, one_line};
+use crate::{Causes, describe, kafka, one_line};
 
 /// An event on one line.
 pub fn line(event: &Event) -> String {
@@ -61,14 +61,7 @@ fn told(events: &[Event], chain: &[&Event]) -> String {
 
 /// Steps that only carry something on.
 fn is_transport(kind: &EventKind) -> bool {
-    matches!(
-        kind,
-        EventKind::FrameSent(_)
-            | EventKind::FrameDelivered(_)
-            | EventKind::ZabProposed { .. }
-            | EventKind::ZabDelivered { .. }
-            | EventKind::SessionView { .. }
-    )
+    matches!(kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_)) || kafka::is_transport(kind)
 }
 
 fn fold(folded: &mut Vec<&Event>) -> String {

@@ -47,43 +47,6 @@ impl<'a> Causes<'a> {
         std::iter::once(first).chain(fault.or_else(|| self.in_force(cause, effect))).collect()
     }
 
-    /// If a member was put out of its group because it did not answer in time: the fault that had hold of it since it last joined.
-    pub(crate) fn expelled(&self, event: &Event) -> Option<&'a Event> {
-        let EventKind::MemberLeft { member, reason, .. } = &event.kind else { return None };
-        if !matches!(reason.as_str(), "session-timeout" | "rebalance-timeout") {
-            return None;
-        }
-        let before = &self.events[..self.events.partition_point(|other| other.id < event.id)];
-        let (joined, client) = before.iter().rev().find_map(|other| match &other.kind {
-            EventKind::MemberJoined { member: it, client, .. } if it == member => Some((other, *client)),
-            _ => None,
-        })?;
-        last_in_force(before.iter(), joined, event, |target| is_target(target, client))
-    }
-
-    /// If a broker became leader because the KRaft controller fenced another one: the election, the fencing, and the fault on the fenced broker.
-    /// The recorded causes miss these, since the broker learns of the election by a fetch that was sent earlier.
-    pub(crate) fn fencing(&self, event: &Event) -> Option<[&'a Event; 3]> {
-        let EventKind::BecameLeader { partition, leader_epoch: epoch @ 1.., .. } = &event.kind else { return None };
-        let before = &self.events[..self.events.partition_point(|other| other.id < event.id)];
-        let election = before.iter().rposition(|other| {
-            matches!(&other.kind, EventKind::LeadershipDecided { partition: it, leader_epoch, .. } if it == partition && leader_epoch == epoch)
-        })?;
-        let decided = &before[election];
-        // The controller applies a fencing and its elections as one batch, in one instant.
-        let start = before.partition_point(|other| other.at < decided.at);
-        let mut batch = before[start..]
-            .iter()
-            .take_while(|other| other.at == decided.at)
-            .filter(|other| other.node == decided.node);
-        batch.find_map(|fenced| {
-            let EventKind::BrokerFenced { broker, .. } = fenced.kind else { return None };
-            let fault =
-                last_in_force(before.iter(), fenced, fenced, |target| is_target(target, trace::broker_name(broker)))?;
-            Some([decided, fenced, fault])
-        })
-    }
-
     /// The last fault that began before `effect` and had not ended when `cause` happened.
     fn in_force(&self, cause: &Event, effect: &Event) -> Option<&'a Event> {
         match self.faults {
@@ -103,7 +66,7 @@ pub(crate) fn is_target(target: Name, node: Name) -> bool {
 }
 
 /// The last fault among `events` with such a target that began before `effect` and had not ended when `cause` happened.
-fn last_in_force<'a>(
+pub(crate) fn last_in_force<'a>(
     events: impl DoubleEndedIterator<Item = &'a Event>,
     cause: &Event,
     effect: &Event,

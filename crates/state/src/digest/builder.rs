@@ -1,13 +1,11 @@
 //! Cuts a run into chapters, each begun by a fault, by its end or by a phase.
 
 use sorted::Map;
-use trace::{Event, EventKind, Name, Partition, Phase};
+use trace::{Event, EventKind, Name, Phase};
 
 use super::chronicle::{Chronicle, Grain};
-use super::words::Sizes;
 use super::{Chapter, Digest, Line};
 use crate::ClusterState;
-use crate::cluster::{Delivered, transaction};
 
 /// The heading of the chapter that goes on.
 struct Heading {
@@ -30,9 +28,6 @@ pub struct DigestBuilder {
     heading: Option<Heading>,
     /// When chaos began, ns.
     chaos: u64,
-    delivered: Delivered,
-    /// Whether several brokers raced for /controller when the present one won.
-    controller_by_chance: bool,
     /// After the run's checks began, nothing the cluster does belongs to the story.
     over: bool,
 }
@@ -49,17 +44,12 @@ impl DigestBuilder {
             violations: Vec::new(),
             heading: None,
             chaos: 0,
-            delivered: Delivered::default(),
-            controller_by_chance: false,
             over: false,
         }
     }
 
     /// Folds one event; `state` already holds it.
     pub fn observe(&mut self, event: &Event, state: &ClusterState) {
-        if transaction(&event.kind).is_some_and(|zxid| !self.delivered.is_news(zxid, event.node)) {
-            return;
-        }
         match &event.kind {
             // Most events are of these kinds, and no part of the story.
             EventKind::FrameSent(_)
@@ -77,7 +67,7 @@ impl DigestBuilder {
             EventKind::FaultBegan { fault, kind, target } => {
                 let number = self.fault_numbers.len() + 1;
                 let number = *self.fault_numbers.entry(*fault).or_insert(number);
-                let (roles, detail) = self.roles(*target, state);
+                let (roles, detail) = self.chronicle.kafka.roles(*target, state);
                 let text = format!("#{number} {kind} {target}{roles}");
                 // A rolling restart names all its nodes, and takes one after the other.
                 let of_processes = kind.as_str() != "rolling-restart";
@@ -93,10 +83,7 @@ impl DigestBuilder {
                 self.turn(event.at, Some(Heading::new(event.at, format!("#{number} healed"))), state);
             }
             EventKind::NoteShown { note } => self.shown.push((event.at, *note)),
-            kind => {
-                if let EventKind::ControllerElected { .. } = kind {
-                    self.controller_by_chance = state.registered.len() > 1;
-                }
+            _ => {
                 let heading = self.heading.as_ref();
                 let known = heading.is_some_and(|heading| heading.of_processes && heading.at == event.at);
                 self.chronicle.observe(event, state, known);
@@ -163,30 +150,6 @@ impl DigestBuilder {
             }
         });
         (lines, net)
-    }
-
-    /// What a node is at the moment a fault hits it, such as ` (controller, leads email/0)`; and what of it is chance.
-    fn roles(&self, target: Name, state: &ClusterState) -> (String, String) {
-        let mut roles = Vec::new();
-        let mut detail = String::new();
-        if state.controller.is_some_and(|(controller, _)| controller == target) {
-            if self.controller_by_chance {
-                detail = " (the controller)".into();
-            } else {
-                roles.push("controller".to_owned());
-            }
-        }
-        if state.zookeeper_leader() == Some(target) {
-            roles.push("ZooKeeper leader".to_owned());
-        }
-        let id = trace::broker_id(target);
-        let led = state.partitions.iter().filter(|(_, partition)| id.is_some() && partition.leader == id);
-        let led: Vec<Partition> = led.map(|(partition, _)| *partition).collect();
-        if !led.is_empty() {
-            roles.push(format!("leads {}", Sizes::of(state.partitions.keys()).words(&led)));
-        }
-        let roles = if roles.is_empty() { String::new() } else { format!(" ({})", roles.join(", ")) };
-        (roles, detail)
     }
 
     /// The digest, with what the run's checks concluded.

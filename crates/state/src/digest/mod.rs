@@ -4,15 +4,12 @@
 //! stays the same when only the schedule differs. The story, which `odradek run` prints, gives each change its own time.
 
 mod builder;
-mod changes;
-mod chronicle;
-mod track;
-mod words;
+pub(crate) mod chronicle;
+pub(crate) mod track;
 
 use std::fmt::Write as _;
 
 pub use builder::DigestBuilder;
-pub use words::{LISTED, NAMED, is_internal};
 
 /// One line of the story.
 #[derive(Clone, PartialEq, Eq, Debug)]

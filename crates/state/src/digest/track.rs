@@ -8,7 +8,7 @@ const MOST: usize = 6;
 
 /// A value, and since when.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Step<T> {
+pub(crate) struct Step<T> {
     /// Since when, ns.
     pub at: u64,
     /// The value.
@@ -17,7 +17,7 @@ pub(super) struct Step<T> {
 
 /// What a value was when a chapter began, and what it has become since.
 #[derive(Clone, Debug)]
-pub(super) struct Track<T>(Vec<Step<T>>);
+pub(crate) struct Track<T>(Vec<Step<T>>);
 
 impl<T: Default> Default for Track<T> {
     fn default() -> Track<T> {
@@ -68,12 +68,12 @@ impl<T: PartialEq> Track<T> {
 }
 
 /// Whether something at `at` belongs to the moment that began at `first`.
-pub(super) fn is_same_moment(first: u64, at: u64) -> bool {
+pub(crate) fn is_same_moment(first: u64, at: u64) -> bool {
     at.saturating_sub(first) < MOMENT
 }
 
 /// These parts of a story, or where there are too many one that sums them up: `whole`, their number and the last one's time.
-pub(super) fn fold(parts: Vec<(u64, String)>, whole: impl FnOnce() -> Option<String>) -> Vec<(u64, String)> {
+pub(crate) fn fold(parts: Vec<(u64, String)>, whole: impl FnOnce() -> Option<String>) -> Vec<(u64, String)> {
     let (Some((first, _)), Some((last, _))) = (parts.first(), parts.last()) else { return parts };
     if parts.len() <= MOST {
         return parts;
@@ -83,7 +83,7 @@ pub(super) fn fold(parts: Vec<(u64, String)>, whole: impl FnOnce() -> Option<Str
 }
 
 /// Things in the order of time, those of one moment together.
-pub(super) fn by_moment<T>(mut things: Vec<(u64, T)>) -> Vec<(u64, Vec<T>)> {
+pub(crate) fn by_moment<T>(mut things: Vec<(u64, T)>) -> Vec<(u64, Vec<T>)> {
     things.sort_by_key(|(at, _)| *at);
     let mut moments: Vec<(u64, Vec<T>)> = Vec::new();
     for (at, thing) in things {

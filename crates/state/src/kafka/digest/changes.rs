@@ -2,7 +2,7 @@
 
 use trace::{BrokerList, Name, broker_id};
 
-use super::track::Step;
+use crate::digest::track::Step;
 
 /// What is stored of a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

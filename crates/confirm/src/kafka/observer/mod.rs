@@ -1,6 +1,6 @@
 //! Polls Kafka's processes and records what is new as events, so that conditions, selectors and oracles work as in the simulation.
 //!
-//! Each process has a task of its own: one that is paused delays no other. [`crate::observable`] lists what these events answer.
+//! Each process has a task of its own: one that is paused delays no other. [`crate::kafka::observable`] lists what these events answer.
 
 mod seen;
 
@@ -18,9 +18,9 @@ use wire::kafka::messages::describe_quorum_request::{PartitionData, TopicData};
 use wire::kafka::messages::{DescribeGroupsRequest, DescribeQuorumRequest, OffsetFetchRequest};
 use wire::kafka::{GroupId, Response};
 
-use crate::connection::{CONSUMER, Connection, EARLIEST, LATEST, text, topic_name};
+use crate::kafka::connection::{CONSUMER, Connection, EARLIEST, LATEST, text, topic_name};
+use crate::kafka::properties::CONTROLLER_PORT;
 use crate::machines::Machines;
-use crate::properties::CONTROLLER_PORT;
 use seen::{News, Seen};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

@@ -6,8 +6,8 @@ use std::path::Path;
 
 use scenario::{OFFSETS_TOPIC, Plan};
 
-use crate::release::Kafka;
-use crate::version::{self, VERSION};
+use super::release::Kafka;
+use super::version::{self, VERSION};
 
 /// Where brokers listen.
 pub const BROKER_PORT: u16 = 9092;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::replica::BatchState;
+use super::replica::BatchState;
 
 /// Batches a full chunk holds. A key frame pays at most one partly filled chunk a replica, so that small is good; the
 /// spine of pointers, which is copied whole, wants them not too small.

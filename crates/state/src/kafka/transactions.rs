@@ -1,7 +1,9 @@
 //! Transactions, as their coordinators store them.
 
 use sorted::Map;
-use trace::{Event, EventId, EventKind, Name, Partition, TransactionState};
+use trace::{Event, EventId, EventKind, Name, Partition, TransactionState, broker_name};
+
+use crate::ClusterState;
 
 /// The last transaction of a `transactional.id`.
 #[derive(Clone, Debug)]
@@ -18,6 +20,16 @@ pub struct Transaction {
     pub began: u64,
     /// The event that last changed it.
     pub event: EventId,
+}
+
+impl ClusterState {
+    /// The broker that coordinates a `transactional.id`: the leader of the partition that keeps it.
+    pub fn transaction_coordinator(&self, id: &str) -> Option<Name> {
+        let topic = Name::new("__transaction_state");
+        let count = self.partitions.keys().filter(|partition| partition.topic == topic).count() as i32;
+        let partition = Partition { topic, index: partition_for(id, count)? };
+        self.partitions.get(&partition)?.leader.map(broker_name)
+    }
 }
 
 /// Folds a coordinator's event.

@@ -9,14 +9,14 @@ use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, C
 use wire::kafka::messages::{CreateTopicsRequest, MetadataResponse};
 use wire::kafka::{BrokerId, Response};
 
-use crate::connection::{Connection, DEBUGGING, LATEST, text, topic_name};
+use super::connection::{Connection, DEBUGGING, LATEST, text, topic_name};
+use super::properties::Role;
+use super::release::Kafka;
+use super::topics::InternalTopic;
+use super::version;
+use crate::error::ConfirmError;
 use crate::machines::Machines;
 use crate::plan::RealPlan;
-use crate::properties::Role;
-use crate::release::Kafka;
-use crate::run::ConfirmError;
-use crate::simulation::InternalTopic;
-use crate::version;
 
 /// How long one step may take. Six JVMs need minutes on a small machine that has other work.
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
@@ -37,7 +37,7 @@ pub fn start(machines: &Machines, real: &RealPlan, kafka: &Kafka, progress: &dyn
     let (all, is_kraft) = (names(&roles), plan.cluster.controllers > 0);
     if is_kraft {
         let options = version::format_options(plan, kafka);
-        all.iter().try_for_each(|name| machines.format(name, &options))?;
+        all.iter().try_for_each(|name| machines.spawn(name, machines.launcher().format_command(name, &options)))?;
         startup.wait("formatting", &all, |name| Ok(machines.has_ended(name)))?;
         if let Some(failed) = all.iter().find(|name| !machines.has_succeeded(name)) {
             return Err(machines.not_started(failed));

@@ -2,9 +2,9 @@
 
 use scenario::Plan;
 
+use super::release::Kafka;
+use crate::error::ConfirmError;
 use crate::plan::Obstacle;
-use crate::release::Kafka;
-use crate::run::ConfirmError;
 
 /// The setting that says which version of Kafka the simulated brokers behave like.
 pub const VERSION: &str = "inter.broker.protocol.version";

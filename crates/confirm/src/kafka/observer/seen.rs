@@ -5,7 +5,7 @@ use sorted::{Map, Set};
 use trace::{BrokerList, EventKind, GroupState, Name, Partition, QuorumRole, ZabRole, broker_name};
 use wire::kafka::messages::{DescribeGroupsResponse, ListOffsetsResponse, MetadataResponse, OffsetFetchResponse};
 
-use crate::connection::EARLIEST;
+use crate::kafka::connection::EARLIEST;
 
 /// Events, each with the node that it is about.
 pub type News = Vec<(Name, EventKind)>;

@@ -20,8 +20,8 @@ use wire::kafka::{
 };
 use zookeeper::MemberConfig;
 
-use crate::batches::mended;
-use crate::seeds::TOPIC;
+use super::batches::mended;
+use super::seeds::TOPIC;
 
 const SECOND: u64 = 1_000_000_000;
 const ROOT: EventId = EventId::ROOT;

@@ -10,7 +10,7 @@ use wire::kafka::messages::produce_request::{PartitionProduceData, TopicProduceD
 use wire::kafka::messages::*;
 use wire::kafka::{Api, Request, RequestHeader, StrBytes, encode_request, encode_response};
 
-use crate::{jute_samples, samples};
+use super::{jute_samples, samples};
 
 /// The topic that requests are about.
 pub const TOPIC: &str = "orders";

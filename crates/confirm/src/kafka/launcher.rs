@@ -1,0 +1,115 @@
+//! Writes the configuration files of Kafka's and ZooKeeper's processes, and builds their Java command lines.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use scenario::Plan;
+use sorted::Map;
+
+use super::properties::{Role, properties};
+use super::release::Kafka;
+use crate::disk::Disk;
+use crate::error::ConfirmError;
+
+/// How Kafka 3 and Kafka 4 are told to log to where their output goes.
+const LOG4J: &str = "log4j.rootLogger=INFO, out\n\
+    log4j.appender.out=org.apache.log4j.ConsoleAppender\n\
+    log4j.appender.out.layout=org.apache.log4j.PatternLayout\n\
+    log4j.appender.out.layout.ConversionPattern=%d %p %m (%c{1})%n\n";
+const LOG4J2: &str = r#"<Configuration status="off"><Appenders><Console name="out"><PatternLayout pattern="%d %p %m (%c{1})%n"/></Console></Appenders>
+<Loggers><Root level="INFO"><AppenderRef ref="out"/></Root></Loggers></Configuration>"#;
+/// The id of every cluster.
+const CLUSTER: &str = "b2RyYWRlay1jb25maXJtcw";
+
+/// Builds the commands that run Apache Kafka on each machine.
+pub struct Launcher {
+    kafka: Kafka,
+    /// The parent of the machines' folders.
+    data: PathBuf,
+    roles: Map<String, Role>,
+}
+
+impl Launcher {
+    /// Creates a folder with an empty disk and a configuration for each machine of the plan. `hosts` is the JVMs' hosts file.
+    ///
+    /// # Errors
+    /// If a file cannot be written or exists already.
+    pub fn new(kafka: Kafka, plan: &Plan, data: &Path, hosts: &str) -> Result<Launcher, ConfirmError> {
+        let mut roles = Map::new();
+        for (name, content) in [("hosts", hosts), ("log4j.properties", LOG4J), ("log4j2.xml", LOG4J2)] {
+            write_new(&data.join(name), content)?;
+        }
+        for role in Role::all(plan) {
+            let (name, folder) = (role.name(), data.join(role.name()));
+            // Fails if the folder exists: a power loss changes every file in it.
+            std::fs::create_dir(&folder)?;
+            Disk::new(folder.clone()).create()?;
+            write_new(&folder.join("properties"), &properties(plan, &kafka, role, &folder))?;
+            if let Role::ZooKeeper(id) = role {
+                write_new(&folder.join("data/myid"), &id.to_string())?;
+            }
+            roles.insert(name, role);
+        }
+        Ok(Launcher { kafka, data: data.to_owned(), roles })
+    }
+
+    /// The name and listening port of each machine.
+    pub fn ports(&self) -> impl Iterator<Item = (&str, u16)> {
+        self.roles.iter().map(|(name, role)| (name.as_str(), role.port()))
+    }
+
+    /// The command that runs `kafka-storage format`. A KRaft node needs directories that were formatted for its cluster.
+    pub fn format_command(&self, name: &str, options: &[String]) -> Command {
+        let mut java = self.java(name, "kafka.tools.StorageTool", "128m");
+        java.args(["format", "-t", CLUSTER]).args(options).arg("-c").arg(self.properties_file(name));
+        java
+    }
+
+    /// The command that runs the machine's broker, controller or ZooKeeper server.
+    pub fn server_command(&self, name: &str) -> Command {
+        let (class, memory) = match self.roles[name] {
+            Role::ZooKeeper(_) => ("org.apache.zookeeper.server.quorum.QuorumPeerMain", "128m"),
+            Role::Controller(_) | Role::Broker(_) => ("kafka.Kafka", "384m"),
+        };
+        let mut java = self.java(name, class, memory);
+        java.arg(self.properties_file(name));
+        java
+    }
+
+    fn properties_file(&self, name: &str) -> PathBuf {
+        self.data.join(name).join("properties")
+    }
+
+    fn java(&self, name: &str, class: &str, memory: &str) -> Command {
+        let mut java = Command::new("ip");
+        java.args([
+            "netns",
+            "exec",
+            name,
+            "java",
+            &format!("-Xmx{memory}"),
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            // Verifying the classes of Kafka's jars is a good part of each start.
+            "-XX:+IgnoreUnrecognizedVMOptions",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote",
+            // The file of performance counters is named after the process id, which a JVM outside this namespace may have too.
+            "-XX:-UsePerfData",
+        ]);
+        let file = |name: &str| self.data.join(name).display().to_string();
+        // Compression libraries unpack themselves there, and a killed JVM does not remove them.
+        java.arg(format!("-Djava.io.tmpdir={}", file(name)));
+        java.arg(format!("-Djdk.net.hosts.file={}", file("hosts")));
+        java.arg(format!("-Dlog4j.configuration=file:{}", file("log4j.properties")));
+        java.arg(format!("-Dlog4j2.configurationFile={}", file("log4j2.xml")));
+        java.args(["-Dzookeeper.admin.enableServer=false", "-cp", &self.kafka.classpath(), class]);
+        java
+    }
+}
+
+/// Writes a file that must not exist yet.
+fn write_new(path: &Path, content: &str) -> std::io::Result<()> {
+    std::io::Write::write_all(&mut File::create_new(path)?, content.as_bytes())
+}

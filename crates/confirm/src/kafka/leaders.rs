@@ -1,0 +1,44 @@
+//! Compares the sequence of leaders of each partition in the two runs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use scenario::Plan;
+use sim::Outcome;
+use trace::{Event, EventKind, Partition};
+
+use crate::compare::Row;
+
+/// One row for each partition of a user topic.
+pub fn leader_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for topic in plan.topics.iter().filter(|topic| !topic.is_internal()) {
+        let of = |outcome: &Outcome| leaders(&outcome.events, &topic.name);
+        let (ours, theirs) = (of(ours), of(theirs));
+        for partition in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
+            let shown = |all: &BTreeMap<Partition, Vec<i32>>| {
+                let ids = all.get(partition).into_iter().flatten().map(i32::to_string);
+                ids.collect::<Vec<_>>().join(", ")
+            };
+            let (ours, theirs) = (shown(&ours), shown(&theirs));
+            rows.push(Row { what: format!("leaders of {partition}"), agrees: ours == theirs, ours, theirs });
+        }
+    }
+    rows
+}
+
+/// Who led each partition, one after the other.
+fn leaders(events: &[Event], topic: &str) -> BTreeMap<Partition, Vec<i32>> {
+    let mut all: BTreeMap<Partition, Vec<i32>> = BTreeMap::new();
+    for event in events {
+        if let EventKind::LeadershipDecided { partition, leader, .. } = &event.kind
+            && partition.topic.as_str() == topic
+            && *leader > 0
+        {
+            let led = all.entry(*partition).or_default();
+            if led.last() != Some(leader) {
+                led.push(*leader);
+            }
+        }
+    }
+    all
+}

@@ -1,0 +1,70 @@
+//! Reads from the simulated run what the real run needs to know about topics: replica assignments, internal topics and compaction.
+
+use scenario::{OFFSETS_TOPIC, Plan, TRANSACTIONS_TOPIC};
+use sorted::{Map, Set};
+use trace::{Event, EventKind, Name};
+
+use crate::simulation::warmup;
+
+/// Gives each topic without an explicit assignment the one that the simulated controller chose.
+pub fn pin_assignments(plan: &mut Plan, events: &[Event]) {
+    for topic in plan.topics.iter_mut().filter(|topic| topic.assignment.is_none()) {
+        let mut assignment = assignment(events, &topic.name);
+        // A fault may have added partitions.
+        assignment.truncate(topic.partitions as usize);
+        topic.assignment = (assignment.len() == topic.partitions as usize).then_some(assignment);
+    }
+}
+
+/// Where a topic's replicas were created first.
+fn assignment(events: &[Event], topic: &str) -> Vec<Vec<u32>> {
+    let mut placed: Map<i32, Vec<u32>> = Map::new();
+    for event in events {
+        if let EventKind::PartitionCreated { partition, replicas } = &event.kind
+            && partition.topic.as_str() == topic
+        {
+            placed.entry(partition.index).or_insert_with(|| replicas.iter().map(|id| id as u32).collect());
+        }
+    }
+    placed.into_values().collect()
+}
+
+/// A topic that brokers create by themselves. Its assignment decides which broker coordinates a group or a transaction.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct InternalTopic {
+    pub name: &'static str,
+    pub assignment: Vec<Vec<u32>>,
+    /// The settings that Kafka's coordinators create it with.
+    pub configs: Vec<(&'static str, String)>,
+}
+
+/// The internal topics that the simulated brokers created during the warm-up.
+pub fn internal_topics(plan: &Plan, events: &[Event]) -> Vec<InternalTopic> {
+    let config = plan.cluster.broker_config(1);
+    let number = |name: &str| config.integer(name).to_string();
+    let offsets =
+        vec![("compression.type", "producer".into()), ("segment.bytes", number("offsets.topic.segment.bytes"))];
+    let transactions = vec![
+        ("compression.type", "uncompressed".into()),
+        ("min.insync.replicas", number("transaction.state.log.min.isr")),
+        ("unclean.leader.election.enable", "false".into()),
+    ];
+    let mut topics = Vec::new();
+    for (name, mut configs) in [(OFFSETS_TOPIC, offsets), (TRANSACTIONS_TOPIC, transactions)] {
+        let assignment = assignment(warmup(events), name);
+        if !assignment.is_empty() && plan.topics.iter().all(|declared| declared.name != name) {
+            configs.push(("cleanup.policy", "compact".into()));
+            topics.push(InternalTopic { name, assignment, configs });
+        }
+    }
+    topics
+}
+
+/// The scenario's own topics of which the simulated cleaner compacted a log.
+pub fn compacted_topics(events: &[Event]) -> Set<Name> {
+    let cleaned = events.iter().filter_map(|event| match &event.kind {
+        EventKind::LogCleaned { partition, .. } => Some(partition.topic),
+        _ => None,
+    });
+    cleaned.filter(|topic| ![OFFSETS_TOPIC, TRANSACTIONS_TOPIC].contains(&topic.as_str())).collect()
+}

@@ -1,0 +1,36 @@
+//! The parts of the state that only Kafka needs: ZooKeeper and KRaft, the controller, partitions, replicas, clients, consumer
+//! groups and transactions.
+//!
+//! `fold` applies Kafka's events to the state. `causality`, `describe`, `difference`, `digest`, `divergence` and `obstacle` extend the
+//! modules of the same name at the crate root.
+
+mod batches;
+mod causality;
+mod clients;
+mod describe;
+mod difference;
+mod digest;
+mod divergence;
+mod fold;
+mod groups;
+mod metadata;
+mod obstacle;
+mod partition;
+mod replica;
+mod transactions;
+
+pub use batches::Batches;
+pub use clients::{ClientPartition, ClientState};
+pub use digest::{LISTED, NAMED, is_internal};
+pub use groups::{CommittedOffset, ConsumerGroup, GroupMember, Membership};
+pub use metadata::{MemberState, QuorumMember, SessionState};
+pub use partition::PartitionState;
+pub use replica::{BatchState, ReplicaRole, ReplicaState};
+pub use transactions::{Transaction, partition_for};
+
+pub(crate) use causality::is_transport;
+pub(crate) use describe::describe;
+pub(crate) use difference::{compare_controller, compare_state};
+pub(crate) use digest::KafkaChanges;
+pub(crate) use divergence::story_entry;
+pub(crate) use metadata::Delivered;

@@ -1,0 +1,203 @@
+//! Finds the reason why a partition or a consumer group is unavailable.
+
+use trace::{EventId, Name, Partition, broker_name};
+
+use crate::{ClusterState, Obstacle};
+
+impl ClusterState {
+    /// Why a partition cannot be written with acks=all, or not all of its replicas are in sync; the gravest reason.
+    pub fn obstacle_of_partition(&self, partition: Partition, min_insync: usize) -> Option<Obstacle> {
+        let Some(state) = self.partitions.get(&partition).filter(|state| !state.deleted) else {
+            return Some(Obstacle::new(EventId::ROOT, format!("{partition} does not exist")));
+        };
+        let Some(leader) = state.leader.map(broker_name) else {
+            let last = state.isr.iter().map(broker_name).find_map(|broker| self.obstacle_of_node(broker));
+            let because =
+                last.as_ref().map_or(String::new(), |last| format!(", and its ISR is {}: {}", state.isr, last.words));
+            let event = last.map_or(state.event, |last| last.event);
+            return Some(Obstacle::new(event, format!("{partition} has no leader{because}")));
+        };
+        if let Some((event, what)) = self.trouble(leader) {
+            return Some(Obstacle::new(event, format!("{leader}, which leads {partition}, {what}")));
+        }
+        let (isr, all) = (state.isr.sorted(), state.assignment.len());
+        let what = match state.isr.len() {
+            size if size < min_insync => {
+                format!("{partition} has the ISR {isr}, which is below min.insync.replicas={min_insync}")
+            }
+            size if size < all => format!("{partition} has the ISR {isr}, not all of its {all} replicas"),
+            _ => return None,
+        };
+        let missing = state.assignment.iter().filter(|id| !state.isr.contains(*id)).map(broker_name);
+        let missing: Vec<Obstacle> = missing.filter_map(|broker| self.obstacle_of_node(broker)).collect();
+        // The last to go is the one too many.
+        if let Some(last) = missing.iter().map(|obstacle| obstacle.event).max() {
+            let words: Vec<&str> = missing.iter().map(|obstacle| obstacle.words.as_str()).collect();
+            return Some(Obstacle::new(last, format!("{what}: {}", words.join(", "))));
+        }
+        // The replica that is stuck: its last step is where it stopped.
+        let stuck = state.replicas.iter().find(|(id, _)| state.assignment.contains(**id) && !state.isr.contains(**id));
+        let event = stuck.map_or(state.event, |(_, replica)| replica.event);
+        Some(Obstacle::new(event, what))
+    }
+
+    /// Why a group does not work: no broker coordinates it, it has no member, or one of its members is in trouble.
+    pub fn obstacle_of_group(&self, group: Name) -> Option<Obstacle> {
+        let Some(place) = self.offsets_partition(group) else {
+            let words = format!("no broker coordinates group {group}, because __consumer_offsets does not exist");
+            return Some(Obstacle::new(EventId::ROOT, words));
+        };
+        let leader = self.partitions.get(&place).and_then(|state| state.leader);
+        if leader.is_none_or(|leader| self.trouble(broker_name(leader)).is_some())
+            && let Some(obstacle) = self.obstacle_of_partition(place, 0)
+        {
+            let words = format!("no broker coordinates group {group}: {}", obstacle.words);
+            return Some(Obstacle::new(obstacle.event, words));
+        }
+        let Some(state) = self.groups.get(&group) else {
+            return Some(Obstacle::new(EventId::ROOT, format!("no consumer has joined group {group}")));
+        };
+        let members = state.members.values().map(|member| member.client);
+        if let Some((member, (event, what))) = members.clone().find_map(|member| Some((member, self.trouble(member)?)))
+        {
+            return Some(Obstacle::new(event, format!("{member}, a member of group {group}, {what}")));
+        }
+        match state.state {
+            trace::GroupState::Stable => None,
+            trace::GroupState::Empty | trace::GroupState::Dead => {
+                Some(Obstacle::new(state.event, format!("group {group} has no members")))
+            }
+            _ => Some(Obstacle::new(state.event, format!("group {group} has not finished its rebalance"))),
+        }
+    }
+
+    /// Why a group does not read a partition: the group itself does not work, no member owns the partition, or its owner is stuck.
+    pub fn obstacle_of_reader(&self, group: Name, partition: Partition) -> Option<Obstacle> {
+        if let Some(obstacle) = self.obstacle_of_group(group) {
+            return Some(obstacle);
+        }
+        let state = self.groups.get(&group)?;
+        let Some(owner) = state.members.values().find(|member| member.assigned.contains(&partition)) else {
+            return Some(Obstacle::new(state.event, format!("no member of group {group} owns {partition}")));
+        };
+        let event = self.clients.get(&owner.client).map_or(state.event, |client| client.event);
+        Some(Obstacle::new(event, format!("{}, which owns {partition}, does not get on", owner.client)))
+    }
+
+    /// The partition of `__consumer_offsets` that keeps a group: Java's `abs(group.hashCode()) % partitions`.
+    fn offsets_partition(&self, group: Name) -> Option<Partition> {
+        let topic = Name::new("__consumer_offsets");
+        let count = self.partitions.keys().filter(|partition| partition.topic == topic).count() as i32;
+        let step = |hash: i32, unit: u16| hash.wrapping_mul(31).wrapping_add(i32::from(unit));
+        let hash = group.as_str().encode_utf16().fold(0, step).checked_abs().unwrap_or(0);
+        Some(Partition { topic, index: hash.checked_rem(count)? })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use trace::{BrokerList, Event, EventKind, GroupState, StopReason};
+
+    use super::*;
+
+    /// Folds a story of (node, what happened); the first event has the id 1.
+    fn fold(story: Vec<(&str, EventKind)>) -> ClusterState {
+        let mut state = ClusterState::default();
+        for (i, (node, kind)) in story.into_iter().enumerate() {
+            let id = EventId(i as u64 + 1);
+            state.apply(&Event { id, at: id.0, node: Name::new(node), cause: EventId::ROOT, kind });
+        }
+        state
+    }
+
+    fn partition() -> Partition {
+        Partition::new("orders", 0)
+    }
+
+    /// Three brokers run, and broker-1 leads.
+    fn cluster() -> Vec<(&'static str, EventKind)> {
+        let all = BrokerList::new([1, 2, 3]);
+        let started = || EventKind::NodeStarted { incarnation: 0 };
+        let created = EventKind::PartitionCreated { partition: partition(), replicas: all };
+        let brokers =
+            [("broker-1", started()), ("broker-2", started()), ("broker-3", started()), ("broker-1", created)];
+        [&brokers[..], &[decided(1, &[1, 2, 3])]].concat()
+    }
+
+    fn decided(leader: i32, isr: &[i32]) -> (&'static str, EventKind) {
+        let kind = EventKind::LeadershipDecided {
+            partition: partition(),
+            leader,
+            leader_epoch: 0,
+            isr: BrokerList::new(isr.iter().copied()),
+            partition_epoch: 0,
+            controller_epoch: 1,
+            unclean: false,
+        };
+        ("broker-2", kind)
+    }
+
+    fn crash(node: &'static str) -> (&'static str, EventKind) {
+        (node, EventKind::NodeStopped { reason: StopReason::Crash })
+    }
+
+    fn found(more: Vec<(&'static str, EventKind)>) -> Option<(u64, String)> {
+        let state = fold([cluster(), more].concat());
+        state.obstacle_of_partition(partition(), 2).map(|obstacle| (obstacle.event.0, obstacle.words))
+    }
+
+    #[test]
+    fn a_healthy_partition_has_no_obstacle() {
+        assert_eq!(found(Vec::new()), None);
+    }
+
+    #[test]
+    fn a_leader_that_is_down_leads_to_its_crash() {
+        let (event, words) = found(vec![crash("broker-1")]).unwrap();
+        assert_eq!((event, words.as_str()), (6, "broker-1, which leads orders/0, is down"));
+    }
+
+    #[test]
+    fn a_partition_without_a_leader_names_the_last_of_its_isr() {
+        let (event, words) = found(vec![decided(1, &[1]), crash("broker-1"), decided(-1, &[1])]).unwrap();
+        assert_eq!(event, 7);
+        assert_eq!(words, "orders/0 has no leader, and its ISR is 1: broker-1 is down");
+    }
+
+    #[test]
+    fn an_isr_below_the_minimum_names_the_broker_that_is_missing() {
+        let (event, words) = found(vec![crash("broker-3"), decided(1, &[1])]).unwrap();
+        assert_eq!(event, 6);
+        assert_eq!(words, "orders/0 has the ISR 1, which is below min.insync.replicas=2: broker-3 is down");
+    }
+
+    #[test]
+    fn a_leader_that_is_cut_off_names_the_fault_while_it_lasts() {
+        let (fault, kind, target) = (Name::new("cut"), Name::new("isolate"), Name::new("broker-1"));
+        let cut = ("world", EventKind::FaultBegan { fault, kind, target });
+        let (event, words) = found(vec![cut.clone()]).unwrap();
+        assert_eq!((event, words.as_str()), (6, "broker-1, which leads orders/0, is hit by isolate broker-1"));
+        assert_eq!(found(vec![cut, ("world", EventKind::FaultEnded { fault })]), None);
+    }
+
+    #[test]
+    fn a_group_without_a_place_for_its_offsets_has_no_coordinator() {
+        let obstacle = fold(cluster()).obstacle_of_group(Name::new("mail")).unwrap();
+        assert_eq!(obstacle.event, EventId::ROOT);
+        assert!(obstacle.words.contains("__consumer_offsets does not exist"), "{}", obstacle.words);
+    }
+
+    #[test]
+    fn a_group_whose_member_is_gone_leads_to_the_event_that_emptied_it() {
+        let offsets = Partition::new("__consumer_offsets", 0);
+        let created = EventKind::PartitionCreated { partition: offsets, replicas: BrokerList::new([1]) };
+        let isr = BrokerList::new([1]);
+        let leads =
+            EventKind::BecameLeader { partition: offsets, leader_epoch: 1, log_end: 0, isr, partition_epoch: 0 };
+        let group = Name::new("mail");
+        let empty = EventKind::GroupStateChanged { group, state: GroupState::Empty, generation: 2, members: 0 };
+        let state = fold([cluster(), vec![("broker-1", created), ("broker-1", leads), ("broker-1", empty)]].concat());
+        let obstacle = state.obstacle_of_group(group).unwrap();
+        assert_eq!((obstacle.event.0, obstacle.words.as_str()), (8, "group mail has no members"));
+    }
+}
