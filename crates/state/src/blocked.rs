@@ -1,128 +1,127 @@
-//! For how long a producer is blocked at a partition: it has records for it, and none is acknowledged.
+//! Measures how long a producer is blocked on a partition: it has pending records, and none is acknowledged.
 //!
-//! This is the one definition: conditions, digest, tables, report and app all use it. A producer whose buffer is full has records for
-//! every partition that it writes to, since its service cannot hand over the next one, wherever that goes.
+//! Conditions, the digest, tables, the report and the visualizer all use this definition. A producer with a full buffer
+//! is blocked on every partition that it writes to, because its service cannot hand over the next record.
 
-/// A shorter time is no outage, and a shorter pause between two tries does not end one: one second.
-pub const NOTICED: u64 = 1_000_000_000;
+/// One second. A wait must be longer than this to count as an outage, and so must an idle gap to end one.
+pub const OUTAGE_THRESHOLD_NS: u64 = 1_000_000_000;
 
-/// One producer at one partition. All times are in nanoseconds.
+/// The outages of one producer on one partition. All times are in nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Blocked {
-    /// Records without an outcome.
+    /// Records that were sent and have no outcome yet.
     pending: u64,
-    /// Whether the producer has no room for more.
+    /// Whether the producer's buffer is full.
     full: bool,
-    /// Since when something waits and nothing was acknowledged.
+    /// The start of the current wait for an acknowledgement.
     since: Option<u64>,
-    /// Since when nothing waits any more, though nothing was acknowledged either.
+    /// The time at which the producer stopped waiting without having received an acknowledgement.
     idle: Option<u64>,
     longest: u64,
     total: u64,
 }
 
 impl Blocked {
-    /// A record was handed to the producer.
+    /// Notes that a record was handed to the producer.
     #[inline]
-    pub fn sent(&mut self, now: u64) {
+    pub fn on_sent(&mut self, now: u64) {
         self.pending += 1;
-        self.wait(now);
+        self.start_waiting(now);
     }
 
-    /// A record was acknowledged.
+    /// Notes that a record was acknowledged, which ends the current outage.
     #[inline]
-    pub fn acked(&mut self, now: u64) {
-        self.acked_together(now, 1);
+    pub fn on_acked(&mut self, now: u64) {
+        self.on_batch_acked(now, 1);
     }
 
-    /// So many records were acknowledged, at least one.
-    pub fn acked_together(&mut self, now: u64, count: u64) {
+    /// Notes that `count` records, at least one, were acknowledged together.
+    pub fn on_batch_acked(&mut self, now: u64, count: u64) {
         self.pending = self.pending.saturating_sub(count);
-        self.end(now);
-        self.since = self.waits().then_some(now);
+        self.close_outage(now);
+        self.since = self.is_waiting().then_some(now);
     }
 
-    /// A record failed, or no one knows what became of it.
-    pub fn given_up(&mut self, now: u64) {
+    /// Notes that a record failed, or that its outcome is unknown.
+    pub fn on_failed(&mut self, now: u64) {
         self.pending = self.pending.saturating_sub(1);
-        self.rest(now);
+        self.mark_idle(now);
     }
 
-    /// The producer has no room for more records.
-    pub fn filled(&mut self, now: u64) {
+    /// Notes that the producer's buffer is full.
+    pub fn on_buffer_full(&mut self, now: u64) {
         self.full = true;
-        self.wait(now);
+        self.start_waiting(now);
     }
 
-    /// The producer has room again.
-    pub fn freed(&mut self, now: u64) {
+    /// Notes that the producer's buffer has space again.
+    pub fn on_buffer_freed(&mut self, now: u64) {
         self.full = false;
-        self.rest(now);
+        self.mark_idle(now);
     }
 
-    /// The producer's process ended: no one waits any more.
-    pub fn stopped(&mut self, now: u64) {
+    /// Notes that the producer's process stopped, which drops its pending records and ends the current outage.
+    pub fn on_stopped(&mut self, now: u64) {
         (self.pending, self.full) = (0, false);
-        self.end(now);
+        self.close_outage(now);
     }
 
-    /// How many records have no outcome yet.
+    /// The number of records without an outcome.
     pub fn pending(&self) -> u64 {
         self.pending
     }
 
-    /// For how long it has been blocked now; 0 if it is not.
-    pub fn lasts(&self, now: u64) -> u64 {
-        self.since.filter(|_| self.waits()).map_or(0, |since| now.saturating_sub(since))
+    /// How long the producer has been blocked at `now`, or 0 if it is not blocked.
+    pub fn current_duration(&self, now: u64) -> u64 {
+        self.since.filter(|_| self.is_waiting()).map_or(0, |since| now.saturating_sub(since))
     }
 
-    /// The longest outage until now.
+    /// The duration of the longest outage up to `now`, including the current one.
     pub fn longest(&self, now: u64) -> u64 {
-        self.longest.max(self.open(now))
+        self.longest.max(self.open_outage_duration(now))
     }
 
-    /// All outages until now.
+    /// The total duration of all outages up to `now`, including the current one.
     pub fn total(&self, now: u64) -> u64 {
-        self.total + self.open(now)
+        self.total + self.open_outage_duration(now)
     }
 
-    /// The outage that is not over, from when to when; `None` while it is too short to be one.
+    /// The start and end of the outage that is still open. `None` unless it exceeds [`OUTAGE_THRESHOLD_NS`].
     #[inline]
     pub fn outage(&self, now: u64) -> Option<(u64, u64)> {
         let (from, to) = (self.since?, self.idle.unwrap_or(now));
-        (to.saturating_sub(from) > NOTICED).then_some((from, to))
+        (to.saturating_sub(from) > OUTAGE_THRESHOLD_NS).then_some((from, to))
     }
 
-    fn waits(&self) -> bool {
+    fn is_waiting(&self) -> bool {
         self.pending > 0 || self.full
     }
 
-    /// How long the outage that is not over lasts.
     #[inline]
-    fn open(&self, now: u64) -> u64 {
+    fn open_outage_duration(&self, now: u64) -> u64 {
         self.outage(now).map_or(0, |(from, to)| to - from)
     }
 
     #[inline]
-    fn wait(&mut self, now: u64) {
-        if self.idle.is_some_and(|idle| now.saturating_sub(idle) > NOTICED) {
-            self.end(now);
+    fn start_waiting(&mut self, now: u64) {
+        if self.idle.is_some_and(|idle| now.saturating_sub(idle) > OUTAGE_THRESHOLD_NS) {
+            self.close_outage(now);
         }
         self.idle = None;
         self.since.get_or_insert(now);
     }
 
-    fn rest(&mut self, now: u64) {
-        if !self.waits() {
+    fn mark_idle(&mut self, now: u64) {
+        if !self.is_waiting() {
             self.idle.get_or_insert(now);
         }
     }
 
     #[inline]
-    fn end(&mut self, now: u64) {
-        let lasted = self.open(now);
-        self.longest = self.longest.max(lasted);
-        self.total += lasted;
+    fn close_outage(&mut self, now: u64) {
+        let duration = self.open_outage_duration(now);
+        self.longest = self.longest.max(duration);
+        self.total += duration;
         (self.since, self.idle) = (None, None);
     }
 }
@@ -134,62 +133,65 @@ mod tests {
     const SECOND: u64 = 1_000_000_000;
 
     #[test]
-    fn an_outage_lasts_from_the_first_record_that_waits_to_the_next_acknowledgement() {
-        let mut it = Blocked::default();
-        it.sent(0);
-        it.sent(5 * SECOND);
-        assert_eq!((it.lasts(8 * SECOND), it.longest(8 * SECOND)), (8 * SECOND, 8 * SECOND));
-        it.acked(10 * SECOND);
-        assert_eq!(it.lasts(13 * SECOND), 3 * SECOND, "one more waits");
-        assert_eq!((it.outage(11 * SECOND), it.outage(13 * SECOND)), (None, Some((10 * SECOND, 13 * SECOND))));
-        it.acked(13 * SECOND);
-        assert_eq!((it.longest(90 * SECOND), it.total(90 * SECOND)), (10 * SECOND, 13 * SECOND));
+    fn an_outage_lasts_from_the_first_pending_record_to_the_next_acknowledgement() {
+        let mut blocked = Blocked::default();
+        blocked.on_sent(0);
+        blocked.on_sent(5 * SECOND);
+        assert_eq!((blocked.current_duration(8 * SECOND), blocked.longest(8 * SECOND)), (8 * SECOND, 8 * SECOND));
+        blocked.on_acked(10 * SECOND);
+        assert_eq!(blocked.current_duration(13 * SECOND), 3 * SECOND, "one record is still pending");
+        assert_eq!(
+            (blocked.outage(11 * SECOND), blocked.outage(13 * SECOND)),
+            (None, Some((10 * SECOND, 13 * SECOND)))
+        );
+        blocked.on_acked(13 * SECOND);
+        assert_eq!((blocked.longest(90 * SECOND), blocked.total(90 * SECOND)), (10 * SECOND, 13 * SECOND));
     }
 
     #[test]
-    fn the_longest_outage_is_not_the_sum() {
-        let mut it = Blocked::default();
+    fn separate_outages_add_to_the_total_but_not_to_the_longest() {
+        let mut blocked = Blocked::default();
         for outage in [10, 50] {
-            it.sent(outage * SECOND);
-            it.acked((outage + 20) * SECOND);
+            blocked.on_sent(outage * SECOND);
+            blocked.on_acked((outage + 20) * SECOND);
         }
-        assert_eq!((it.longest(99 * SECOND), it.total(99 * SECOND)), (20 * SECOND, 40 * SECOND));
+        assert_eq!((blocked.longest(99 * SECOND), blocked.total(99 * SECOND)), (20 * SECOND, 40 * SECOND));
     }
 
     #[test]
-    fn a_record_that_fails_ends_no_outage_if_the_next_one_follows_at_once() {
-        let mut it = Blocked::default();
-        it.sent(0);
-        it.given_up(30 * SECOND);
-        assert_eq!(it.lasts(30 * SECOND), 0, "nothing waits");
-        it.sent(30 * SECOND + SECOND / 2);
-        it.acked(40 * SECOND);
-        assert_eq!(it.longest(40 * SECOND), 40 * SECOND);
-        it.sent(50 * SECOND);
-        it.given_up(53 * SECOND);
-        it.sent(60 * SECOND);
-        it.acked(62 * SECOND);
-        assert_eq!(it.total(99 * SECOND), 45 * SECOND, "idle between 53 s and 60 s");
+    fn a_failed_record_does_not_end_the_outage_if_the_next_follows_within_a_second() {
+        let mut blocked = Blocked::default();
+        blocked.on_sent(0);
+        blocked.on_failed(30 * SECOND);
+        assert_eq!(blocked.current_duration(30 * SECOND), 0, "no record is pending");
+        blocked.on_sent(30 * SECOND + SECOND / 2);
+        blocked.on_acked(40 * SECOND);
+        assert_eq!(blocked.longest(40 * SECOND), 40 * SECOND);
+        blocked.on_sent(50 * SECOND);
+        blocked.on_failed(53 * SECOND);
+        blocked.on_sent(60 * SECOND);
+        blocked.on_acked(62 * SECOND);
+        assert_eq!(blocked.total(99 * SECOND), 45 * SECOND, "idle between 53 s and 60 s");
     }
 
     #[test]
-    fn a_producer_without_room_waits_at_every_partition_and_a_dead_one_at_none() {
-        let mut it = Blocked::default();
-        it.sent(0);
-        it.acked(0);
-        it.filled(2 * SECOND);
-        it.freed(62 * SECOND);
-        it.filled(62 * SECOND);
-        assert_eq!(it.lasts(70 * SECOND), 68 * SECOND);
-        it.stopped(72 * SECOND);
-        assert_eq!((it.lasts(99 * SECOND), it.longest(99 * SECOND)), (0, 70 * SECOND));
+    fn a_full_buffer_counts_as_blocked_until_the_producer_stops() {
+        let mut blocked = Blocked::default();
+        blocked.on_sent(0);
+        blocked.on_acked(0);
+        blocked.on_buffer_full(2 * SECOND);
+        blocked.on_buffer_freed(62 * SECOND);
+        blocked.on_buffer_full(62 * SECOND);
+        assert_eq!(blocked.current_duration(70 * SECOND), 68 * SECOND);
+        blocked.on_stopped(72 * SECOND);
+        assert_eq!((blocked.current_duration(99 * SECOND), blocked.longest(99 * SECOND)), (0, 70 * SECOND));
     }
 
     #[test]
-    fn less_than_a_second_is_no_outage() {
-        let mut it = Blocked::default();
-        it.sent(0);
-        it.acked(SECOND);
-        assert_eq!((it.longest(SECOND), it.total(SECOND)), (0, 0));
+    fn a_wait_of_one_second_is_not_an_outage() {
+        let mut blocked = Blocked::default();
+        blocked.on_sent(0);
+        blocked.on_acked(SECOND);
+        assert_eq!((blocked.longest(SECOND), blocked.total(SECOND)), (0, 0));
     }
 }

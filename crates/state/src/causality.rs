@@ -1,120 +1,128 @@
-//! Causality: from any event back to what began it.
+//! Traces an event back through its causes to the fault behind it.
 
 use sorted::Set;
 use trace::{Event, EventId, EventKind};
 
-/// The causal chain of an event, the event itself first, back to an event without a recorded cause.
+/// The causal chain of an event, from the event itself back to one without a recorded cause.
 ///
-/// `events` are in order of id; in a ring trace the chain ends where the ring begins.
+/// `events` must be sorted by id. In a ring trace, the chain ends at the oldest event that the ring still holds.
 pub fn chain(events: &[Event], of: EventId) -> Vec<&Event> {
     let mut links = Vec::new();
     let mut next = of;
     while let Some(event) = find(events, next) {
         links.push(event);
-        // Causes always lie in the past (the recorder asserts it), so that this ends.
+        // The loop terminates because a cause always precedes its effect. The recorder asserts this too.
         assert!(event.cause < event.id, "event {} has a cause in its future", event.id);
         next = event.cause;
     }
     links
 }
 
-/// The event with this id.
+/// Looks up an event by id. Relies on the ids in `events` being consecutive.
 fn find(events: &[Event], id: EventId) -> Option<&Event> {
     let first = events.first()?.id.0;
-    let place = usize::try_from(id.0.checked_sub(first)?).ok()?;
-    events.get(place).filter(|event| event.id == id)
+    let index = usize::try_from(id.0.checked_sub(first)?).ok()?;
+    events.get(index).filter(|event| event.id == id)
 }
 
-/// Asks a trace for causes.
+/// Finds the causes of a trace's events.
 pub struct Causes<'a> {
     pub(crate) events: &'a [Event],
-    /// Where faults begin and end, in order, where somebody keeps them: a long trace is not searched for them then.
+    /// Optional sorted indexes of the `FaultBegan` and `FaultEnded` events, which avoid scanning a long trace.
     pub(crate) faults: Option<&'a [u32]>,
-    /// The same for what may keep a node silent.
+    /// Optional sorted indexes of the events that match [`may_silence`](crate::may_silence).
     pub(crate) silences: Option<&'a [u32]>,
 }
 
 impl<'a> Causes<'a> {
-    /// Causes among `events`, which are in order of id.
+    /// Queries `events`, which must be sorted by id.
     pub fn new(events: &'a [Event]) -> Causes<'a> {
         Causes { events, faults: None, silences: None }
     }
 
-    /// The same, with the places of all `FaultBegan` and `FaultEnded` among `events`, in order.
+    /// Like [`Causes::new`], with the sorted indexes of all `FaultBegan` and `FaultEnded` events for faster queries.
     pub fn with_faults(events: &'a [Event], faults: &'a [u32]) -> Causes<'a> {
         Causes { events, faults: Some(faults), silences: None }
     }
 
-    /// The same, with the places of all events that [`may_silence`] says yes to, in order.
+    /// Adds the sorted indexes of all events that match [`may_silence`](crate::may_silence), for faster queries.
     pub fn with_silences(self, silences: &'a [u32]) -> Causes<'a> {
         Causes { silences: Some(silences), ..self }
     }
 
-    /// The event with this id, where the trace holds it.
+    /// The event with this id, if the trace contains it.
     pub fn event(&self, id: EventId) -> Option<&'a Event> {
         find(self.events, id)
     }
 
-    /// From `of` back to the fault behind it, the effect first; without one, to where the chain begins.
+    /// The events from `of` back to the fault behind it, effect first. Without such a fault, the whole causal chain.
     ///
-    /// A violation whose own chain meets no fault is explained by its evidence.
+    /// If a violation's own chain contains no fault, the chain of its evidence is used.
     pub fn why(&self, of: EventId) -> Vec<&'a Event> {
-        // Why a fault began is the scenario's business, unless that is what was asked.
+        // Chains normally stop at a fault. The fault's trigger is shown only if the query is about the fault itself.
         if self.event(of).is_some_and(is_fault) {
             return chain(self.events, of);
         }
-        let steps = self.back(of);
+        let steps = self.trace_back(of);
         let Some(EventKind::Violation { evidence, .. }) = steps.first().map(|event| &event.kind) else { return steps };
         if leads_to_fault(&steps) {
             return steps;
         }
-        let Some(proof) = evidence.iter().rev().map(|event| self.back(*event)).find(|proof| leads_to_fault(proof))
+        let Some(proof) =
+            evidence.iter().rev().map(|event| self.trace_back(*event)).find(|proof| leads_to_fault(proof))
         else {
             return steps;
         };
-        let committed = steps.into_iter().take(2).filter(|event| !proof.iter().any(|other| other.id == event.id));
-        committed.collect::<Vec<_>>().into_iter().chain(proof.iter().copied()).collect()
+        let own_steps = steps.into_iter().take(2).filter(|event| !proof.iter().any(|other| other.id == event.id));
+        own_steps.collect::<Vec<_>>().into_iter().chain(proof.iter().copied()).collect()
     }
 
-    /// [`Causes::why`]; and where that meets no fault, the one to suspect: the last that had begun when it happened. For a violation
-    /// that is when it was committed, not when it was found.
+    /// Returns [`Causes::why`] and, if that contains no fault, a suspect: the last fault that began before the event.
+    /// For a violation, this means before the event that caused it, not before it was detected.
     pub fn explain(&self, of: EventId) -> (Vec<&'a Event>, Option<&'a Event>) {
         let steps = self.why(of);
         let Some(event) = steps.first().copied().filter(|_| !leads_to_fault(&steps)) else { return (steps, None) };
-        let committed = self.event(event.cause).filter(|_| matches!(event.kind, EventKind::Violation { .. }));
-        let before = committed.unwrap_or(event).id;
+        let trigger = self.event(event.cause).filter(|_| matches!(event.kind, EventKind::Violation { .. }));
+        let before = trigger.unwrap_or(event).id;
         let suspect = match self.faults {
-            Some(places) => last_begun(places.iter().filter_map(|place| self.events.get(*place as usize)), before),
-            None => last_begun(self.events.iter(), before),
+            Some(indexes) => {
+                last_fault_before(indexes.iter().filter_map(|index| self.events.get(*index as usize)), before)
+            }
+            None => last_fault_before(self.events.iter(), before),
         };
         (steps, suspect)
     }
 
-    /// What else proves the violation `of`: evidence that another fault is behind than the one its own chain leads to, each with that
+    /// The evidence of violation `of` that leads to other faults than its main chain does, as pairs of evidence and
     /// fault.
-    pub fn also(&self, of: EventId) -> Vec<(&'a Event, &'a Event)> {
+    pub fn other_evidence(&self, of: EventId) -> Vec<(&'a Event, &'a Event)> {
         let Some(EventKind::Violation { evidence, .. }) = self.event(of).map(|event| &event.kind) else {
             return Vec::new();
         };
         let fault_behind = |steps: &[&'a Event]| steps.iter().copied().find(|event| is_fault(event));
-        let Some(told) = fault_behind(&self.why(of)) else { return Vec::new() };
-        let mut known = Set::from([told.id]);
-        let others =
-            evidence.iter().rev().filter_map(|proof| Some((self.event(*proof)?, fault_behind(&self.back(*proof))?)));
+        let Some(primary) = fault_behind(&self.why(of)) else { return Vec::new() };
+        let mut known = Set::from([primary.id]);
+        let others = evidence
+            .iter()
+            .rev()
+            .filter_map(|proof| Some((self.event(*proof)?, fault_behind(&self.trace_back(*proof))?)));
         others.filter(|(_, fault)| known.insert(fault.id)).collect()
     }
 
-    /// The chain of `of` up to the first fault; and wherever a node acted because a peer fell silent, what silenced it.
+    /// The chain of `of` up to the first fault. Where a node acted because a peer went silent, includes the reason for
+    /// the silence.
     ///
-    /// A timeout's cause is what it last heard or sent; that alone would never show why nothing more came. So such a gap is
-    /// followed to the stop of the peer's process, or to the first frame between the two that was held back or lost.
-    fn back(&self, of: EventId) -> Vec<&'a Event> {
+    /// The recorded cause of a timeout is the last frame sent or received, which does not show why no more arrived.
+    /// Such a gap is traced to the stop of the peer's process, or to the first frame between the two nodes that was
+    /// held or dropped.
+    fn trace_back(&self, of: EventId) -> Vec<&'a Event> {
         let chain = chain(self.events, of);
         let mut reasons: Vec<&Event> = Vec::with_capacity(chain.len());
         let mut known = Set::new();
-        for (place, event) in chain.iter().enumerate() {
-            let silence = chain.get(place + 1).map_or(Vec::new(), |cause| self.silence(cause, event));
-            let silence = if silence.is_empty() { self.expelled(event).into_iter().collect() } else { silence };
+        for (index, event) in chain.iter().enumerate() {
+            let silence = chain.get(index + 1).map_or(Vec::new(), |cause| self.find_silence(cause, event));
+            let silence =
+                if silence.is_empty() { self.find_expulsion_fault(event).into_iter().collect() } else { silence };
             for reason in std::iter::once(*event).chain(silence) {
                 if known.insert(reason.id) {
                     reasons.push(reason);
@@ -124,7 +132,7 @@ impl<'a> Causes<'a> {
                 }
             }
         }
-        let fencing = reasons.iter().enumerate().find_map(|(index, event)| Some((index, self.fencing(event)?)));
+        let fencing = reasons.iter().enumerate().find_map(|(index, event)| Some((index, self.find_fencing(event)?)));
         if let Some((index, steps)) = fencing {
             reasons.truncate(index + 1);
             reasons.extend(steps);
@@ -137,13 +145,12 @@ fn is_fault(event: &Event) -> bool {
     matches!(event.kind, EventKind::FaultBegan { .. })
 }
 
-/// Whether these steps back from an event end at the fault behind it.
 fn leads_to_fault(steps: &[&Event]) -> bool {
     steps.iter().any(|event| is_fault(event))
 }
 
 /// The last fault among `events` that began before the event `before`.
-fn last_begun<'a>(events: impl DoubleEndedIterator<Item = &'a Event>, before: EventId) -> Option<&'a Event> {
+fn last_fault_before<'a>(events: impl DoubleEndedIterator<Item = &'a Event>, before: EventId) -> Option<&'a Event> {
     events.rev().find(|event| event.id < before && is_fault(event))
 }
 
@@ -165,7 +172,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_timeout_leads_through_the_silence_of_its_peer_to_the_fault() {
+    fn a_timeout_is_traced_to_the_fault_that_stopped_the_peer() {
         let frame = trace::FrameInfo {
             connection: 1,
             peer: Name::new("broker-1"),
@@ -207,7 +214,7 @@ pub(crate) mod tests {
         assert!(chain(&events, EventId(3)).is_empty());
     }
 
-    pub fn told(story: &[(&str, u64, EventKind)]) -> Vec<Event> {
+    pub fn events_of(story: &[(&str, u64, EventKind)]) -> Vec<Event> {
         let event = |(i, (node, cause, kind)): (usize, &(&str, u64, EventKind))| Event {
             id: EventId(i as u64 + 1),
             at: i as u64 * 1_000_000_000,
@@ -233,9 +240,9 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_violation_whose_own_chain_meets_no_fault_is_explained_by_its_evidence() {
+    fn a_violation_without_a_fault_in_its_chain_is_explained_by_its_evidence() {
         let stopped = EventKind::NodeStopped { reason: trace::StopReason::Crash };
-        let events = told(&[
+        let events = events_of(&[
             ("world", 0, began("f", "crash", "broker-1")),
             ("broker-1", 1, stopped),
             ("shop-0", 0, EventKind::RunEnded),
@@ -246,8 +253,8 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn without_any_link_the_last_fault_before_the_deed_is_suspected_and_not_one_that_came_later() {
-        let events = told(&[
+    fn without_a_causal_link_the_suspect_is_the_last_fault_before_the_cause() {
+        let events = events_of(&[
             ("world", 0, began("early", "crash", "broker-1")),
             ("shop-0", 0, EventKind::RunEnded),
             ("world", 0, began("late", "crash", "broker-2")),

@@ -5,85 +5,84 @@ use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, StopR
 
 use crate::event_kinds::kafka_events;
 use crate::kafka::{
-    ClientState, ConsumerGroup, Delivered, MemberState, PartitionState, QuorumMember, SessionState, Transaction,
+    ClientState, ConsumerGroup, MemberState, PartitionState, QuorumMember, SessionState, Transaction, ZxidFilter,
 };
 use crate::table::{Hints, Table};
 
-/// A node's process.
+/// The state of a node's process.
 #[derive(Clone, Debug, Default)]
 pub struct NodeState {
-    /// Whether it runs.
+    /// Whether the process has started and not stopped. True for a paused process.
     pub up: bool,
-    /// Whether it stands still.
+    /// Whether the process is suspended.
     pub paused: bool,
-    /// How often it was started before.
+    /// The number of earlier starts of this node.
     pub incarnation: u32,
-    /// Why it last ended.
+    /// The reason for the most recent stop.
     pub stopped: Option<StopReason>,
-    /// The event that made it so: its last start, stop, pause or resumption.
+    /// The most recent start, stop, pause or resume event.
     pub event: EventId,
 }
 
 /// A fault that has begun.
 #[derive(Clone, Debug)]
 pub struct FaultState {
-    /// Its kind in the grammar.
+    /// The fault's `kind` in the scenario, such as `crash`.
     pub kind: Name,
-    /// What it hit.
+    /// The affected nodes or links, as text.
     pub target: Name,
-    /// Its `FaultBegan`.
+    /// The `FaultBegan` event.
     pub event: EventId,
-    /// When it began, ns.
+    /// Start time in nanoseconds.
     pub began: u64,
-    /// When it was healed, ns.
+    /// Time of healing in nanoseconds, or `None` while the fault is active.
     pub ended: Option<u64>,
 }
 
-/// All that one would want to see of a cluster at an instant.
+/// The state of a cluster and its clients at one point in a trace.
 #[derive(Clone, Debug, Default)]
 pub struct ClusterState {
-    /// Time of the last event, ns.
+    /// Time of the last applied event, in nanoseconds.
     pub at: u64,
-    /// The last event.
+    /// Id of the last applied event.
     pub last: EventId,
-    /// The phase, and since when.
+    /// The current phase and its start time in nanoseconds.
     pub phase: Option<(Phase, u64)>,
-    /// All nodes.
+    /// The process of each node, by name.
     pub nodes: Map<Name, NodeState>,
-    /// All faults by id.
+    /// Active and healed faults, by id.
     pub faults: Map<Name, FaultState>,
-    /// The ensemble.
+    /// The running members of the ZooKeeper ensemble.
     pub ensemble: Map<Name, MemberState>,
     /// The replicas of KRaft's metadata log.
     pub quorum: Map<Name, QuorumMember>,
-    /// Live sessions.
+    /// Open ZooKeeper sessions, by session id.
     pub sessions: Map<u64, SessionState>,
     /// The last elected controller that did not resign, with its epoch.
     pub controller: Option<(Name, i32)>,
-    /// Live registrations: broker id to owning session (0 with KRaft, where these are the brokers that are not fenced).
+    /// The registered brokers: broker id to ZooKeeper session id. With KRaft, the unfenced brokers, with session id 0.
     pub registered: Map<i32, u64>,
-    /// All partitions.
+    /// All partitions, including deleted ones.
     pub partitions: Map<Partition, PartitionState>,
-    /// All clients that sent or polled something, sorted.
+    /// The producers and consumers seen so far, sorted by name.
     pub clients: Table<Name, ClientState>,
     pub(crate) hints: Hints,
-    /// All consumer groups.
+    /// Consumer groups by group id.
     pub groups: Map<Name, ConsumerGroup>,
     /// The last transaction of every `transactional.id`.
     pub transactions: Map<Name, Transaction>,
-    /// Violations: the event and the oracle.
+    /// The event and oracle name of each violation.
     pub violations: Vec<(EventId, Name)>,
-    /// Up to where the ensemble's transactions were folded.
-    pub(crate) delivered: Delivered,
+    pub(crate) zxid_filter: ZxidFilter,
 }
 
 impl ClusterState {
-    /// Folds one event. Events must come in order.
+    /// Applies one event. Events must be applied in trace order.
     pub fn apply(&mut self, event: &Event) {
         self.apply_range(EventRange::of(event));
     }
 
-    /// Folds the events of a range, as [`ClusterState::apply`] would one by one.
+    /// Applies a range of events, with the same result as calling [`ClusterState::apply`] on each.
     #[inline]
     pub fn apply_range(&mut self, range: EventRange<'_>) {
         let event = range.first();

@@ -1,8 +1,8 @@
-//! Tables of plain text for a terminal.
+//! Renders plain-text tables for a terminal.
 
 use comfy_table::{CellAlignment, Table, presets};
 
-/// The width of the program's screens, in columns.
+/// The width of the program's terminal output, in columns.
 pub const SCREEN_WIDTH: u16 = 100;
 
 /// Rows of text, the header first, with columns as wide as their widest cell.
@@ -29,7 +29,8 @@ impl Columns {
         self.lines(0).into_iter().map(|line| line + "\n").collect()
     }
 
-    /// As [`Columns::render`]. If that is wider than [`SCREEN_WIDTH`], each row has its texts on one line and its numbers on the next.
+    /// Like [`Columns::render`], but if the table is wider than [`SCREEN_WIDTH`], puts each row's numbers on a second
+    /// line.
     pub fn render_to_fit(self) -> String {
         if self.lines(0).iter().all(|line| line.chars().count() <= SCREEN_WIDTH.into()) {
             return self.render();

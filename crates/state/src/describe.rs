@@ -5,7 +5,7 @@ use trace::{EventKind, FrameInfo};
 use crate::event_kinds::kafka_events;
 use crate::kafka;
 
-/// One line that says what happened.
+/// Describes an event in one line, without its time or node.
 pub fn describe(kind: &EventKind) -> String {
     use EventKind as K;
     match kind {
@@ -33,33 +33,33 @@ pub fn describe(kind: &EventKind) -> String {
         K::ConnectFailed { peer, reason } => {
             format!("no connection to {peer}: {}", format!("{reason:?}").to_lowercase())
         }
-        K::FrameSent(info) => format!("sent {}", frame(info)),
-        K::FrameDelivered(info) => format!("received {}", frame(info)),
-        K::FrameDropped(info) => format!("lost {}", frame(info)),
-        K::FrameHeld(info) => format!("held back {}", frame(info)),
+        K::FrameSent(info) => format!("sent {}", format_frame(info)),
+        K::FrameDelivered(info) => format!("received {}", format_frame(info)),
+        K::FrameDropped(info) => format!("lost {}", format_frame(info)),
+        K::FrameHeld(info) => format!("held back {}", format_frame(info)),
         K::RequestTimedOut { peer, api, correlation } => format!("{api} request #{correlation} to {peer} timed out"),
         K::Mark { mark } => format!("mark {mark}"),
-        K::Did { what, id } => format!("{what} {}", brief(id)),
+        K::Did { what, id } => format!("{what} {}", truncate_text(id)),
         K::NoteShown { note } => format!("note {note}"),
         K::Violation { oracle, summary, .. } => format!("VIOLATION of {oracle}: {summary}"),
         kafka_events!() => kafka::describe(kind),
     }
 }
 
-fn frame(info: &FrameInfo) -> String {
-    let what = if info.response { "response" } else { "request" };
+fn format_frame(info: &FrameInfo) -> String {
+    let direction = if info.response { "response" } else { "request" };
     format!(
-        "{} {what} #{} ({} B), connection {} with {}",
+        "{} {direction} #{} ({} B), connection {} with {}",
         info.api, info.correlation, info.bytes, info.connection, info.peer
     )
 }
 
-/// A record's text on one line, cut where it is long.
-pub(crate) fn brief(text: &str) -> String {
-    const MOST: usize = 60;
-    let mut brief: String = text.chars().take(MOST).map(|c| if c.is_control() { ' ' } else { c }).collect();
-    if text.chars().nth(MOST).is_some() {
-        brief.push('\u{2026}');
+/// Shortens a record's text to one line of limited length.
+pub(crate) fn truncate_text(text: &str) -> String {
+    const MAX_CHARS: usize = 60;
+    let mut truncated: String = text.chars().take(MAX_CHARS).map(|c| if c.is_control() { ' ' } else { c }).collect();
+    if text.chars().nth(MAX_CHARS).is_some() {
+        truncated.push('\u{2026}');
     }
-    brief
+    truncated
 }

@@ -1,4 +1,4 @@
-//! What differs between two states: what an event changed, as people read it.
+//! Lists the differences between two states, to show what an event changed.
 
 use std::fmt::{Debug, Display};
 
@@ -6,27 +6,27 @@ use sorted::Map;
 
 use crate::{ClusterState, kafka};
 
-/// One value that differs.
+/// One value that differs between two states.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Change {
-    /// Whose value: `orders/0`, `orders/0 on broker-2`, `zk-1`.
+    /// The owner of the value, such as `orders/0`, `orders/0 on broker-2` or `zk-1`.
     pub subject: String,
-    /// Which value: `leader`, `ISR`, `high watermark`.
+    /// The name of the value, such as `leader`, `ISR` or `high watermark`.
     pub field: &'static str,
-    /// Its value before; `-` where there was none.
+    /// The old value, or `-` if there was none.
     pub before: String,
-    /// Its value after; `-` where there is none.
+    /// The new value, or `-` if there is none.
     pub after: String,
 }
 
-/// All that differs between two states of one run, in a fixed order.
+/// Lists the differences between two states of one run, in a fixed order.
 pub fn difference(before: &ClusterState, after: &ClusterState) -> Vec<Change> {
     let mut changes = Changes::default();
     let phase = |state: &ClusterState| state.phase.map(|(phase, _)| format!("{phase:?}").to_lowercase());
     changes.compare("run", "phase", phase(before), phase(after));
     kafka::compare_controller(&mut changes, before, after);
-    changes.count("cluster", "violations", before.violations.len(), after.violations.len());
-    changes.each(&before.nodes, &after.nodes, |name, out, old, new| {
+    changes.compare_counts("cluster", "violations", before.violations.len(), after.violations.len());
+    changes.for_each_key(&before.nodes, &after.nodes, |name, out, old, new| {
         let process = |up: bool, paused: bool| match (up, paused) {
             (false, _) => "down",
             (true, true) => "paused",
@@ -36,7 +36,7 @@ pub fn difference(before: &ClusterState, after: &ClusterState) -> Vec<Change> {
         out.compare(name, "process", of(old), of(new));
         out.compare(name, "incarnation", old.map(|node| node.incarnation), new.map(|node| node.incarnation));
     });
-    changes.each(&before.faults, &after.faults, |name, out, old, new| {
+    changes.for_each_key(&before.faults, &after.faults, |name, out, old, new| {
         let of = |fault: Option<&crate::FaultState>| {
             fault.map(|fault| if fault.ended.is_some() { "healed" } else { "active" })
         };
@@ -66,12 +66,12 @@ impl Changes {
         }
     }
 
-    pub fn count(&mut self, subject: &str, field: &'static str, before: usize, after: usize) {
+    pub fn compare_counts(&mut self, subject: &str, field: &'static str, before: usize, after: usize) {
         self.compare(subject, field, Some(before), Some(after));
     }
 
     /// Calls `visit` for every key of either map.
-    pub fn each<K: Ord + Debug, V>(
+    pub fn for_each_key<K: Ord + Debug, V>(
         &mut self,
         before: &Map<K, V>,
         after: &Map<K, V>,

@@ -1,40 +1,42 @@
-//! Where two traces part: the first event that differs, and the first difference that shows in the story.
+//! Finds where two traces diverge: the first event that differs, and the first difference in their stories.
 //!
-//! Events are aligned twice. *Exactly*: one after the other by their ids, equal in time, node, cause and every field; two
-//! runs of one plan by one build must agree so to the end, and a ring of one is compared with the same part of the other,
-//! but for the texts of records, which rings do not keep.
-//! *By identity*: node and fields, at whatever time, which tells whether an event that is missing here comes later there.
-//! The *story* (faults, processes, controllers, leaders, ISRs, violations) is compared subject by subject in order, without
-//! times, ids and frames: what happens to `orders/0` does not differ because `orders/1` was elected first.
+//! There are three comparisons:
+//!
+//! - *Exact*: events are paired by id and must have the same time, node, cause and fields. Two runs of one plan by one
+//!   build must match to the end. A ring trace is compared with the same part of the other trace, ignoring record
+//!   texts, which rings do not keep.
+//! - *By node and fields*, at any time. This shows whether an event that is missing at the divergence occurs later.
+//! - *By story*: faults, processes, controllers, leaders, ISRs and violations are compared per subject, without times,
+//!   ids and frames. So `orders/0` does not differ merely because `orders/1` was elected first.
 
 use sorted::Map;
 use trace::{Event, EventKind};
 
 use crate::{describe, kafka};
 
-/// One trace at the place where it parts from another.
+/// One of the two traces at the point of divergence.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Side<'a> {
-    /// The first event that the other trace does not have at this place; `None`: this trace ended.
+    /// This trace's first differing event, or `None` if the trace has ended.
     pub event: Option<&'a Event>,
-    /// That same event, by node and fields, in the rest of the other trace.
+    /// The first event with the same node and fields in the rest of the other trace.
     pub elsewhere: Option<&'a Event>,
 }
 
-/// The first place where two traces differ.
+/// The first point at which two traces differ.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Divergence<'a> {
-    /// How many events are equal before it.
+    /// The number of equal events before the divergence.
     pub common: usize,
-    /// The last of them.
+    /// The last equal event.
     pub last_common: Option<&'a Event>,
-    /// How the first trace goes on.
+    /// The continuation of the first trace.
     pub left: Side<'a>,
-    /// How the second goes on.
+    /// The continuation of the second trace.
     pub right: Side<'a>,
 }
 
-/// The first exact difference of two traces; `None` if they are equal where both have events.
+/// Finds the first exact difference between two traces, from the first id that both contain. `None` if there is none.
 pub fn divergence<'a>(left: &'a [Event], right: &'a [Event]) -> Option<Divergence<'a>> {
     let (left, right) = overlap(left, right);
     let common = left.iter().zip(right).take_while(|(left, right)| is_same(left, right)).count();
@@ -45,21 +47,21 @@ pub fn divergence<'a>(left: &'a [Event], right: &'a [Event]) -> Option<Divergenc
         let event = own.get(common);
         let rest = || other[common..].iter();
         let elsewhere =
-            event.and_then(|event| rest().find(|it| it.node == event.node && tells_same(&it.kind, &event.kind)));
+            event.and_then(|event| rest().find(|it| it.node == event.node && is_same_kind(&it.kind, &event.kind)));
         Side { event, elsewhere }
     };
     let last_common = common.checked_sub(1).map(|last| &left[last]);
     Some(Divergence { common, last_common, left: side(left, right), right: side(right, left) })
 }
 
-/// Whether two events are equal in all that both traces keep.
+/// Whether two events are equal in everything that both traces keep.
 fn is_same(left: &Event, right: &Event) -> bool {
     (left.id, left.at, left.node, left.cause) == (right.id, right.at, right.node, right.cause)
-        && tells_same(&left.kind, &right.kind)
+        && is_same_kind(&left.kind, &right.kind)
 }
 
-/// Whether the same happened. What a record says counts only where both tell it.
-fn tells_same(left: &EventKind, right: &EventKind) -> bool {
+/// Compares two event kinds. A record's text counts only if both have one.
+fn is_same_kind(left: &EventKind, right: &EventKind) -> bool {
     match (left, right) {
         (
             EventKind::RecordSent { partition, sequence, key, text },
@@ -71,7 +73,7 @@ fn tells_same(left: &EventKind, right: &EventKind) -> bool {
     }
 }
 
-/// A ring begins late: both traces from where both have events.
+/// Trims both traces to start at the same id, since a ring trace lacks the earliest events.
 fn overlap<'a>(left: &'a [Event], right: &'a [Event]) -> (&'a [Event], &'a [Event]) {
     let (Some(first), Some(other)) = (left.first(), right.first()) else { return (left, right) };
     let from = first.id.max(other.id);
@@ -79,18 +81,18 @@ fn overlap<'a>(left: &'a [Event], right: &'a [Event]) -> (&'a [Event], &'a [Even
     (cut(left), cut(right))
 }
 
-/// The first difference in the story of two traces.
+/// The first difference between the stories of two traces.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StoryDivergence<'a> {
-    /// What differs: a partition, a node, `faults`, `violations`.
+    /// The subject that differs: a partition, a node, `controller`, `faults` or `violations`.
     pub subject: String,
-    /// What the first trace says next of it; `None`: nothing more.
+    /// The first trace's differing event about the subject, or `None` if it has no more.
     pub left: Option<&'a Event>,
-    /// What the second says.
+    /// The second trace's differing event about the subject, or `None` if it has no more.
     pub right: Option<&'a Event>,
 }
 
-/// The first difference in the story of two traces; `None` if they tell the same.
+/// Finds the earliest difference between the stories of two traces. `None` if the stories are equal.
 pub fn story_divergence<'a>(left: &'a [Event], right: &'a [Event]) -> Option<StoryDivergence<'a>> {
     let (left, right) = overlap(left, right);
     let (mut left, mut right) = (story(left), story(right));
@@ -108,26 +110,26 @@ pub fn story_divergence<'a>(left: &'a [Event], right: &'a [Event]) -> Option<Sto
     subjects.into_iter().filter_map(first).min_by_key(when)
 }
 
-/// What is told of each subject, in order.
+/// Groups the story's events by subject, each with the text to compare.
 fn story(events: &[Event]) -> Map<String, Vec<(String, &Event)>> {
     let mut story: Map<String, Vec<(String, &Event)>> = Map::new();
     for event in events {
-        let told = |subject: String| Some((subject, describe(&event.kind)));
-        let told = match &event.kind {
+        let described = |subject: String| Some((subject, describe(&event.kind)));
+        let entry = match &event.kind {
             EventKind::FaultBegan { .. } | EventKind::FaultEnded { .. } | EventKind::FaultWithoutEffect { .. } => {
-                told("faults".into())
+                described("faults".into())
             }
-            // Its words hold offsets and counts, which differ where nothing else does.
+            // Only the oracle is compared: the summary has offsets and counts, which vary between otherwise equal runs.
             EventKind::Violation { oracle, .. } => Some(("violations".into(), oracle.to_string())),
             EventKind::NodeStarted { .. }
             | EventKind::NodeStopped { .. }
             | EventKind::NodePaused
             | EventKind::NodeResumed
-            | EventKind::NodePanicked { .. } => told(event.node.to_string()),
+            | EventKind::NodePanicked { .. } => described(event.node.to_string()),
             _ => kafka::story_entry(event),
         };
-        if let Some((subject, words)) = told {
-            story.entry(subject).or_default().push((words, event));
+        if let Some((subject, text)) = entry {
+            story.entry(subject).or_default().push((text, event));
         }
     }
     story
@@ -162,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_different_event_is_named_and_found_again_where_it_comes_later() {
+    fn the_first_differing_event_is_reported_with_its_later_match() {
         let left =
             trace(&[(1, "zk-1", EventKind::NodePaused), (2, "world", began("a")), (3, "world", EventKind::RunEnded)]);
         let right =
@@ -190,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_without_its_text_is_the_same_record() {
+    fn record_text_is_compared_only_if_both_traces_have_it() {
         let sent = |sequence, text: Option<&str>| {
             let text = text.map(|value| RecordText { key: "k".into(), value: value.into(), timestamp: 0 });
             let partition = Partition::new("orders", 0);
@@ -199,8 +201,8 @@ mod tests {
         };
         let full = sent(1, Some("one"));
         assert!(divergence(&sent(1, None), &full).is_none() && divergence(&full, &sent(1, None)).is_none());
-        assert!(divergence(&sent(2, None), &full).is_some(), "it is another record");
-        assert!(divergence(&sent(1, Some("two")), &full).is_some(), "both tell what it says");
+        assert!(divergence(&sent(2, None), &full).is_some(), "the sequence numbers differ");
+        assert!(divergence(&sent(1, Some("two")), &full).is_some(), "both have a text, and the texts differ");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Key frames: the state every so many events, so that any instant is near one of them.
+//! Keeps periodic snapshots of the state, so that the state at any event can be computed quickly.
 
 use std::sync::Arc;
 
@@ -6,12 +6,13 @@ use trace::Event;
 
 use crate::ClusterState;
 
-/// Key frames at which every second one is dropped: what they hold in memory stays bounded however long a trace is.
-const MOST: usize = 512;
+/// Above this count, every second key frame is dropped and the interval doubles. This bounds memory for any trace
+/// length.
+const MAX_FRAMES: usize = 512;
 /// Events between the key frames of a short trace.
-const FIRST_INTERVAL: usize = 4096;
+const INITIAL_INTERVAL: usize = 4096;
 
-/// Snapshots of the fold over events that were pushed in order.
+/// Periodic snapshots of the [`ClusterState`] over a sequence of events.
 #[derive(Clone, Debug)]
 pub struct KeyFrames {
     /// Frame n is the state after `n * interval` events.
@@ -23,23 +24,23 @@ pub struct KeyFrames {
 
 impl Default for KeyFrames {
     fn default() -> KeyFrames {
-        KeyFrames { frames: vec![Arc::default()], interval: FIRST_INTERVAL, state: ClusterState::default(), count: 0 }
+        KeyFrames { frames: vec![Arc::default()], interval: INITIAL_INTERVAL, state: ClusterState::default(), count: 0 }
     }
 }
 
 impl KeyFrames {
-    /// Folds the next event.
+    /// Applies the next event, and takes a snapshot if one is due.
     pub fn push(&mut self, event: &Event) {
         self.state.apply(event);
         self.count += 1;
         if self.count.is_multiple_of(self.interval) {
             self.frames.push(Arc::new(self.state.clone()));
-            if self.frames.len() > MOST {
+            if self.frames.len() > MAX_FRAMES {
                 self.interval *= 2;
-                let mut place = 0;
+                let mut index = 0;
                 self.frames.retain(|_| {
-                    place += 1;
-                    place % 2 == 1
+                    index += 1;
+                    index % 2 == 1
                 });
             }
         }
@@ -50,13 +51,13 @@ impl KeyFrames {
         &self.state
     }
 
-    /// Events between two key frames: the most that [`KeyFrames::state_after`] folds.
+    /// The number of events between key frames, which bounds the work of [`KeyFrames::state_after`].
     pub fn interval(&self) -> usize {
         self.interval
     }
 
-    /// The state after the first `count` of `events`, which are those that were pushed. `near` may be a state that was
-    /// reached before, with its count: folding goes on from there when it is closer than the key frame.
+    /// The state after the first `count` of `events`, which must be the pushed events. `near` is an earlier result with
+    /// its count, used as the starting point if it is closer than the key frame.
     pub fn state_after(
         &self,
         events: &[Event],
@@ -83,7 +84,7 @@ mod tests {
     use super::*;
     use trace::{EventId, EventKind, Name, Partition};
 
-    /// Appends with a truncation now and then.
+    /// Generates appends with an occasional truncation.
     fn events(count: u64) -> Vec<Event> {
         let partition = Partition::new("orders", 0);
         let mut end = 0;
@@ -111,16 +112,16 @@ mod tests {
         (0..count).map(event).collect()
     }
 
-    fn keyed(events: &[Event]) -> KeyFrames {
+    fn key_frames_of(events: &[Event]) -> KeyFrames {
         let mut frames = KeyFrames::default();
         events.iter().for_each(|event| frames.push(event));
         frames
     }
 
     #[test]
-    fn every_instant_equals_the_fold_from_the_start() {
+    fn state_after_equals_applying_all_events_from_the_start() {
         let events = events(10_000);
-        let frames = keyed(&events);
+        let frames = key_frames_of(&events);
         for count in [0, 1, 4095, 4096, 4097, 9_999, 10_000] {
             let mut expected = ClusterState::default();
             events[..count].iter().for_each(|event| expected.apply(event));
@@ -130,9 +131,9 @@ mod tests {
     }
 
     #[test]
-    fn folding_goes_on_from_a_state_nearby() {
+    fn state_after_gives_the_same_result_from_a_nearby_state() {
         let events = events(6_000);
-        let frames = keyed(&events);
+        let frames = key_frames_of(&events);
         let near = frames.state_after(&events, 5_000, None);
         let reached = frames.state_after(&events, 5_010, Some((5_000, &near)));
         assert_eq!(format!("{reached:?}"), format!("{:?}", frames.state_after(&events, 5_010, None)));
@@ -145,12 +146,12 @@ mod tests {
         let event =
             Event { id: EventId(1), at: 0, node: Name::new("world"), cause: EventId::ROOT, kind: EventKind::RunEnded };
         let mut frames = KeyFrames::default();
-        for n in 0..(FIRST_INTERVAL * MOST * 2 + 10) as u64 {
+        for n in 0..(INITIAL_INTERVAL * MAX_FRAMES * 2 + 10) as u64 {
             frames.push(&Event { id: EventId(n + 1), ..event.clone() });
         }
-        assert!(frames.frames.len() <= MOST + 1, "{} frames", frames.frames.len());
-        for (place, frame) in frames.frames.iter().enumerate() {
-            assert_eq!(frame.last.0, (place * frames.interval) as u64);
+        assert!(frames.frames.len() <= MAX_FRAMES + 1, "{} frames", frames.frames.len());
+        for (index, frame) in frames.frames.iter().enumerate() {
+            assert_eq!(frame.last.0, (index * frames.interval) as u64);
         }
     }
 }

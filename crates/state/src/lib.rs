@@ -1,17 +1,18 @@
-//! What a cluster looks like at an instant, folded from its events; the digest that people review; and causality.
+//! Computes the cluster's state from its events, along with the digest of a run and the causes of an event.
 //!
-//! One fold serves oracles' triggers, `odradek show` and the visualizer, so that they can never disagree.
+//! Fault triggers, oracles, `odradek show` and the visualizer share one fold, so they cannot disagree.
 
 mod blocked;
 mod causality;
 mod cluster;
 mod columns;
+mod compat;
 mod describe;
 mod difference;
 mod digest;
 mod divergence;
 mod event_kinds;
-mod explained;
+mod explain;
 mod kafka;
 mod key_frames;
 mod obstacle;
@@ -19,22 +20,24 @@ mod silence;
 mod table;
 mod text;
 
-pub use blocked::{Blocked, NOTICED};
+pub use blocked::{Blocked, OUTAGE_THRESHOLD_NS};
 pub use causality::{Causes, chain};
 pub use cluster::{ClusterState, FaultState, NodeState};
 pub use columns::{Columns, SCREEN_WIDTH};
+#[allow(deprecated)]
+pub use compat::{LISTED, Mix, NAMED, NOTICED, explained, line};
 pub use describe::describe;
 pub use difference::{Change, difference};
 pub use digest::{Chapter, Digest, DigestBuilder, Line};
 pub use divergence::{Divergence, Side, StoryDivergence, divergence, story_divergence};
-pub use explained::{explained, line};
+pub use explain::{explain_event, format_event};
 pub use kafka::{
-    BatchState, Batches, ClientPartition, ClientState, CommittedOffset, ConsumerGroup, GroupMember, LISTED,
-    MemberState, Membership, NAMED, PartitionState, QuorumMember, ReplicaRole, ReplicaState, SessionState, Transaction,
-    is_internal, partition_for,
+    BatchState, Batches, ClientPartition, ClientState, CommittedOffset, ConsumerGroup, GroupMember,
+    LISTED_WHEN_TRUNCATED, MAX_LISTED, MemberState, Membership, PartitionState, QuorumMember, ReplicaRole,
+    ReplicaState, SessionState, Transaction, is_internal, partition_for,
 };
 pub use key_frames::KeyFrames;
 pub use obstacle::Obstacle;
 pub use silence::may_silence;
-pub use table::{Hints, Mix, Table};
+pub use table::{Hints, MixHasher, Table};
 pub use text::{is_unprintable, one_line, printable};

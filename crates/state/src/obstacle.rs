@@ -1,16 +1,16 @@
-//! What keeps a node, a partition or a group from working, and the event that made it so.
+//! Finds the reason why a node is unavailable, and the event behind it. `kafka::obstacle` covers partitions and groups.
 
 use trace::{EventId, Name};
 
 use crate::ClusterState;
 use crate::silence::is_target;
 
-/// A reason why something does not work.
+/// A reason why a node, partition or group is unavailable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Obstacle {
-    /// The event that made it so; [`EventId::ROOT`] where it was so from the start.
+    /// The event that caused this condition, or [`EventId::ROOT`] if it has held from the start.
     pub event: EventId,
-    /// In words, without a full stop: `broker-1, its leader, is down`.
+    /// A description without a final period, such as `broker-1, which leads orders/0, is down`.
     pub words: String,
 }
 
@@ -21,12 +21,12 @@ impl Obstacle {
 }
 
 impl ClusterState {
-    /// Why a node does not work: its process does not run, or a fault has hold of it.
+    /// Reports whether a node is down, paused or the target of an active fault.
     pub fn obstacle_of_node(&self, node: Name) -> Option<Obstacle> {
-        self.trouble(node).map(|(event, what)| Obstacle::new(event, format!("{node} {what}")))
+        self.node_problem(node).map(|(event, problem)| Obstacle::new(event, format!("{node} {problem}")))
     }
 
-    pub(crate) fn trouble(&self, node: Name) -> Option<(EventId, String)> {
+    pub(crate) fn node_problem(&self, node: Name) -> Option<(EventId, String)> {
         let process = self.nodes.get(&node);
         if let Some(process) = process.filter(|process| !process.up) {
             return Some((process.event, "is down".into()));

@@ -1,4 +1,4 @@
-//! Maps of the hot path: keys are found by their hash, and come in the same order in every run.
+//! Provides hash maps for the hot path, with the same iteration order in every run.
 
 use std::fmt;
 use std::hash::{BuildHasher, BuildHasherDefault, Hash, Hasher};
@@ -8,9 +8,9 @@ use indexmap::IndexMap;
 
 /// A fast, seedless hasher for keys that carry a good hash already (names) or are small integers.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Mix(u64);
+pub struct MixHasher(u64);
 
-impl Hasher for Mix {
+impl Hasher for MixHasher {
     #[inline]
     fn finish(&self) -> u64 {
         self.0 ^ (self.0 >> 29)
@@ -38,10 +38,11 @@ impl Hasher for Mix {
     }
 }
 
-/// An insertion-ordered map with that hasher: the same iteration order on every run.
-pub type Table<K, V> = IndexMap<K, V, BuildHasherDefault<Mix>>;
+/// An insertion-ordered map that uses [`MixHasher`]. Iteration order is the same in every run.
+pub type Table<K, V> = IndexMap<K, V, BuildHasherDefault<MixHasher>>;
 
-/// Where in a [`Table`] keys were found last, for tables that every record is looked up in. Checking a hint takes a third of a lookup.
+/// Caches the indexes of keys in a [`Table`] that is searched for every record. Checking a hint costs a third of a
+/// lookup.
 pub struct Hints([AtomicU16; 256]);
 
 impl Default for Hints {
@@ -50,7 +51,7 @@ impl Default for Hints {
     }
 }
 
-/// Hints change no result, so a copy starts without any.
+/// Hints never affect results, so a clone starts empty.
 impl Clone for Hints {
     fn clone(&self) -> Hints {
         Hints::default()
@@ -64,28 +65,28 @@ impl fmt::Debug for Hints {
 }
 
 impl Hints {
-    /// As [`IndexMap::get_index_of`].
+    /// Like [`IndexMap::get_index_of`], but tries the cached index first.
     #[inline(always)]
     pub fn find<K: Hash + Eq, V>(&self, table: &Table<K, V>, key: &K) -> Option<usize> {
         let hint = &self.0[(table.hasher().hash_one(key) >> 56) as usize];
-        let place = usize::from(hint.load(Ordering::Relaxed));
-        if table.get_index(place).is_some_and(|(known, _)| known == key) {
-            return Some(place);
+        let index = usize::from(hint.load(Ordering::Relaxed));
+        if table.get_index(index).is_some_and(|(known, _)| known == key) {
+            return Some(index);
         }
         look_up(table, key, hint)
     }
 
-    /// The value at `key` of a map whose keys stay sorted, made on first use.
+    /// Returns the value for `key`. If it is missing, inserts the default in sorted position.
     #[inline(always)]
     pub(crate) fn slot<'a, K: Hash + Ord, V: Default>(&self, map: &'a mut Table<K, V>, key: K) -> &'a mut V {
-        let place = self.find(map, &key).unwrap_or_else(|| map.insert_sorted(key, V::default()).0);
-        &mut map[place]
+        let index = self.find(map, &key).unwrap_or_else(|| map.insert_sorted(key, V::default()).0);
+        &mut map[index]
     }
 }
 
 #[inline(never)]
 fn look_up<K: Hash + Eq, V>(table: &Table<K, V>, key: &K, hint: &AtomicU16) -> Option<usize> {
-    table.get_index_of(key).inspect(|place| hint.store(*place as u16, Ordering::Relaxed))
+    table.get_index_of(key).inspect(|index| hint.store(*index as u16, Ordering::Relaxed))
 }
 
 #[cfg(test)]
@@ -93,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_stay_sorted_whenever_they_come() {
+    fn slot_keeps_keys_sorted_for_any_insertion_order() {
         let (mut map, hints) = (Table::default(), Hints::default());
         for key in [3, 1, 2, 1] {
             *hints.slot(&mut map, key) += key;
@@ -102,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hint_that_is_outdated_or_shared_finds_what_a_lookup_finds() {
+    fn stale_or_colliding_hints_give_the_same_result_as_a_lookup() {
         let (mut map, hints): (Table<u32, ()>, _) = ((0..70_000).map(|key| (key, ())).collect(), Hints::default());
         for round in 0..4 {
             for key in (0..71_000).step_by(7).flat_map(|key| [key, key]) {

@@ -5,7 +5,8 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-/// What follows the first `#` of a command that a CI runner accepts anywhere in a line: GitHub Actions, Azure Pipelines, TeamCity.
+/// The text after the first `#` of a command that a CI runner accepts anywhere in a line: GitHub Actions, Azure
+/// Pipelines, TeamCity.
 const CI_COMMANDS: [&str; 3] = ["#[", "#vso[", "#teamcity["];
 
 /// Whether a character is a control character, separates lines, reverses the direction of text, or is forbidden in XML.

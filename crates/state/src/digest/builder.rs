@@ -1,57 +1,57 @@
-//! Cuts a run into chapters, each begun by a fault, by its end or by a phase.
+//! Splits a run into chapters. Each chapter starts when a fault begins, a fault ends or a phase begins.
 
 use sorted::Map;
 use trace::{Event, EventKind, Name, Phase};
 
-use super::chronicle::{Chronicle, Grain};
+use super::changes::{ChapterChanges, Granularity};
 use super::{Chapter, Digest, Line};
 use crate::ClusterState;
 
-/// The heading of the chapter that goes on.
+/// The heading of the current chapter.
 struct Heading {
     at: u64,
     text: String,
     detail: String,
-    /// Whether it says what happens to processes at that instant.
-    of_processes: bool,
+    /// Whether the heading already implies the process changes at its instant, so that they need no lines.
+    implies_process_changes: bool,
 }
 
-/// Builds the digest while a run goes on.
+/// Builds the digest incrementally from a run's events.
 pub struct DigestBuilder {
     digest: Digest,
     notes: Vec<String>,
     fault_numbers: Map<Name, usize>,
-    chronicle: Chronicle,
-    /// Notes shown in this chapter.
-    shown: Vec<(u64, u32)>,
+    changes: ChapterChanges,
+    /// The time and index of each note shown in this chapter.
+    shown_notes: Vec<(u64, u32)>,
     violations: Vec<Line>,
     heading: Option<Heading>,
-    /// When chaos began, ns.
-    chaos: u64,
-    /// After the run's checks began, nothing the cluster does belongs to the story.
-    over: bool,
+    /// Start of the chaos phase, in nanoseconds.
+    chaos_start: u64,
+    /// Set when the verify phase begins. From then on, only violations are recorded.
+    finished: bool,
 }
 
 impl DigestBuilder {
-    /// A digest with this title; `notes` are the texts of the scenario's notes in order.
+    /// Starts a digest. `notes` are the texts of the scenario's notes, in order.
     pub fn new(title: String, notes: Vec<String>) -> DigestBuilder {
         DigestBuilder {
             digest: Digest { title, ..Digest::default() },
             notes,
             fault_numbers: Map::new(),
-            chronicle: Chronicle::default(),
-            shown: Vec::new(),
+            changes: ChapterChanges::default(),
+            shown_notes: Vec::new(),
             violations: Vec::new(),
             heading: None,
-            chaos: 0,
-            over: false,
+            chaos_start: 0,
+            finished: false,
         }
     }
 
-    /// Folds one event; `state` already holds it.
+    /// Records an event. `state` must already reflect it.
     pub fn observe(&mut self, event: &Event, state: &ClusterState) {
         match &event.kind {
-            // Most events are of these kinds, and no part of the story.
+            // The most frequent kinds, none of which appears in the story.
             EventKind::FrameSent(_)
             | EventKind::FrameDelivered(_)
             | EventKind::RecordSent { .. }
@@ -62,106 +62,112 @@ impl DigestBuilder {
                 let (text, detail) = (format!("VIOLATION {oracle}"), format!(": {summary}"));
                 self.violations.push(Line { at: event.at, text, detail });
             }
-            _ if self.over => {}
-            EventKind::PhaseBegan { phase } => self.phase(*phase, event.at, state),
+            _ if self.finished => {}
+            EventKind::PhaseBegan { phase } => self.on_phase(*phase, event.at, state),
             EventKind::FaultBegan { fault, kind, target } => {
                 let number = self.fault_numbers.len() + 1;
                 let number = *self.fault_numbers.entry(*fault).or_insert(number);
-                let (roles, detail) = self.chronicle.kafka.roles(*target, state);
+                let (roles, detail) = self.changes.kafka.roles(*target, state);
                 let text = format!("#{number} {kind} {target}{roles}");
-                // A rolling restart names all its nodes, and takes one after the other.
-                let of_processes = kind.as_str() != "rolling-restart";
-                self.turn(event.at, Some(Heading { at: event.at, text, detail, of_processes }), state);
+                // A rolling restart's heading lists all its nodes, but they restart at different times.
+                let implies_process_changes = kind.as_str() != "rolling-restart";
+                self.start_chapter(
+                    event.at,
+                    Some(Heading { at: event.at, text, detail, implies_process_changes }),
+                    state,
+                );
             }
             EventKind::FaultEnded { fault } => {
                 let number = self.fault_numbers.get(fault).copied().unwrap_or(0);
-                // What is over at once needs no heading for its end.
-                let own = format!("#{number} ");
-                if self.heading.as_ref().is_some_and(|it| it.at == event.at && it.text.starts_with(&own)) {
+                // A fault that ends at the instant it began gets no second heading.
+                let prefix = format!("#{number} ");
+                if self.heading.as_ref().is_some_and(|it| it.at == event.at && it.text.starts_with(&prefix)) {
                     return;
                 }
-                self.turn(event.at, Some(Heading::new(event.at, format!("#{number} healed"))), state);
+                self.start_chapter(event.at, Some(Heading::new(event.at, format!("#{number} healed"))), state);
             }
-            EventKind::NoteShown { note } => self.shown.push((event.at, *note)),
+            EventKind::NoteShown { note } => self.shown_notes.push((event.at, *note)),
             _ => {
                 let heading = self.heading.as_ref();
-                let known = heading.is_some_and(|heading| heading.of_processes && heading.at == event.at);
-                self.chronicle.observe(event, state, known);
+                let implied_by_heading =
+                    heading.is_some_and(|heading| heading.implies_process_changes && heading.at == event.at);
+                self.changes.observe(event, state, implied_by_heading);
             }
         }
     }
 
-    fn phase(&mut self, phase: Phase, at: u64, state: &ClusterState) {
+    fn on_phase(&mut self, phase: Phase, at: u64, state: &ClusterState) {
         match phase {
             Phase::Warmup => {}
-            // What the cluster did to come up is no story: chapters begin with the faults.
+            // Discards the changes made during startup.
             Phase::Chaos => {
-                self.chaos = at;
-                self.chronicle.begin();
+                self.chaos_start = at;
+                self.changes.begin();
             }
             Phase::Settle => {
-                self.turn(at, Some(Heading::new(at, "settle: everything healed and restarted".into())), state);
+                self.start_chapter(at, Some(Heading::new(at, "settle: everything healed and restarted".into())), state);
             }
             Phase::Verify => {
-                self.turn(at, None, state);
-                self.over = true;
+                self.start_chapter(at, None, state);
+                self.finished = true;
             }
         }
     }
 
     /// Ends the current chapter and begins the next.
-    fn turn(&mut self, at: u64, heading: Option<Heading>, state: &ClusterState) {
-        let (lines, net) = self.told(state);
-        self.chronicle.turn();
+    fn start_chapter(&mut self, at: u64, heading: Option<Heading>, state: &ClusterState) {
+        let (lines, net) = self.render_chapter(state);
+        self.changes.start_chapter();
         match std::mem::replace(&mut self.heading, heading) {
             Some(Heading { at, text, detail, .. }) => {
                 self.digest.chapters.push(Chapter { at, heading: text, detail, lines, net });
             }
             None if lines.is_empty() => {}
             None => {
-                let at = lines.first().map_or(at, |line| line.at).min(self.chaos);
+                let at = lines.first().map_or(at, |line| line.at).min(self.chaos_start);
                 let heading = "before any fault".to_owned();
                 self.digest.chapters.push(Chapter { at, heading, detail: String::new(), lines, net });
             }
         }
     }
 
-    /// What the chapter holds: with times, and net.
-    fn told(&mut self, state: &ClusterState) -> (Vec<Line>, Vec<String>) {
+    /// Renders the current chapter as story lines and as digest lines.
+    fn render_chapter(&mut self, state: &ClusterState) -> (Vec<Line>, Vec<String>) {
         let mut lines: Vec<Line> =
-            self.chronicle.told(Grain::Moments, state).into_iter().map(|(at, text)| Line::new(at, text)).collect();
-        let mut net: Vec<String> = self.chronicle.told(Grain::Whole, state).into_iter().map(|(_, text)| text).collect();
-        for (at, note) in self.shown.drain(..) {
+            self.changes.render(Granularity::Timed, state).into_iter().map(|(at, text)| Line::new(at, text)).collect();
+        let mut net: Vec<String> =
+            self.changes.render(Granularity::Net, state).into_iter().map(|(_, text)| text).collect();
+        for (at, note) in self.shown_notes.drain(..) {
             let text = format!("note: {}", crate::one_line(self.notes.get(note as usize).map_or("", String::as_str)));
             net.push(text.clone());
             lines.push(Line::new(at, text));
         }
-        // In the order of their names: which of two oracles sees a loss first depends on the schedule.
+        // Sorted by name, because which of two oracles detects a loss first depends on the schedule.
         let mut violations: Vec<String> = self.violations.iter().map(|line| line.text.clone()).collect();
         violations.sort();
         net.extend(violations);
         lines.append(&mut self.violations);
         lines.sort_by_key(|line| line.at);
-        let mut known = Vec::new();
+        let mut seen = Vec::new();
         net.retain(|line| {
-            !known.contains(line) && {
-                known.push(line.clone());
+            !seen.contains(line) && {
+                seen.push(line.clone());
                 true
             }
         });
         (lines, net)
     }
 
-    /// The digest, with what the run's checks concluded.
+    /// Closes the last chapter and returns the digest, with `closing` as its last lines.
     pub fn finish(mut self, closing: Vec<String>, state: &ClusterState) -> Digest {
         let at = state.at;
         if self.heading.is_some() {
-            self.turn(at, None, state);
+            self.start_chapter(at, None, state);
         }
         if let Some(first) = self.violations.iter().map(|line| line.at).min() {
             let at = at.min(first);
             self.heading = Some(Heading::new(at, "checks at the end".into()));
-            self.turn(at, None, state);
+            self.start_chapter(at, None, state);
         }
         self.digest.closing = closing;
         self.digest
@@ -170,6 +176,6 @@ impl DigestBuilder {
 
 impl Heading {
     fn new(at: u64, text: String) -> Heading {
-        Heading { at, text, detail: String::new(), of_processes: true }
+        Heading { at, text, detail: String::new(), implies_process_changes: true }
     }
 }

@@ -1,11 +1,12 @@
-//! The digest: a run told in at most 40 lines, fit for review in a pull request; and the story: the same run with times.
+//! Summarizes a run as a digest (at most 40 lines, for review in a pull request) and as a story (the same run with
+//! times).
 //!
-//! The digest names what changed, fault by fault, net of the way there: no times, ids, offsets, latencies or retries, so that it
-//! stays the same when only the schedule differs. The story, which `odradek run` prints, gives each change its own time.
+//! The digest lists the net changes after each fault. It omits times, ids, offsets, latencies and retries, so that it
+//! stays the same when only the schedule differs. The story, which `odradek run` prints, gives the time of each change.
 
 mod builder;
-pub(crate) mod chronicle;
-pub(crate) mod track;
+pub(crate) mod changes;
+pub(crate) mod timeline;
 
 use std::fmt::Write as _;
 
@@ -14,11 +15,11 @@ pub use builder::DigestBuilder;
 /// One line of the story.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Line {
-    /// When it became so, ns.
+    /// Time of the change, in nanoseconds.
     pub at: u64,
-    /// What.
+    /// A description of the change.
     pub text: String,
-    /// More about it.
+    /// A suffix that only the story shows, such as a violation's summary.
     pub detail: String,
 }
 
@@ -28,49 +29,49 @@ impl Line {
     }
 }
 
-/// What began with a fault, with its end, or with a phase.
+/// The changes that followed the start of a fault, its end, or the start of a phase.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Chapter {
-    /// When it began, ns.
+    /// Start time in nanoseconds.
     pub at: u64,
-    /// What began it.
+    /// The fault or phase that opened the chapter.
     pub heading: String,
-    /// What of it depends on the schedule: part of the story, left out of the digest.
+    /// A suffix of the heading that depends on the schedule. The story shows it and the digest does not.
     pub detail: String,
-    /// The story: what followed, in the order of time.
+    /// The story's lines, in time order.
     pub lines: Vec<Line>,
-    /// The digest: what followed, net.
+    /// The digest's lines: the net changes.
     pub net: Vec<String>,
 }
 
 /// The story of a run, and its digest.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Digest {
-    /// What was run.
+    /// The first line, which describes the plan.
     pub title: String,
-    /// Fault by fault.
+    /// The chapters in time order.
     pub chapters: Vec<Chapter>,
-    /// Counts and verdict.
+    /// The last lines, with record counts and the verdict.
     pub closing: Vec<String>,
 }
 
 impl Digest {
-    /// As text: with times the story that `run` prints, without them the digest, which is fit for a snapshot.
+    /// Renders the story that `odradek run` prints if `times` is true, otherwise the digest, which suits a snapshot.
     pub fn render(&self, times: bool) -> String {
         let mut text = format!("{}\n", self.title);
         for chapter in &self.chapters {
-            let written = if times { chapter.story(&mut text) } else { chapter.digest(&mut text) };
-            written.expect("a string takes all");
+            let written = if times { chapter.write_story(&mut text) } else { chapter.write_digest(&mut text) };
+            written.expect("writing to a string cannot fail");
         }
         for line in &self.closing {
-            writeln!(text, "{line}").expect("a string takes all");
+            writeln!(text, "{line}").expect("writing to a string cannot fail");
         }
         text
     }
 }
 
 impl Chapter {
-    fn story(&self, text: &mut String) -> std::fmt::Result {
+    fn write_story(&self, text: &mut String) -> std::fmt::Result {
         let seconds = |at: u64| at as f64 / 1e9;
         writeln!(text, "{:>9.3}s {}{}", seconds(self.at), self.heading, self.detail)?;
         self.lines
@@ -78,7 +79,7 @@ impl Chapter {
             .try_for_each(|line| writeln!(text, "{:>9.3}s    {}{}", seconds(line.at), line.text, line.detail))
     }
 
-    fn digest(&self, text: &mut String) -> std::fmt::Result {
+    fn write_digest(&self, text: &mut String) -> std::fmt::Result {
         writeln!(text, "{}", self.heading)?;
         self.net.iter().try_for_each(|line| writeln!(text, "   {line}"))
     }

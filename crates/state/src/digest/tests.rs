@@ -3,15 +3,15 @@ use trace::{BrokerList, Event, EventId, EventKind, GroupState, Name, Partition, 
 use super::{Digest, DigestBuilder};
 use crate::ClusterState;
 
-type Told = (&'static str, EventKind);
+type NodeEvent = (&'static str, EventKind);
 
-/// The digest of a story in which something happens each second.
-fn tell(story: Vec<Told>) -> Digest {
-    tell_at(story.into_iter().zip(1..).map(|((node, kind), second)| (second * 1000, node, kind)).collect())
+/// Builds the digest of events that are one second apart.
+fn digest_of(story: Vec<NodeEvent>) -> Digest {
+    digest_with_times(story.into_iter().zip(1..).map(|((node, kind), second)| (second * 1000, node, kind)).collect())
 }
 
-/// The digest of a story with its times in ms.
-fn tell_at(story: Vec<(u64, &'static str, EventKind)>) -> Digest {
+/// Builds the digest of events with times in milliseconds.
+fn digest_with_times(story: Vec<(u64, &'static str, EventKind)>) -> Digest {
     let mut state = ClusterState::default();
     let mut builder = DigestBuilder::new("a story".into(), vec!["Only the leader is left.".into()]);
     for (i, (ms, node, kind)) in story.into_iter().enumerate() {
@@ -39,24 +39,24 @@ fn decided(index: i32, leader: i32, leader_epoch: i32, isr: &[i32]) -> EventKind
     stored(Partition::new("email", index), leader, leader_epoch, isr)
 }
 
-fn phase(phase: Phase) -> Told {
+fn phase(phase: Phase) -> NodeEvent {
     ("world", EventKind::PhaseBegan { phase })
 }
 
-fn fault(kind: &str, target: &str) -> Told {
+fn fault(kind: &str, target: &str) -> NodeEvent {
     let (fault, kind, target) = (Name::new("f"), Name::new(kind), Name::new(target));
     ("world", EventKind::FaultBegan { fault, kind, target })
 }
 
-fn stops(node: &'static str) -> Told {
+fn stops(node: &'static str) -> NodeEvent {
     (node, EventKind::NodeStopped { reason: StopReason::Crash })
 }
 
-fn starts(node: &'static str, incarnation: u32) -> Told {
+fn starts(node: &'static str, incarnation: u32) -> NodeEvent {
     (node, EventKind::NodeStarted { incarnation })
 }
 
-fn crash_of_broker_1(index: i32) -> Vec<Told> {
+fn crash_of_broker_1(index: i32) -> Vec<NodeEvent> {
     vec![
         ("broker-2", decided(0, 1, 0, &[1, 2, 3])),
         ("broker-2", decided(1, 2, 0, &[1, 2, 3])),
@@ -72,8 +72,8 @@ fn crash_of_broker_1(index: i32) -> Vec<Told> {
 }
 
 #[test]
-fn a_fault_is_followed_by_what_changed_net() {
-    let text = tell(crash_of_broker_1(0)).render(false);
+fn the_digest_lists_net_changes_under_each_fault() {
+    let text = digest_of(crash_of_broker_1(0)).render(false);
     let expected = "a story
 #1 crash broker-1 (leads email/0)
    email/0  leader 1 -> 2, epoch 0 -> 1; ISR 1,2,3 -> 2,3
@@ -88,35 +88,35 @@ PASS
 fn partitions_with_the_same_change_share_a_line() {
     let mut story = crash_of_broker_1(1);
     story[1].1 = decided(1, 1, 0, &[1, 2, 3]);
-    let text = tell(story).render(false);
+    let text = digest_of(story).render(false);
     assert!(text.contains("email/*  leader 1 -> 2, epoch 0 -> 1; ISR 1,2,3 -> 2,3"), "{text}");
 }
 
 #[test]
-fn times_stand_in_the_story_and_not_in_the_snapshot() {
-    let digest = tell(crash_of_broker_1(0));
+fn times_appear_in_the_story_but_not_in_the_digest() {
+    let digest = digest_of(crash_of_broker_1(0));
     assert!(digest.render(true).contains("4.000s #1 crash"), "{}", digest.render(true));
     assert!(!digest.render(false).contains("4.000"));
 }
 
 #[test]
-fn a_truncation_has_its_time_also_where_nothing_else_changed() {
+fn a_truncation_gets_a_timed_line_even_without_other_changes() {
     let mut story = crash_of_broker_1(0);
     story.truncate(5);
     story.push(("broker-3", EventKind::Truncated { partition: Partition::new("email", 0), to: 7, from: 9 }));
-    let text = tell(story).render(true);
+    let text = digest_of(story).render(true);
     assert!(text.contains("6.000s    broker-3 truncated email/0"), "{text}");
 }
 
 #[test]
-fn a_transaction_that_held_readers_back_is_told_when_it_is_aborted() {
+fn an_aborted_transaction_gets_a_line_only_if_it_was_open_long() {
     use trace::TransactionState as S;
     let stored = |id, state| {
         let partitions = vec![Partition::new("email", 0)].into_boxed_slice();
         let id = Name::new(id);
         ("broker-1", EventKind::TransactionStored { id, producer_id: 7, producer_epoch: 0, state, partitions })
     };
-    let at = |ms, (node, kind): Told| (ms, node, kind);
+    let at = |ms, (node, kind): NodeEvent| (ms, node, kind);
     let story = vec![
         at(0, phase(Phase::Chaos)),
         at(1_000, fault("pause", "shop-0")),
@@ -125,16 +125,16 @@ fn a_transaction_that_held_readers_back_is_told_when_it_is_aborted() {
         at(2_500, stored("shop-1", S::PrepareAbort)),
         at(11_000, stored("shop-0", S::PrepareAbort)),
     ];
-    let text = tell_at(story).render(true);
+    let text = digest_with_times(story).render(true);
     let line = "11.000s    aborted after it had held readers back: the transaction of shop-0";
     assert!(text.contains(line) && !text.contains("shop-1"), "{text}");
 }
 
 #[test]
-fn brokers_that_restart_one_after_the_other_have_a_time_each() {
+fn a_rolling_restart_shows_each_stop_and_start_with_its_time() {
     let brokers = ["broker-1", "broker-2", "broker-3"];
     let mut story: Vec<(u64, &str, EventKind)> = brokers.map(|broker| (0, broker, starts(broker, 0).1)).into();
-    let world = |ms, (node, kind): Told| (ms, node, kind);
+    let world = |ms, (node, kind): NodeEvent| (ms, node, kind);
     story.extend([
         world(10_000, phase(Phase::Chaos)),
         world(15_000, fault("rolling-restart", "broker-1, broker-2, broker-3")),
@@ -142,7 +142,7 @@ fn brokers_that_restart_one_after_the_other_have_a_time_each() {
     for (broker, second) in brokers.into_iter().zip([15, 25, 35]) {
         story.extend([world(second * 1000, stops(broker)), world(second * 1000 + 5000, starts(broker, 1))]);
     }
-    let text = tell_at(story).render(true);
+    let text = digest_with_times(story).render(true);
     let expected = "a story
    15.000s #1 rolling-restart broker-1, broker-2, broker-3
    15.000s    broker-1 stopped
@@ -157,14 +157,14 @@ PASS
 }
 
 #[test]
-fn a_coordinator_that_flaps_is_told_each_time_and_counted_in_the_digest() {
+fn coordinator_changes_are_listed_in_the_story_and_counted_in_the_digest() {
     let coordinates = |node| {
         let group = Name::new("mail");
         (node, EventKind::GroupStateChanged { group, state: GroupState::Stable, generation: 1, members: 0 })
     };
     let mut story = vec![coordinates("broker-1"), phase(Phase::Chaos), fault("flap", "broker-1")];
     (0..3).for_each(|_| story.extend([coordinates("broker-2"), coordinates("broker-1")]));
-    let digest = tell(story);
+    let digest = digest_of(story);
     let text = digest.render(true);
     for (second, change) in [(4, "broker-1 -> broker-2"), (5, "broker-2 -> broker-1"), (9, "broker-2 -> broker-1")] {
         assert!(text.contains(&format!("{second}.000s    group mail  coordinator {change}")), "{text}");
@@ -174,14 +174,15 @@ fn a_coordinator_that_flaps_is_told_each_time_and_counted_in_the_digest() {
 }
 
 #[test]
-fn the_brokers_own_topics_take_one_line_after_the_users() {
+fn an_internal_topic_gets_one_line_after_the_user_topics() {
     let offsets = |index| Partition::new("__consumer_offsets", index);
-    let mut story: Vec<Told> = (0..50).map(|index| ("broker-2", stored(offsets(index), 1, 0, &[1, 2, 3]))).collect();
+    let mut story: Vec<NodeEvent> =
+        (0..50).map(|index| ("broker-2", stored(offsets(index), 1, 0, &[1, 2, 3]))).collect();
     story.extend(crash_of_broker_1(0).drain(..5));
     story.push(("broker-2", decided(0, 2, 1, &[2, 3])));
     story.extend((0..17).map(|index| ("broker-2", stored(offsets(index), 2, 1, &[2, 3]))));
     let at_once = story.into_iter().zip(0..).map(|((node, kind), ms)| (ms, node, kind)).collect();
-    let digest = tell_at(at_once);
+    let digest = digest_with_times(at_once);
     for text in [digest.render(true), digest.render(false)] {
         assert!(text.contains("(leads email/0, 50 of 50 partitions of __consumer_offsets)"), "{text}");
         let lines: Vec<&str> =

@@ -1,73 +1,73 @@
-//! A replica's batches in a form that is cheap to clone, so that key frames share what they have in common.
+//! Stores a replica's batches in shared chunks, so that key frames are cheap to clone.
 
 use std::fmt;
 use std::sync::Arc;
 
 use super::replica::BatchState;
 
-/// Batches a full chunk holds. A key frame pays at most one partly filled chunk a replica, so that small is good; the
-/// spine of pointers, which is copied whole, wants them not too small.
-const CHUNK: usize = 64;
+/// Batches per full chunk. A trade-off: a key frame copies at most one partial chunk per replica, but also the whole
+/// list of chunk pointers.
+const CHUNK_SIZE: usize = 64;
 
-/// Batches in order of offset, appended and truncated at the end only. Clones share all full chunks.
+/// Batches in offset order, appended and truncated only at the end. Clones share all full chunks.
 #[derive(Clone, Default)]
 pub struct Batches {
-    /// Every chunk but the last holds exactly [`CHUNK`] batches, and none is empty.
+    /// Every chunk but the last holds exactly [`CHUNK_SIZE`] batches, and none is empty.
     chunks: Arc<Vec<Arc<Vec<BatchState>>>>,
     len: usize,
 }
 
 impl Batches {
-    /// How many there are.
+    /// The number of batches.
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether there is none.
+    /// Whether there are no batches.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// The batch at this place in order.
-    pub fn get(&self, place: usize) -> Option<&BatchState> {
-        self.chunks.get(place / CHUNK)?.get(place % CHUNK)
+    /// The batch at `index`, counted from the lowest offset.
+    pub fn get(&self, index: usize) -> Option<&BatchState> {
+        self.chunks.get(index / CHUNK_SIZE)?.get(index % CHUNK_SIZE)
     }
 
-    /// The one with the highest offsets.
+    /// The batch with the highest offsets.
     pub fn last(&self) -> Option<&BatchState> {
         self.chunks.last()?.last()
     }
 
-    /// All in order of offset.
+    /// Iterates over all batches in offset order.
     pub fn iter(&self) -> impl Iterator<Item = &BatchState> {
-        self.from(0)
+        self.iter_from(0)
     }
 
-    /// Those from this place on, in order.
-    pub fn from(&self, place: usize) -> impl Iterator<Item = &BatchState> {
-        let chunks = self.chunks.get(place / CHUNK..).unwrap_or_default();
-        chunks.iter().flat_map(|chunk| chunk.iter()).skip(place % CHUNK)
+    /// Iterates over the batches from `index` on, in offset order.
+    pub fn iter_from(&self, index: usize) -> impl Iterator<Item = &BatchState> {
+        let chunks = self.chunks.get(index / CHUNK_SIZE..).unwrap_or_default();
+        chunks.iter().flat_map(|chunk| chunk.iter()).skip(index % CHUNK_SIZE)
     }
 
-    /// The place of the first batch that ends after `offset`: the one that holds it, if any does.
-    pub fn place_of(&self, offset: i64) -> usize {
+    /// The index of the first batch that ends after `offset`. If any batch contains `offset`, it is this one.
+    pub fn index_of(&self, offset: i64) -> usize {
         let ends_before = |chunk: &Arc<Vec<BatchState>>| chunk.last().is_some_and(|last| last.end() <= offset);
         let chunk = self.chunks.partition_point(ends_before);
         let within = self.chunks.get(chunk).map_or(0, |chunk| chunk.partition_point(|batch| batch.end() <= offset));
-        (chunk * CHUNK + within).min(self.len)
+        (chunk * CHUNK_SIZE + within).min(self.len)
     }
 
-    /// The batches that hold offsets of `from..to`, in order.
+    /// The batches that overlap the offsets `from..to`, in order.
     pub fn range(&self, from: i64, to: i64) -> impl Iterator<Item = &BatchState> {
-        self.from(self.place_of(from)).take_while(move |batch| batch.base_offset < to)
+        self.iter_from(self.index_of(from)).take_while(move |batch| batch.base_offset < to)
     }
 
     pub(crate) fn push(&mut self, batch: BatchState) {
         let chunks = Arc::make_mut(&mut self.chunks);
-        match chunks.last_mut().filter(|last| last.len() < CHUNK) {
+        match chunks.last_mut().filter(|last| last.len() < CHUNK_SIZE) {
             Some(last) => Arc::make_mut(last).push(batch),
             None => {
-                let mut chunk = Vec::with_capacity(CHUNK);
+                let mut chunk = Vec::with_capacity(CHUNK_SIZE);
                 chunk.push(batch);
                 chunks.push(Arc::new(chunk));
             }
@@ -107,18 +107,18 @@ mod tests {
     }
 
     #[test]
-    fn every_batch_is_found_by_each_of_its_offsets() {
+    fn index_of_finds_the_batch_for_each_of_its_offsets() {
         let batches = filled(200);
         for offset in 0..1000 {
-            let place = batches.place_of(offset);
-            assert_eq!(batches.get(place), Some(&batch(offset / 5)), "offset {offset}");
+            let index = batches.index_of(offset);
+            assert_eq!(batches.get(index), Some(&batch(offset / 5)), "offset {offset}");
         }
-        assert_eq!(batches.place_of(1000), 200);
+        assert_eq!(batches.index_of(1000), 200);
         assert_eq!(batches.range(317, 331).map(|batch| batch.base_offset).collect::<Vec<_>>(), [315, 320, 325, 330]);
     }
 
     #[test]
-    fn a_clone_keeps_its_batches_while_the_other_one_changes() {
+    fn a_clone_is_unaffected_by_changes_to_the_original() {
         let mut now = filled(130);
         let before = now.clone();
         (0..10).for_each(|_| now.pop());
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn emptied_and_filled_again_they_count_right() {
+    fn length_is_correct_after_emptying_and_refilling() {
         let mut batches = filled(65);
         (0..70).for_each(|_| batches.pop());
         assert!(batches.is_empty() && batches.last().is_none());

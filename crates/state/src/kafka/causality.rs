@@ -3,11 +3,12 @@
 use trace::{Event, EventKind};
 
 use crate::Causes;
-use crate::silence::{is_target, last_in_force};
+use crate::silence::{is_target, last_active_fault};
 
 impl<'a> Causes<'a> {
-    /// If a member was put out of its group because it did not answer in time: the fault that had hold of it since it last joined.
-    pub(crate) fn expelled(&self, event: &Event) -> Option<&'a Event> {
+    /// If a member was removed from its group after a session or rebalance timeout, returns the last fault that
+    /// affected its node since it joined.
+    pub(crate) fn find_expulsion_fault(&self, event: &Event) -> Option<&'a Event> {
         let EventKind::MemberLeft { member, reason, .. } = &event.kind else { return None };
         if !matches!(reason.as_str(), "session-timeout" | "rebalance-timeout") {
             return None;
@@ -17,12 +18,13 @@ impl<'a> Causes<'a> {
             EventKind::MemberJoined { member: it, client, .. } if it == member => Some((other, *client)),
             _ => None,
         })?;
-        last_in_force(before.iter(), joined, event, |target| is_target(target, client))
+        last_active_fault(before.iter(), joined, event, |target| is_target(target, client))
     }
 
-    /// If a broker became leader because the KRaft controller fenced another one: the election, the fencing, and the fault on the fenced broker.
-    /// The recorded causes miss these, since the broker learns of the election by a fetch that was sent earlier.
-    pub(crate) fn fencing(&self, event: &Event) -> Option<[&'a Event; 3]> {
+    /// If a broker became leader because the KRaft controller fenced another, returns the election, the fencing and the
+    /// fault on the fenced broker. The recorded causes miss these, because the broker learns of the election through a
+    /// fetch that it sent earlier.
+    pub(crate) fn find_fencing(&self, event: &Event) -> Option<[&'a Event; 3]> {
         let EventKind::BecameLeader { partition, leader_epoch: epoch @ 1.., .. } = &event.kind else { return None };
         let before = &self.events[..self.events.partition_point(|other| other.id < event.id)];
         let election = before.iter().rposition(|other| {
@@ -37,8 +39,9 @@ impl<'a> Causes<'a> {
             .filter(|other| other.node == decided.node);
         batch.find_map(|fenced| {
             let EventKind::BrokerFenced { broker, .. } = fenced.kind else { return None };
-            let fault =
-                last_in_force(before.iter(), fenced, fenced, |target| is_target(target, trace::broker_name(broker)))?;
+            let fault = last_active_fault(before.iter(), fenced, fenced, |target| {
+                is_target(target, trace::broker_name(broker))
+            })?;
             Some([decided, fenced, fault])
         })
     }
@@ -54,15 +57,15 @@ mod tests {
     use trace::{EventId, Name};
 
     use super::*;
-    use crate::causality::tests::{began, ids, told};
+    use crate::causality::tests::{began, events_of, ids};
 
     #[test]
-    fn a_member_that_did_not_answer_leads_to_the_fault_that_had_hold_of_it() {
+    fn a_session_timeout_is_traced_to_the_fault_on_the_member() {
         let (group, member, none) = (Name::new("mail"), Name::new("m-1"), Name::new(""));
         let joined =
             EventKind::MemberJoined { group, member, instance: none, client: Name::new("mail-0"), generation: 0 };
         let left = EventKind::MemberLeft { group, member, reason: Name::new("session-timeout"), generation: 1 };
-        let events = told(&[
+        let events = events_of(&[
             ("broker-1", 0, joined),
             ("world", 0, began("slow", "slow-consumer", "mail-0, mail-1")),
             ("world", 0, began("other", "crash", "broker-3")),

@@ -5,30 +5,30 @@ use trace::{EventId, EventKind, EventRange, Partition};
 use super::Membership;
 use crate::{Blocked, ClusterState, Table};
 
-/// A producer or consumer.
+/// The state of one producer or consumer.
 #[derive(Clone, Debug, Default)]
 pub struct ClientState {
-    /// Records given to the producer.
+    /// Records handed to the producer.
     pub sent: u64,
     /// Records acknowledged.
     pub acked: u64,
-    /// Records surely not written.
+    /// Records that were definitely not written.
     pub failed: u64,
-    /// Records of unknown outcome.
+    /// Records that may or may not have been written.
     pub unknown: u64,
     /// Records polled, repeats included.
     pub polled: u64,
     /// Records processed, repeats included.
     pub processed: u64,
-    /// The same by partition, sorted.
+    /// Counts and positions per partition, sorted.
     pub partitions: Table<Partition, ClientPartition>,
-    /// A group's member: what it believes.
+    /// The consumer's own view of its group membership.
     pub membership: Membership,
-    /// The last event that it told.
+    /// The client's most recent event.
     pub event: EventId,
 }
 
-/// What a client did with one partition.
+/// A client's counts and position in one partition.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ClientPartition {
     /// Records acknowledged.
@@ -39,7 +39,7 @@ pub struct ClientPartition {
     pub position: Option<i64>,
     /// The offset after the last record processed.
     pub processed_to: i64,
-    /// A producer's records without an outcome, and for how long none was acknowledged.
+    /// The producer's pending records and outages.
     pub blocked: Blocked,
 }
 
@@ -49,40 +49,46 @@ impl ClusterState {
         let (event, count) = (range.first(), range.count() as u64);
         let client = self.hints.slot(&mut self.clients, event.node);
         client.event = range.last_id();
-        let own = self.hints.slot(&mut client.partitions, partition);
+        let client_partition = self.hints.slot(&mut client.partitions, partition);
         match &event.kind {
             EventKind::RecordSent { .. } => {
                 client.sent += 1;
-                own.blocked.sent(event.at);
+                client_partition.blocked.on_sent(event.at);
             }
             EventKind::RecordAcked { .. } => {
                 client.acked += count;
-                own.acked += count;
-                own.blocked.acked_together(event.at, count);
+                client_partition.acked += count;
+                client_partition.blocked.on_batch_acked(event.at, count);
             }
             EventKind::RecordFailed { .. } => {
                 client.failed += 1;
-                own.blocked.given_up(event.at);
+                client_partition.blocked.on_failed(event.at);
             }
             EventKind::RecordUnknown { .. } => {
                 client.unknown += 1;
-                own.blocked.given_up(event.at);
+                client_partition.blocked.on_failed(event.at);
             }
             EventKind::ProducerFull { .. } => {
-                client.partitions.values_mut().for_each(|own| own.blocked.filled(event.at));
+                client
+                    .partitions
+                    .values_mut()
+                    .for_each(|client_partition| client_partition.blocked.on_buffer_full(event.at));
             }
             EventKind::ProducerFreed { .. } => {
-                client.partitions.values_mut().for_each(|own| own.blocked.freed(event.at));
+                client
+                    .partitions
+                    .values_mut()
+                    .for_each(|client_partition| client_partition.blocked.on_buffer_freed(event.at));
             }
             EventKind::RecordPolled { offset, .. } => {
                 client.polled += count;
-                own.polled += count;
-                own.position = Some(range.end(*offset));
+                client_partition.polled += count;
+                client_partition.position = Some(range.end(*offset));
             }
-            EventKind::PositionReset { to, .. } => own.position = Some(*to),
+            EventKind::PositionReset { to, .. } => client_partition.position = Some(*to),
             EventKind::RecordProcessed { offset, .. } => {
                 client.processed += count;
-                own.processed_to = range.end(*offset);
+                client_partition.processed_to = range.end(*offset);
             }
             _ => {}
         }

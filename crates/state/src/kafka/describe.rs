@@ -2,7 +2,7 @@
 
 use trace::{EventKind, GroupState, Name, Partition, TransactionState};
 
-use crate::describe::brief;
+use crate::describe::truncate_text;
 use crate::event_kinds::non_kafka_events;
 
 /// The Kafka part of [`crate::describe()`].
@@ -65,7 +65,7 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         }
         K::LeadershipDecided { partition, leader: id, leader_epoch, isr, unclean, controller_epoch, .. } => {
             let unclean = if *unclean { ", UNCLEAN" } else { "" };
-            let leader = leader(*id);
+            let leader = format_leader(*id);
             format!(
                 "{partition} leader {leader}, epoch {leader_epoch}, ISR {isr} (controller epoch {controller_epoch}{unclean})"
             )
@@ -74,13 +74,13 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("applies {api} of controller epoch {controller_epoch}")
         }
         K::ControlRefused { api, controller_epoch, error: reason, .. } => {
-            error(&format!("rejects {api} of controller epoch {controller_epoch}"), *reason)
+            with_error(&format!("rejects {api} of controller epoch {controller_epoch}"), *reason)
         }
 
         // Replicas
         K::LogLoaded { partition, log_start, log_end, high_watermark, clean } => {
-            let how = if *clean { "cleanly" } else { "with recovery" };
-            format!("{partition} loaded {how}: log {log_start}..{log_end}, high watermark {high_watermark}")
+            let detail = if *clean { "cleanly" } else { "with recovery" };
+            format!("{partition} loaded {detail}: log {log_start}..{log_end}, high watermark {high_watermark}")
         }
         K::EpochsLoaded { partition, epochs } => {
             let known: Vec<String> = epochs.iter().map(|(epoch, start)| format!("{epoch} from {start}")).collect();
@@ -92,15 +92,15 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("{partition} leads, epoch {leader_epoch} from offset {log_end}, ISR {isr}")
         }
         K::BecameFollower { partition, leader_epoch, leader: id, log_end } => {
-            format!("{partition} follows {}, epoch {leader_epoch}, log end {log_end}", leader(*id))
+            format!("{partition} follows {}, epoch {leader_epoch}, log end {log_end}", format_leader(*id))
         }
         K::ReplicaStopped { partition, deleted } => {
             format!("{partition} stopped{}", if *deleted { " and deleted" } else { "" })
         }
         K::Appended { partition, base_offset, records, leader_epoch, leading, .. } => {
-            let how = if *leading { "appends" } else { "replicates" };
+            let detail = if *leading { "appends" } else { "replicates" };
             let end = base_offset.saturating_add(i64::from(*records));
-            format!("{partition} {how} {base_offset}..{end}, epoch {leader_epoch}")
+            format!("{partition} {detail} {base_offset}..{end}, epoch {leader_epoch}")
         }
         K::Deduplicated { partition, base_offset, sequence, .. } => {
             format!("{partition} already has sequence {sequence}, at offset {base_offset}")
@@ -120,22 +120,22 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             let acks = if *acks == -1 { "all".to_owned() } else { acks.to_string() };
             format!("{partition} acknowledges {base_offset}..{end} (acks={acks})")
         }
-        K::ProduceRefused { partition, error: reason } => error(&format!("{partition} rejects a write"), *reason),
+        K::ProduceRefused { partition, error: reason } => with_error(&format!("{partition} rejects a write"), *reason),
         K::Served { partition, base_offset, records, client, .. } => {
             let end = base_offset.saturating_add(i64::from(*records));
             format!("{partition} serves {base_offset}..{end} to {client}")
         }
         K::OffsetListed { partition, asked, offset, client, .. } => {
-            let what = match asked {
+            let subject = match asked {
                 -1 => "its end offset".to_owned(),
                 -2 => "its start offset".to_owned(),
                 timestamp => format!("the first offset from timestamp {timestamp} on"),
             };
-            format!("{partition} returns {what} to {client}: {offset}")
+            format!("{partition} returns {subject} to {client}: {offset}")
         }
         K::TransactionMarked { partition, offset, producer_id, committed, .. } => {
-            let how = if *committed { "committed" } else { "aborted" };
-            format!("{partition} marks the transaction of producer id {producer_id} as {how}, at offset {offset}")
+            let detail = if *committed { "committed" } else { "aborted" };
+            format!("{partition} marks the transaction of producer id {producer_id} as {detail}, at offset {offset}")
         }
 
         // Group and transaction coordinators
@@ -160,14 +160,14 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::MemberLeft { group, member, reason, .. } => format!("{member} leaves group {group}: {reason}"),
         K::MemberSynced { group, member } => format!("{member} asks for its assignment in group {group}"),
         K::MemberAssigned { group, member, generation, partitions: all } => {
-            format!("group {group}, generation {generation}: {member} owns {}", partitions(all))
+            format!("group {group}, generation {generation}: {member} owns {}", format_partitions(all))
         }
         K::OffsetCommitChecked { group, member, generation } => {
             format!("group {group}: a commit of {member} in generation {generation} may be written")
         }
         K::OffsetCommitted { group, partition, offset, .. } => format!("group {group} commits {partition}:{offset}"),
         K::OffsetCommitRefused { group, partition, error: reason, .. } => {
-            error(&format!("rejects a commit of group {group} for {partition}"), *reason)
+            with_error(&format!("rejects a commit of group {group} for {partition}"), *reason)
         }
         K::OffsetForgotten { group, partition, offset, reason } => {
             format!("group {group} forgets {partition}:{offset} ({reason})")
@@ -190,7 +190,7 @@ pub(crate) fn describe(kind: &EventKind) -> String {
                 TransactionState::CompleteCommit => "is committed",
                 TransactionState::CompleteAbort => "is aborted",
             };
-            let touched = if all.is_empty() { String::new() } else { format!(" in {}", partitions(all)) };
+            let touched = if all.is_empty() { String::new() } else { format!(" in {}", format_partitions(all)) };
             format!("transaction of {id} {state}{touched} (producer id {producer_id}, epoch {producer_epoch})")
         }
 
@@ -200,22 +200,26 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("is {member} in generation {generation} of group {group} ({protocol}{leads})")
         }
         K::PartitionsAssigned { group, partitions: all, .. } => {
-            format!("is assigned {} in group {group}", partitions(all))
+            format!("is assigned {} in group {group}", format_partitions(all))
         }
         K::PartitionsRevoked { group, lost, partitions: all, .. } => {
-            let how = if *lost { "lost" } else { "gives up" };
-            format!("{how} {} in group {group}", partitions(all))
+            let detail = if *lost { "lost" } else { "gives up" };
+            format!("{detail} {} in group {group}", format_partitions(all))
         }
         K::CommitAcked { group, partition, offset, .. } => format!("committed {partition}:{offset} for group {group}"),
         K::CommitFailed { group, partition, offset, error: reason, .. } => {
-            error(&format!("could not commit {partition}:{offset} for group {group}"), *reason)
+            with_error(&format!("could not commit {partition}:{offset} for group {group}"), *reason)
         }
         K::ProducerInitialized { producer_id, producer_epoch } => {
             format!("producer id {producer_id}, epoch {producer_epoch}")
         }
         K::RecordSent { partition, sequence, text, .. } => match &text.0 {
             Some(text) => {
-                format!("sends record {sequence} to {partition}: {} = {}", brief(&text.key), brief(&text.value))
+                format!(
+                    "sends record {sequence} to {partition}: {} = {}",
+                    truncate_text(&text.key),
+                    truncate_text(&text.value)
+                )
             }
             None => format!("sends record {sequence} to {partition}"),
         },
@@ -225,10 +229,10 @@ pub(crate) fn describe(kind: &EventKind) -> String {
             format!("record {sequence} acknowledged at {partition}:{offset}")
         }
         K::RecordFailed { partition, sequence, error: reason } => {
-            error(&format!("record {sequence} for {partition} failed"), *reason)
+            with_error(&format!("record {sequence} for {partition} failed"), *reason)
         }
         K::RecordUnknown { partition, sequence, error: reason } => {
-            error(&format!("record {sequence} for {partition} has an unknown outcome"), *reason)
+            with_error(&format!("record {sequence} for {partition} has an unknown outcome"), *reason)
         }
         K::RecordPolled { partition, offset, sequence, producer, .. } => {
             format!("polls {partition}:{offset} (record {sequence} of {producer})")
@@ -241,27 +245,27 @@ pub(crate) fn describe(kind: &EventKind) -> String {
         K::TransactionEnded { id, committed } => {
             format!("its transaction as {id} is {}", if *committed { "committed" } else { "aborted" })
         }
-        K::ClientFailed { error: reason } => error("fatal error", *reason),
+        K::ClientFailed { error: reason } => with_error("fatal error", *reason),
         K::FetchStopped { partition, offset: ..0, error: reason } => {
-            error(&format!("cannot read {partition}"), *reason)
+            with_error(&format!("cannot read {partition}"), *reason)
         }
         K::FetchStopped { partition, offset, error: reason } => {
-            error(&format!("cannot read {partition} at offset {offset}"), *reason)
+            with_error(&format!("cannot read {partition} at offset {offset}"), *reason)
         }
 
         non_kafka_events!() => unreachable!("not a Kafka event: {kind:?}"),
     }
 }
 
-fn leader(id: i32) -> String {
+fn format_leader(id: i32) -> String {
     if id < 0 { "none".into() } else { id.to_string() }
 }
 
-fn error(what: &str, error: Name) -> String {
-    format!("{what}: {error}")
+fn with_error(subject: &str, error: Name) -> String {
+    format!("{subject}: {error}")
 }
 
-fn partitions(all: &[Partition]) -> String {
+fn format_partitions(all: &[Partition]) -> String {
     let names: Vec<String> = all.iter().map(Partition::to_string).collect();
     if names.is_empty() { "nothing".to_owned() } else { names.join(", ") }
 }
@@ -271,12 +275,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_text_of_a_record_is_cut_to_a_line() {
+    fn long_record_text_is_truncated_to_one_line() {
         let value = format!("first line\nsecond line {}", "x".repeat(500));
         let text = trace::Text(Some(Box::new(trace::RecordText { key: "user-1".into(), value, timestamp: 0 })));
-        let told =
+        let line =
             describe(&EventKind::RecordSent { partition: Partition::new("orders", 0), sequence: 3, key: 0, text });
-        assert!(told.starts_with("sends record 3 to orders/0: user-1 = first line second line xxx"), "{told}");
-        assert!(told.chars().count() < 120 && told.ends_with('\u{2026}'), "{told}");
+        assert!(line.starts_with("sends record 3 to orders/0: user-1 = first line second line xxx"), "{line}");
+        assert!(line.chars().count() < 120 && line.ends_with('\u{2026}'), "{line}");
     }
 }

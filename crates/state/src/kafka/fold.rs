@@ -2,15 +2,15 @@
 
 use trace::{Event, EventKind, EventRange, broker_id};
 
-use super::metadata::transaction;
-use super::partition::runs;
+use super::metadata::zxid_of;
+use super::partition::is_running;
 use super::{Membership, ReplicaRole, groups, transactions};
 use crate::ClusterState;
 
 impl ClusterState {
-    /// Folds one of Kafka's events. The most frequent kinds bypass this: see [`ClusterState::apply_range`].
+    /// Applies one of Kafka's events. The most frequent kinds bypass this: see [`ClusterState::apply_range`].
     pub(crate) fn apply_kafka(&mut self, event: &Event) {
-        if transaction(&event.kind).is_some_and(|zxid| !self.delivered.is_news(zxid, event.node)) {
+        if zxid_of(&event.kind).is_some_and(|zxid| !self.zxid_filter.accept(zxid, event.node)) {
             return;
         }
         match &event.kind {
@@ -24,7 +24,7 @@ impl ClusterState {
                 client.event = event.id;
             }
             _ => {
-                self.apply_ensemble(event);
+                self.apply_metadata(event);
                 self.apply_controller(event);
                 self.apply_replica(event);
                 if let Some(partition) = event.kind.partition().filter(|_| event.kind.of_client()) {
@@ -39,8 +39,11 @@ impl ClusterState {
         if let EventKind::NodeStopped { .. } = event.kind {
             if let Some(client) = self.clients.get_mut(&event.node) {
                 client.membership = Membership { group: client.membership.group, ..Membership::default() };
-                // Nobody waits any more for what a dead producer sent.
-                client.partitions.values_mut().for_each(|own| own.blocked.stopped(event.at));
+                // A stopped producer no longer waits for its pending records.
+                client
+                    .partitions
+                    .values_mut()
+                    .for_each(|client_partition| client_partition.blocked.on_stopped(event.at));
             }
             self.ensemble.remove(&event.node);
             self.quorum.remove(&event.node);
@@ -53,8 +56,9 @@ impl ClusterState {
             }
         }
         if let Some(id) = broker_id(event.node) {
-            let (runs, led) = (runs(&self.nodes, id), self.partitions.values_mut().filter(|it| it.leader == Some(id)));
-            led.for_each(|partition| partition.note_leader(runs, event.at));
+            let (running, led) =
+                (is_running(&self.nodes, id), self.partitions.values_mut().filter(|it| it.leader == Some(id)));
+            led.for_each(|partition| partition.update_leaderless_since(running, event.at));
         }
     }
 }
@@ -65,7 +69,7 @@ mod tests {
 
     use super::*;
 
-    /// Folds a story of (node, what happened), one event a second.
+    /// Applies (node, event) pairs, one second apart.
     fn fold(story: Vec<(&str, EventKind)>) -> ClusterState {
         let mut state = ClusterState::default();
         for (i, (node, kind)) in story.into_iter().enumerate() {
@@ -108,19 +112,19 @@ mod tests {
     }
 
     #[test]
-    fn a_decision_that_nobody_told_shows_when_it_is_obeyed() {
+    fn became_leader_updates_the_stored_leader_only_with_a_higher_epoch() {
         let (partition, isr) = (Partition::new("email", 0), BrokerList::new([1]));
         let leads =
             |leader_epoch| EventKind::BecameLeader { partition, leader_epoch, log_end: 0, isr, partition_epoch: 9 };
         let state = fold(vec![("broker-2", decided(-1, 7, &[1])), ("broker-1", leads(8))]);
-        let told = &state.partitions[&partition];
-        assert_eq!((told.leader, told.leader_epoch, told.partition_epoch), (Some(1), 8, 9));
+        let stored = &state.partitions[&partition];
+        assert_eq!((stored.leader, stored.leader_epoch, stored.partition_epoch), (Some(1), 8, 9));
         let state = fold(vec![("broker-2", decided(2, 7, &[2])), ("broker-1", leads(6))]);
-        assert_eq!(state.partitions[&partition].leader, Some(2), "a deposed leader decides nothing");
+        assert_eq!(state.partitions[&partition].leader, Some(2), "a stale leader epoch is ignored");
     }
 
     #[test]
-    fn a_deleted_partition_is_there_again_once_it_is_created_or_led() {
+    fn a_deleted_partition_exists_again_after_creation_or_a_new_leader() {
         let partition = Partition::new("email", 0);
         let stopped = |deleted| ("broker-1", EventKind::ReplicaStopped { partition, deleted });
         let deleted = |story| fold(story).partitions[&partition].deleted;
@@ -131,12 +135,16 @@ mod tests {
         let isr = BrokerList::new([1]);
         let leads = EventKind::BecameLeader { partition, leader_epoch: 0, log_end: 0, isr, partition_epoch: 0 };
         let state = fold(vec![first(), stopped(true), ("broker-1", leads)]);
-        let anew = &state.partitions[&partition];
-        assert_eq!((anew.deleted, anew.leader_epoch), (false, 0), "it begins anew, though nobody told of its creation");
+        let recreated = &state.partitions[&partition];
+        assert_eq!(
+            (recreated.deleted, recreated.leader_epoch),
+            (false, 0),
+            "recreated without a PartitionCreated event"
+        );
     }
 
     #[test]
-    fn nobody_waits_for_what_a_dead_producer_sent() {
+    fn stopping_a_producer_clears_its_pending_records() {
         let partition = Partition::new("email", 0);
         let sent = EventKind::RecordSent { partition, sequence: 0, key: 0, text: trace::Text::default() };
         let stopped = EventKind::NodeStopped { reason: StopReason::Crash };
@@ -156,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_leader_that_repeats_old_transactions_changes_nothing() {
+    fn transactions_redelivered_by_a_new_zookeeper_leader_are_ignored() {
         let state = fold(vec![
             ("zk-1", EventKind::SessionOpened { session: 7, timeout: 6000, zxid: 1 }),
             ("zk-1", EventKind::SessionEnded { session: 7, expired: true, zxid: 2 }),

@@ -1,39 +1,40 @@
-//! Consumer groups: their members, what these own, what is committed.
+//! Tracks consumer groups: their members, assignments and committed offsets.
 
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, GroupState, Name, Partition};
 
-/// A consumer group, as its coordinator tells.
+/// A consumer group, as reported by its coordinator.
 #[derive(Clone, Debug)]
 pub struct ConsumerGroup {
-    /// The broker that coordinates it, as far as one told.
+    /// The broker that last emitted an event about the group.
     pub coordinator: Name,
-    /// Its state.
+    /// The group's state in the rebalance protocol.
     pub state: GroupState,
-    /// Its generation.
+    /// The current generation id.
     pub generation: i32,
-    /// How many generations it went through.
+    /// How many times the generation id has increased.
     pub generations: u64,
-    /// Its members by id. Nobody tells that one is gone of whom only a coordinator knew that crashed.
+    /// Members by member id. May include stale members: no event removes one that only a crashed coordinator knew.
     pub members: Map<Name, GroupMember>,
-    /// How many members its coordinator counts.
+    /// The member count according to the coordinator.
     pub size: u32,
-    /// Whose `group.instance.id` another has taken over: that one's MemberJoined follows at once.
+    /// A static member whose `group.instance.id` was just taken over. The successor's `MemberJoined` follows
+    /// immediately.
     replaced: Option<Name>,
-    /// What is committed.
+    /// The committed offset of each partition.
     pub committed: Map<Partition, CommittedOffset>,
-    /// The event that last changed its state or its members.
+    /// The last event that changed the group's state or members.
     pub event: EventId,
 }
 
 /// A member of a group.
 #[derive(Clone, Debug)]
 pub struct GroupMember {
-    /// The node it runs on.
+    /// The node that runs the member.
     pub client: Name,
-    /// Its `group.instance.id`, or empty.
+    /// The member's `group.instance.id`, or empty for a dynamic member.
     pub instance: Name,
-    /// What it owns by the last assignment.
+    /// The partitions of the member's latest assignment.
     pub assigned: Vec<Partition>,
 }
 
@@ -42,24 +43,24 @@ pub struct GroupMember {
 pub struct CommittedOffset {
     /// The offset of the next record to be read.
     pub offset: i64,
-    /// Its `OffsetCommitted`.
+    /// The `OffsetCommitted` event.
     pub event: EventId,
 }
 
-/// What a consumer believes of its own membership.
+/// A consumer's own view of its group membership.
 #[derive(Clone, Debug, Default)]
 pub struct Membership {
-    /// Its group.
+    /// The group that the consumer last joined.
     pub group: Option<Name>,
-    /// Its generation, or -1.
+    /// The generation that the consumer joined, or -1 after it lost its partitions.
     pub generation: i32,
-    /// What it reads.
+    /// The partitions that the consumer currently owns.
     pub owned: Set<Partition>,
 }
 
 impl GroupMember {
-    /// Its partitions in words: `orders/0, orders/3`.
-    pub fn owns(&self) -> String {
+    /// The assigned partitions as text, such as `orders/0, orders/3`, or `nothing`.
+    pub fn describe_assignment(&self) -> String {
         match self.assigned.is_empty() {
             true => "nothing".to_owned(),
             false => self.assigned.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "),
@@ -95,7 +96,7 @@ impl ConsumerGroup {
                 }
             }
             EventKind::MemberJoined { member, instance, client, .. } => {
-                // KIP-345: who comes back under its instance id was never gone.
+                // A static member that rejoins with its instance id does not change the group's size (KIP-345).
                 match self.replaced.take() {
                     Some(former) => drop(self.members.remove(&former)),
                     None => self.size = self.size.saturating_add(1),
@@ -126,47 +127,47 @@ impl ConsumerGroup {
     }
 }
 
-/// What a digest compares of a group before and after.
+/// The parts of a group that the digest compares.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct GroupOutline {
+pub(crate) struct GroupSummary {
     pub coordinator: Name,
     generations: u64,
-    /// The nodes of its members.
+    /// The nodes that run the members.
     members: Set<Name>,
 }
 
 impl ConsumerGroup {
-    pub(crate) fn outline(&self) -> GroupOutline {
+    pub(crate) fn summary(&self) -> GroupSummary {
         let members = self.members.values().map(|member| member.client).collect();
-        GroupOutline { coordinator: self.coordinator, generations: self.generations, members }
+        GroupSummary { coordinator: self.coordinator, generations: self.generations, members }
     }
 }
 
-/// What became of a group: its outlines in order, the first from before.
-pub(crate) fn change(way: &[&Option<GroupOutline>]) -> Option<String> {
+/// Describes how a group changed. `summaries` are in time order, and the first is the state before the change.
+pub(crate) fn render_change(summaries: &[&Option<GroupSummary>]) -> Option<String> {
     let names =
         |members: &mut dyn Iterator<Item = &Name>| members.map(|name| name.as_str()).collect::<Vec<_>>().join(", ");
-    let after = way.last()?.as_ref()?;
-    let Some(before) = way.first()? else {
+    let after = summaries.last()?.as_ref()?;
+    let Some(before) = summaries.first()? else {
         let members = names(&mut after.members.iter());
         return Some(if members.is_empty() { "created".to_owned() } else { format!("created by {members}") });
     };
-    let mut words = Vec::new();
-    let coordinators = way.iter().filter_map(|outline| Some(outline.as_ref()?.coordinator)).collect::<Vec<_>>();
+    let mut parts = Vec::new();
+    let coordinators = summaries.iter().filter_map(|summary| Some(summary.as_ref()?.coordinator)).collect::<Vec<_>>();
     match coordinators.windows(2).filter(|pair| pair[0] != pair[1]).count() {
         0 => {}
-        1 => words.push(format!("coordinator {} -> {}", before.coordinator, after.coordinator)),
-        times => words.push(format!("coordinator changed {times} times, now {}", after.coordinator)),
+        1 => parts.push(format!("coordinator {} -> {}", before.coordinator, after.coordinator)),
+        times => parts.push(format!("coordinator changed {times} times, now {}", after.coordinator)),
     }
     if after.members != before.members {
         for (from, other, verb) in [(before, after, "left"), (after, before, "joined")] {
             let members = names(&mut from.members.iter().filter(|member| !other.members.contains(member)));
-            words.extend((!members.is_empty()).then(|| format!("{members} {verb}")));
+            parts.extend((!members.is_empty()).then(|| format!("{members} {verb}")));
         }
     } else if after.generations != before.generations {
-        words.push("rebalanced".to_owned());
+        parts.push("rebalanced".to_owned());
     }
-    (!words.is_empty()).then(|| words.join("; "))
+    (!parts.is_empty()).then(|| parts.join("; "))
 }
 
 /// The group that a coordinator's event is about.
@@ -182,7 +183,7 @@ pub(crate) fn group_of(kind: &EventKind) -> Option<Name> {
     }
 }
 
-/// Folds a coordinator's event.
+/// Applies a group coordinator's event.
 pub(crate) fn apply(groups: &mut Map<Name, ConsumerGroup>, event: &Event) {
     if let Some(name) = group_of(&event.kind) {
         let group = groups.entry(name).or_insert_with(|| ConsumerGroup::new(event.node));
@@ -192,7 +193,7 @@ pub(crate) fn apply(groups: &mut Map<Name, ConsumerGroup>, event: &Event) {
 }
 
 impl Membership {
-    /// Folds an event of the consumer.
+    /// Applies a consumer's event.
     pub(crate) fn apply(&mut self, kind: &EventKind) {
         match kind {
             EventKind::GroupJoined { group, generation, .. } => {
@@ -223,7 +224,7 @@ mod tests {
     fn folded(events: &[Event]) -> ConsumerGroup {
         let mut groups = Map::new();
         events.iter().for_each(|event| apply(&mut groups, event));
-        groups.remove(&Name::new("mail")).expect("the group was told of")
+        groups.remove(&Name::new("mail")).expect("the events mention the group")
     }
 
     fn names() -> (Name, Name, Name) {
@@ -244,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_knows_its_members_and_what_they_own() {
+    fn join_and_assignment_events_set_members_and_partitions() {
         let (group, member, _) = names();
         let partitions = vec![Partition::new("orders", 0)].into_boxed_slice();
         let assigned = EventKind::MemberAssigned { group, member, generation: 1, partitions };
@@ -254,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_static_member_that_comes_back_under_another_id_was_never_gone() {
+    fn a_static_member_rejoining_with_a_new_id_keeps_the_group_size() {
         let (group, client, instance) = (Name::new("mail"), Name::new("mail-service-0"), Name::new("i"));
         let joined = |id: &str| {
             let member = Name::new(id);
@@ -269,21 +270,21 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_only_a_dead_coordinator_knew_does_not_count() {
+    fn group_size_excludes_members_known_only_to_a_crashed_coordinator() {
         let (group, client, instance) = (Name::new("mail"), Name::new("mail-service-0"), Name::new(""));
         let joined = |node: &str, id: &str| {
             event(node, EventKind::MemberJoined { group, member: Name::new(id), instance, client, generation: 0 })
         };
         let left = EventKind::MemberLeft { group, member: Name::new("c"), reason: instance, generation: 0 };
         let before = [joined("broker-1", "a"), joined("broker-1", "b"), state("broker-2", GroupState::Stable, 1)];
-        assert_eq!(folded(&before).size, 1, "its successor read of one");
+        assert_eq!(folded(&before).size, 1, "the new coordinator loaded one member");
         let after = [&before[..], &[joined("broker-2", "c")]].concat();
         assert_eq!(folded(&after).size, 2);
         assert_eq!(folded(&[&after[..], &[event("broker-2", left)]].concat()).size, 1);
     }
 
     #[test]
-    fn an_empty_group_has_no_members_and_another_coordinator_takes_over() {
+    fn empty_state_from_a_new_coordinator_clears_members_and_updates_the_coordinator() {
         let mail = folded(&[
             joined("broker-1"),
             state("broker-1", GroupState::Stable, 1),

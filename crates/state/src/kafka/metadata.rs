@@ -4,62 +4,63 @@ use trace::{Event, EventKind, Name, QuorumRole, ZabRole, broker_id};
 
 use crate::ClusterState;
 
-/// A member of the ensemble.
+/// A member of the ZooKeeper ensemble.
 #[derive(Clone, Copy, Debug)]
 pub struct MemberState {
-    /// What it does.
+    /// The member's role in Zab.
     pub role: ZabRole,
-    /// Its epoch.
+    /// The member's current Zab epoch.
     pub epoch: u32,
-    /// The last transaction in its tree.
+    /// The last transaction applied to the member's znode tree.
     pub zxid: u64,
 }
 
 /// A replica of KRaft's metadata log: a controller, or a broker that follows it.
 #[derive(Clone, Copy, Debug)]
 pub struct QuorumMember {
-    /// What it does.
+    /// The replica's role in Raft.
     pub role: QuorumRole,
-    /// Its epoch.
+    /// The replica's current Raft epoch.
     pub epoch: i32,
-    /// Up to where it knows the log to be committed.
+    /// The offset up to which the replica knows the log to be committed.
     pub committed: i64,
 }
 
 /// A ZooKeeper session.
 #[derive(Clone, Copy, Debug)]
 pub struct SessionState {
-    /// Timeout in ms.
+    /// Session timeout in milliseconds.
     pub timeout: u32,
-    /// The client that holds it, once it said so.
+    /// The node that holds the session, known from its `SessionEstablished` event.
     pub client: Option<Name>,
 }
 
-/// What a broker's registration names in a KRaft cluster, where there are no sessions.
+/// The session id in a broker's registration with KRaft, which has no ZooKeeper sessions.
 const NO_SESSION: u64 = 0;
 
-/// Up to where the ensemble's transactions were folded.
+/// Filters out repeated events of ZooKeeper transactions.
 ///
-/// A later leader delivers old transactions again, and repeats their events; only the first delivery counts.
+/// A later leader may deliver old transactions again and repeat their events. Only the first delivery counts.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Delivered {
+pub(crate) struct ZxidFilter {
     zxid: u64,
-    by: Option<Name>,
+    delivered_by: Option<Name>,
 }
 
-impl Delivered {
-    /// Whether an event of the transaction `zxid`, told by `node`, is news.
-    pub(crate) fn is_news(&mut self, zxid: u64, node: Name) -> bool {
-        let news = zxid > self.zxid || (zxid == self.zxid && self.by == Some(node));
-        if news {
-            *self = Delivered { zxid, by: Some(node) };
+impl ZxidFilter {
+    /// Whether an event that `node` emitted for transaction `zxid` belongs to its first delivery. If so, advances the
+    /// filter.
+    pub(crate) fn accept(&mut self, zxid: u64, node: Name) -> bool {
+        let is_new = zxid > self.zxid || (zxid == self.zxid && self.delivered_by == Some(node));
+        if is_new {
+            *self = ZxidFilter { zxid, delivered_by: Some(node) };
         }
-        news
+        is_new
     }
 }
 
-/// The transaction of an event that only a leader of the ensemble tells.
-pub(crate) fn transaction(kind: &EventKind) -> Option<u64> {
+/// The zxid of an event that only a ZooKeeper leader emits.
+pub(crate) fn zxid_of(kind: &EventKind) -> Option<u64> {
     match kind {
         EventKind::ZnodeChanged { zxid, .. }
         | EventKind::SessionOpened { zxid, .. }
@@ -69,7 +70,7 @@ pub(crate) fn transaction(kind: &EventKind) -> Option<u64> {
 }
 
 impl ClusterState {
-    pub(super) fn apply_ensemble(&mut self, event: &Event) {
+    pub(super) fn apply_metadata(&mut self, event: &Event) {
         match &event.kind {
             EventKind::ZabRoleChanged { role, epoch } => {
                 let zxid = self.ensemble.get(&event.node).map_or(0, |member| member.zxid);
@@ -107,7 +108,7 @@ impl ClusterState {
             EventKind::BrokerFenced { broker, .. } => {
                 self.registered.remove(broker);
             }
-            // In a KRaft cluster it counts once it is unfenced.
+            // With KRaft, a broker counts as registered only once it is unfenced.
             EventKind::BrokerRegistered { session: NO_SESSION, .. } => {}
             EventKind::BrokerRegistered { session, .. } => {
                 if let Some(id) = broker_id(event.node) {
@@ -118,13 +119,13 @@ impl ClusterState {
         }
     }
 
-    /// The member that leads the ensemble: of several that believe so, the one with the highest epoch.
+    /// The leader of the KRaft quorum. If several replicas claim to lead, the one with the highest epoch.
     pub fn quorum_leader(&self) -> Option<Name> {
         let leaders = self.quorum.iter().filter(|(_, member)| member.role == QuorumRole::Leader);
         leaders.max_by_key(|(_, member)| member.epoch).map(|(name, _)| *name)
     }
 
-    /// The leader of the ZooKeeper ensemble.
+    /// The leader of the ZooKeeper ensemble. If several members claim to lead, the one with the highest epoch.
     pub fn zookeeper_leader(&self) -> Option<Name> {
         let leading = self.ensemble.iter().filter(|(_, member)| member.role == ZabRole::Leading);
         leading.max_by_key(|(_, member)| member.epoch).map(|(name, _)| *name)

@@ -21,7 +21,7 @@ mod transactions;
 
 pub use batches::Batches;
 pub use clients::{ClientPartition, ClientState};
-pub use digest::{LISTED, NAMED, is_internal};
+pub use digest::{LISTED_WHEN_TRUNCATED, MAX_LISTED, is_internal};
 pub use groups::{CommittedOffset, ConsumerGroup, GroupMember, Membership};
 pub use metadata::{MemberState, QuorumMember, SessionState};
 pub use partition::PartitionState;
@@ -33,4 +33,4 @@ pub(crate) use describe::describe;
 pub(crate) use difference::{compare_controller, compare_state};
 pub(crate) use digest::KafkaChanges;
 pub(crate) use divergence::story_entry;
-pub(crate) use metadata::Delivered;
+pub(crate) use metadata::ZxidFilter;

@@ -5,7 +5,7 @@ use trace::{EventId, Name, Partition, broker_name};
 use crate::{ClusterState, Obstacle};
 
 impl ClusterState {
-    /// Why a partition cannot be written with acks=all, or not all of its replicas are in sync; the gravest reason.
+    /// The most serious reason why a partition cannot accept `acks=all` writes or is under-replicated.
     pub fn obstacle_of_partition(&self, partition: Partition, min_insync: usize) -> Option<Obstacle> {
         let Some(state) = self.partitions.get(&partition).filter(|state| !state.deleted) else {
             return Some(Obstacle::new(EventId::ROOT, format!("{partition} does not exist")));
@@ -17,11 +17,11 @@ impl ClusterState {
             let event = last.map_or(state.event, |last| last.event);
             return Some(Obstacle::new(event, format!("{partition} has no leader{because}")));
         };
-        if let Some((event, what)) = self.trouble(leader) {
-            return Some(Obstacle::new(event, format!("{leader}, which leads {partition}, {what}")));
+        if let Some((event, problem)) = self.node_problem(leader) {
+            return Some(Obstacle::new(event, format!("{leader}, which leads {partition}, {problem}")));
         }
         let (isr, all) = (state.isr.sorted(), state.assignment.len());
-        let what = match state.isr.len() {
+        let problem = match state.isr.len() {
             size if size < min_insync => {
                 format!("{partition} has the ISR {isr}, which is below min.insync.replicas={min_insync}")
             }
@@ -30,37 +30,39 @@ impl ClusterState {
         };
         let missing = state.assignment.iter().filter(|id| !state.isr.contains(*id)).map(broker_name);
         let missing: Vec<Obstacle> = missing.filter_map(|broker| self.obstacle_of_node(broker)).collect();
-        // The last to go is the one too many.
+        // Blames the replica that failed last.
         if let Some(last) = missing.iter().map(|obstacle| obstacle.event).max() {
-            let words: Vec<&str> = missing.iter().map(|obstacle| obstacle.words.as_str()).collect();
-            return Some(Obstacle::new(last, format!("{what}: {}", words.join(", "))));
+            let reasons: Vec<&str> = missing.iter().map(|obstacle| obstacle.words.as_str()).collect();
+            return Some(Obstacle::new(last, format!("{problem}: {}", reasons.join(", "))));
         }
-        // The replica that is stuck: its last step is where it stopped.
+        // No missing replica's node has a problem, so one is stuck. Its last event shows where.
         let stuck = state.replicas.iter().find(|(id, _)| state.assignment.contains(**id) && !state.isr.contains(**id));
         let event = stuck.map_or(state.event, |(_, replica)| replica.event);
-        Some(Obstacle::new(event, what))
+        Some(Obstacle::new(event, problem))
     }
 
-    /// Why a group does not work: no broker coordinates it, it has no member, or one of its members is in trouble.
+    /// The reason why a group is not working: it has no coordinator, has no members or is rebalancing, or a member's
+    /// node has a problem.
     pub fn obstacle_of_group(&self, group: Name) -> Option<Obstacle> {
-        let Some(place) = self.offsets_partition(group) else {
-            let words = format!("no broker coordinates group {group}, because __consumer_offsets does not exist");
-            return Some(Obstacle::new(EventId::ROOT, words));
+        let Some(offsets_partition) = self.offsets_partition(group) else {
+            let reason = format!("no broker coordinates group {group}, because __consumer_offsets does not exist");
+            return Some(Obstacle::new(EventId::ROOT, reason));
         };
-        let leader = self.partitions.get(&place).and_then(|state| state.leader);
-        if leader.is_none_or(|leader| self.trouble(broker_name(leader)).is_some())
-            && let Some(obstacle) = self.obstacle_of_partition(place, 0)
+        let leader = self.partitions.get(&offsets_partition).and_then(|state| state.leader);
+        if leader.is_none_or(|leader| self.node_problem(broker_name(leader)).is_some())
+            && let Some(obstacle) = self.obstacle_of_partition(offsets_partition, 0)
         {
-            let words = format!("no broker coordinates group {group}: {}", obstacle.words);
-            return Some(Obstacle::new(obstacle.event, words));
+            let reason = format!("no broker coordinates group {group}: {}", obstacle.words);
+            return Some(Obstacle::new(obstacle.event, reason));
         }
         let Some(state) = self.groups.get(&group) else {
             return Some(Obstacle::new(EventId::ROOT, format!("no consumer has joined group {group}")));
         };
         let members = state.members.values().map(|member| member.client);
-        if let Some((member, (event, what))) = members.clone().find_map(|member| Some((member, self.trouble(member)?)))
+        if let Some((member, (event, problem))) =
+            members.clone().find_map(|member| Some((member, self.node_problem(member)?)))
         {
-            return Some(Obstacle::new(event, format!("{member}, a member of group {group}, {what}")));
+            return Some(Obstacle::new(event, format!("{member}, a member of group {group}, {problem}")));
         }
         match state.state {
             trace::GroupState::Stable => None,
@@ -71,7 +73,8 @@ impl ClusterState {
         }
     }
 
-    /// Why a group does not read a partition: the group itself does not work, no member owns the partition, or its owner is stuck.
+    /// The reason why a group is not consuming a partition: the group is not working, no member owns the partition, or
+    /// the owner is stuck.
     pub fn obstacle_of_reader(&self, group: Name, partition: Partition) -> Option<Obstacle> {
         if let Some(obstacle) = self.obstacle_of_group(group) {
             return Some(obstacle);
@@ -84,7 +87,7 @@ impl ClusterState {
         Some(Obstacle::new(event, format!("{}, which owns {partition}, does not get on", owner.client)))
     }
 
-    /// The partition of `__consumer_offsets` that keeps a group: Java's `abs(group.hashCode()) % partitions`.
+    /// The partition of `__consumer_offsets` that stores a group: Java's `abs(group.hashCode()) % partitions`.
     fn offsets_partition(&self, group: Name) -> Option<Partition> {
         let topic = Name::new("__consumer_offsets");
         let count = self.partitions.keys().filter(|partition| partition.topic == topic).count() as i32;
@@ -100,7 +103,7 @@ mod tests {
 
     use super::*;
 
-    /// Folds a story of (node, what happened); the first event has the id 1.
+    /// Applies (node, event) pairs. The first event has id 1.
     fn fold(story: Vec<(&str, EventKind)>) -> ClusterState {
         let mut state = ClusterState::default();
         for (i, (node, kind)) in story.into_iter().enumerate() {
@@ -114,7 +117,7 @@ mod tests {
         Partition::new("orders", 0)
     }
 
-    /// Three brokers run, and broker-1 leads.
+    /// Three running brokers, with broker-1 as the partition's leader.
     fn cluster() -> Vec<(&'static str, EventKind)> {
         let all = BrokerList::new([1, 2, 3]);
         let started = || EventKind::NodeStarted { incarnation: 0 };
@@ -152,13 +155,13 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_is_down_leads_to_its_crash() {
+    fn a_crashed_leader_is_reported_with_its_stop_event() {
         let (event, words) = found(vec![crash("broker-1")]).unwrap();
         assert_eq!((event, words.as_str()), (6, "broker-1, which leads orders/0, is down"));
     }
 
     #[test]
-    fn a_partition_without_a_leader_names_the_last_of_its_isr() {
+    fn a_leaderless_partition_reports_its_last_isr_member() {
         let (event, words) = found(vec![decided(1, &[1]), crash("broker-1"), decided(-1, &[1])]).unwrap();
         assert_eq!(event, 7);
         assert_eq!(words, "orders/0 has no leader, and its ISR is 1: broker-1 is down");
@@ -172,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_is_cut_off_names_the_fault_while_it_lasts() {
+    fn an_isolated_leader_is_reported_until_the_fault_ends() {
         let (fault, kind, target) = (Name::new("cut"), Name::new("isolate"), Name::new("broker-1"));
         let cut = ("world", EventKind::FaultBegan { fault, kind, target });
         let (event, words) = found(vec![cut.clone()]).unwrap();
@@ -181,14 +184,14 @@ mod tests {
     }
 
     #[test]
-    fn a_group_without_a_place_for_its_offsets_has_no_coordinator() {
+    fn a_group_has_no_coordinator_without_the_offsets_topic() {
         let obstacle = fold(cluster()).obstacle_of_group(Name::new("mail")).unwrap();
         assert_eq!(obstacle.event, EventId::ROOT);
         assert!(obstacle.words.contains("__consumer_offsets does not exist"), "{}", obstacle.words);
     }
 
     #[test]
-    fn a_group_whose_member_is_gone_leads_to_the_event_that_emptied_it() {
+    fn an_empty_group_is_reported_with_the_event_that_emptied_it() {
         let offsets = Partition::new("__consumer_offsets", 0);
         let created = EventKind::PartitionCreated { partition: offsets, replicas: BrokerList::new([1]) };
         let isr = BrokerList::new([1]);

@@ -6,10 +6,10 @@ use trace::{BrokerList, Event, EventId, EventKind, Name, broker_id, broker_name}
 use super::ReplicaState;
 use crate::{ClusterState, NodeState};
 
-/// A partition, as the controller stored it, and its replicas, as they believe.
+/// A partition as stored by the controller, and each replica's own view of it.
 #[derive(Clone, Debug, Default)]
 pub struct PartitionState {
-    /// Its replicas, preferred leader first.
+    /// The assigned replicas, preferred leader first.
     pub assignment: BrokerList,
     /// The stored leader, if there is one.
     pub leader: Option<i32>,
@@ -17,37 +17,36 @@ pub struct PartitionState {
     pub leader_epoch: i32,
     /// The stored ISR.
     pub isr: BrokerList,
-    /// Version of its state znode.
+    /// The partition epoch. With ZooKeeper, the version of the partition's state znode.
     pub partition_epoch: i32,
-    /// Its replicas by broker id.
+    /// The state of each replica, by broker id.
     pub replicas: Map<i32, ReplicaState>,
-    /// The event that told the stored leader and ISR.
+    /// The event that last set the stored leader or ISR.
     pub event: EventId,
-    /// Since when (ns) the stored leader is missing or its process is down.
+    /// The time in nanoseconds since which the partition has had no leader, or one that is down or paused.
     pub leaderless_since: Option<u64>,
-    /// Whether it is deleted with its topic, and was not created again since.
+    /// Whether the partition's topic was deleted and not recreated since.
     pub deleted: bool,
 }
 
 impl PartitionState {
-    /// The replica that leads by the stored state.
+    /// The replica on the stored leader.
     pub fn leading_replica(&self) -> Option<&ReplicaState> {
         self.replicas.get(&self.leader?)
     }
 
-    /// Whether the partition is on other brokers than this one.
+    /// Whether the partition is assigned only to brokers other than `node`.
     pub(super) fn was_moved_off(&self, node: Name) -> bool {
         !self.assignment.is_empty() && broker_id(node).is_some_and(|id| !self.assignment.contains(id))
     }
 
-    /// It is leaderless while no leader is stored or the stored one's process does not run.
-    pub(super) fn note_leader(&mut self, is_led: bool, at: u64) {
-        self.leaderless_since = if is_led { None } else { self.leaderless_since.or(Some(at)) };
+    pub(super) fn update_leaderless_since(&mut self, has_live_leader: bool, at: u64) {
+        self.leaderless_since = if has_live_leader { None } else { self.leaderless_since.or(Some(at)) };
     }
 }
 
 /// Whether the broker's process is up and not paused.
-pub(super) fn runs(nodes: &Map<Name, NodeState>, broker: i32) -> bool {
+pub(super) fn is_running(nodes: &Map<Name, NodeState>, broker: i32) -> bool {
     nodes.get(&broker_name(broker)).is_some_and(|node| node.up && !node.paused)
 }
 
@@ -71,7 +70,8 @@ impl ClusterState {
                 let all = self.partitions.iter_mut().filter(|(partition, _)| partition.topic == *topic);
                 all.for_each(|(_, state)| state.deleted = true);
             }
-            // With ZooKeeper no one says that a topic is deleted. With KRaft this may be what is left of a former topic of that name.
+            // With ZooKeeper there is no `TopicDeleted` event, so the deletion is inferred. With KRaft, this replica
+            // may be a leftover of an earlier topic with the same name.
             EventKind::ReplicaStopped { partition, deleted: true } if self.quorum.is_empty() => {
                 let state = self.partitions.entry(*partition).or_default();
                 state.deleted |= !state.was_moved_off(event.node);
@@ -83,16 +83,17 @@ impl ClusterState {
                 state.isr = *isr;
                 state.partition_epoch = *partition_epoch;
                 state.event = event.id;
-                state.note_leader(state.leader.is_some_and(|id| runs(&self.nodes, id)), event.at);
+                state.update_leaderless_since(state.leader.is_some_and(|id| is_running(&self.nodes, id)), event.at);
             }
-            // A decision whose controller lost its office before it heard that it was stored: nobody told it, and the leader obeys it.
+            // A controller may be deposed before it learns that its decision was stored. Then there is no
+            // `LeadershipDecided` event, and the decision first shows when the new leader acts on it.
             EventKind::BecameLeader { partition, leader_epoch, isr, partition_epoch, .. } => {
                 let state = self.partitions.entry(*partition).or_default();
                 if std::mem::take(&mut state.deleted) || *leader_epoch > state.leader_epoch {
                     state.leader = broker_id(event.node);
                     (state.leader_epoch, state.isr, state.partition_epoch) = (*leader_epoch, *isr, *partition_epoch);
                     state.event = event.id;
-                    state.note_leader(state.leader.is_some_and(|id| runs(&self.nodes, id)), event.at);
+                    state.update_leaderless_since(state.leader.is_some_and(|id| is_running(&self.nodes, id)), event.at);
                 }
             }
             EventKind::IsrChanged { partition, isr, leader_epoch, partition_epoch } => {

@@ -1,81 +1,82 @@
-//! One replica of a partition, as its broker's events tell it.
+//! Tracks each replica's role and log from its broker's events.
 
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, broker_id};
 
 use super::Batches;
 use crate::ClusterState;
 
-/// What a replica believes to be.
+/// A replica's own view of its role.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum ReplicaRole {
-    /// Not told yet, or stopped.
+    /// The replica has no role yet, or is stopped.
     #[default]
     Offline,
-    /// It leads.
+    /// The replica acts as the partition's leader.
     Leader,
-    /// It follows the broker with this id.
+    /// The replica follows the broker with this id.
     Follower(i32),
 }
 
 /// One batch in a replica's log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct BatchState {
-    /// Offset of its first record.
+    /// Offset of the first record.
     pub base_offset: i64,
-    /// How many offsets it covers.
+    /// The number of offsets that the batch covers.
     pub records: u32,
-    /// Its leader epoch.
+    /// The leader epoch in the batch header.
     pub leader_epoch: i32,
-    /// Its CRC.
+    /// The CRC in the batch header.
     pub crc: u32,
 }
 
 impl BatchState {
-    /// The offset after its last record.
+    /// The offset after the last record.
     pub fn end(&self) -> i64 {
         self.base_offset.saturating_add(i64::from(self.records))
     }
 
-    /// Whether two replicas hold the same batch: at the same offset, from the same leader, with the same bytes.
+    /// Whether two replicas hold the same batch, judged by base offset, leader epoch and CRC.
     pub fn is_same(&self, other: &BatchState) -> bool {
         (self.base_offset, self.leader_epoch, self.crc) == (other.base_offset, other.leader_epoch, other.crc)
     }
 }
 
-/// A replica.
+/// One broker's replica of a partition.
 #[derive(Clone, Debug, Default)]
 pub struct ReplicaState {
-    /// What it believes to be.
+    /// The replica's own view of its role.
     pub role: ReplicaRole,
-    /// The highest leader epoch it knows.
+    /// The highest leader epoch that the replica knows.
     pub leader_epoch: i32,
     /// Log start offset.
     pub log_start: i64,
     /// Log end offset (LEO).
     pub log_end: i64,
-    /// Its own high watermark.
+    /// The replica's own high watermark.
     pub high_watermark: i64,
-    /// All below is fsynced.
+    /// The log is fsynced below this offset.
     pub recovery_point: i64,
-    /// The first offset that its cleaner has not reached; below, records may be gone that its batches had.
+    /// The first offset that the log cleaner has not reached. Below it, compaction may have removed records from
+    /// `batches`.
     pub cleaned: i64,
-    /// The last event that it told.
+    /// The replica's most recent event.
     pub event: EventId,
-    /// As leader: the ISR it works with.
+    /// The ISR that the replica uses while it is the leader.
     pub isr: BrokerList,
-    /// Its batches in order of offset, as far as its events tell.
+    /// The batches known from the replica's events, in offset order.
     pub batches: Batches,
 }
 
 impl ReplicaState {
-    /// A batch was appended.
+    /// Appends a batch, first dropping any batches that it overwrites.
     pub(crate) fn append(&mut self, batch: BatchState) {
         self.truncate(batch.base_offset);
         self.log_end = batch.end();
         self.batches.push(batch);
     }
 
-    /// All from `to` on is gone.
+    /// Drops everything from offset `to` on.
     pub(crate) fn truncate(&mut self, to: i64) {
         while self.batches.last().is_some_and(|last| last.end() > to) {
             self.batches.pop();
@@ -87,12 +88,12 @@ impl ReplicaState {
 
     /// The batch that holds `offset`.
     pub fn batch_at(&self, offset: i64) -> Option<&BatchState> {
-        self.batches.get(self.batches.place_of(offset)).filter(|batch| batch.base_offset <= offset)
+        self.batches.get(self.batches.index_of(offset)).filter(|batch| batch.base_offset <= offset)
     }
 }
 
 impl ClusterState {
-    fn replica(&mut self, node: Name, partition: Partition) -> Option<&mut ReplicaState> {
+    fn replica_mut(&mut self, node: Name, partition: Partition) -> Option<&mut ReplicaState> {
         let id = broker_id(node)?;
         Some(self.partitions.entry(partition).or_default().replicas.entry(id).or_default())
     }
@@ -105,7 +106,7 @@ impl ClusterState {
             state.replicas.retain(|id, _| Some(*id) != broker_id(event.node));
             return;
         }
-        let Some(replica) = self.replica(event.node, partition) else { return };
+        let Some(replica) = self.replica_mut(event.node, partition) else { return };
         replica.event = event.id;
         match &event.kind {
             EventKind::LogLoaded { log_start, log_end, high_watermark, .. } => {

@@ -1,4 +1,4 @@
-//! Transactions, as their coordinators store them.
+//! Tracks transactions as their coordinators store them.
 
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, Partition, TransactionState, broker_name};
@@ -8,22 +8,22 @@ use crate::ClusterState;
 /// The last transaction of a `transactional.id`.
 #[derive(Clone, Debug)]
 pub struct Transaction {
-    /// The broker that coordinates it, as far as one told.
+    /// The broker that last stored the transaction's state.
     pub coordinator: Name,
-    /// How far it has come.
+    /// The last stored state.
     pub state: TransactionState,
-    /// Its producer's id and epoch.
+    /// The producer id and producer epoch.
     pub producer: (i64, i16),
-    /// The partitions that it touches; none once it has ended.
+    /// The partitions in the transaction. Empty once it has ended.
     pub partitions: Box<[Partition]>,
-    /// When it began, ns.
+    /// Start time in nanoseconds.
     pub began: u64,
-    /// The event that last changed it.
+    /// The last `TransactionStored` event.
     pub event: EventId,
 }
 
 impl ClusterState {
-    /// The broker that coordinates a `transactional.id`: the leader of the partition that keeps it.
+    /// The coordinator of a `transactional.id`: the leader of its partition of `__transaction_state`.
     pub fn transaction_coordinator(&self, id: &str) -> Option<Name> {
         let topic = Name::new("__transaction_state");
         let count = self.partitions.keys().filter(|partition| partition.topic == topic).count() as i32;
@@ -32,15 +32,15 @@ impl ClusterState {
     }
 }
 
-/// Folds a coordinator's event.
+/// Applies a transaction coordinator's event.
 pub(crate) fn apply(transactions: &mut Map<Name, Transaction>, event: &Event) {
     let EventKind::TransactionStored { id, producer_id, producer_epoch, state, partitions } = &event.kind else {
         return;
     };
     use TransactionState as S;
-    let goes_on = |known: &&Transaction| matches!(known.state, S::Ongoing | S::PrepareCommit | S::PrepareAbort);
-    let began = transactions.get(id).filter(goes_on).map_or(event.at, |known| known.began);
-    let now = Transaction {
+    let is_open = |previous: &&Transaction| matches!(previous.state, S::Ongoing | S::PrepareCommit | S::PrepareAbort);
+    let began = transactions.get(id).filter(is_open).map_or(event.at, |previous| previous.began);
+    let stored = Transaction {
         coordinator: event.node,
         state: *state,
         producer: (*producer_id, *producer_epoch),
@@ -48,10 +48,10 @@ pub(crate) fn apply(transactions: &mut Map<Name, Transaction>, event: &Event) {
         began,
         event: event.id,
     };
-    transactions.insert(*id, now);
+    transactions.insert(*id, stored);
 }
 
-/// The partition of `__consumer_offsets` or `__transaction_state` that keeps a group or a transactional id: Java's
+/// The partition of `__consumer_offsets` or `__transaction_state` that stores a group or a transactional id: Java's
 /// `abs(name.hashCode()) % partitions`.
 pub fn partition_for(name: &str, partitions: i32) -> Option<i32> {
     let step = |hash: i32, unit: u16| hash.wrapping_mul(31).wrapping_add(i32::from(unit));

@@ -1,0 +1,165 @@
+//! Collects the changes in the cluster during one chapter. Renders them with times for the story, or as net changes for
+//! the digest.
+
+use sorted::Map;
+use trace::{Event, EventKind, Name};
+
+use super::timeline::{Step, Timeline, collapse, group_by_burst};
+use crate::ClusterState;
+use crate::kafka::KafkaChanges;
+
+/// The level of detail at which changes are rendered.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Granularity {
+    /// Each change with its time, for the story.
+    Timed,
+    /// Net changes without anything that depends on the schedule, for the digest.
+    Net,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+enum ProcessState {
+    #[default]
+    Running,
+    Paused,
+    Stopped,
+}
+
+/// The process exits that share one fatal error.
+struct FatalExits {
+    nodes: Vec<(u64, Name)>,
+    /// The message of the first exit.
+    message: Box<str>,
+}
+
+/// The changes since the current chapter began.
+#[derive(Default)]
+pub(super) struct ChapterChanges {
+    begun: bool,
+    processes: Map<Name, Timeline<ProcessState>>,
+    /// Keyed by error name.
+    fatal: Map<Name, FatalExits>,
+    /// The changes that are specific to Kafka.
+    pub kafka: KafkaChanges,
+}
+
+impl ChapterChanges {
+    /// Starts the story and fixes the set of tracked processes. Nodes that first start later were added by a fault or
+    /// by the runner, and are left out.
+    pub fn begin(&mut self) {
+        self.start_chapter();
+        self.begun = true;
+    }
+
+    /// Records an event that `state` already reflects. With `implied_by_heading`, a process change gets no line.
+    pub fn observe(&mut self, event: &Event, state: &ClusterState, implied_by_heading: bool) {
+        let at = event.at;
+        match &event.kind {
+            EventKind::NodeStarted { .. } | EventKind::NodeResumed => {
+                self.on_process_event(event, ProcessState::Running, implied_by_heading);
+            }
+            EventKind::NodePaused => self.on_process_event(event, ProcessState::Paused, implied_by_heading),
+            EventKind::NodeStopped { .. } => {
+                self.on_process_event(event, ProcessState::Stopped, implied_by_heading);
+                self.kafka.observe(event, state);
+            }
+            EventKind::FatalError { error, message } => {
+                let first = || FatalExits { nodes: Vec::new(), message: message.clone() };
+                self.fatal.entry(*error).or_insert_with(first).nodes.push((at, event.node));
+            }
+            _ => self.kafka.observe(event, state),
+        }
+    }
+
+    fn on_process_event(&mut self, event: &Event, value: ProcessState, implied_by_heading: bool) {
+        if !self.begun {
+            self.processes.entry(event.node).or_default();
+        }
+        let Some(process) = self.processes.get_mut(&event.node) else { return };
+        process.set(event.at, value);
+        if implied_by_heading {
+            process.start_chapter();
+        }
+    }
+
+    /// Starts a new chapter from the current values.
+    pub fn start_chapter(&mut self) {
+        self.processes.values_mut().for_each(Timeline::start_chapter);
+        self.fatal.clear();
+        self.kafka.start_chapter();
+    }
+
+    /// The chapter's lines with their times: fatal errors, processes, then Kafka's changes.
+    pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, String)> {
+        let mut lines = Vec::new();
+        for (error, FatalExits { nodes, message }) in &self.fatal {
+            // The digest omits the message, whose offsets depend on the schedule.
+            let reason = if granularity == Granularity::Timed { format!(": {message}") } else { String::new() };
+            lines.extend(render_occurrences(nodes, granularity, |nodes| {
+                format!("{} exited with {error}{reason}", join_with_counts(nodes))
+            }));
+        }
+        if granularity == Granularity::Timed {
+            lines.extend(self.render_processes());
+        }
+        lines.extend(self.kafka.render(granularity, state));
+        lines
+    }
+
+    fn render_processes(&self) -> Vec<(u64, String)> {
+        let render = |history: &[Step<ProcessState>]| {
+            let verb = match (history.first()?.value, history.last()?.value) {
+                (before, after) if before == after => "restarted",
+                (ProcessState::Paused, ProcessState::Running) => "resumed",
+                (_, ProcessState::Running) => "started again",
+                (_, ProcessState::Paused) => "paused",
+                (_, ProcessState::Stopped) => "stopped",
+            };
+            Some(verb.to_owned())
+        };
+        let lines = self.processes.iter().flat_map(|(name, timeline)| {
+            timeline.render_timed(render).into_iter().map(move |(at, verb)| (at, format!("{name} {verb}")))
+        });
+        lines.collect()
+    }
+}
+
+/// Applies `render` to each burst of a timeline, or to the whole timeline for [`Granularity::Net`].
+pub(crate) fn render_timeline<T: PartialEq>(
+    timeline: &Timeline<T>,
+    granularity: Granularity,
+    render: impl Fn(&[Step<T>]) -> Option<String>,
+) -> Vec<(u64, String)> {
+    match granularity {
+        Granularity::Timed => timeline.render_timed(render),
+        Granularity::Net => render(timeline.steps()).map(|line| (0, line)).into_iter().collect(),
+    }
+}
+
+/// Applies `render` to each burst of timestamped items, or to all of them for [`Granularity::Net`].
+pub(crate) fn render_occurrences<T: Copy>(
+    items: &[(u64, T)],
+    granularity: Granularity,
+    render: impl Fn(&[T]) -> String,
+) -> Vec<(u64, String)> {
+    let all: Vec<T> = items.iter().map(|(_, item)| *item).collect();
+    match granularity {
+        Granularity::Net if all.is_empty() => Vec::new(),
+        Granularity::Net => vec![(0, render(&all))],
+        Granularity::Timed => {
+            let parts = group_by_burst(items.to_vec()).into_iter().map(|(at, items)| (at, render(&items))).collect();
+            collapse(parts, || Some(render(&all)))
+        }
+    }
+}
+
+/// Joins the sorted names, with a count after each that repeats.
+pub(crate) fn join_with_counts(names: &[Name]) -> String {
+    let mut counts: Map<Name, usize> = Map::new();
+    names.iter().for_each(|name| *counts.entry(*name).or_default() += 1);
+    let label = |(name, count): (&Name, &usize)| match count {
+        1 => name.to_string(),
+        count => format!("{name} ({count} times)"),
+    };
+    counts.iter().map(label).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,82 @@
+//! Formats events and their causal chains as text.
+
+use std::fmt::Write;
+
+use sorted::Set;
+use trace::{Event, EventId, EventKind, Phase};
+
+use crate::{Causes, describe, kafka, one_line};
+
+/// Formats an event as one line with its id, time, node, description and cause.
+pub fn format_event(event: &Event) -> String {
+    let seconds = event.at as f64 / 1e9;
+    let line = format!(
+        "{:>8} {seconds:>12.6}s {:<18} {} (because of {})",
+        event.id,
+        event.node,
+        describe(&event.kind),
+        event.cause
+    );
+    one_line(&line).into_owned()
+}
+
+/// Formats an event's causal chain, from the event back to the fault behind it. `None` if `events` does not contain the
+/// event.
+pub fn explain_event(events: &[Event], of: EventId) -> Option<String> {
+    let causes = Causes::new(events);
+    let (chain, suspect) = causes.explain(of);
+    if chain.is_empty() {
+        return None;
+    }
+    let mut out = format_chain(events, &chain);
+    if let Some(fault) = suspect {
+        out += &format!("the last fault before it:\n{}\n", format_event(fault));
+    }
+    for (proof, fault) in causes.other_evidence(of) {
+        out += &format!("and what else proves it:\n{}\n{}\n", format_event(proof), format_event(fault));
+    }
+    Some(out)
+}
+
+/// Formats a chain. Collapses consecutive transport events into one line, and only counts the events before the chaos
+/// phase.
+fn format_chain(events: &[Event], chain: &[&Event]) -> String {
+    let began = |event: &&Event| matches!(event.kind, EventKind::PhaseBegan { phase: Phase::Chaos });
+    let chaos = events.iter().find(began).map_or(0, |event| event.at);
+    let (shown, before): (Vec<&Event>, Vec<&Event>) = chain.iter().partition(|event| event.at >= chaos);
+    let shown = if shown.is_empty() { chain.to_vec() } else { shown };
+    let (mut out, mut transport) = (String::new(), Vec::new());
+    for (index, event) in shown.iter().enumerate() {
+        if index > 0 && is_transport(&event.kind) {
+            transport.push(*event);
+            continue;
+        }
+        out += &flush_transport(&mut transport);
+        out += &format!("{}\n", format_event(event));
+    }
+    out += &flush_transport(&mut transport);
+    if !before.is_empty() && before.len() < chain.len() {
+        let _ = writeln!(out, "{:>8} {} more steps, before the chaos began", "...", before.len());
+    }
+    out
+}
+
+/// Whether an event only passes a message along.
+fn is_transport(kind: &EventKind) -> bool {
+    matches!(kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_)) || kafka::is_transport(kind)
+}
+
+fn flush_transport(transport: &mut Vec<&Event>) -> String {
+    let text = match transport.as_slice() {
+        [] => String::new(),
+        [one] => format!("{}\n", format_event(one)),
+        [first, .., last] => {
+            let nodes: Set<&str> = transport.iter().map(|event| event.node.as_str()).collect();
+            let nodes = nodes.into_iter().collect::<Vec<_>>().join(", ");
+            let (from, to) = (last.at as f64 / 1e9, first.at as f64 / 1e9);
+            format!("{:>8} {} frames between {nodes}, {from:.6}s to {to:.6}s\n", "...", transport.len())
+        }
+    };
+    transport.clear();
+    text
+}
