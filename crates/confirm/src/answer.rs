@@ -11,23 +11,23 @@ use crate::kafka::outage::late_broker;
 use crate::plan::{Obstacle, RealPlan};
 use crate::simulation::warmup;
 
-/// The answer to "would real Kafka do that?".
+/// The result of a comparison: whether real Kafka behaved like the simulation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// Both ran the same plan, and all rows agree.
     Agrees,
     /// Both ran the same plan, and a row differs.
     Differs,
-    /// The runs did not share something that may decide the result.
+    /// The runs differed in a condition that may have decided the result.
     NotComparable,
 }
 
-/// A simulated and a real run, side by side.
+/// The comparison of a simulated run with a real one.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Comparison {
-    /// The measurements of both.
+    /// The measurements of both runs.
     pub rows: Vec<Row>,
-    /// Why the runs are not comparable; empty if they are.
+    /// The reasons why the runs are not comparable. Empty if they are comparable.
     pub obstacles: Vec<Obstacle>,
     /// Limits of the comparison that do not change its answer.
     pub notes: Vec<String>,
@@ -39,7 +39,7 @@ impl Comparison {
         let plan = &real.plan;
         let rows = compare(plan, simulated, on_kafka);
         let (mut obstacles, mut notes) = (real.left_out.clone(), Vec::from_iter(real.version_note.clone()));
-        // Differences by chance: they may explain a row that differs, and take nothing from an agreement.
+        // Random differences between the runs. They may explain a row that differs, but do not invalidate an agreement.
         let mut by_chance = Vec::new();
         if is_warm(&simulated.events) && !is_warm(&on_kafka.events) {
             let reason =
@@ -52,16 +52,16 @@ impl Comparison {
             by_chance.push(Obstacle::new(format!("restart of {broker}"), reason));
         }
         for fault in &plan.faults {
-            let what = format!("fault {} ({})", fault.id, fault.kind.name());
+            let part = format!("fault {} ({})", fault.id, fault.kind.name());
             let (ours, theirs) = (effect(fault, &simulated.events), effect(fault, &on_kafka.events));
-            obstacles.extend(unequal_effect(fault, &ours, &theirs).map(|reason| Obstacle::new(&what, reason)));
+            obstacles.extend(unequal_effect(fault, &ours, &theirs).map(|reason| Obstacle::new(&part, reason)));
             if let (Ok(ours), Ok(theirs)) = (&ours, &theirs) {
-                by_chance.extend(unequal_draw(fault, ours, theirs).map(|reason| Obstacle::new(&what, reason)));
+                by_chance.extend(unequal_random_choice(fault, ours, theirs).map(|reason| Obstacle::new(&part, reason)));
             }
         }
         obstacles.extend(missing_evidence(simulated, on_kafka));
         let unchecked = unchecked_violations(plan, simulated);
-        // One violation that both runs check decides the verdict, with or without the others.
+        // If both runs can check one violation, it decides the verdict, and the unchecked ones are only notes.
         match simulated.record.violations.iter().any(|violation| observable::is_checked(plan, violation)) {
             true => notes.extend(unchecked.iter().map(Obstacle::to_string)),
             false => obstacles.extend(unchecked),
@@ -73,7 +73,7 @@ impl Comparison {
         Comparison { rows, obstacles, notes }
     }
 
-    /// The answer.
+    /// The overall result. Any obstacle makes the runs not comparable, whatever the rows say.
     pub fn answer(&self) -> Answer {
         if !self.obstacles.is_empty() {
             Answer::NotComparable
@@ -90,22 +90,22 @@ fn is_warm(events: &[Event]) -> bool {
     warmup(events).iter().any(|event| matches!(event.kind, EventKind::RecordAcked { .. }))
 }
 
-/// The effect of a fault that had one.
-struct Hit {
+/// The effect of a fault that was applied.
+struct FaultEffect {
     target: Name,
-    /// How many processes the fault started again.
+    /// How many processes the fault restarted.
     restarts: usize,
 }
 
 /// A fault's effect in one run, or why it had none.
-fn effect(fault: &Fault, events: &[Event]) -> Result<Hit, String> {
+fn effect(fault: &Fault, events: &[Event]) -> Result<FaultEffect, String> {
     let id = Name::new(&fault.id);
     let (mut hit, mut causes) = (None, Vec::new());
     for event in events {
         match &event.kind {
             EventKind::FaultWithoutEffect { fault, reason } if *fault == id => return Err(reason.to_string()),
             EventKind::FaultBegan { fault, target, .. } if *fault == id => {
-                hit = Some(Hit { target: *target, restarts: 0 });
+                hit = Some(FaultEffect { target: *target, restarts: 0 });
                 causes.push(event.id);
             }
             EventKind::FaultEnded { fault } if *fault == id => causes.push(event.id),
@@ -118,8 +118,12 @@ fn effect(fault: &Fault, events: &[Event]) -> Result<Hit, String> {
     hit.ok_or_else(|| "its time or condition never came".to_owned())
 }
 
-/// Why a fault was not applied equally in both runs.
-fn unequal_effect(fault: &Fault, ours: &Result<Hit, String>, theirs: &Result<Hit, String>) -> Option<String> {
+/// The reason why a fault did not have the same effect in both runs, if any.
+fn unequal_effect(
+    fault: &Fault,
+    ours: &Result<FaultEffect, String>,
+    theirs: &Result<FaultEffect, String>,
+) -> Option<String> {
     let is_rolling = matches!(fault.kind, FaultKind::RollingRestart { .. });
     match (ours, theirs) {
         (Err(_), Err(_)) if fault.optional => None,
@@ -132,9 +136,9 @@ fn unequal_effect(fault: &Fault, ours: &Result<Hit, String>, theirs: &Result<Hit
     }
 }
 
-/// The draw of a fault that fell otherwise on real Kafka.
-fn unequal_draw(fault: &Fault, ours: &Hit, theirs: &Hit) -> Option<String> {
-    // One controller or ZooKeeper member is like another, but brokers lead different partitions.
+/// Describes a random choice of a fault that came out differently on real Kafka, if any.
+fn unequal_random_choice(fault: &Fault, ours: &FaultEffect, theirs: &FaultEffect) -> Option<String> {
+    // Controllers and ZooKeeper servers are interchangeable, but brokers lead different partitions.
     if ours.target != theirs.target && ours.target.as_str().contains("broker-") {
         return Some(format!("it hit {} in the simulation and {} on real Kafka", ours.target, theirs.target));
     }
@@ -143,7 +147,8 @@ fn unequal_draw(fault: &Fault, ours: &Hit, theirs: &Hit) -> Option<String> {
     })
 }
 
-/// Runs that broke or carried no records agree on nothing.
+/// Obstacles for a run that ended in an error, or for runs that both sent no records. Their agreement would prove
+/// nothing.
 fn missing_evidence(simulated: &Outcome, on_kafka: &Outcome) -> Vec<Obstacle> {
     let runs = [("the simulated run", &simulated.record), ("the real run", &on_kafka.record)];
     let broken = runs.iter().filter(|(_, record)| record.verdict == Verdict::Error);
@@ -235,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_violation_of_one_run_alone_is_a_row_that_differs() {
+    fn a_violation_in_only_one_run_makes_the_runs_differ() {
         for (signature, row) in [
             ("duplicate/read", "violation of duplicate"),
             ("never/failed(orders) > 0", "violation of never failed(orders) > 0"),
@@ -299,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_that_broke_or_sent_nothing_are_not_comparable() {
+    fn runs_with_an_error_or_without_records_are_not_comparable() {
         assert_not_comparable(&compared(|_, _, theirs| theirs.record.verdict = Verdict::Error), "the real run");
         let idle = compared(|_, ours, theirs| (ours.record.records, theirs.record.records) = Default::default());
         assert_not_comparable(&idle, "neither run sent one");

@@ -11,17 +11,17 @@ use std::process::{Command, Stdio};
 
 use crate::kafka::files::is_index;
 
-/// Compiles the library into `folder`, and returns its path.
+/// Compiles the fsync shim into `folder`, and returns the library's path.
 ///
 /// # Errors
-/// Why there is none, and what to install.
+/// If the C compiler fails. The message names the packages to install.
 pub fn build_fsync_shim(folder: &Path) -> Result<PathBuf, String> {
     let library = folder.join("fsync-shim.so");
     let compile = || {
         let mut cc = Command::new("cc");
         cc.args(["-shared", "-fPIC", "-O1", "-pthread", "-x", "c", "-", "-o"]).arg(&library);
         let mut cc = cc.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
-        cc.stdin.take().expect("a pipe").write_all(include_bytes!("fsync_shim.c"))?;
+        cc.stdin.take().expect("stdin is piped").write_all(include_bytes!("fsync_shim.c"))?;
         cc.wait_with_output()
     };
     let failure = match compile() {
@@ -55,7 +55,7 @@ impl Disk {
         command.env("LD_PRELOAD", shim).env("ODRADEK_SYNCED", &self.synced);
     }
 
-    /// Counts each file that was never synced as synced now. The process may be running.
+    /// Treats each file that was never synced as synced now. The process may be running.
     pub fn sync_new_files(&self) -> io::Result<()> {
         let (link, copy) = (self.synced.join("new-pin"), self.synced.join("new-copy"));
         for file in self.files()?.iter().filter(|file| !is_index(file)) {
@@ -76,14 +76,14 @@ impl Disk {
         Ok(())
     }
 
-    /// A power loss that all written data survives. The process must have ended.
+    /// Imitates a power loss that all written data survives. The process must have ended.
     pub fn keep_unsynced(&self) -> io::Result<()> {
         fs::remove_dir_all(&self.synced)?;
         fs::create_dir(&self.synced)?;
         self.sync_new_files()
     }
 
-    /// A power loss after which each file has the content of its last fsync. The process must have ended.
+    /// Imitates a power loss that reverts each file to its last fsync. The process must have ended.
     pub fn drop_unsynced(&self) -> io::Result<()> {
         for file in self.files()? {
             let synced = self.synced_copy(&file)?;
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
     use crate::kafka::files::preserve_on_new_disk;
 
-    /// A disk on which a shell has run `script` with the library loaded. `sync FILE` calls fsync, `sync -d FILE` fdatasync.
+    /// Runs `script` on a new disk with the fsync shim loaded. `sync FILE` calls fsync, and `sync -d FILE` fdatasync.
     fn disk_after(folder: &Path, script: &str) -> Disk {
         let disk = Disk::new(folder.to_owned());
         disk.create().unwrap();

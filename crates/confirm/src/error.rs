@@ -1,52 +1,52 @@
-//! The errors that prevent a comparison.
+//! Defines the errors that prevent a comparison.
 
 use sim::RunError;
 
 use crate::kafka::release::ReleaseError;
 
-/// Why there is nothing to compare.
+/// An error that prevents the comparison.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfirmError {
-    /// There is no Kafka to run.
+    /// No usable Kafka release or Java was found.
     #[error(transparent)]
     Release(#[from] ReleaseError),
-    /// A tool of the system is missing.
-    #[error("there is no `{tool}` on this machine: install the package {package}")]
+    /// A required system tool is missing.
+    #[error("`{tool}` not found: install the package {package}")]
     NoTool {
-        /// The tool.
+        /// The name of the executable.
         tool: &'static str,
-        /// What Debian calls its package.
+        /// The Debian package that provides the tool.
         package: &'static str,
     },
-    /// The system makes no namespaces.
+    /// The system does not allow creating namespaces.
     #[error("this system allows no network namespaces ({0}); run it as root, or in a container with --privileged")]
     NoNamespaces(String),
-    /// A command about the network failed.
-    #[error("the network between the machines cannot be made: {0}")]
+    /// A command that configures the network failed.
+    #[error("cannot set up the network between the machines: {0}")]
     Network(String),
     /// A process did not start.
     #[error("{machine} did not start; its log ends with:\n{log}")]
     NotStarted {
-        /// Whose.
+        /// The name of the machine, such as `broker-1`.
         machine: String,
-        /// Its last lines.
+        /// The last lines of the process's log.
         log: String,
     },
-    /// The processes run, and the cluster did not become ready.
+    /// The processes are running, but the cluster did not become ready in time.
     #[error("Kafka did not become ready within {seconds} s: {waiting}; --data DIR keeps the logs")]
     NotReady {
-        /// The timeout.
+        /// The timeout that was exceeded.
         seconds: u64,
         /// The step that did not finish.
         waiting: String,
     },
-    /// The plan wants what this Kafka is not.
+    /// The plan needs something that this Kafka or Java does not support.
     #[error("{0}")]
     Mismatch(String),
-    /// A file or a program could not be used.
+    /// Accessing a file or starting a program failed.
     #[error(transparent)]
     System(#[from] std::io::Error),
-    /// The run broke.
+    /// The run itself failed with an error.
     #[error(transparent)]
     Run(#[from] RunError),
 }

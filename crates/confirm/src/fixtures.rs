@@ -1,4 +1,4 @@
-//! Plans and runs for the tests.
+//! Builds plans and runs for the tests.
 
 use std::sync::LazyLock;
 
@@ -12,7 +12,8 @@ pub fn kafka(version: &str) -> Kafka {
     Kafka { version: version.to_owned(), jars: "libs".into() }
 }
 
-/// Three brokers, the topic `orders` and the group `mail`, with more keys for `[cluster]` and more tables.
+/// A plan with three brokers, the topic `orders` and the group `mail`. `cluster` adds keys to `[cluster]`, and `rest`
+/// adds tables.
 pub fn plan(cluster: &str, rest: &str) -> Plan {
     let text = format!(
         r#"
@@ -52,7 +53,7 @@ pub fn simulated() -> (Plan, Outcome) {
         let rest = "[[fault]]\nid = 'roll'\nat = '1s'\nkind = 'rolling-restart'\nnodes = 'broker-2'\ndown = '2s'\ngap = '1s'\n\
             [expect]\nnever = ['failed(orders) > 0']";
         let mut plan = plan("zookeepers = 1\nconfig = { offsets.topic.num.partitions = 2 }", rest);
-        let outcome = crate::ours(&mut plan).expect("a run");
+        let outcome = crate::simulate(&mut plan).expect("the simulated run failed");
         (plan, outcome)
     });
     RUN.clone()

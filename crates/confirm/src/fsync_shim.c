@@ -14,7 +14,7 @@
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-// A missing copy would look like data loss, so the process must not go on without it.
+// A missing copy would look like data loss, so the process must not continue without it.
 static void check(int ok, const char *path) {
   if (ok) return;
   fprintf(stderr, "odradek: cannot record an fsync in %s: %s\n", path, strerror(errno));

@@ -1,13 +1,14 @@
-//! Runs a plan against Apache Kafka's own processes, and compares what the services met there with the simulation.
+//! Runs a plan against real Apache Kafka processes, and compares the services' results with those of the simulation.
 //!
-//! The services, their checks and the faults are those of crate `sim`, on real sockets. Brokers, ZooKeeper's members and KRaft's controllers are
-//! Java processes, each in a network namespace of its own.
+//! The services, their checks and the faults are those of crate `sim`, on real sockets. Brokers, ZooKeeper servers and
+//! KRaft controllers are Java processes, each in its own network namespace.
 
-// It starts processes and looks at the real clock.
+// This crate starts processes and reads the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod answer;
 mod compare;
+mod compat;
 mod disk;
 mod error;
 #[cfg(test)]
@@ -22,10 +23,12 @@ mod simulation;
 
 pub use answer::{Answer, Comparison};
 pub use compare::{Row, compare};
+#[allow(deprecated)]
+pub use compat::{go_inside, is_inside, ours};
 pub use error::ConfirmError;
 pub use kafka::release::{Kafka, ReleaseError};
 pub use kafka::version::check_mode;
-pub use namespaces::{MEMORY_FOLDER, go_inside, is_inside, wait_for_parent_exit};
+pub use namespaces::{MEMORY_FOLDER, is_in_namespaces, reexec_in_namespaces, wait_for_parent_exit};
 pub use plan::{Obstacle, RealPlan};
 pub use run::{Cluster, prepare, run_on_kafka};
-pub use simulation::ours;
+pub use simulation::simulate;

@@ -1,4 +1,4 @@
-//! The Java processes: started, killed, asked to end, stopped where they stand.
+//! Starts, signals and kills the process of each machine.
 
 use std::fs::File;
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
@@ -13,16 +13,16 @@ use crate::disk::Disk;
 use crate::error::ConfirmError;
 use crate::kafka::launcher::Launcher;
 
-/// How many lines of its log are shown of one that did not start.
-const LAST_LINES: usize = 12;
+/// How many log lines the error for a failed start includes.
+const LOG_TAIL_LINES: usize = 12;
 
 /// The processes of a cluster.
 pub struct Machines {
     launcher: Launcher,
-    /// Where every machine has a folder of its name.
+    /// The parent of the machines' folders, which are named after the machines.
     data: PathBuf,
     sockets: Map<String, SocketAddr>,
-    /// The library that records what a process has synced; see [`Disk`].
+    /// The library that records a process's fsyncs; see [`Disk`].
     fsync_shim: Option<PathBuf>,
     running: Mutex<Map<String, Process>>,
 }
@@ -73,15 +73,15 @@ impl Machines {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Where a machine is reached.
+    /// The address and port on which a machine listens.
     pub fn socket(&self, name: &str) -> Option<SocketAddr> {
         self.sockets.get(name).copied()
     }
 
-    /// Starts a machine's process, unless it runs.
+    /// Starts a machine's process, unless it is already running.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// If the process cannot be spawned.
     pub fn start(&self, name: &str) -> Result<(), ConfirmError> {
         if !self.has_ended(name) {
             return Ok(());
@@ -99,7 +99,7 @@ impl Machines {
     }
 
     /// Whether a machine accepts connections.
-    pub fn listens(&self, name: &str) -> bool {
+    pub fn is_listening(&self, name: &str) -> bool {
         self.socket(name).is_some_and(|socket| TcpStream::connect_timeout(&socket, Duration::from_secs(1)).is_ok())
     }
 
@@ -109,7 +109,7 @@ impl Machines {
         ConfirmError::NotStarted { machine: name.to_owned(), log: last_lines(&String::from_utf8_lossy(&log)) }
     }
 
-    /// Whether a machine has no process any more.
+    /// Whether a machine has no running process.
     pub fn has_ended(&self, name: &str) -> bool {
         self.running().get_mut(name).is_none_or(Process::has_ended)
     }
@@ -130,10 +130,10 @@ impl Machines {
         self.running().get(name).filter(|process| !process.terminating).map(|process| process.child.id())
     }
 
-    /// `kill -9`.
+    /// Sends SIGKILL and waits for the process to exit.
     pub fn kill(&self, name: &str) {
         if let Some(Process { mut child, .. }) = self.running().remove(name) {
-            // It may have ended by itself.
+            // These fail if the process has already exited.
             let _ = child.kill();
             let _ = child.wait();
         }
@@ -152,7 +152,7 @@ impl Machines {
         if let Some(process) = self.running().get_mut(name)
             && !process.has_ended()
         {
-            // Whom it does not reach has ended.
+            // This fails only if the process has already exited.
             let _ = Command::new("sh").args(["-c", &format!("kill -{signal} {}", process.child.id())]).status();
         }
     }
@@ -165,8 +165,8 @@ impl Drop for Machines {
     }
 }
 
-/// What a log ends with; of Java's traces only their beginning.
+/// The tail of a log, without the frames of Java stack traces.
 fn last_lines(log: &str) -> String {
     let lines: Vec<&str> = log.lines().filter(|line| !line.trim_start().starts_with("at ")).collect();
-    lines[lines.len().saturating_sub(LAST_LINES)..].join("\n")
+    lines[lines.len().saturating_sub(LOG_TAIL_LINES)..].join("\n")
 }

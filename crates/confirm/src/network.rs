@@ -1,4 +1,4 @@
-//! A network namespace for each machine, with a bridge between them, and the rules that drop packets.
+//! Gives each machine a network namespace on a shared bridge, and cuts links with nftables rules.
 
 use std::cell::RefCell;
 use std::net::Ipv4Addr;
@@ -9,7 +9,7 @@ use trace::{EventId, Name};
 
 use crate::error::ConfirmError;
 
-/// Runs a few commands of the shell.
+/// Runs a shell script and returns its standard output. Stops at the first command that fails.
 fn shell(script: &str) -> Result<String, ConfirmError> {
     let output = Command::new("sh").args(["-ec", script]).output()?;
     match output.status.success() {
@@ -21,19 +21,19 @@ fn shell(script: &str) -> Result<String, ConfirmError> {
 /// The machines' network.
 pub struct Network {
     addresses: Map<Name, Ipv4Addr>,
-    /// In whose namespaces each fault has rules.
+    /// For each active fault, the machines that have its drop rules.
     cuts: RefCell<Map<EventId, Set<Name>>>,
-    /// How many packets the faults have stopped that are over.
+    /// The number of packets that each healed fault dropped.
     healed: RefCell<Map<EventId, u64>>,
     /// The machines without power.
     disconnected: RefCell<Set<Name>>,
 }
 
 impl Network {
-    /// A namespace for each of these machines, of at most 250.
+    /// Creates a namespace for each machine. Supports at most 250 machines.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// If an `ip` or `nft` command fails.
     pub fn new(machines: &[String]) -> Result<Network, ConfirmError> {
         let mut addresses = Map::new();
         let mut script =
@@ -61,50 +61,50 @@ impl Network {
         })
     }
 
-    /// Where a machine is.
+    /// The machine's IP address.
     pub fn address(&self, machine: Name) -> Option<Ipv4Addr> {
         self.addresses.get(&machine).copied()
     }
 
-    /// What `/etc/hosts` would say, for Java.
+    /// The content of a hosts file for the JVMs, in the format of `/etc/hosts`.
     pub fn hosts(&self) -> String {
         let machines = self.addresses.iter().map(|(name, address)| format!("{address} {name}\n"));
-        let own = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-        format!("127.0.0.1 localhost\n127.0.0.1 {}\n{}", own.trim(), machines.collect::<String>())
+        let hostname = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+        format!("127.0.0.1 localhost\n127.0.0.1 {}\n{}", hostname.trim(), machines.collect::<String>())
     }
 
-    /// Nothing passes over these links; those of others than machines are not its business.
+    /// Drops all packets on these directed links. Ignores links to or from a node that is not a machine.
     pub fn cut(&self, fault: EventId, links: &[(Name, Name)]) {
-        let mut hit = Set::new();
+        let mut affected = Set::new();
         let mut script = String::new();
         for (from, to) in links {
             let (Some(from), Some(_)) = (self.address(*from), self.address(*to)) else { continue };
             let nft = format!("ip netns exec {to} nft");
-            if hit.insert(*to) {
+            if affected.insert(*to) {
                 script += &format!(
                     "{nft} 'add chain inet odradek {} {{ type filter hook input priority 0; }}'\n",
-                    chain(fault)
+                    chain_name(fault)
                 );
             }
-            script += &format!("{nft} add rule inet odradek {} ip saddr {from} counter drop\n", chain(fault));
+            script += &format!("{nft} add rule inet odradek {} ip saddr {from} counter drop\n", chain_name(fault));
         }
-        if !hit.is_empty() {
-            run(&script);
-            self.cuts.borrow_mut().entry(fault).or_default().extend(hit);
+        if !affected.is_empty() {
+            run_or_panic(&script);
+            self.cuts.borrow_mut().entry(fault).or_default().extend(affected);
         }
     }
 
-    /// The fault is over.
+    /// Removes a fault's rules and keeps its packet count.
     pub fn heal(&self, fault: EventId) {
         let hits = self.hits(fault);
-        let Some(hit) = self.cuts.borrow_mut().remove(&fault) else { return };
+        let Some(affected) = self.cuts.borrow_mut().remove(&fault) else { return };
         self.healed.borrow_mut().insert(fault, hits);
-        let chain = chain(fault);
+        let chain = chain_name(fault);
         let heal = |machine: &Name| {
             let nft = format!("ip netns exec {machine} nft");
             format!("{nft} flush chain inet odradek {chain}\n{nft} delete chain inet odradek {chain}\n")
         };
-        run(&hit.iter().map(heal).collect::<String>());
+        run_or_panic(&affected.iter().map(heal).collect::<String>());
     }
 
     /// Drops all packets from and to a machine, so that its peers get no FIN or RST when its process is killed.
@@ -113,7 +113,7 @@ impl Network {
             let chain = |hook| {
                 format!("add chain inet power drop_{hook} {{ type filter hook {hook} priority 0; policy drop; }}")
             };
-            run(&format!(
+            run_or_panic(&format!(
                 "ip netns exec {machine} nft 'add table inet power; {}; {}'",
                 chain("input"),
                 chain("output")
@@ -124,42 +124,43 @@ impl Network {
     /// Undoes [`Network::disconnect`].
     pub fn reconnect(&self, machine: Name) {
         if self.disconnected.borrow_mut().remove(&machine) {
-            run(&format!("ip netns exec {machine} nft delete table inet power"));
+            run_or_panic(&format!("ip netns exec {machine} nft delete table inet power"));
         }
     }
 
-    /// How many packets a fault has stopped.
+    /// The number of packets that a fault has dropped.
     pub fn hits(&self, fault: EventId) -> u64 {
         let cuts = self.cuts.borrow();
-        let Some(hit) = cuts.get(&fault) else { return self.healed.borrow().get(&fault).copied().unwrap_or(0) };
-        let list = |machine: &Name| format!("ip netns exec {machine} nft list chain inet odradek {}\n", chain(fault));
-        packets(&run(&hit.iter().map(list).collect::<String>()))
+        let Some(affected) = cuts.get(&fault) else { return self.healed.borrow().get(&fault).copied().unwrap_or(0) };
+        let list =
+            |machine: &Name| format!("ip netns exec {machine} nft list chain inet odradek {}\n", chain_name(fault));
+        sum_packet_counters(&run_or_panic(&affected.iter().map(list).collect::<String>()))
     }
 }
 
-fn chain(fault: EventId) -> String {
+fn chain_name(fault: EventId) -> String {
     format!("fault{}", fault.0)
 }
 
-/// Runs what worked when the network was made.
-fn run(script: &str) -> String {
+/// Runs a script that is not expected to fail, because the same tools already created the network.
+fn run_or_panic(script: &str) -> String {
     shell(script).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// The sum of the counters that `nft list` prints.
-fn packets(listed: &str) -> u64 {
+/// Sums the counters in the output of `nft list`.
+fn sum_packet_counters(listed: &str) -> u64 {
     let counted = listed.split("counter packets ").skip(1);
     counted.filter_map(|rest| rest.split_whitespace().next()?.parse::<u64>().ok()).sum()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::packets;
+    use super::sum_packet_counters;
 
     #[test]
     fn a_faults_counters_are_summed() {
         let listed = "chain fault7 {\n ip saddr 10.77.0.1 counter packets 12 bytes 720 drop\n ip saddr 10.77.0.2 counter packets 3 bytes 1 drop\n}";
-        assert_eq!(packets(listed), 15);
-        assert_eq!(packets(""), 0);
+        assert_eq!(sum_packet_counters(listed), 15);
+        assert_eq!(sum_packet_counters(""), 0);
     }
 }

@@ -1,4 +1,4 @@
-//! The part of a plan that runs on real Kafka, and everything that is left out of it.
+//! Reduces a plan to the part that real Kafka can run, and lists everything that is left out.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ const LOCAL_DISK: Latency = Latency { p50: Duration::from_millis(2), p99: Durati
 pub struct Obstacle {
     /// The part, such as `fault cut` or `flaw canary`.
     pub what: String,
-    /// Why it was not shared.
+    /// The reason why the runs did not share it.
     pub reason: String,
 }
 
@@ -41,7 +41,7 @@ impl fmt::Display for Obstacle {
 /// A plan as real Kafka runs it.
 #[derive(Clone, Debug)]
 pub struct RealPlan {
-    /// The plan without what is left out.
+    /// The plan without the parts that are left out.
     pub plan: Plan,
     /// Everything that is left out and may decide the result.
     pub left_out: Vec<Obstacle>,
@@ -53,31 +53,32 @@ pub struct RealPlan {
 }
 
 impl RealPlan {
-    /// Adapts a plan to `kafka`; `simulated` are the events of its simulated run. Call this inside the namespaces: a power loss needs a
-    /// library, which is compiled into [`MEMORY_FOLDER`].
+    /// Adapts a plan to `kafka`. `simulated` are the events of its simulated run. Call this inside the namespaces: a
+    /// power loss needs the fsync shim, which is compiled into [`MEMORY_FOLDER`].
     pub fn new(plan: &Plan, simulated: &[Event], kafka: &Kafka) -> RealPlan {
         let needs_shim = plan.faults.iter().any(drops_unsynced_data);
         let shim = needs_shim.then(|| disk::build_fsync_shim(Path::new(MEMORY_FOLDER))).transpose();
         RealPlan::with_shim(plan, simulated, kafka, shim)
     }
 
-    /// `shim` is the library, or why it could not be compiled.
+    /// Like [`RealPlan::new`]. `shim` is the path of the fsync shim if one is needed, or the reason why it could not be
+    /// compiled.
     pub(crate) fn with_shim(
-        whole: &Plan,
+        full_plan: &Plan,
         simulated: &[Event],
         kafka: &Kafka,
         shim: Result<Option<PathBuf>, String>,
     ) -> RealPlan {
-        let impossible = sim::for_kafka(whole).1;
-        let (mut plan, skipped) = sim::without_faults(whole, |fault| {
+        let impossible = sim::for_kafka(full_plan).1;
+        let (mut plan, skipped) = sim::without_faults(full_plan, |fault| {
             let by_kind = impossible.iter().find(|it| it.fault == fault.id).map(|it| it.reason.clone());
             let by_tools = || shim.clone().err().filter(|_| drops_unsynced_data(fault));
-            by_kind.or_else(by_tools).or_else(|| why_not(whole, fault))
+            by_kind.or_else(by_tools).or_else(|| unsupported_reason(full_plan, fault))
         });
         let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
         let mut left_out: Vec<Obstacle> = faults.collect();
-        left_out.extend(simulator_only(whole));
-        left_out.extend(version::obstacles(whole, kafka));
+        left_out.extend(simulator_only(full_plan));
+        left_out.extend(version::obstacles(full_plan, kafka));
         left_out.extend(remove_unobservable_checks(&mut plan));
         left_out.extend(topics::compacted_topics(simulated).iter().map(|topic| {
             let reason = "real Kafka does not report how far it has compacted, so a compacted record cannot be told from a lost one";
@@ -87,9 +88,9 @@ impl RealPlan {
         RealPlan {
             left_out,
             skipped,
-            version_note: version::note(whole, kafka),
+            version_note: version::note(full_plan, kafka),
             fsync_shim: shim.ok().flatten(),
-            internal_topics: topics::internal_topics(whole, simulated),
+            internal_topics: topics::internal_topics(full_plan, simulated),
             clean_exits: simulation::clean_exits(simulated),
             plan,
         }
@@ -100,15 +101,15 @@ fn drops_unsynced_data(fault: &Fault) -> bool {
     matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::None | Keep::Random, .. })
 }
 
-/// Why a fault of a kind that real Kafka can have is left out all the same.
-fn why_not(plan: &Plan, fault: &Fault) -> Option<String> {
+/// The reason why a fault is left out although real Kafka supports its kind, if any.
+fn unsupported_reason(plan: &Plan, fault: &Fault) -> Option<String> {
     if let Trigger::When { condition, .. } = &fault.trigger
-        && let Some(reason) = observable::why_not(plan, condition)
+        && let Some(reason) = observable::unsupported_reason(plan, condition)
     {
         return Some(reason);
     }
     match &fault.kind {
-        FaultKind::RollingRestart { wait_for: Some(condition), .. } => observable::why_not(plan, condition),
+        FaultKind::RollingRestart { wait_for: Some(condition), .. } => observable::unsupported_reason(plan, condition),
         FaultKind::PowerLoss { node, .. } | FaultKind::ReplaceDisk { node, .. } if names_client(plan, node) => {
             Some("a client has no machine of its own in the real run".to_owned())
         }
@@ -150,23 +151,23 @@ fn simulator_only(plan: &Plan) -> Vec<Obstacle> {
     obstacles
 }
 
-/// Removes the checks that cannot be made on real Kafka, and returns those that the scenario asks for by name.
+/// Removes the checks that cannot be made on real Kafka, and returns those that the scenario names explicitly.
 fn remove_unobservable_checks(plan: &mut Plan) -> Vec<Obstacle> {
-    let (whole, expect) = (plan.clone(), &mut plan.expect);
+    let (full_plan, expect) = (plan.clone(), &mut plan.expect);
     let mut obstacles = Vec::new();
     let mut keep = |key: &str, condition| {
-        let Some(reason) = observable::why_not(&whole, &condition) else { return true };
+        let Some(reason) = observable::unsupported_reason(&full_plan, &condition) else { return true };
         obstacles.push(Obstacle::new(format!("{key} {condition}"), reason));
         false
     };
     expect.never.retain(|condition| keep("never", condition.clone()));
     expect.eventually.retain(|eventually| keep("eventually", eventually.that.clone()));
-    let selected = whole.expect.oracles();
-    let judges = |slug: &str| selected.contains(&slug) && observable::can_judge(&whole, slug);
+    let selected = full_plan.expect.oracles();
+    let judges = |slug: &str| selected.contains(&slug) && observable::can_judge(&full_plan, slug);
     for named in expect.always.iter().filter(|slug| selected.contains(&slug.as_str()) && !judges(slug)) {
         obstacles.push(Obstacle::new(format!("oracle {named}"), "it needs events from inside the brokers"));
     }
-    // By exclusion: an oracle that `always` names fails a run in which it has nothing to judge.
+    // Selects oracles by exclusion, because an oracle that `always` names fails a run in which it is vacuous.
     let excluded = ORACLES.iter().filter(|oracle| !judges(oracle.slug)).map(|oracle| format!("-{}", oracle.slug));
     expect.always = std::iter::once("default".to_owned()).chain(excluded).collect();
     expect.violation.retain(|slug| judges(slug) || ["never", "eventually"].contains(&slug.as_str()));
@@ -193,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_that_real_kafka_can_run_loses_nothing() {
+    fn nothing_is_left_out_of_a_fully_supported_plan() {
         let rest = [
             fault("power", "at = '1s'; kind = 'power-loss'; node = 'controller'; down = '1s'"),
             fault("roll", "when = 'hw(orders/0) > 5'; kind = 'rolling-restart'; nodes = 'brokers'; wait_for = 'in-sync()'"),
@@ -223,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn each_part_of_a_plan_that_real_kafka_lacks_is_named() {
+    fn each_unsupported_part_of_a_plan_is_reported() {
         for (rest, named) in [
             (fault("f", "at = '1s'; kind = 'stall-disk'; node = 'broker-1'"), "fault f (stall-disk)"),
             (fault("f", "when = 'leo(orders/0) > 5'; kind = 'crash'; node = 'broker-1'"), "fault f (crash)"),

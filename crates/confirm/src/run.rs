@@ -22,15 +22,16 @@ use crate::machines::Machines;
 use crate::network::Network;
 use crate::plan::RealPlan;
 
-/// How often it is looked whether a process has ended.
-const LOOK: Duration = Duration::from_millis(20);
+/// How often a process is checked for having exited.
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a restart waits for a shutdown that was complete in the simulation.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The plan as both can run it, and the faults that are left out. [`RealPlan`] also names the settings and checks that are left out.
+/// Returns the plan that both runs can execute, and the faults that are left out. [`RealPlan`] also lists the settings
+/// and checks that are left out.
 ///
 /// # Errors
-/// If this Kafka cannot be such a cluster.
+/// If the plan has a flaw, or this Kafka does not support the plan's metadata mode.
 pub fn prepare(plan: &Plan, kafka: &Kafka) -> Result<(Plan, Vec<Skipped>), ConfirmError> {
     if let Some(flaw) = plan.cluster.flaws.first() {
         return Err(ConfirmError::Mismatch(format!(
@@ -46,7 +47,7 @@ pub fn prepare(plan: &Plan, kafka: &Kafka) -> Result<(Plan, Vec<Skipped>), Confi
 /// Starts a [`Cluster`] with all files below `data`, and runs the plan on it.
 ///
 /// # Errors
-/// If the plan has a fault that cannot be applied, a process does not start, or the run breaks.
+/// If the plan has a fault that cannot be applied, a process does not start, or the run fails with an error.
 pub fn run_on_kafka(plan: &Plan, kafka: &Kafka, options: &RunOptions, data: &Path) -> Result<Outcome, ConfirmError> {
     let real = RealPlan::new(plan, &[], kafka);
     if let Some(skipped) = real.skipped.first() {
@@ -87,28 +88,28 @@ impl Cluster {
     /// Runs the plan in real time.
     ///
     /// # Errors
-    /// If the run breaks.
+    /// If the run fails with an error.
     pub fn run(self, options: &RunOptions) -> Result<Outcome, ConfirmError> {
         let Cluster { real, data, machines, network } = self;
         let plan = real.plan.clone();
         let outcome = sim::run_plan_on(&plan, options, &data, move |world| {
             observer::start(world, &machines, &real.plan);
-            let reach = Rc::new(Reach { real, machines, network });
-            world.attach(reach.clone());
-            machine(world.clone(), reach)
+            let targets = Rc::new(FaultTargets { real, machines, network });
+            world.attach(targets.clone());
+            machine_runner(world.clone(), targets)
         });
         Ok(outcome?)
     }
 }
 
-/// How faults reach the machines.
-struct Reach {
+/// The machines and their network, to which faults are applied.
+struct FaultTargets {
     real: RealPlan,
     machines: Arc<Machines>,
     network: Network,
 }
 
-impl Outside for Reach {
+impl Outside for FaultTargets {
     fn set_paused(&self, node: Name, paused: bool) {
         self.machines.signal(node.as_str(), if paused { "STOP" } else { "CONT" });
     }
@@ -131,7 +132,7 @@ impl Outside for Reach {
         let disk = self.machines.disk(node.as_str());
         let result = match keep {
             Keep::All => disk.keep_unsynced(),
-            // The simulation's draw is about other files. To keep nothing is one of the possible draws.
+            // The simulation's random choice applies to other files. Keeping nothing is one of its possible outcomes.
             Keep::None | Keep::Random => disk.drop_unsynced(),
         };
         result.unwrap_or_else(|error| panic!("cannot imitate the power loss of {node}: {error}"));
@@ -144,21 +145,22 @@ impl Outside for Reach {
     }
 }
 
-/// What runs in place of a simulated broker, controller or member: its process, for as long as the node is up. One that ends by itself, as
-/// Kafka's does where it finds the registration of its former session, is started again after the cluster's `restart`.
-fn machine(world: RealWorld, reach: Rc<Reach>) -> Machine {
+/// Builds the task that replaces a simulated broker, controller or ZooKeeper server, and keeps its process running
+/// while the node is up. A broker that exits by itself, as Kafka does when it finds the registration of its previous
+/// session, is restarted after the cluster's `restart` delay.
+fn machine_runner(world: RealWorld, targets: Rc<FaultTargets>) -> Machine {
     Rc::new(move |host, stop| {
-        let finishes_shutdown = reach.real.clean_exits.contains(&(host.name(), host.incarnation()));
-        let running = Running { reach: reach.clone(), name: host.name(), finishes_shutdown };
-        Box::pin(live(host, stop, world.clone(), running))
+        let finishes_shutdown = targets.real.clean_exits.contains(&(host.name(), host.incarnation()));
+        let guard = ProcessGuard { targets: targets.clone(), name: host.name(), finishes_shutdown };
+        Box::pin(supervise(host, stop, world.clone(), guard))
     })
 }
 
-async fn live(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWorld, running: Running) {
-    let (name, Reach { real, machines, network }) = (running.name, &*running.reach);
+async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWorld, guard: ProcessGuard) {
+    let (name, FaultTargets { real, machines, network }) = (guard.name, &*guard.targets);
     let ended = async || {
         while !machines.has_ended(name.as_str()) {
-            host.sleep(LOOK).await;
+            host.sleep(EXIT_POLL_INTERVAL).await;
         }
     };
     if machines.is_terminating(name.as_str()) && host.timeout(SHUTDOWN_TIMEOUT, ended()).await.is_err() {
@@ -169,7 +171,7 @@ async fn live(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWorld, r
         world.listen_outside(Address::new(name, socket.port()), socket);
     }
     loop {
-        // The first one runs already.
+        // Does nothing on the node's first start, because `Cluster::start` has already started the process.
         machines.start(name.as_str()).unwrap_or_else(|error| panic!("{error}"));
         tokio::select! {
             biased;
@@ -184,18 +186,18 @@ async fn live(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWorld, r
     }
 }
 
-/// A process that is killed with its node.
-struct Running {
-    reach: Rc<Reach>,
+/// Kills a node's process when the node's task is dropped.
+struct ProcessGuard {
+    targets: Rc<FaultTargets>,
     name: Name,
     /// Whether this incarnation completed its shutdown in the simulation. A JVM needs longer for that, and killing it when the fault's
     /// `down` is over would turn the shutdown into a crash.
     finishes_shutdown: bool,
 }
 
-impl Drop for Running {
+impl Drop for ProcessGuard {
     fn drop(&mut self) {
-        let (name, machines) = (self.name.as_str(), &self.reach.machines);
+        let (name, machines) = (self.name.as_str(), &self.targets.machines);
         if !(self.finishes_shutdown && machines.is_terminating(name)) {
             machines.kill(name);
         }

@@ -1,4 +1,4 @@
-//! The simulated run, and the choices of that run which the real one repeats.
+//! Runs the simulation, and extracts from its trace what the real run must repeat.
 
 use scenario::Plan;
 use sim::{Outcome, RunOptions};
@@ -8,11 +8,12 @@ use trace::{Event, EventKind, Mode, Name, Phase, StopReason};
 use crate::error::ConfirmError;
 use crate::kafka::topics;
 
-/// The simulated run. From then on the plan has the replicas that the simulated controller drew.
+/// Runs the plan in the simulator with a full trace. Writes the replica assignments that the simulated controller chose
+/// into `plan`.
 ///
 /// # Errors
-/// If the run broke.
-pub fn ours(plan: &mut Plan) -> Result<Outcome, ConfirmError> {
+/// If the run fails with an error.
+pub fn simulate(plan: &mut Plan) -> Result<Outcome, ConfirmError> {
     let outcome = sim::run_plan(plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() })?;
     topics::pin_assignments(plan, &outcome.events);
     Ok(outcome)

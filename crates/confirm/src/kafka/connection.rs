@@ -1,4 +1,5 @@
-//! A connection to one of Kafka's processes that is no part of the run: no fault cuts it, and the trace does not record it.
+//! Connects to a Kafka or ZooKeeper process outside the run: faults do not cut the connection, and the trace does not
+//! record it.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -16,13 +17,13 @@ use wire::kafka::{
 /// The first version with topic ids (KIP-516). Kafka 3 and 4 both serve it.
 const METADATA_VERSION: i16 = 10;
 
-/// The timestamp with which ListOffsets asks for the high watermark.
+/// The ListOffsets timestamp that selects the high watermark.
 pub const LATEST: i64 = -1;
-/// The timestamp with which ListOffsets asks for the log start offset.
+/// The ListOffsets timestamp that selects the log start offset.
 pub const EARLIEST: i64 = -2;
-/// The replica id of a client, which only a leader answers.
+/// The replica id of a consumer. Only the leader serves requests with it.
 pub const CONSUMER: BrokerId = BrokerId(-1);
-/// The replica id that a follower answers too.
+/// Kafka's debugging replica id. Followers also serve requests with it.
 pub const DEBUGGING: BrokerId = BrokerId(-2);
 
 /// Sends one request at a time. Each method returns `None` on an error or a timeout, after which the connection is unusable.
@@ -32,7 +33,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Connects. `limit` is the timeout of this and of each request.
+    /// Connects. `limit` is the timeout for connecting and for each request.
     pub async fn open(socket: SocketAddr, limit: Duration) -> Option<Connection> {
         let stream = timeout(limit, TcpStream::connect(socket)).await.ok()?.ok()?;
         stream.set_nodelay(true).ok()?;
@@ -55,7 +56,7 @@ impl Connection {
         Some(decode_response(request.api().key(), version, frame.into()).ok()?.1)
     }
 
-    /// The metadata of all topics.
+    /// Fetches the metadata of all topics.
     pub async fn metadata(&mut self) -> Option<MetadataResponse> {
         match self.call(METADATA_VERSION, MetadataRequest::default().with_topics(None)).await? {
             Response::Metadata(response) => Some(response),
@@ -63,7 +64,7 @@ impl Connection {
         }
     }
 
-    /// The offsets of these partitions, which are sorted by topic.
+    /// Sends ListOffsets for `partitions`, which must be sorted by topic.
     pub async fn list_offsets(
         &mut self,
         replica: BrokerId,
@@ -92,12 +93,11 @@ impl Connection {
     }
 }
 
-/// A string for a request.
+/// Converts a string to the protocol's string type.
 pub fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// A topic's name for a request.
 pub fn topic_name(name: &str) -> TopicName {
     TopicName(text(name))
 }

@@ -3,7 +3,8 @@
 use std::path::Path;
 use std::{fs, io};
 
-/// Kafka writes indexes through memory maps, which the library does not see, and rebuilds missing ones from the segment.
+/// Whether a file is an offset or time index. Kafka writes these through memory maps, which the fsync shim does not
+/// see, and rebuilds missing ones from the segment.
 pub fn is_index(file: &Path) -> bool {
     file.extension().is_some_and(|extension| extension == "index" || extension == "timeindex")
 }

@@ -12,15 +12,15 @@ use super::release::Kafka;
 use crate::disk::Disk;
 use crate::error::ConfirmError;
 
-/// How Kafka 3 and Kafka 4 are told to log to where their output goes.
+/// Logging to standard output: this is for Kafka 3, and [`LOG4J2`] for Kafka 4.
 const LOG4J: &str = "log4j.rootLogger=INFO, out\n\
     log4j.appender.out=org.apache.log4j.ConsoleAppender\n\
     log4j.appender.out.layout=org.apache.log4j.PatternLayout\n\
     log4j.appender.out.layout.ConversionPattern=%d %p %m (%c{1})%n\n";
 const LOG4J2: &str = r#"<Configuration status="off"><Appenders><Console name="out"><PatternLayout pattern="%d %p %m (%c{1})%n"/></Console></Appenders>
 <Loggers><Root level="INFO"><AppenderRef ref="out"/></Root></Loggers></Configuration>"#;
-/// The id of every cluster.
-const CLUSTER: &str = "b2RyYWRlay1jb25maXJtcw";
+/// The cluster id of every KRaft cluster.
+const CLUSTER_ID: &str = "b2RyYWRlay1jb25maXJtcw";
 
 /// Builds the commands that run Apache Kafka on each machine.
 pub struct Launcher {
@@ -62,7 +62,7 @@ impl Launcher {
     /// The command that runs `kafka-storage format`. A KRaft node needs directories that were formatted for its cluster.
     pub fn format_command(&self, name: &str, options: &[String]) -> Command {
         let mut java = self.java(name, "kafka.tools.StorageTool", "128m");
-        java.args(["format", "-t", CLUSTER]).args(options).arg("-c").arg(self.properties_file(name));
+        java.args(["format", "-t", CLUSTER_ID]).args(options).arg("-c").arg(self.properties_file(name));
         java
     }
 
@@ -91,7 +91,7 @@ impl Launcher {
             &format!("-Xmx{memory}"),
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
-            // Verifying the classes of Kafka's jars is a good part of each start.
+            // Bytecode verification of Kafka's jars takes much of the startup time.
             "-XX:+IgnoreUnrecognizedVMOptions",
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:-BytecodeVerificationRemote",
@@ -99,7 +99,7 @@ impl Launcher {
             "-XX:-UsePerfData",
         ]);
         let file = |name: &str| self.data.join(name).display().to_string();
-        // Compression libraries unpack themselves there, and a killed JVM does not remove them.
+        // Compression libraries unpack native code into the temporary directory, and a killed JVM does not remove it.
         java.arg(format!("-Djava.io.tmpdir={}", file(name)));
         java.arg(format!("-Djdk.net.hosts.file={}", file("hosts")));
         java.arg(format!("-Dlog4j.configuration=file:{}", file("log4j.properties")));

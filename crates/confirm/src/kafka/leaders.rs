@@ -26,7 +26,7 @@ pub fn leader_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
     rows
 }
 
-/// Who led each partition, one after the other.
+/// The successive leaders of each partition of a topic.
 fn leaders(events: &[Event], topic: &str) -> BTreeMap<Partition, Vec<i32>> {
     let mut all: BTreeMap<Partition, Vec<i32>> = BTreeMap::new();
     for event in events {

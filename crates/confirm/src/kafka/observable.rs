@@ -1,6 +1,7 @@
-//! The conditions and oracles that can be evaluated on real Kafka, from what `observer` polls and what the services record.
+//! Lists the conditions and oracles that can be evaluated on real Kafka, from the observer's polls and the services'
+//! events.
 //!
-//! All lists here allow by name: a function, mark or oracle that is added elsewhere makes a run not comparable until it is listed.
+//! All lists are allowlists: a new function, mark or oracle makes a run not comparable until it is listed here.
 
 use scenario::{Comparison, Condition, Plan, Target};
 use sim::ViolationRecord;
@@ -22,7 +23,8 @@ const MARKS: [&str; 6] =
     ["leader-changed", "isr-shrunk", "isr-expanded", "controller-changed", "zk-leader-changed", "send-failed"];
 const ORACLES: [&str; 6] =
     ["lost-write", "duplicate", "inconsistent-offsets", "nonmonotonic-poll", "redelivery", "out-of-order"];
-/// These must tell an aborted record from one that a reader missed, which needs the transaction markers in the brokers' logs.
+/// These oracles must distinguish an aborted record from a missed one, which needs the transaction markers in the
+/// brokers' logs.
 const ORACLES_WITHOUT_TRANSACTIONS: [&str; 3] = ["unseen", "unprocessed", "never-read"];
 
 fn has_transactions(plan: &Plan) -> bool {
@@ -30,8 +32,8 @@ fn has_transactions(plan: &Plan) -> bool {
     plan.producers.iter().any(|producer| producer.transactions.is_some()) || outputs.any(|output| output.exactly_once)
 }
 
-/// Why a condition cannot be evaluated on real Kafka, if it cannot.
-pub fn why_not(plan: &Plan, condition: &Condition) -> Option<String> {
+/// The reason why a condition cannot be evaluated on real Kafka, if any.
+pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> {
     let is_known = |part: &Comparison| match (part.function.name, &part.target) {
         ("reached", Target::Name(mark)) => MARKS.contains(&mark.as_str()),
         // Markers and aborted records have offsets, and do not count as lag.

@@ -1,12 +1,14 @@
-//! The time that a broker needs to start again. A JVM needs seconds, and more on a busy machine, while a simulated broker needs none.
+//! Measures how broker restarts affect a run. A JVM takes seconds to start, more on a busy machine, while a simulated
+//! broker starts at once.
 
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Partition, Phase, broker_id};
 
-/// The observer may see a broker serve so much later than a producer does, in nanoseconds.
+/// How much later than a producer the observer may see that a broker is serving, in nanoseconds.
 const OBSERVER_DELAY: u64 = 2_000_000_000;
 
-/// The longest time from a broker's start until it ran a replica, in seconds, of the starts that the topic's longest outage waited for.
+/// The longest broker startup during the topic's longest outage, in seconds. A startup lasts until the broker runs a
+/// replica.
 pub fn startup_seconds(events: &[Event], topic: &str) -> f64 {
     let Some((from, to)) = longest_gap(events, topic) else { return 0.0 };
     let (mut starting, mut longest) = (Map::new(), 0);
@@ -23,7 +25,7 @@ pub fn startup_seconds(events: &[Event], topic: &str) -> f64 {
     longest as f64 / 1e9
 }
 
-/// A broker that was still starting again when the next fault began, the next broker stopped, or the run was over.
+/// A broker that was still restarting when the next fault began, the next broker stopped, or the verify phase began.
 pub fn late_broker(events: &[Event]) -> Option<Name> {
     let mut starting = Set::new();
     for event in events {

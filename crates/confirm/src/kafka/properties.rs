@@ -1,4 +1,4 @@
-//! What Kafka's and ZooKeeper's processes are configured with: the scenario's own settings, and where everyone is.
+//! Generates the properties files of Kafka and ZooKeeper from the scenario's settings and the machines' addresses.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -9,21 +9,21 @@ use scenario::{OFFSETS_TOPIC, Plan};
 use super::release::Kafka;
 use super::version::{self, VERSION};
 
-/// Where brokers listen.
+/// The port of the brokers' `PLAINTEXT` listener.
 pub const BROKER_PORT: u16 = 9092;
-/// Where controllers listen.
+/// The port of the `CONTROLLER` listener.
 pub const CONTROLLER_PORT: u16 = 9093;
-/// Where ZooKeeper's members listen.
+/// ZooKeeper's `clientPort`.
 pub const ZOOKEEPER_PORT: u16 = 2181;
-/// Controllers are numbered from the next id on.
-const BEFORE_CONTROLLERS: u32 = broker::BEFORE_CONTROLLERS as u32;
+/// Dedicated controller `n` has the node id `CONTROLLER_ID_OFFSET + n`.
+const CONTROLLER_ID_OFFSET: u32 = broker::BEFORE_CONTROLLERS as u32;
 
-/// What a machine does.
+/// The server that a machine runs, with its number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Role {
-    /// A member of the ensemble.
+    /// A member of the ZooKeeper ensemble.
     ZooKeeper(u32),
-    /// A controller of KRaft alone.
+    /// A dedicated KRaft controller.
     Controller(u32),
     /// A broker, which may be a controller as well.
     Broker(u32),
@@ -34,11 +34,12 @@ impl Role {
     pub fn all(plan: &Plan) -> Vec<Role> {
         let cluster = &plan.cluster;
         let controllers = if cluster.combined { 0 } else { cluster.controllers };
-        let keepers = (1..=cluster.zookeepers).map(Role::ZooKeeper).chain((1..=controllers).map(Role::Controller));
-        keepers.chain((1..=cluster.brokers).map(Role::Broker)).collect()
+        let metadata_nodes =
+            (1..=cluster.zookeepers).map(Role::ZooKeeper).chain((1..=controllers).map(Role::Controller));
+        metadata_nodes.chain((1..=cluster.brokers).map(Role::Broker)).collect()
     }
 
-    /// Its node's name.
+    /// The node's name, which is also its host name.
     pub fn name(self) -> String {
         match self {
             Role::ZooKeeper(id) => format!("zk-{id}"),
@@ -47,7 +48,7 @@ impl Role {
         }
     }
 
-    /// Where clients reach it, or the other controllers.
+    /// The port for clients or, on a dedicated controller, for the other nodes.
     pub fn port(self) -> u16 {
         match self {
             Role::ZooKeeper(_) => ZOOKEEPER_PORT,
@@ -57,12 +58,12 @@ impl Role {
     }
 }
 
-/// A machine's properties, with its files below `folder`.
+/// The content of a machine's properties file, with its data directories below `folder`.
 pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> String {
     let mut all = match role {
-        Role::ZooKeeper(_) => return member(plan, folder),
+        Role::ZooKeeper(_) => return zookeeper_properties(plan, folder),
         // There is no broker 0, so controllers get the common settings alone.
-        Role::Controller(id) => settings(plan, kafka, 0, id + BEFORE_CONTROLLERS),
+        Role::Controller(id) => settings(plan, kafka, 0, id + CONTROLLER_ID_OFFSET),
         Role::Broker(id) => settings(plan, kafka, id, id),
     };
     let mut set = |name: &str, value: String| all.insert(name.to_owned(), value);
@@ -72,23 +73,23 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
         count => format!("{}-{count}", data.display()),
     });
     set("log.dirs", directories.collect::<Vec<_>>().join(","));
-    let own = role.name();
+    let host = role.name();
     if plan.cluster.controllers == 0 {
         let members = (1..=plan.cluster.zookeepers).map(|id| format!("zk-{id}:{ZOOKEEPER_PORT}"));
         set("zookeeper.connect", members.collect::<Vec<_>>().join(","));
-        set("listeners", format!("PLAINTEXT://{own}:{BROKER_PORT}"));
-        return rendered(&all);
+        set("listeners", format!("PLAINTEXT://{host}:{BROKER_PORT}"));
+        return render(&all);
     }
-    let keepers = plan.cluster.keepers();
-    let before = if plan.cluster.combined { 0 } else { BEFORE_CONTROLLERS };
-    let voters = (1..=keepers.count).map(|id| format!("{}@{}-{id}:{CONTROLLER_PORT}", before + id, keepers.stem));
+    let quorum = plan.cluster.keepers();
+    let id_offset = if plan.cluster.combined { 0 } else { CONTROLLER_ID_OFFSET };
+    let voters = (1..=quorum.count).map(|id| format!("{}@{}-{id}:{CONTROLLER_PORT}", id_offset + id, quorum.stem));
     set("controller.quorum.voters", voters.collect::<Vec<_>>().join(","));
     set("controller.listener.names", "CONTROLLER".to_owned());
     set("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT".to_owned());
     let (broker, controller) =
-        (format!("PLAINTEXT://{own}:{BROKER_PORT}"), format!("CONTROLLER://{own}:{CONTROLLER_PORT}"));
+        (format!("PLAINTEXT://{host}:{BROKER_PORT}"), format!("CONTROLLER://{host}:{CONTROLLER_PORT}"));
     let (roles, listeners) = match role {
-        Role::Broker(id) if plan.cluster.combined && id <= keepers.count => {
+        Role::Broker(id) if plan.cluster.combined && id <= quorum.count => {
             ("broker,controller", format!("{broker},{controller}"))
         }
         Role::Broker(_) => ("broker", broker),
@@ -96,18 +97,18 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
     };
     set("process.roles", roles.to_owned());
     set("listeners", listeners);
-    rendered(&all)
+    render(&all)
 }
 
-/// What the scenario gives broker `broker`, and what every process of Kafka's needs.
+/// The scenario's settings for `broker`, plus those that every Kafka process needs. `id` is the process's node id.
 fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String, String> {
     let mut all = sim::settings(&plan.cluster.broker_config(broker));
     all.remove(VERSION);
     all.remove(version::ELR);
     all.extend(version::protocol_version(plan, kafka, broker).map(|version| (VERSION.to_owned(), version)));
     for topic in plan.topics.iter().filter(|topic| topic.is_internal()) {
-        let stem = if topic.name == OFFSETS_TOPIC { "offsets.topic" } else { "transaction.state.log" };
-        all.insert(format!("{stem}.num.partitions"), topic.partitions.to_string());
+        let prefix = if topic.name == OFFSETS_TOPIC { "offsets.topic" } else { "transaction.state.log" };
+        all.insert(format!("{prefix}.num.partitions"), topic.partitions.to_string());
     }
     if let Some(rack) = plan.cluster.rack(broker) {
         all.insert("broker.rack".to_owned(), rack.to_owned());
@@ -116,7 +117,7 @@ fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String
     all
 }
 
-fn member(plan: &Plan, folder: &Path) -> String {
+fn zookeeper_properties(plan: &Plan, folder: &Path) -> String {
     let config = &plan.cluster.config;
     let mut all: BTreeMap<String, String> =
         ["tickTime", "initLimit", "syncLimit"].map(|name| (name.to_owned(), config.integer(name).to_string())).into();
@@ -125,19 +126,19 @@ fn member(plan: &Plan, folder: &Path) -> String {
     }
     all.insert("dataDir".to_owned(), folder.join("data").display().to_string());
     all.insert("clientPort".to_owned(), ZOOKEEPER_PORT.to_string());
-    // KiB. The transaction log is copied at each fsync (see `disk`), and by default it has 64 MiB from the start.
+    // In KiB. The transaction log is copied at each fsync (see `disk`), and by default 64 MiB are preallocated.
     all.insert("preAllocSize".to_owned(), "64".to_owned());
     all.insert("admin.enableServer".to_owned(), "false".to_owned());
     if plan.cluster.zookeepers > 1 {
         all.extend((1..=plan.cluster.zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
     }
-    rendered(&all)
+    render(&all)
 }
 
-fn rendered(all: &BTreeMap<String, String>) -> String {
+fn render(all: &BTreeMap<String, String>) -> String {
     let mut text = String::new();
     for (name, value) in all {
-        // A backslash is all that means something in such a value.
+        // Only backslashes need escaping in these values.
         let _ = writeln!(text, "{name}={}", value.replace('\\', "\\\\"));
     }
     text
@@ -169,11 +170,14 @@ mod tests {
             value = "10B"
         "#
         );
-        Scenario::parse("it.toml", &text).expect("a scenario").resolve(1, None).expect("a plan")
+        Scenario::parse("it.toml", &text)
+            .expect("invalid scenario")
+            .resolve(1, None)
+            .expect("cannot resolve the scenario")
     }
 
     #[test]
-    fn a_broker_has_the_scenarios_settings_and_knows_who_keeps_its_metadata() {
+    fn properties_contain_the_scenario_settings_and_the_metadata_nodes() {
         let folder = Path::new("/data");
         let old = properties(&plan("zookeepers = 3"), &kafka("3.6.1"), Role::Broker(2), folder);
         for line in ["broker.id=2", "replica.lag.time.max.ms=10000", "zookeeper.connect=zk-1:2181,zk-2:2181,zk-3:2181"]
@@ -191,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn who_keeps_the_metadata_starts_first() {
+    fn metadata_nodes_start_before_brokers() {
         let names = |cluster: &str| Role::all(&plan(cluster)).into_iter().map(Role::name).collect::<Vec<_>>();
         assert_eq!(names("zookeepers = 1"), ["zk-1", "broker-1", "broker-2", "broker-3"]);
         assert_eq!(names("controllers = \"combined\""), ["broker-1", "broker-2", "broker-3"]);

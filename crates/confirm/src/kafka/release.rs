@@ -1,48 +1,48 @@
-//! An unpacked release of Apache Kafka, or any folder with its jars, and the Java that runs it.
+//! Finds Apache Kafka's jars in an unpacked release or any other folder, and checks that Java can run them.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Why there is no Kafka to run.
+/// The reason why a Kafka release cannot be run.
 #[derive(Debug, thiserror::Error)]
 pub enum ReleaseError {
     /// The folder cannot be read.
     #[error("{0}: {1}; --kafka names the folder of an unpacked release of Apache Kafka")]
     Unreadable(PathBuf, std::io::Error),
-    /// No Kafka is in it.
+    /// The folder does not contain Kafka's broker jar.
     #[error(
-        "{0} holds no jar of Kafka's brokers (kafka_2.13-VERSION.jar); name an unpacked release, or a folder with its jars"
+        "no jar of Kafka's broker (kafka_2.13-VERSION.jar) found in {0}; name an unpacked release, or a folder with its jars"
     )]
     NoJars(PathBuf),
-    /// There is no `java`.
-    #[error("there is no Java: Kafka {0} needs version {1} or later on the PATH")]
+    /// `java` is not on the PATH. Holds the Kafka version and the Java version that it needs.
+    #[error("Java not found: Kafka {0} needs version {1} or later on the PATH")]
     NoJava(String, u32),
-    /// It is too old.
+    /// The installed Java is too old for this Kafka.
     #[error("Java {found} is too old: Kafka {kafka} needs version {needed} or later")]
     OldJava {
-        /// Its version.
+        /// The installed Java's major version.
         found: u32,
-        /// Kafka's.
+        /// The Kafka version.
         kafka: String,
-        /// What that needs.
+        /// The minimum Java version for that Kafka.
         needed: u32,
     },
 }
 
-/// A Kafka that can be run.
+/// An Apache Kafka release on this machine.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Kafka {
-    /// Its version, such as `3.6.1`.
+    /// The release's version, such as `3.6.1`.
     pub version: String,
-    /// Where its jars are.
+    /// The folder that contains the jars.
     pub jars: PathBuf,
 }
 
 impl Kafka {
-    /// The Kafka in `folder`, or in its `libs`.
+    /// Finds Kafka's jars in the `libs` subfolder of `folder`, or in `folder` itself.
     ///
     /// # Errors
-    /// If there is none, or no Java that could run it.
+    /// If there are no jars, or no Java that can run them.
     pub fn find(folder: &Path) -> Result<Kafka, ReleaseError> {
         for jars in [folder.join("libs"), folder.to_owned()] {
             let Ok(entries) = std::fs::read_dir(&jars) else { continue };
@@ -60,12 +60,12 @@ impl Kafka {
         }
     }
 
-    /// Its first number.
+    /// The major version, such as 3 for `3.6.1`.
     pub fn major(&self) -> u32 {
         self.version.split('.').next().and_then(|major| major.parse().ok()).unwrap_or(0)
     }
 
-    /// What Java finds its classes by.
+    /// The Java classpath that covers all the jars.
     pub fn classpath(&self) -> String {
         format!("{}/*", self.jars.display())
     }
@@ -82,14 +82,14 @@ impl Kafka {
     }
 }
 
-/// The version in the name of the brokers' jar, such as `kafka_2.13-3.6.1.jar`.
+/// Parses the Kafka version from the name of the broker jar, such as `kafka_2.13-3.6.1.jar`.
 fn version_of(jar: &str) -> Option<String> {
     let (scala, version) = jar.strip_prefix("kafka_")?.strip_suffix(".jar")?.split_once('-')?;
     let is_number = |text: &str| text.split('.').all(|part| part.parse::<u32>().is_ok());
     (is_number(scala) && is_number(version)).then(|| version.to_owned())
 }
 
-/// The first number of what `java -version` prints; before Java 9 that is the second.
+/// Parses the major version from the output of `java -version`. Before Java 9 it is the second number, as in `1.8`.
 fn java_version(printed: &str) -> Option<u32> {
     let mut numbers = printed.split('"').nth(1)?.split(['.', '-', '_', '+']).map(|number| number.parse().ok());
     match numbers.next()?? {
@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kafka_is_known_by_the_jar_of_its_brokers() {
+    fn the_kafka_version_is_parsed_only_from_the_broker_jar() {
         assert_eq!(version_of("kafka_2.13-3.6.1.jar").as_deref(), Some("3.6.1"));
         for other in ["kafka-clients-3.6.1.jar", "kafka_2.13-3.6.1-sources.jar", "kafka_2.13.jar", "notes.txt"] {
             assert_eq!(version_of(other), None, "{other}");
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn every_java_says_its_version_in_its_own_way() {
+    fn java_version_is_parsed_from_old_and_new_formats() {
         for (printed, version) in [
             ("openjdk version \"17.0.15\" 2025-04-15", Some(17)),
             ("java version \"1.8.0_292\"", Some(8)),
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_without_kafka_is_named() {
+    fn find_fails_for_a_missing_folder_or_one_without_the_broker_jar() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("kafka-clients-3.6.1.jar"), "").unwrap();
         assert!(matches!(Kafka::find(folder.path()), Err(ReleaseError::NoJars(_))));

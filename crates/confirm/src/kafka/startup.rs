@@ -1,4 +1,5 @@
-//! Brings the real cluster to the state that the simulated one reaches in its first moments, before the run's clock starts.
+//! Starts the real cluster before the run's clock starts, and brings it to the state that the simulated one reaches at
+//! once.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -22,7 +23,7 @@ use crate::plan::RealPlan;
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// How often a step that goes on is reported.
+/// How often progress is reported during a long step.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Formats the directories, starts all processes, waits until they serve, and creates the internal topics.
@@ -51,7 +52,7 @@ pub fn start(machines: &Machines, real: &RealPlan, kafka: &Kafka, progress: &dyn
     };
     for group in roles.chunk_by(|a, b| stage(a) == stage(b)).map(names) {
         group.iter().try_for_each(|name| machines.start(name))?;
-        startup.wait_for_running("starting", &group, |name| machines.listens(name))?;
+        startup.wait_for_running("starting", &group, |name| machines.is_listening(name))?;
     }
     startup.prepare_brokers(real)?;
     // The kernel writes these files back soon after a real start. ZooKeeper does not sync its first snapshot, and cannot start without it.
@@ -65,7 +66,7 @@ pub fn start(machines: &Machines, real: &RealPlan, kafka: &Kafka, progress: &dyn
     Ok(())
 }
 
-/// Without the library a power loss would also drop what was synced.
+/// Checks that a process has loaded the fsync shim. Without it, a power loss would also drop synced data.
 fn check_loaded(machines: &Machines, name: &str, shim: &std::path::Path) -> Result<(), ConfirmError> {
     let maps = std::fs::read_to_string(format!("/proc/{}/maps", machines.process_id(name).unwrap_or_default()))?;
     if maps.contains(&*shim.to_string_lossy()) {
@@ -112,7 +113,7 @@ impl Startup<'_> {
         Ok(())
     }
 
-    /// As [`Startup::wait`], and fails when a process ends.
+    /// Like [`Startup::wait`], but fails if a process exits.
     fn wait_for_running(
         &self,
         step: &str,

@@ -16,17 +16,17 @@ pub fn pin_assignments(plan: &mut Plan, events: &[Event]) {
     }
 }
 
-/// Where a topic's replicas were created first.
+/// The replica assignment with which a topic's partitions were first created.
 fn assignment(events: &[Event], topic: &str) -> Vec<Vec<u32>> {
-    let mut placed: Map<i32, Vec<u32>> = Map::new();
+    let mut replicas_by_index: Map<i32, Vec<u32>> = Map::new();
     for event in events {
         if let EventKind::PartitionCreated { partition, replicas } = &event.kind
             && partition.topic.as_str() == topic
         {
-            placed.entry(partition.index).or_insert_with(|| replicas.iter().map(|id| id as u32).collect());
+            replicas_by_index.entry(partition.index).or_insert_with(|| replicas.iter().map(|id| id as u32).collect());
         }
     }
-    placed.into_values().collect()
+    replicas_by_index.into_values().collect()
 }
 
 /// A topic that brokers create by themselves. Its assignment decides which broker coordinates a group or a transaction.
@@ -60,7 +60,7 @@ pub fn internal_topics(plan: &Plan, events: &[Event]) -> Vec<InternalTopic> {
     topics
 }
 
-/// The scenario's own topics of which the simulated cleaner compacted a log.
+/// The user topics in which the simulated log cleaner compacted a log.
 pub fn compacted_topics(events: &[Event]) -> Set<Name> {
     let cleaned = events.iter().filter_map(|event| match &event.kind {
         EventKind::LogCleaned { partition, .. } => Some(partition.topic),

@@ -1,4 +1,4 @@
-//! Makes the real cluster's version and features follow the plan, and names what cannot follow.
+//! Matches the real cluster's version and features to the plan, and lists the settings that cannot be matched.
 
 use scenario::Plan;
 
@@ -12,30 +12,31 @@ pub const VERSION: &str = "inter.broker.protocol.version";
 pub const ELR: &str = "eligible.leader.replicas.version";
 /// The oldest metadata version that can have eligible leader replicas.
 const OLDEST_WITH_ELR: (u32, u32) = (4, 0);
-/// Kafka 4 formats no directory for an older metadata version.
+/// The oldest metadata version for which Kafka 4 can format a directory.
 const OLDEST_KRAFT: (u32, u32) = (3, 3);
 /// From this release on, a `min.insync.replicas` above the replication factor counts as that factor, whatever the metadata version.
 const CAPS_MIN_INSYNC: (u32, u32) = (3, 7);
 
-/// The major and minor number of a version.
-fn number(version: &str) -> (u32, u32) {
+/// Parses the major and minor number of a version.
+fn parse_version(version: &str) -> (u32, u32) {
     let mut parts = version.split('.').map(|part| part.parse().unwrap_or(0));
     (parts.next().unwrap_or(0), parts.next().unwrap_or(0))
 }
 
-fn planned(plan: &Plan, broker: u32) -> String {
+fn planned_version(plan: &Plan, broker: u32) -> String {
     plan.cluster.broker_config(broker).text(VERSION).unwrap_or_default()
 }
 
 /// The version of the plan's broker, if this Kafka can run as that version.
-fn supported(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<String> {
-    let version = planned(plan, broker);
+fn supported_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<String> {
+    let version = planned_version(plan, broker);
     // A KRaft cluster has one metadata version.
-    let fits_kraft = number(&version) >= OLDEST_KRAFT && version == planned(plan, 1);
-    (number(&version) <= number(&kafka.version) && (plan.cluster.controllers == 0 || fits_kraft)).then_some(version)
+    let fits_kraft = parse_version(&version) >= OLDEST_KRAFT && version == planned_version(plan, 1);
+    (parse_version(&version) <= parse_version(&kafka.version) && (plan.cluster.controllers == 0 || fits_kraft))
+        .then_some(version)
 }
 
-/// Checks that this Kafka can keep its metadata as the plan's cluster does.
+/// Checks that this Kafka supports the plan's metadata mode, ZooKeeper or KRaft.
 ///
 /// # Errors
 /// For ZooKeeper with Kafka 4, and for KRaft with Kafka 3.
@@ -43,7 +44,7 @@ pub fn check_mode(plan: &Plan, kafka: &Kafka) -> Result<(), ConfirmError> {
     let version = &kafka.version;
     Err(ConfirmError::Mismatch(match (plan.cluster.controllers, kafka.major()) {
         (0, 4..) => format!(
-            "Kafka {version} has no ZooKeeper mode, and this cluster has: add --set cluster.controllers=3, or take Kafka 3"
+            "Kafka {version} has no ZooKeeper mode, but this cluster uses ZooKeeper: add --set cluster.controllers=3, or use Kafka 3"
         ),
         (1.., ..4) => format!("clusters with controllers are compared with Kafka 4, and this is {version}"),
         _ => return Ok(()),
@@ -52,13 +53,13 @@ pub fn check_mode(plan: &Plan, kafka: &Kafka) -> Result<(), ConfirmError> {
 
 /// A broker's `inter.broker.protocol.version`. KRaft has [`format_options`] instead.
 pub fn protocol_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<String> {
-    supported(plan, kafka, broker).filter(|_| plan.cluster.controllers == 0)
+    supported_version(plan, kafka, broker).filter(|_| plan.cluster.controllers == 0)
 }
 
 /// The options of `kafka-storage format` that give a KRaft cluster the metadata version and the features of the plan.
 pub fn format_options(plan: &Plan, kafka: &Kafka) -> Vec<String> {
-    let Some(version) = supported(plan, kafka, 1) else { return Vec::new() };
-    let level = elr_level(plan).filter(|_| number(&version) >= OLDEST_WITH_ELR);
+    let Some(version) = supported_version(plan, kafka, 1) else { return Vec::new() };
+    let level = elr_level(plan).filter(|_| parse_version(&version) >= OLDEST_WITH_ELR);
     let feature = level.into_iter().flat_map(|level| ["--feature".to_owned(), format!("{ELR}={level}")]);
     ["--release-version".to_owned(), version].into_iter().chain(feature).collect()
 }
@@ -70,34 +71,35 @@ fn elr_level(plan: &Plan) -> Option<String> {
 
 /// The note for a Kafka release that is newer than the plan's version.
 pub fn note(plan: &Plan, kafka: &Kafka) -> Option<String> {
-    let version = supported(plan, kafka, 1).filter(|version| number(version) != number(&kafka.version))?;
-    let how = if plan.cluster.controllers == 0 { "protocol version" } else { "metadata version and features" };
-    Some(format!("Kafka {} ran with the {how} of {version}, the plan's version", kafka.version))
+    let version =
+        supported_version(plan, kafka, 1).filter(|version| parse_version(version) != parse_version(&kafka.version))?;
+    let pinned = if plan.cluster.controllers == 0 { "protocol version" } else { "metadata version and features" };
+    Some(format!("Kafka {} ran with the {pinned} of {version}, the plan's version", kafka.version))
 }
 
-/// The settings of the plan that this Kafka cannot follow.
+/// The settings of the plan that this Kafka does not support.
 pub fn obstacles(plan: &Plan, kafka: &Kafka) -> Vec<Obstacle> {
     let (release, brokers) = (&kafka.version, 1..=plan.cluster.brokers);
     let mut obstacles = Vec::new();
-    if let Some(broker) = brokers.clone().find(|broker| supported(plan, kafka, *broker).is_none()) {
+    if let Some(broker) = brokers.clone().find(|broker| supported_version(plan, kafka, *broker).is_none()) {
         let reason = format!(
             "Kafka {release} cannot run broker-{broker} as that version: use another release, or change the setting"
         );
-        obstacles.push(Obstacle::new(format!("setting {VERSION}={}", planned(plan, broker)), reason));
+        obstacles.push(Obstacle::new(format!("setting {VERSION}={}", planned_version(plan, broker)), reason));
     }
-    if (number(&planned(plan, 1)) >= CAPS_MIN_INSYNC) != (number(release) >= CAPS_MIN_INSYNC) {
-        let is_short = |topic: scenario::Topic| {
+    if (parse_version(&planned_version(plan, 1)) >= CAPS_MIN_INSYNC) != (parse_version(release) >= CAPS_MIN_INSYNC) {
+        let has_too_few_replicas = |topic: scenario::Topic| {
             topic.effective_config(&plan.cluster).integer("min.insync.replicas") > i64::from(topic.replication)
         };
-        for topic in plan.topics.iter().filter(|topic| plan.versions(topic).any(is_short)) {
+        for topic in plan.topics.iter().filter(|topic| plan.versions(topic).any(has_too_few_replicas)) {
             let reason = format!(
                 "it exceeds the replication factor, and Kafka {release} treats that otherwise than {}",
-                planned(plan, 1)
+                planned_version(plan, 1)
             );
             obstacles.push(Obstacle::new(format!("setting min.insync.replicas of {}", topic.name), reason));
         }
     }
-    if elr_level(plan).is_some_and(|level| level != "0") && number(&planned(plan, 1)) < OLDEST_WITH_ELR {
+    if elr_level(plan).is_some_and(|level| level != "0") && parse_version(&planned_version(plan, 1)) < OLDEST_WITH_ELR {
         obstacles.push(Obstacle::new(format!("setting {ELR}"), "Kafka has this feature from metadata version 4.0"));
     }
     let acks = "offsets.commit.required.acks";
@@ -112,7 +114,7 @@ mod tests {
     use super::*;
     use crate::fixtures::{kafka, plan};
 
-    fn unfollowed(cluster: &str, release: &str) -> Vec<String> {
+    fn unsupported_settings(cluster: &str, release: &str) -> Vec<String> {
         obstacles(&plan(cluster, ""), &kafka(release)).into_iter().map(|obstacle| obstacle.what).collect()
     }
 
@@ -136,18 +138,18 @@ mod tests {
         };
         assert_eq!(options(""), "--release-version 4.1");
         assert_eq!(options(&format!("{ELR} = 0")), format!("--release-version 4.1 --feature {ELR}=0"));
-        assert_eq!(unfollowed("controllers = 3", "4.0.1"), [format!("setting {VERSION}=4.1")]);
+        assert_eq!(unsupported_settings("controllers = 3", "4.0.1"), [format!("setting {VERSION}=4.1")]);
     }
 
     #[test]
-    fn a_version_or_setting_that_the_release_lacks_is_named() {
+    fn an_unsupported_version_or_setting_is_reported() {
         for (mode, setting, release, named) in [
             ("zookeepers", r#"inter.broker.protocol.version = "3.9""#, "3.6.1", "inter.broker.protocol.version=3.9"),
             ("controllers", "offsets.commit.required.acks = 1", "4.3.2", "offsets.commit.required.acks"),
             ("zookeepers", "min.insync.replicas = 4", "3.9.1", "min.insync.replicas of orders"),
         ] {
             assert_eq!(
-                unfollowed(&format!("{mode} = 1\nconfig = {{ {setting} }}"), release),
+                unsupported_settings(&format!("{mode} = 1\nconfig = {{ {setting} }}"), release),
                 [format!("setting {named}")]
             );
         }

@@ -1,8 +1,10 @@
-//! Polls Kafka's processes and records what is new as events, so that conditions, selectors and oracles work as in the simulation.
+//! Polls Kafka's processes and records changes as events, so that conditions, selectors and oracles work as in the
+//! simulation.
 //!
-//! Each process has a task of its own: one that is paused delays no other. [`crate::kafka::observable`] lists what these events answer.
+//! Each process is polled by its own task, so a paused process does not delay the others. [`super::observable`] lists
+//! the checks that these events support.
 
-mod seen;
+mod observed;
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -21,7 +23,7 @@ use wire::kafka::{GroupId, Response};
 use crate::kafka::connection::{CONSUMER, Connection, EARLIEST, LATEST, text, topic_name};
 use crate::kafka::properties::CONTROLLER_PORT;
 use crate::machines::Machines;
-use seen::{News, Seen};
+use observed::{NodeEvents, ObservedState};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Elections take seconds, and ZooKeeper's `srvr` needs a new connection each time.
@@ -35,14 +37,14 @@ pub fn start(world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
         world: world.clone(),
         machines: machines.clone(),
         groups: plan.consumers.iter().filter_map(|consumer| consumer.group.as_deref().map(Name::new)).collect(),
-        seen: RefCell::new(Seen::new(is_kraft)),
+        observed: RefCell::new(ObservedState::new(is_kraft)),
     });
     for id in 1..=plan.cluster.brokers as i32 {
         let observer = observer.clone();
         world.spawn(async move {
             loop {
                 observer.poll_broker(id).await;
-                observer.seen.borrow_mut().on_disconnect(id);
+                observer.observed.borrow_mut().on_disconnect(id);
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
         });
@@ -65,14 +67,14 @@ struct Observer {
     world: RealWorld,
     machines: Arc<Machines>,
     groups: Set<Name>,
-    seen: RefCell<Seen>,
+    observed: RefCell<ObservedState>,
 }
 
 impl Observer {
-    /// Records what a response of `node` says, unless the run counts that node as down.
-    fn record(&self, node: Name, news: impl FnOnce(&mut Seen) -> News) {
+    /// Emits the events derived from a response of `node`, unless the run considers that node down.
+    fn record(&self, node: Name, events: impl FnOnce(&mut ObservedState) -> NodeEvents) {
         if self.world.is_up(node) {
-            for (node, kind) in news(&mut self.seen.borrow_mut()) {
+            for (node, kind) in events(&mut self.observed.borrow_mut()) {
                 self.world.emit_of(node, EventId::ROOT, kind);
             }
         }
@@ -85,9 +87,9 @@ impl Observer {
         let process = self.machines.process_id(node.as_str())?;
         loop {
             let metadata = connection.metadata().await?;
-            // A process that still shuts down must not pass for its successor.
+            // A process that is still shutting down must not be mistaken for its successor.
             self.machines.process_id(node.as_str()).filter(|current| *current == process)?;
-            self.record(node, |seen| seen.on_metadata(id, metadata));
+            self.record(node, |observed| observed.on_metadata(id, metadata));
             self.poll_offsets(&mut connection, id).await?;
             self.poll_groups(&mut connection, id).await?;
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -95,28 +97,28 @@ impl Observer {
     }
 
     async fn poll_offsets(&self, connection: &mut Connection, id: i32) -> Option<()> {
-        let led = self.seen.borrow().led_by(id);
+        let led = self.observed.borrow().led_by(id);
         for timestamp in [LATEST, EARLIEST].into_iter().filter(|_| !led.is_empty()) {
             let response = connection.list_offsets(CONSUMER, &led, timestamp).await?;
-            self.record(broker_name(id), |seen| seen.on_offsets(id, timestamp, &response));
+            self.record(broker_name(id), |observed| observed.on_offsets(id, timestamp, &response));
         }
         Some(())
     }
 
     async fn poll_groups(&self, connection: &mut Connection, id: i32) -> Option<()> {
-        for group in self.groups.iter().filter(|group| self.seen.borrow().coordinator(**group) == Some(id)) {
+        for group in self.groups.iter().filter(|group| self.observed.borrow().coordinator(**group) == Some(id)) {
             let group_id = GroupId(text(group.as_str()));
             let request = DescribeGroupsRequest::default().with_groups(vec![group_id.clone()]);
             let Response::DescribeGroups(response) = connection.call(4, request).await? else { return None };
-            self.record(broker_name(id), |seen| seen.on_groups(id, &response));
+            self.record(broker_name(id), |observed| observed.on_groups(id, &response));
             let request = OffsetFetchRequest::default().with_group_id(group_id).with_topics(None);
             let Response::OffsetFetch(response) = connection.call(5, request).await? else { return None };
-            self.record(broker_name(id), |seen| seen.on_commits(id, *group, &response));
+            self.record(broker_name(id), |observed| observed.on_commits(id, *group, &response));
         }
         Some(())
     }
 
-    /// Polls a KRaft controller until a request fails. Only the leader answers DescribeQuorum without an error.
+    /// Polls a KRaft controller until a request fails. Only the leader responds to DescribeQuorum without an error.
     async fn poll_controller(&self, node: Name) -> Option<()> {
         let socket = SocketAddr::new(self.machines.socket(node.as_str())?.ip(), CONTROLLER_PORT);
         let mut connection = Connection::open(socket, REQUEST_TIMEOUT).await?;
@@ -127,7 +129,7 @@ impl Observer {
             let Response::DescribeQuorum(response) = connection.call(0, request.clone()).await? else { return None };
             let log = response.topics.first()?.partitions.first()?;
             if log.error_code == 0 {
-                self.record(node, |seen| seen.on_quorum_leader(node, log.leader_epoch));
+                self.record(node, |observed| observed.on_quorum_leader(node, log.leader_epoch));
             }
             tokio::time::sleep(ELECTION_POLL_INTERVAL).await;
         }
@@ -137,7 +139,7 @@ impl Observer {
         let connection = Connection::open(self.machines.socket(node.as_str())?, REQUEST_TIMEOUT).await?;
         let status = connection.zookeeper_status().await?;
         let process = self.machines.process_id(node.as_str())?;
-        self.record(node, |seen| seen.on_zookeeper_status(node, process, &status));
+        self.record(node, |observed| observed.on_zookeeper_status(node, process, &status));
         Some(())
     }
 }

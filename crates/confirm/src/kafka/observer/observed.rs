@@ -8,20 +8,20 @@ use wire::kafka::messages::{DescribeGroupsResponse, ListOffsetsResponse, Metadat
 use crate::kafka::connection::EARLIEST;
 
 /// Events, each with the node that it is about.
-pub type News = Vec<(Name, EventKind)>;
+pub type NodeEvents = Vec<(Name, EventKind)>;
 
-/// A partition as the brokers described it last.
+/// A partition as a Metadata response describes it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-struct Shown {
+struct PartitionMetadata {
     leader: i32,
     epoch: i32,
     isr: BrokerList,
     replicas: BrokerList,
 }
 
-/// The state that was recorded so far.
+/// The cluster state that has been reported as events so far.
 #[derive(Default)]
-pub struct Seen {
+pub struct ObservedState {
     /// The last response of each broker that is connected.
     metadata: Map<i32, MetadataResponse>,
     brokers: Set<i32>,
@@ -34,49 +34,50 @@ pub struct Seen {
     /// The ids of deleted topics, which a broker that is cut off still lists.
     deleted: Set<u128>,
     /// Each partition, and how often it changed.
-    partitions: Map<Partition, (Shown, i32)>,
-    /// The leader and epoch by which each connected broker runs its replicas.
+    partitions: Map<Partition, (PartitionMetadata, i32)>,
+    /// The leader and leader epoch that each connected broker reports for its own replicas.
     replicas: Map<(i32, Partition), (i32, i32)>,
-    /// By broker, partition and the timestamp of ListOffsets.
+    /// The last listed offset, keyed by broker, partition and ListOffsets timestamp.
     offsets: Map<(i32, Partition, i64), i64>,
     /// The coordinator, state and size of each group.
     groups: Map<Name, (i32, GroupState, u32)>,
     commits: Map<(Name, Partition), i64>,
 }
 
-impl Seen {
-    /// Nothing is known yet of a cluster with KRaft controllers, or with ZooKeeper.
-    pub fn new(is_kraft: bool) -> Seen {
-        Seen { is_kraft, ..Seen::default() }
+impl ObservedState {
+    /// Creates an empty state for a KRaft or ZooKeeper cluster.
+    pub fn new(is_kraft: bool) -> ObservedState {
+        ObservedState { is_kraft, ..ObservedState::default() }
     }
 
-    /// The connection to a broker is lost. The next one may reach a new process, whose replicas the run counts as offline.
+    /// Forgets a broker after its connection is lost. The next connection may reach a new process, whose replicas the
+    /// run considers offline.
     pub fn on_disconnect(&mut self, broker: i32) {
         self.metadata.remove(&broker);
         self.replicas.retain(|(id, _), _| *id != broker);
     }
 
-    /// Takes in a broker's metadata of all topics.
-    pub fn on_metadata(&mut self, broker: i32, mut response: MetadataResponse) -> News {
+    /// Handles a broker's Metadata response for all topics.
+    pub fn on_metadata(&mut self, broker: i32, mut response: MetadataResponse) -> NodeEvents {
         response.topics.retain(|topic| !self.deleted.contains(&topic.topic_id.as_u128()));
         // A broker that does not list itself has not registered yet, or is fenced.
         if response.brokers.iter().all(|it| it.node_id.0 != broker) || self.metadata.get(&broker) == Some(&response) {
             return Vec::new();
         }
-        let mut news = Vec::new();
+        let mut events = Vec::new();
         for broker in response.brokers.iter().map(|broker| broker.node_id.0).filter(|id| self.brokers.insert(*id)) {
-            news.push((broker_name(broker), EventKind::BrokerUnfenced { broker, broker_epoch: 0 }));
+            events.push((broker_name(broker), EventKind::BrokerUnfenced { broker, broker_epoch: 0 }));
         }
-        self.note_deletions(broker, &response, &mut news);
+        self.detect_deletions(broker, &response, &mut events);
         self.metadata.insert(broker, response);
-        self.note_controller(&mut news);
-        self.note_partitions(&mut news);
-        self.note_replicas(broker, &mut news);
-        news
+        self.update_controller(&mut events);
+        self.update_partitions(&mut events);
+        self.update_replicas(broker, &mut events);
+        events
     }
 
     /// A topic is deleted when a broker stops listing it, or lists it under another id.
-    fn note_deletions(&mut self, broker: i32, response: &MetadataResponse, news: &mut News) {
+    fn detect_deletions(&mut self, broker: i32, response: &MetadataResponse, events: &mut NodeEvents) {
         let listed: Set<_> = response.topics.iter().map(|topic| (&topic.name, topic.topic_id)).collect();
         let before = self.metadata.remove(&broker).map(|before| before.topics).unwrap_or_default();
         for gone in before.iter().filter(|topic| !listed.contains(&(&topic.name, topic.topic_id))) {
@@ -89,38 +90,38 @@ impl Seen {
             self.partitions.retain(|partition, _| partition.topic != topic);
             self.replicas.retain(|(_, partition), _| partition.topic != topic);
             self.offsets.retain(|(_, partition, _), _| partition.topic != topic);
-            news.push((Name::new("world"), EventKind::TopicDeleted { topic }));
+            events.push((Name::new("world"), EventKind::TopicDeleted { topic }));
         }
     }
 
-    /// Most brokers know the controller; one that is cut off may name a former one.
-    fn note_controller(&mut self, news: &mut News) {
-        let mut named: Map<i32, usize> = Map::new();
-        self.metadata.values().for_each(|response| *named.entry(response.controller_id.0).or_default() += 1);
-        let most = named.into_iter().max_by_key(|(id, count)| (*count, Some(*id) == self.controller));
-        if let Some((id, _)) = most.filter(|(id, _)| !self.is_kraft && *id > 0 && Some(*id) != self.controller) {
+    /// Takes the controller that most brokers name, since an isolated broker may name a previous one.
+    fn update_controller(&mut self, events: &mut NodeEvents) {
+        let mut votes: Map<i32, usize> = Map::new();
+        self.metadata.values().for_each(|response| *votes.entry(response.controller_id.0).or_default() += 1);
+        let majority = votes.into_iter().max_by_key(|(id, count)| (*count, Some(*id) == self.controller));
+        if let Some((id, _)) = majority.filter(|(id, _)| !self.is_kraft && *id > 0 && Some(*id) != self.controller) {
             self.controller = Some(id);
             self.controller_epoch += 1;
-            news.push((broker_name(id), EventKind::ControllerElected { epoch: self.controller_epoch }));
+            events.push((broker_name(id), EventKind::ControllerElected { epoch: self.controller_epoch }));
         }
     }
 
-    fn note_partitions(&mut self, news: &mut News) {
+    fn update_partitions(&mut self, events: &mut NodeEvents) {
         let node = Name::new("world");
-        for (partition, shown) in newest(&self.metadata) {
-            let Shown { leader, epoch: leader_epoch, isr, replicas } = shown;
+        for (partition, info) in newest(&self.metadata) {
+            let PartitionMetadata { leader, epoch: leader_epoch, isr, replicas } = info;
             let before = self.partitions.get(&partition).copied();
             match before {
-                None => news.push((node, EventKind::PartitionCreated { partition, replicas })),
-                Some((old, _)) if old.epoch > leader_epoch || old == shown => continue,
+                None => events.push((node, EventKind::PartitionCreated { partition, replicas })),
+                Some((old, _)) if old.epoch > leader_epoch || old == info => continue,
                 Some((old, _)) if old.replicas != replicas => {
                     let (adding, removing) = Default::default();
-                    news.push((node, EventKind::ReplicasPlaced { partition, replicas, adding, removing }));
+                    events.push((node, EventKind::ReplicasPlaced { partition, replicas, adding, removing }));
                 }
                 Some(_) => {}
             }
             let partition_epoch = before.map_or(0, |(_, changes)| changes + 1);
-            self.partitions.insert(partition, (shown, partition_epoch));
+            self.partitions.insert(partition, (info, partition_epoch));
             let decided = EventKind::LeadershipDecided {
                 partition,
                 leader,
@@ -130,30 +131,31 @@ impl Seen {
                 controller_epoch: self.controller_epoch,
                 unclean: false,
             };
-            news.push((node, decided));
+            events.push((node, decided));
         }
     }
 
-    /// A replica runs once its own broker describes the partition. `in-sync()` waits for that: the ISR may still name a killed process.
-    fn note_replicas(&mut self, broker: i32, news: &mut News) {
-        let own = partitions(&self.metadata[&broker]).filter(|(_, shown)| shown.replicas.contains(broker));
-        for (partition, Shown { leader, epoch: leader_epoch, isr, .. }) in own {
+    /// Reports a replica as running once its own broker describes the partition. `in-sync()` waits for that, because
+    /// the ISR may still include a killed process.
+    fn update_replicas(&mut self, broker: i32, events: &mut NodeEvents) {
+        let own = partitions(&self.metadata[&broker]).filter(|(_, info)| info.replicas.contains(broker));
+        for (partition, PartitionMetadata { leader, epoch: leader_epoch, isr, .. }) in own {
             if self.replicas.insert((broker, partition), (leader, leader_epoch)) == Some((leader, leader_epoch)) {
                 continue;
             }
-            // Clients are not told where a log ends.
+            // Clients cannot see the log end offset.
             let (log_end, partition_epoch) = (0, self.partitions.get(&partition).map_or(0, |(_, changes)| *changes));
             let role = match leader == broker {
                 true => EventKind::BecameLeader { partition, leader_epoch, log_end, isr, partition_epoch },
                 false => EventKind::BecameFollower { partition, leader_epoch, leader, log_end },
             };
-            news.push((broker_name(broker), role));
+            events.push((broker_name(broker), role));
         }
     }
 
-    /// The partitions of the scenario's own topics that a broker leads, sorted.
+    /// The partitions of user topics that a broker leads, sorted.
     pub fn led_by(&self, broker: i32) -> Vec<Partition> {
-        let led = self.partitions.iter().filter(|(_, (shown, _))| shown.leader == broker);
+        let led = self.partitions.iter().filter(|(_, (info, _))| info.leader == broker);
         led.map(|(partition, _)| *partition).filter(|partition| !partition.topic.as_str().starts_with("__")).collect()
     }
 
@@ -164,9 +166,9 @@ impl Seen {
         Some(self.partitions.get(&Partition::new(OFFSETS_TOPIC, index))?.0.leader)
     }
 
-    /// Takes in a leader's response to ListOffsets for `timestamp`.
-    pub fn on_offsets(&mut self, broker: i32, timestamp: i64, response: &ListOffsetsResponse) -> News {
-        let mut news = Vec::new();
+    /// Handles a leader's ListOffsets response for `timestamp`.
+    pub fn on_offsets(&mut self, broker: i32, timestamp: i64, response: &ListOffsetsResponse) -> NodeEvents {
+        let mut events = Vec::new();
         for topic in &response.topics {
             for listed in topic.partitions.iter().filter(|listed| listed.error_code == 0) {
                 let (partition, to) = (Partition::new(topic.name.as_str(), listed.partition_index), listed.offset);
@@ -180,16 +182,16 @@ impl Seen {
                             leading: true,
                         },
                     };
-                    news.push((broker_name(broker), moved));
+                    events.push((broker_name(broker), moved));
                 }
             }
         }
-        news
+        events
     }
 
-    /// Takes in a coordinator's description of groups. It has no generations.
-    pub fn on_groups(&mut self, broker: i32, response: &DescribeGroupsResponse) -> News {
-        let mut news = Vec::new();
+    /// Handles a coordinator's DescribeGroups response, which does not include generations.
+    pub fn on_groups(&mut self, broker: i32, response: &DescribeGroupsResponse) -> NodeEvents {
+        let mut events = Vec::new();
         for described in response.groups.iter().filter(|described| described.error_code == 0) {
             let state = match described.group_state.as_str() {
                 "Empty" => GroupState::Empty,
@@ -200,15 +202,16 @@ impl Seen {
             };
             let (group, members) = (Name::new(described.group_id.as_str()), described.members.len() as u32);
             if self.groups.insert(group, (broker, state, members)) != Some((broker, state, members)) {
-                news.push((broker_name(broker), EventKind::GroupStateChanged { group, state, generation: 0, members }));
+                events
+                    .push((broker_name(broker), EventKind::GroupStateChanged { group, state, generation: 0, members }));
             }
         }
-        news
+        events
     }
 
-    /// Takes in a group's committed offsets.
-    pub fn on_commits(&mut self, broker: i32, group: Name, response: &OffsetFetchResponse) -> News {
-        let mut news = Vec::new();
+    /// Handles an OffsetFetch response with a group's committed offsets.
+    pub fn on_commits(&mut self, broker: i32, group: Name, response: &OffsetFetchResponse) -> NodeEvents {
+        let mut events = Vec::new();
         for topic in &response.topics {
             for commit in topic.partitions.iter().filter(|it| it.error_code == 0 && it.committed_offset >= 0) {
                 let partition = Partition::new(topic.name.as_str(), commit.partition_index);
@@ -216,15 +219,15 @@ impl Seen {
                 if self.commits.insert((group, partition), offset) != Some(offset) {
                     let committed =
                         EventKind::OffsetCommitted { group, partition, offset, member, generation: -1, at: -1 };
-                    news.push((broker_name(broker), committed));
+                    events.push((broker_name(broker), committed));
                 }
             }
         }
-        news
+        events
     }
 
-    /// A KRaft controller says that it leads. One that is cut off may go on saying so.
-    pub fn on_quorum_leader(&mut self, node: Name, epoch: i32) -> News {
+    /// Handles a KRaft controller's claim to lead. Ignores old epochs, since an isolated controller may keep claiming.
+    pub fn on_quorum_leader(&mut self, node: Name, epoch: i32) -> NodeEvents {
         if epoch <= self.controller_epoch {
             return Vec::new();
         }
@@ -233,8 +236,8 @@ impl Seen {
         vec![(node, role), (node, EventKind::ControllerElected { epoch })]
     }
 
-    /// Takes in the output of ZooKeeper's `srvr` command.
-    pub fn on_zookeeper_status(&mut self, node: Name, process: u32, status: &str) -> News {
+    /// Handles the output of ZooKeeper's `srvr` command.
+    pub fn on_zookeeper_status(&mut self, node: Name, process: u32, status: &str) -> NodeEvents {
         let field = |name: &str| status.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default();
         // The epoch is the upper half of the zxid.
         let epoch = u64::from_str_radix(field("Zxid: 0x"), 16).map_or(0, |zxid| (zxid >> 32) as u32);
@@ -246,29 +249,29 @@ impl Seen {
 }
 
 /// The partitions as one broker describes them.
-fn partitions(response: &MetadataResponse) -> impl Iterator<Item = (Partition, Shown)> {
+fn partitions(response: &MetadataResponse) -> impl Iterator<Item = (Partition, PartitionMetadata)> {
     let named = response.topics.iter().filter_map(|topic| Some((topic.name.as_ref()?, &topic.partitions)));
     named.flat_map(|(name, partitions)| {
         partitions.iter().map(|partition| {
-            let shown = Shown {
+            let info = PartitionMetadata {
                 leader: partition.leader_id.0,
                 epoch: partition.leader_epoch,
                 isr: BrokerList::new(partition.isr_nodes.iter().map(|id| id.0)).sorted(),
                 replicas: BrokerList::new(partition.replica_nodes.iter().map(|id| id.0)),
             };
-            (Partition::new(name.as_str(), partition.partition_index), shown)
+            (Partition::new(name.as_str(), partition.partition_index), info)
         })
     })
 }
 
-/// Each partition as the broker that knows the newest epoch describes it; of several the leader itself.
-fn newest(responses: &Map<i32, MetadataResponse>) -> Map<Partition, Shown> {
-    let mut all: Map<Partition, Shown> = Map::new();
+/// Picks each partition's description with the highest leader epoch. On a tie, prefers the one from the leader itself.
+fn newest(responses: &Map<i32, MetadataResponse>) -> Map<Partition, PartitionMetadata> {
+    let mut all: Map<Partition, PartitionMetadata> = Map::new();
     for (broker, response) in responses {
-        for (partition, shown) in partitions(response) {
-            let is_better = |best: &Shown| (shown.epoch, shown.leader == *broker) > (best.epoch, false);
+        for (partition, info) in partitions(response) {
+            let is_better = |best: &PartitionMetadata| (info.epoch, info.leader == *broker) > (best.epoch, false);
             if all.get(&partition).is_none_or(is_better) {
-                all.insert(partition, shown);
+                all.insert(partition, info);
             }
         }
     }
@@ -286,7 +289,7 @@ mod tests {
 
     use super::*;
 
-    fn answer(leader: i32, epoch: i32, isr: &[i32]) -> MetadataResponse {
+    fn metadata_response(leader: i32, epoch: i32, isr: &[i32]) -> MetadataResponse {
         let ids = |ids: &[i32]| ids.iter().map(|id| BrokerId(*id)).collect::<Vec<_>>();
         let partition = MetadataResponsePartition::default()
             .with_leader_id(BrokerId(leader))
@@ -303,77 +306,77 @@ mod tests {
             .with_topics(vec![topic])
     }
 
-    fn leaders(news: &[(Name, EventKind)]) -> Vec<(i32, usize)> {
-        let led = news.iter().filter_map(|(_, kind)| match kind {
+    fn leaders(events: &[(Name, EventKind)]) -> Vec<(i32, usize)> {
+        let led = events.iter().filter_map(|(_, kind)| match kind {
             EventKind::LeadershipDecided { leader, isr, .. } => Some((*leader, isr.len())),
             _ => None,
         });
         led.collect()
     }
 
-    fn fold(state: &mut ClusterState, news: News) {
-        for (node, kind) in news {
+    fn fold(state: &mut ClusterState, events: NodeEvents) {
+        for (node, kind) in events {
             state.apply(&Event { id: EventId(state.last.0 + 1), at: 0, node, cause: EventId::ROOT, kind });
         }
     }
 
     #[test]
-    fn the_metadata_of_a_broker_that_was_cut_off_is_no_news() {
-        let mut seen = Seen::new(false);
-        let first = seen.on_metadata(1, answer(1, 0, &[1, 2, 3]));
+    fn stale_metadata_from_an_isolated_broker_is_ignored() {
+        let mut observed = ObservedState::new(false);
+        let first = observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3]));
         assert_eq!(leaders(&first), [(1, 3)]);
         assert!(first.contains(&(Name::new("broker-2"), EventKind::ControllerElected { epoch: 1 })));
-        assert_eq!(leaders(&seen.on_metadata(2, answer(2, 1, &[2, 3]))), [(2, 2)]);
-        seen.on_disconnect(2);
-        assert_eq!(leaders(&seen.on_metadata(1, answer(1, 0, &[1]))), []);
+        assert_eq!(leaders(&observed.on_metadata(2, metadata_response(2, 1, &[2, 3]))), [(2, 2)]);
+        observed.on_disconnect(2);
+        assert_eq!(leaders(&observed.on_metadata(1, metadata_response(1, 0, &[1]))), []);
     }
 
     #[test]
-    fn a_replica_runs_only_after_the_current_process_of_its_broker_has_answered() {
-        let (mut seen, mut state) = (Seen::new(true), ClusterState::default());
+    fn a_replica_is_online_only_after_its_brokers_current_process_responds() {
+        let (mut observed, mut state) = (ObservedState::new(true), ClusterState::default());
         let role =
             |state: &ClusterState| state.partitions[&Partition::new("orders", 0)].replicas.get(&3).map(|it| it.role);
-        fold(&mut state, seen.on_metadata(1, answer(1, 0, &[1, 2, 3])));
+        fold(&mut state, observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3])));
         assert_eq!(role(&state), None);
         for _ in 0..2 {
-            fold(&mut state, seen.on_metadata(3, answer(1, 0, &[1, 2, 3])));
+            fold(&mut state, observed.on_metadata(3, metadata_response(1, 0, &[1, 2, 3])));
             assert_eq!(role(&state), Some(ReplicaRole::Follower(1)));
             fold(&mut state, vec![(broker_name(3), EventKind::NodeStopped { reason: StopReason::Crash })]);
-            seen.on_disconnect(3);
-            fold(&mut state, seen.on_metadata(2, answer(1, 0, &[1, 2, 3])));
+            observed.on_disconnect(3);
+            fold(&mut state, observed.on_metadata(2, metadata_response(1, 0, &[1, 2, 3])));
             assert_eq!(role(&state), Some(ReplicaRole::Offline));
         }
     }
 
     #[test]
     fn the_kraft_controller_is_the_quorum_leader_and_not_the_broker_that_metadata_names() {
-        let (mut seen, mut state) = (Seen::new(true), ClusterState::default());
-        fold(&mut state, seen.on_metadata(1, answer(1, 0, &[1, 2, 3])));
+        let (mut observed, mut state) = (ObservedState::new(true), ClusterState::default());
+        fold(&mut state, observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3])));
         assert_eq!(state.controller, None);
         let (new, deposed) = (Name::new("controller-3"), Name::new("controller-1"));
-        fold(&mut state, [seen.on_quorum_leader(new, 5), seen.on_quorum_leader(deposed, 4)].concat());
+        fold(&mut state, [observed.on_quorum_leader(new, 5), observed.on_quorum_leader(deposed, 4)].concat());
         assert_eq!((state.controller, state.quorum_leader()), (Some((new, 5)), Some(new)));
     }
 
     #[test]
     fn a_topic_that_is_deleted_and_created_again_begins_with_a_lower_epoch() {
-        let mut seen = Seen::new(true);
-        seen.on_metadata(1, answer(2, 7, &[1, 2]));
-        seen.on_metadata(2, answer(2, 7, &[1, 2]));
-        let deleted = seen.on_metadata(1, answer(2, 7, &[]).with_topics(Vec::new()));
+        let mut observed = ObservedState::new(true);
+        observed.on_metadata(1, metadata_response(2, 7, &[1, 2]));
+        observed.on_metadata(2, metadata_response(2, 7, &[1, 2]));
+        let deleted = observed.on_metadata(1, metadata_response(2, 7, &[]).with_topics(Vec::new()));
         assert_eq!(deleted, [(Name::new("world"), EventKind::TopicDeleted { topic: Name::new("orders") })]);
-        assert_eq!(leaders(&seen.on_metadata(1, answer(1, 0, &[1, 2, 3]))), [(1, 3)]);
+        assert_eq!(leaders(&observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3]))), [(1, 3)]);
     }
 
     #[test]
     fn the_zookeeper_leader_is_read_from_the_srvr_command() {
-        let (mut seen, node) = (Seen::new(false), Name::new("zk-2"));
+        let (mut observed, node) = (ObservedState::new(false), Name::new("zk-2"));
         for other in
             ["Zxid: 0x300000002\nMode: follower\n", "This ZooKeeper instance is not currently serving requests", ""]
         {
-            assert_eq!(seen.on_zookeeper_status(node, 7, other), []);
+            assert_eq!(observed.on_zookeeper_status(node, 7, other), []);
         }
-        let leads = seen.on_zookeeper_status(node, 7, "Outstanding: 0\nZxid: 0x300000002\nMode: leader\n");
+        let leads = observed.on_zookeeper_status(node, 7, "Outstanding: 0\nZxid: 0x300000002\nMode: leader\n");
         assert_eq!(leads, [(node, EventKind::ZabRoleChanged { role: ZabRole::Leading, epoch: 3 })]);
     }
 }
