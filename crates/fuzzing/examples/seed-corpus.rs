@@ -1,6 +1,6 @@
-//! Writes the seeds to `fuzz/corpus-seed`, one file an input, one folder a target.
+//! Writes the seeds to `fuzz/corpus-seed`, with one folder per target and one file per input.
 
-#![allow(clippy::disallowed_methods, reason = "it writes files")]
+#![allow(clippy::disallowed_methods, reason = "the corpus is written to files")]
 
 use std::fs;
 use std::io;

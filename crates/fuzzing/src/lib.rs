@@ -1,4 +1,4 @@
-//! What fuzzers feed: every function takes any bytes and panics only for a bug. See README.md.
+//! Provides the fuzz targets. Each accepts arbitrary bytes and panics only on a bug. See README.md.
 
 #![allow(
     clippy::disallowed_methods,
@@ -8,15 +8,18 @@
 
 extern crate wire as odradek_wire;
 
-pub mod change;
+mod compat;
 mod kafka;
+pub mod mutation;
 
+#[allow(deprecated)]
+pub use compat::change;
 pub use kafka::{BrokerCore, LogSegment, jute_frames, kafka_frames, record_batches, seeds};
 
-/// The targets by their names.
+/// The names of all targets, as accepted by [`Target::named`].
 pub const TARGETS: &[&str] = &["kafka-frames", "record-batches", "jute-frames", "log-segment", "broker-core"];
 
-/// One target that inputs are fed to.
+/// A fuzz target, with any state that it keeps between inputs.
 pub enum Target {
     /// Decoders of Kafka's frames.
     KafkaFrames,
@@ -24,14 +27,14 @@ pub enum Target {
     RecordBatches,
     /// Decoders of ZooKeeper's frames.
     JuteFrames,
-    /// A log opened on any bytes.
+    /// Log recovery from an arbitrary segment file.
     LogSegment(LogSegment),
-    /// A broker that runs.
+    /// A running broker.
     BrokerCore(BrokerCore),
 }
 
 impl Target {
-    /// The target of this name.
+    /// Creates the target with this name, or returns `None` if it is not in [`TARGETS`].
     pub fn named(name: &str) -> Option<Target> {
         Some(match name {
             "kafka-frames" => Target::KafkaFrames,
@@ -43,10 +46,10 @@ impl Target {
         })
     }
 
-    /// Feeds one input.
+    /// Runs the target on one input.
     ///
     /// # Panics
-    /// If the input shows a bug.
+    /// If the input triggers a bug.
     pub fn feed(&mut self, input: &[u8]) {
         match self {
             Target::KafkaFrames => kafka_frames(input),

@@ -1,16 +1,16 @@
-//! The seeds, and a few thousand changed ones, through every target.
+//! Runs every target on its seeds and on a few thousand mutations of them.
 
-#![allow(clippy::disallowed_methods, reason = "the corpus is files")]
+#![allow(clippy::disallowed_methods, reason = "the corpus is read from files")]
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use odradek_fuzzing::{TARGETS, Target, change, seeds};
+use odradek_fuzzing::{TARGETS, Target, mutation, seeds};
 
-/// Feeds a target its seeds and so many changed ones.
-fn feed(name: &str, changed: usize) {
-    let mut target = Target::named(name).expect("there is such a target");
+/// Feeds a target its seeds, then `mutations` mutated inputs.
+fn feed(name: &str, mutations: usize) {
+    let mut target = Target::named(name).expect("unknown target");
     let mut seeds: Vec<Vec<u8>> = seeds::of_target(name).into_iter().map(|(_, bytes)| bytes.to_vec()).collect();
     if matches!(name, "kafka-frames" | "broker-core") {
         seeds.extend(captured());
@@ -18,34 +18,34 @@ fn feed(name: &str, changed: usize) {
     for seed in &seeds {
         target.feed(seed);
     }
-    let mut numbers = change::Numbers(0x0d_7a_de_c5);
-    for _ in 0..changed {
-        target.feed(&change::changed(&seeds, &mut numbers));
+    let mut rng = mutation::SplitMix64(0x0d_7a_de_c5);
+    for _ in 0..mutations {
+        target.feed(&mutation::mutate(&seeds, &mut rng));
     }
 }
 
-/// What real clients sent: see tests/real-clients/capture.py.
+/// Requests captured from real clients by tests/real-clients/capture.py.
 fn captured() -> Vec<Vec<u8>> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus-captured");
-    let entries = fs::read_dir(folder).expect("the captured requests are there");
-    let mut paths: Vec<_> = entries.map(|entry| entry.expect("it can be listed").path()).collect();
+    let entries = fs::read_dir(folder).expect("cannot open the captured requests");
+    let mut paths: Vec<_> = entries.map(|entry| entry.expect("cannot list the corpus").path()).collect();
     paths.sort();
     assert!(!paths.is_empty());
-    paths.into_iter().map(|path| fs::read(path).expect("it can be read")).collect()
+    paths.into_iter().map(|path| fs::read(path).expect("cannot read a corpus file")).collect()
 }
 
 #[test]
-fn changed_kafka_frames_are_errors_at_worst() {
+fn mutated_kafka_frames_cause_no_panic() {
     feed("kafka-frames", 20_000);
 }
 
 #[test]
-fn changed_record_batches_are_errors_at_worst() {
+fn mutated_record_batches_cause_no_panic() {
     feed("record-batches", 20_000);
 }
 
 #[test]
-fn changed_jute_frames_are_errors_at_worst() {
+fn mutated_jute_frames_cause_no_panic() {
     feed("jute-frames", 20_000);
 }
 
@@ -55,23 +55,23 @@ fn a_log_recovers_from_any_segment() {
 }
 
 #[test]
-fn a_running_broker_survives_changed_requests_and_serves_the_next_client() {
+fn a_running_broker_survives_mutated_requests_and_serves_the_next_client() {
     feed("broker-core", 20_000);
 }
 
 #[test]
-fn the_corpus_in_the_repository_is_what_the_generator_writes() {
+fn the_committed_corpus_matches_the_generated_seeds() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus-seed");
     for target in TARGETS {
         let mut stored = BTreeMap::new();
-        for entry in fs::read_dir(root.join(target)).expect("the corpus is there") {
-            let entry = entry.expect("it can be listed");
-            let name = entry.file_name().into_string().expect("names are plain");
-            stored.insert(name, fs::read(entry.path()).expect("it can be read"));
+        for entry in fs::read_dir(root.join(target)).expect("cannot open the seed corpus") {
+            let entry = entry.expect("cannot list the corpus");
+            let name = entry.file_name().into_string().expect("file name is not UTF-8");
+            stored.insert(name, fs::read(entry.path()).expect("cannot read a corpus file"));
         }
-        let made: BTreeMap<_, _> =
+        let generated: BTreeMap<_, _> =
             seeds::of_target(target).into_iter().map(|(name, bytes)| (name, bytes.to_vec())).collect();
         let hint = "cargo run -p odradek-fuzzing --example seed-corpus";
-        assert!(stored == made, "fuzz/corpus-seed/{target} is of another day: {hint}");
+        assert!(stored == generated, "fuzz/corpus-seed/{target} is out of date: {hint}");
     }
 }

@@ -1,20 +1,20 @@
-//! Record batches, as producers send them and as disks give them back.
+//! Fuzzes the parser of record batches, which reads data from producers and from disk.
 
 use bytes::Bytes;
 use wire::batch::{BatchHeader, HEADER_LENGTH, batches, record_iterator, records, verify_crc};
 
-/// Splits the input into batches and reads their records; once as it is, once with the checksum mended, since no fuzzer finds
-/// a CRC by chance.
+/// Splits the input into batches and reads their records. Runs once on the raw input and once with a corrected CRC,
+/// since a fuzzer cannot guess one.
 ///
 /// # Panics
-/// If a header does not survive being written, or two ways to read records disagree.
+/// If a header changes in a round trip, or the two ways to read records disagree.
 pub fn record_batches(input: &[u8]) {
     read(Bytes::copy_from_slice(input));
-    read(mended(input));
+    read(with_valid_crc(input));
 }
 
-/// The first batch with a checksum that is right.
-pub(crate) fn mended(input: &[u8]) -> Bytes {
+/// Copies the input and corrects the CRC of its first batch.
+pub(crate) fn with_valid_crc(input: &[u8]) -> Bytes {
     const CRC: std::ops::Range<usize> = 17..21;
     let mut bytes = input.to_vec();
     let length = BatchHeader::parse(input).map_or(input.len(), |header| header.total_length().min(input.len()));
@@ -27,7 +27,7 @@ pub(crate) fn mended(input: &[u8]) -> Bytes {
 
 fn read(bytes: Bytes) {
     if let Ok(header) = BatchHeader::parse(&bytes) {
-        assert_eq!(header.to_bytes()[..], bytes[..HEADER_LENGTH], "a header survives");
+        assert_eq!(header.to_bytes()[..], bytes[..HEADER_LENGTH], "the header changed in a round trip");
     }
     for batch in batches(bytes) {
         let Ok(batch) = batch else { return };

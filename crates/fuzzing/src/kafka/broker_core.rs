@@ -1,4 +1,5 @@
-//! A broker that runs in a small simulated world, kept from one input to the next. An input is what one connection carries.
+//! Fuzzes a broker that runs in a small simulated world and is kept between inputs. Each input is the byte stream of
+//! one connection.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -20,24 +21,25 @@ use wire::kafka::{
 };
 use zookeeper::MemberConfig;
 
-use super::batches::mended;
+use super::batches::with_valid_crc;
 use super::seeds::TOPIC;
 
 const SECOND: u64 = 1_000_000_000;
 const ROOT: EventId = EventId::ROOT;
 const BROKER: &str = "broker-1";
 
-/// How many inputs one world sees: topics, groups and waiting requests pile up in it.
-const INPUTS_OF_A_WORLD: usize = 1_000;
+/// The world is replaced after this many inputs, because topics, groups and pending requests accumulate in it.
+const MAX_INPUTS_PER_WORLD: usize = 1_000;
 
-/// Real time after which an input is said to hang the broker: the largest one that is allowed takes seconds, on a busy machine minutes.
-const PATIENCE: Duration = Duration::from_secs(600);
+/// The real time after which an input counts as hanging the broker. The largest allowed input takes seconds, or minutes
+/// on a busy machine.
+const INPUT_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// A broker and what it was fed since its start.
+/// A running broker and the inputs that it has received.
 #[derive(Default)]
 pub struct BrokerCore {
     simulation: Option<Simulation>,
-    /// All inputs of this world: a bug may need more than the last one.
+    /// All inputs since the broker started. Reproducing a bug may need more than the last one.
     pub history: Vec<Vec<u8>>,
 }
 
@@ -48,32 +50,41 @@ struct Simulation {
 }
 
 impl BrokerCore {
-    /// Sends the input over a connection of its own, lets a second of simulated time pass, and looks after the broker.
+    /// Sends the input over a new connection, waits up to one simulated second for responses, and checks the broker's
+    /// health.
     ///
     /// # Panics
-    /// If a node panicked or ended, a request that was understood stayed without an answer that fits it, or the next client
-    /// is not served.
+    /// If a node panics, the broker stops, a valid request gets a wrong response or a disconnect, or the next client is
+    /// not served.
     pub fn feed(&mut self, input: &[u8]) {
-        if self.history.len() >= INPUTS_OF_A_WORLD {
+        if self.history.len() >= MAX_INPUTS_PER_WORLD {
             self.simulation = None;
             self.history.clear();
         }
         self.history.push(input.to_vec());
         let simulation = self.simulation.get_or_insert_with(start);
         let _ = simulation.inputs.send(input.to_vec());
-        match simulation.done.recv_timeout(PATIENCE) {
+        match simulation.done.recv_timeout(INPUT_TIMEOUT) {
             Ok(()) => {}
-            Err(RecvTimeoutError::Timeout) => panic!("no end after {PATIENCE:?}: {}", self.told()),
+            Err(RecvTimeoutError::Timeout) => {
+                panic!("input timed out after {INPUT_TIMEOUT:?}: {}", self.describe_last_input())
+            }
             Err(RecvTimeoutError::Disconnected) => {
-                let ended = self.simulation.take().expect("it was there").thread.join().expect("its panics are caught");
-                panic!("{}: {}", ended.expect_err("it ends by a panic only"), self.told());
+                let ended = self
+                    .simulation
+                    .take()
+                    .expect("the simulation was started above")
+                    .thread
+                    .join()
+                    .expect("the simulation thread panicked outside the simulation");
+                panic!("{}: {}", ended.expect_err("the simulation ended without a panic"), self.describe_last_input());
             }
         }
     }
 
-    fn told(&self) -> String {
-        let last = self.history.last().expect("there was one");
-        format!("input {} of its world: {last:02x?}", self.history.len())
+    fn describe_last_input(&self) -> String {
+        let last = self.history.last().expect("the history has the current input");
+        format!("input {} since the broker started: {last:02x?}", self.history.len())
     }
 }
 
@@ -91,7 +102,7 @@ async fn serve(world: World, inputs: Receiver<Vec<u8>>, finished: Sender<()>) {
     let client = prepare(&world).await;
     let mut events = Vec::new();
     while let Ok(input) = inputs.recv() {
-        let conversation = converse(&client, &input).await;
+        let result = send_input(&client, &input).await;
         events.clear();
         world.take_events(&mut events);
         for event in &events {
@@ -99,10 +110,10 @@ async fn serve(world: World, inputs: Receiver<Vec<u8>>, finished: Sender<()>) {
                 panic!("{} panicked: {message}", event.node);
             }
         }
-        // Only now: a panic says more than the answer it cost.
-        conversation.unwrap_or_else(|complaint| panic!("{complaint}"));
-        assert!(world.is_up(BROKER), "the broker ended");
-        let next = ask(&client, 3, ApiVersionsRequest::default()).await;
+        // Checked after the panics, because a panic explains more than the missing response that it caused.
+        result.unwrap_or_else(|error| panic!("{error}"));
+        assert!(world.is_up(BROKER), "the broker stopped");
+        let next = send_request(&client, 3, ApiVersionsRequest::default()).await;
         assert!(matches!(next, Some(Response::ApiVersions(_))), "the next client got {next:?}");
         if finished.send(()).is_err() {
             return;
@@ -110,7 +121,7 @@ async fn serve(world: World, inputs: Receiver<Vec<u8>>, finished: Sender<()>) {
     }
 }
 
-/// A cluster of one that has a topic of four partitions and coordinates groups; and a client's host.
+/// Starts a one-broker cluster with a four-partition topic and a group coordinator, and returns the client's host.
 async fn prepare(world: &World) -> Host {
     let members = BTreeMap::from([(1, Name::new("zk-1"))]);
     world.add_node("zk-1", move |host| Box::pin(zookeeper::run_member(host, MemberConfig::new(1, members.clone()))));
@@ -125,23 +136,23 @@ async fn prepare(world: &World) -> Host {
         world.start(node, ROOT);
     }
     world.sleep(SECOND).await;
-    let client = found.borrow().clone().expect("the client has booted");
+    let client = found.borrow().clone().expect("the client node did not start");
     let name = TopicName(StrBytes::from_static_str(TOPIC));
     let topic = CreatableTopic::default().with_name(name).with_num_partitions(4).with_replication_factor(1);
     let create = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
     let keys = vec![StrBytes::from_static_str("mail")];
     let coordinator = FindCoordinatorRequest::default().with_coordinator_keys(keys);
     for _ in 0..100 {
-        let created = matches!(ask(&client, 7, create.clone()).await, Some(Response::CreateTopics(response))
+        let created = matches!(send_request(&client, 7, create.clone()).await, Some(Response::CreateTopics(response))
             if [0, 36].contains(&response.topics[0].error_code));
-        let found = matches!(ask(&client, 4, coordinator.clone()).await, Some(Response::FindCoordinator(response))
+        let found = matches!(send_request(&client, 4, coordinator.clone()).await, Some(Response::FindCoordinator(response))
             if response.coordinators[0].error_code == 0);
         if created && found {
             return client;
         }
         world.sleep(SECOND / 10).await;
     }
-    panic!("the cluster does not come up");
+    panic!("the cluster did not become ready");
 }
 
 fn config() -> BrokerConfig {
@@ -165,58 +176,60 @@ fn config() -> BrokerConfig {
     }
 }
 
-/// One request of a client that behaves; none if it stays without an answer.
-async fn ask(client: &Host, version: i16, request: impl Into<Request>) -> Option<Response> {
+/// Sends one valid request on a new connection. `None` if no valid response arrives.
+async fn send_request(client: &Host, version: i16, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
     let exchange = async {
         let mut connection = client.connect(Address::new(BROKER, 9092), kafka_framing(), ROOT).await.ok()?;
         let header = RequestHeader::new(request.api(), version, 1, None);
-        let frame = encode_request(&header, &request).expect("it fits its version");
+        let frame = encode_request(&header, &request).expect("cannot encode the request");
         connection.sender.send(ROOT, frame).await.ok()?;
-        let answer = connection.receiver.next().await.ok()?;
-        decode_response(request.api().key(), version, answer.bytes).ok().map(|(_, response)| response)
+        let response = connection.receiver.next().await.ok()?;
+        decode_response(request.api().key(), version, response.bytes).ok().map(|(_, decoded)| decoded)
     };
     client.timeout(Duration::from_secs(20), exchange).await.ok().flatten()
 }
 
-/// What a frame deserves: an answer to it, silence, or that the connection ends.
+/// The broker's expected reaction to a frame.
 #[derive(Debug)]
-enum Deserves {
-    Answer(RequestHeader),
-    /// Also that it ends, if nothing could be appended.
-    Silence,
-    End,
+enum ExpectedReply {
+    Response(RequestHeader),
+    /// A Produce request with `acks=0`. The broker may also disconnect if it could not append.
+    NoResponse,
+    Disconnect,
 }
 
-/// Sends the input and listens; complains if an answer was deserved and did not come, or is no answer.
-async fn converse(client: &Host, input: &[u8]) -> Result<(), String> {
+/// Sends the input and reads the responses. Fails if a response is wrong, or if the connection closes while one is due.
+async fn send_input(client: &Host, input: &[u8]) -> Result<(), String> {
     let Ok(mut connection) = client.connect(Address::new(BROKER, 9092), kafka_framing(), ROOT).await else {
-        return Err("no connection".to_owned());
+        return Err("cannot connect to the broker".to_owned());
     };
     let mut expected = VecDeque::new();
     for frame in frames(input) {
-        expected.push_back(deserved(&frame));
+        expected.push_back(expected_reply(&frame));
         if connection.sender.send(ROOT, frame).await.is_err() {
             break;
         }
     }
-    let listening = listen(&mut connection, &mut expected);
-    // What waits longer than that may wait on.
-    client.timeout(Duration::from_secs(1), listening).await.unwrap_or(Ok(()))
+    let reading = read_responses(&mut connection, &mut expected);
+    // A timeout is not a failure, since requests such as Fetch may legitimately wait longer.
+    client.timeout(Duration::from_secs(1), reading).await.unwrap_or(Ok(()))
 }
 
-async fn listen(connection: &mut Connection, expected: &mut VecDeque<Deserves>) -> Result<(), String> {
+async fn read_responses(connection: &mut Connection, expected: &mut VecDeque<ExpectedReply>) -> Result<(), String> {
     loop {
-        let answer = connection.receiver.next().await;
-        let may_end = matches!(expected.front(), Some(Deserves::Silence));
-        while matches!(expected.front(), Some(Deserves::Silence)) {
+        let response = connection.receiver.next().await;
+        let may_disconnect = matches!(expected.front(), Some(ExpectedReply::NoResponse));
+        while matches!(expected.front(), Some(ExpectedReply::NoResponse)) {
             expected.pop_front();
         }
-        match (expected.pop_front(), answer) {
-            (Some(Deserves::Answer(header)), Ok(answer)) => check(&header, answer.bytes)?,
-            (Some(Deserves::Answer(header)), Err(_)) if !may_end => return Err(format!("no answer to {header:?}")),
+        match (expected.pop_front(), response) {
+            (Some(ExpectedReply::Response(header)), Ok(response)) => check_response(&header, response.bytes)?,
+            (Some(ExpectedReply::Response(header)), Err(_)) if !may_disconnect => {
+                return Err(format!("no response to {header:?}"));
+            }
             (_, Err(_)) => return Ok(()),
-            (other, Ok(answer)) => return Err(format!("an answer {answer:02x?} where {other:?} was deserved")),
+            (other, Ok(response)) => return Err(format!("unexpected response {response:02x?}, expected {other:?}")),
         }
         if expected.is_empty() {
             return Ok(());
@@ -224,32 +237,32 @@ async fn listen(connection: &mut Connection, expected: &mut VecDeque<Deserves>) 
     }
 }
 
-fn check(header: &RequestHeader, answer: Bytes) -> Result<(), String> {
-    // An ApiVersions request of an unknown version is answered at version 0 (KIP-511).
+fn check_response(header: &RequestHeader, response: Bytes) -> Result<(), String> {
+    // The response to an ApiVersions request of an unknown version has version 0 (KIP-511).
     let known = Api::from_key(header.api_key).is_some_and(|api| api.range().serves(header.api_version));
     let version = if known { header.api_version } else { 0 };
-    match decode_response(header.api_key, version, answer) {
+    match decode_response(header.api_key, version, response) {
         Ok((correlation, _)) if correlation == header.correlation_id => Ok(()),
-        Ok((correlation, _)) => Err(format!("an answer to {correlation} where {header:?} was asked")),
-        Err(error) => Err(format!("an answer to {header:?} that cannot be read: {error}")),
+        Ok((correlation, _)) => Err(format!("wrong correlation id {correlation} in the response to {header:?}")),
+        Err(error) => Err(format!("cannot decode the response to {header:?}: {error}")),
     }
 }
 
-fn deserved(frame: &Bytes) -> Deserves {
+fn expected_reply(frame: &Bytes) -> ExpectedReply {
     match decode_request(frame.clone()) {
-        Ok((_, Request::Produce(request))) if request.acks == 0 => Deserves::Silence,
-        // Only KRaft's controllers answer these.
-        Ok((header, _)) if matches!(header.api_key, 52..=55 | 59 | 62 | 63 | 67 | 73) => Deserves::End,
-        Ok((header, _)) => Deserves::Answer(header),
+        Ok((_, Request::Produce(request))) if request.acks == 0 => ExpectedReply::NoResponse,
+        // Only KRaft controllers serve these APIs.
+        Ok((header, _)) if matches!(header.api_key, 52..=55 | 59 | 62 | 63 | 67 | 73) => ExpectedReply::Disconnect,
+        Ok((header, _)) => ExpectedReply::Response(header),
         Err(RequestError::UnsupportedVersion(header)) if header.api_key == Api::ApiVersions.key() => {
-            Deserves::Answer(header)
+            ExpectedReply::Response(header)
         }
-        Err(_) => Deserves::End,
+        Err(_) => ExpectedReply::Disconnect,
     }
 }
 
-/// The input as the network would deliver it: frame by frame, each as long as its prefix says; the last one's prefix is mended
-/// if it is too large. A produced batch comes a second time with its checksum mended.
+/// Splits the input into frames by their length prefixes, and corrects a prefix that is too large. Each Produce request
+/// is preceded by a copy with corrected CRCs.
 fn frames(input: &[u8]) -> Vec<Bytes> {
     let mut frames = Vec::new();
     let mut rest = input;
@@ -258,7 +271,7 @@ fn frames(input: &[u8]) -> Vec<Bytes> {
             usize::try_from(i32::from_be_bytes(*prefix)).unwrap_or(usize::MAX).min(body.len()).min(MAXIMUM_FRAME);
         let (message, after) = body.split_at(length);
         let frame = Bytes::from([&(length as u32).to_be_bytes(), message].concat());
-        if let Some(produce) = with_mended_batches(&frame) {
+        if let Some(produce) = with_valid_batch_crcs(&frame) {
             frames.push(produce);
         }
         frames.push(frame);
@@ -267,11 +280,11 @@ fn frames(input: &[u8]) -> Vec<Bytes> {
     frames
 }
 
-fn with_mended_batches(frame: &Bytes) -> Option<Bytes> {
+fn with_valid_batch_crcs(frame: &Bytes) -> Option<Bytes> {
     let (header, Request::Produce(mut request)) = decode_request(frame.clone()).ok()? else { return None };
     for topic in &mut request.topic_data {
         for partition in &mut topic.partition_data {
-            partition.records = partition.records.as_ref().map(|records| mended(records));
+            partition.records = partition.records.as_ref().map(|records| with_valid_crc(records));
         }
     }
     encode_request(&header, &request.into()).ok()

@@ -1,4 +1,4 @@
-//! Kafka's frames: what can be decoded can be encoded again, and says the same.
+//! Fuzzes the decoders of Kafka's frames. Every message that decodes must survive a round trip.
 
 use bytes::Bytes;
 use wire::kafka::{
@@ -6,16 +6,16 @@ use wire::kafka::{
     frame_length,
 };
 
-/// Decodes the input as a request, and as a response of the API and version that its first bytes name.
+/// Decodes the input as a request, and as a response of the API and version that its first four bytes name.
 ///
 /// # Panics
-/// If a decoded message does not survive being encoded.
+/// If a decoded message changes in a round trip.
 pub fn kafka_frames(input: &[u8]) {
     let _ = frame_length(input);
     let _ = describe_request(input);
     let frame = Bytes::copy_from_slice(input);
     if let Ok((header, request)) = decode_request(frame.clone()) {
-        // A field that a version lacks never comes out of its decoder, so what was read can be written.
+        // A decoder never sets a field that its version lacks, so encoding must succeed.
         let again = encode_request(&header, &request).unwrap_or_else(|error| panic!("{request:?}: {error}"));
         assert_eq!(decode_request(again), Ok((header, request)));
     }
@@ -23,7 +23,7 @@ pub fn kafka_frames(input: &[u8]) {
     let (key, version) = (i16::from_be_bytes([head[0], head[1]]), i16::from_be_bytes([head[2], head[3]]));
     let Some(api) = Api::from_key(key).filter(|api| api.range().serves(version)) else { return };
     if let Ok((correlation, response)) = decode_response(api.key(), version, Bytes::copy_from_slice(body)) {
-        // Only an ApiVersions answer may be of another version than asked: see KIP-511.
+        // Only an ApiVersions response may have another version than its request (KIP-511).
         if let Ok(again) = encode_response(api.key(), version, correlation, &response) {
             assert_eq!(decode_response(api.key(), version, again), Ok((correlation, response)));
         }

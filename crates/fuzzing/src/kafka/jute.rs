@@ -1,4 +1,4 @@
-//! ZooKeeper's frames.
+//! Fuzzes the decoders of ZooKeeper's jute frames.
 
 use bytes::Bytes;
 use wire::jute::{
@@ -6,10 +6,10 @@ use wire::jute::{
     frame_length,
 };
 
-/// Decodes the input as all that a server or a client may be sent.
+/// Decodes the input as each kind of frame that a server or a client may receive.
 ///
 /// # Panics
-/// If a decoded request does not survive being encoded.
+/// If a decoded request changes in a round trip.
 pub fn jute_frames(input: &[u8]) {
     let _ = frame_length(input);
     let _ = four_letter_word(input);

@@ -1,4 +1,4 @@
-//! Valid inputs: requests of every API at every version, record batches, ZooKeeper's frames.
+//! Generates valid seed inputs: requests of every API at every version, record batches and ZooKeeper frames.
 
 use bytes::Bytes;
 use wire::batch::BatchBuilder;
@@ -12,32 +12,34 @@ use wire::kafka::{Api, Request, RequestHeader, StrBytes, encode_request, encode_
 
 use super::{jute_samples, samples};
 
-/// The topic that requests are about.
+/// The topic that the seed requests use.
 pub const TOPIC: &str = "orders";
 
-/// Request frames by the names of their files: one with every field set, and what clients really send.
+/// Request frames with their file names. Each API version has one with every field set, and some have typical client
+/// requests too.
 pub fn requests() -> Vec<(String, Bytes)> {
     let mut frames = Vec::new();
     for (api, version) in samples::all_versions() {
         frames.push((format!("{}-v{version:02}-full", api.name()), frame(version, samples::request(api, version))));
-        for (name, request) in everyday(api, version) {
+        for (name, request) in typical_requests(api, version) {
             frames.push((format!("{}-v{version:02}-{name}", api.name()), frame(version, request)));
         }
     }
     frames
 }
 
-/// Response frames, each behind the key and version of its request: what the decoding target expects.
+/// Response frames, each prefixed with its API key and version as [`kafka_frames`](crate::kafka_frames) expects.
 pub fn responses() -> Vec<(String, Bytes)> {
     let one = |(api, version): (Api, i16)| {
-        let frame = encode_response(api.key(), version, 1, &samples::response(api, version)).expect("a sample fits");
+        let frame = encode_response(api.key(), version, 1, &samples::response(api, version))
+            .expect("cannot encode a sample response");
         let head = [api.key().to_be_bytes(), version.to_be_bytes()].concat();
         (format!("{}-v{version:02}", api.name()), Bytes::from([&head[..], &frame].concat()))
     };
     samples::all_versions().map(one).collect()
 }
 
-/// Record batches: plain, with headers and a producer, and several one after the other.
+/// Record batches: a plain one, some with headers and producer fields, and two concatenated.
 pub fn batches() -> Vec<(String, Bytes)> {
     let mut plain = BatchBuilder::default();
     plain.append(1_700_000_000_000, None, Some(b"value"), &[]);
@@ -46,17 +48,19 @@ pub fn batches() -> Vec<(String, Bytes)> {
         many.append(1_700_000_000_000 + n, Some(b"key"), Some(b"a value that is longer"), &[("header", None)]);
     }
     let (plain, many, full) = (plain.build(0, 0), many.build(1, 0), samples::batch());
-    let row = Bytes::from([&plain[..], &many[..]].concat());
-    [("plain", plain), ("many", many), ("full", full), ("row", row)].map(|(name, it)| (name.to_owned(), it)).into()
+    let concatenated = Bytes::from([&plain[..], &many[..]].concat());
+    [("plain", plain), ("many", many), ("full", full), ("row", concatenated)]
+        .map(|(name, it)| (name.to_owned(), it))
+        .into()
 }
 
-/// ZooKeeper's frames, both directions.
+/// ZooKeeper request and response frames.
 pub fn jute() -> Vec<(String, Bytes)> {
-    let numbered = |(place, frame): (usize, Bytes)| (format!("frame-{place:02}"), frame);
+    let numbered = |(index, frame): (usize, Bytes)| (format!("frame-{index:02}"), frame);
     jute_samples::frames().into_iter().enumerate().map(numbered).collect()
 }
 
-/// The seeds of a target, by its name.
+/// The seeds of the target with this name, each with its file name.
 pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
     match target {
         "kafka-frames" => requests().into_iter().chain(responses()).collect(),
@@ -68,7 +72,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
 
 fn frame(version: i16, request: Request) -> Bytes {
     let header = RequestHeader::new(request.api(), version, 7, Some(text("fuzz")));
-    encode_request(&header, &request).expect("a seed fits its version")
+    encode_request(&header, &request).expect("cannot encode a seed request")
 }
 
 fn text(text: &'static str) -> StrBytes {
@@ -79,8 +83,8 @@ fn topic_name() -> TopicName {
     TopicName(text(TOPIC))
 }
 
-/// Requests that go deep: they name what exists.
-fn everyday(api: Api, version: i16) -> Vec<(&'static str, Request)> {
+/// Requests that reach deep into the broker, because they name a topic that exists or are otherwise valid.
+fn typical_requests(api: Api, version: i16) -> Vec<(&'static str, Request)> {
     match api {
         Api::Produce => {
             vec![("acks-all", produce(-1).into()), ("acks-1", produce(1).into()), ("acks-0", produce(0).into())]

@@ -1,4 +1,4 @@
-//! A log opened on a segment file of any bytes.
+//! Fuzzes log recovery with a segment file of arbitrary bytes.
 
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::JoinHandle;
@@ -10,7 +10,7 @@ use trace::{EventId, Name};
 
 const NOW_MS: i64 = 1_700_000_000_000;
 
-/// A simulated disk on which one directory after the other is opened as a log.
+/// A simulated disk on which each input is opened as a log.
 pub struct LogSegment {
     inputs: Sender<Vec<u8>>,
     done: Receiver<()>,
@@ -29,15 +29,20 @@ impl Default for LogSegment {
 }
 
 impl LogSegment {
-    /// Writes the input as a segment, recovers, reads, appends, truncates.
+    /// Writes the input as a segment file, then recovers, reads, appends to and truncates the log.
     ///
     /// # Panics
-    /// If the log panics, or is not sound afterwards.
+    /// If the log panics, or is corrupt after recovery.
     pub fn feed(&mut self, input: &[u8]) {
         let _ = self.inputs.send(input.to_vec());
         if self.done.recv().is_err() {
-            let ended = self.simulation.take().expect("it ends once").join().expect("its panics are caught");
-            panic!("{}", ended.expect_err("it ends by a panic only"));
+            let ended = self
+                .simulation
+                .take()
+                .expect("the simulation has already ended")
+                .join()
+                .expect("the simulation thread panicked outside the simulation");
+            panic!("{}", ended.expect_err("the simulation ended without a panic"));
         }
     }
 }
@@ -50,7 +55,7 @@ async fn open_all(world: World, inputs: Receiver<Vec<u8>>, finished: Sender<()>)
     });
     world.start("disk", EventId::ROOT);
     world.sleep(1_000_000).await;
-    let disk = hosts.recv().expect("the node has booted").disk();
+    let disk = hosts.recv().expect("the node did not start").disk();
     while let Ok(input) = inputs.recv() {
         open(&disk, &input);
         if finished.send(()).is_err() {
@@ -61,27 +66,27 @@ async fn open_all(world: World, inputs: Receiver<Vec<u8>>, finished: Sender<()>)
 
 fn open(disk: &Disk, input: &[u8]) {
     const DIRECTORY: &str = "data/fuzzed-0";
-    // Small, so that segments roll and the index has entries.
+    // Small limits, so that segments roll and the index has entries.
     let config = || LogConfig { segment_bytes: 600, index_interval_bytes: 100, ..LogConfig::default() };
     for clean in [true, false] {
-        disk.create_dir_all(DIRECTORY).expect("a healthy disk");
+        disk.create_dir_all(DIRECTORY).expect("simulated disk failed");
         let name = format!("{:020}.log", 0);
-        let file = disk.open(&format!("{DIRECTORY}/{name}"), Open::New).expect("a healthy disk");
-        file.append(input).expect("a healthy disk");
-        let mut log = Log::open(disk, DIRECTORY, config(), clean, 0, 9, NOW_MS).expect("any bytes can be opened");
+        let file = disk.open(&format!("{DIRECTORY}/{name}"), Open::New).expect("simulated disk failed");
+        file.append(input).expect("simulated disk failed");
+        let mut log = Log::open(disk, DIRECTORY, config(), clean, 0, 9, NOW_MS).expect("cannot open the log");
         if !clean {
-            let left = file.read_at(0, input.len() + 1).expect("a healthy disk").to_vec();
+            let left = file.read_at(0, input.len() + 1).expect("simulated disk failed").to_vec();
             let scanned = log::scan::scan(&[(name, left)], true);
             assert_eq!(
                 (scanned.problems, scanned.log_end),
                 (Vec::new(), log.end_offset()),
-                "what recovery leaves is sound"
+                "the recovered segment is corrupt, or ends at another offset"
             );
         }
         let mut from = log.start_offset();
         while from < log.end_offset() {
-            let read = log.read(from, 4_096, i64::MAX, true).expect("what was recovered can be read");
-            from = read.batches.last().expect("a batch where there are offsets").last_offset + 1;
+            let read = log.read(from, 4_096, i64::MAX, true).expect("cannot read the recovered log");
+            from = read.batches.last().expect("empty read below the log end offset").last_offset + 1;
         }
         let _ = log.offset_for_timestamp(NOW_MS);
         let _ = log.offset_of_max_timestamp();
@@ -89,12 +94,13 @@ fn open(disk: &Disk, input: &[u8]) {
         let end = log.end_offset();
         let mut batch = wire::batch::BatchBuilder::default();
         batch.append(NOW_MS, None, Some(b"after"), &[]);
-        // Offsets and epochs have an end, which the input may have reached.
+        // The append may fail, because the input may have reached the maximum offset or epoch.
         if log.append_as_leader(batch.build(0, -1), i32::MAX, NOW_MS).is_ok() {
             assert_eq!(log.end_offset(), end + 1);
         }
-        log.truncate_to(log.start_offset() + (log.end_offset() - log.start_offset()) / 2).expect("a healthy disk");
+        log.truncate_to(log.start_offset() + (log.end_offset() - log.start_offset()) / 2)
+            .expect("simulated disk failed");
         drop(log);
-        disk.delete_dir_all(DIRECTORY).expect("a healthy disk");
+        disk.delete_dir_all(DIRECTORY).expect("simulated disk failed");
     }
 }
