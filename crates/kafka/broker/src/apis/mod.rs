@@ -120,7 +120,9 @@ pub async fn handle(services: &Services, context: Context, client_id: &str, requ
     partitions.local.threads.turn().await;
     let allowance = |flow| usage.allowance(&partitions.view, flow, client_id, partitions.local.host.now());
     match request {
-        Request::Produce(request) => produce::handle(transactions, allowance(Flow::Produced), context, request).await,
+        Request::Produce(request) => {
+            produce::handle(partitions, transactions, allowance(Flow::Produced), context, request).await
+        }
         Request::Fetch(request) => {
             Handled::Answer(fetch::handle(partitions, fetch_sessions, allowance(Flow::Fetched), context, request).await)
         }

@@ -58,14 +58,15 @@ impl Waiting {
 
 /// Appends, waits, answers. With acks=0 nothing is answered; an error then closes the connection.
 pub async fn handle(
+    partitions: &Partitions,
     transactions: &Rc<Transactions>,
     allowance: Option<Allowance>,
     context: Context,
     request: ProduceRequest,
 ) -> Handled {
-    let (partitions, acks) = (&*transactions.partitions, request.acks);
+    let acks = request.acks;
     let mut cause = context.cause;
-    let mut parts = append(transactions, context, &request, acks).await;
+    let mut parts = append(partitions, transactions, context, &request, acks).await;
     if acks == -1 {
         cause = replicate(partitions, &mut parts, request.timeout_ms, cause).await;
     }
@@ -90,6 +91,7 @@ fn size(request: &ProduceRequest) -> usize {
 }
 
 async fn append<'a>(
+    partitions: &Partitions,
     transactions: &Rc<Transactions>,
     context: Context,
     request: &'a ProduceRequest,
@@ -102,7 +104,7 @@ async fn append<'a>(
             let result = if matches!(acks, -1..=1) {
                 let records = partition.records.clone().unwrap_or_default();
                 let id = request.transactional_id.as_ref().map(|id| id.as_str());
-                append_one(transactions, context, (name, partition.index), (id, records), acks).await
+                append_one(partitions, transactions, context, (name, partition.index), (id, records), acks).await
             } else {
                 Err(ErrorCode::InvalidRequiredAcks)
             };
@@ -112,7 +114,9 @@ async fn append<'a>(
     parts
 }
 
+/// Appends one partition's batch. Only a transactional batch involves the transaction coordinator, which verifies it first.
 async fn append_one(
+    partitions: &Partitions,
     transactions: &Rc<Transactions>,
     context: Context,
     (topic, index): (&str, i32),
@@ -122,7 +126,6 @@ async fn append_one(
     if is_internal(topic) {
         return Err(ErrorCode::InvalidTopic);
     }
-    let partitions = &transactions.partitions;
     let replica = partitions.find_or_error(topic, index)?;
     let mut cause = context.cause;
     if let Some(id) = id

@@ -20,19 +20,61 @@ fn modules(directory: &Path, path: &str, found: &mut BTreeMap<String, String>) {
     }
 }
 
-/// The modules that a file imports by their full path or from its own folder.
+/// Expands a `use` tree such as `super::{a, b::{C, D as E}}` into its paths.
+fn expand(tree: &str) -> Vec<String> {
+    const DELIMITERS: [char; 3] = ['{', '}', ','];
+    let (mut prefixes, mut paths) = (Vec::new(), Vec::new());
+    for piece in tree.split_inclusive(DELIMITERS) {
+        let name = piece.trim_end_matches(DELIMITERS).split_whitespace().next().unwrap_or("");
+        if piece.ends_with('{') {
+            prefixes.push(name);
+        } else if !name.is_empty() {
+            paths.push(prefixes.concat() + name);
+        }
+        if piece.ends_with('}') {
+            prefixes.pop();
+        }
+    }
+    paths
+}
+
+/// The innermost module of `all` on a path that `module` imports. Re-exports are not followed.
+fn resolve(module: &str, path: &str, all: &BTreeMap<String, String>) -> Option<String> {
+    let mut absolute: Vec<&str> = module.split("::").collect();
+    for segment in path.split("::") {
+        match segment {
+            "crate" => absolute.clear(),
+            "super" => absolute.truncate(absolute.len().saturating_sub(1)),
+            "self" => {}
+            name => absolute.push(name),
+        }
+    }
+    (1..=absolute.len()).rev().map(|length| absolute[..length].join("::")).find(|name| all.contains_key(name))
+}
+
+/// The other modules that a file imports outside its tests.
 fn imports(module: &str, text: &str, all: &BTreeMap<String, String>) -> BTreeSet<String> {
-    let folder = module.rsplit_once("::").map_or("", |(folder, _)| folder);
-    let production = text.split("#[cfg(test)]").next().expect("a first part");
-    let used = production.lines().filter_map(|line| line.trim_start().strip_prefix("use ")).filter_map(|path| {
-        let path = path.split(['{', ';']).next()?;
-        let absolute = match path.strip_prefix("crate::") {
-            Some(absolute) => absolute.to_owned(),
-            None => format!("{folder}::{}", path.strip_prefix("super::")?),
-        };
-        all.keys().filter(|name| absolute.starts_with(&format!("{name}::"))).max_by_key(|name| name.len()).cloned()
+    let production = text.split("#[cfg(test)]").next().expect("split yields at least one part");
+    let is_visibility = |before: &str| before.is_empty() || (before.starts_with("pub") && !before.contains(' '));
+    let trees = production.match_indices("use ").filter_map(|(start, keyword)| {
+        let before = production[..start].rsplit('\n').next()?.trim();
+        production[start + keyword.len()..].split(';').next().filter(|_| is_visibility(before))
     });
-    used.filter(|name| name != module).collect()
+    trees.flat_map(expand).filter_map(|path| resolve(module, &path, all)).filter(|name| name != module).collect()
+}
+
+/// The modules that are in an import cycle or import one, each with its imports among them.
+fn cycles(all: &BTreeMap<String, String>) -> BTreeMap<&String, BTreeSet<String>> {
+    let mut left: BTreeMap<&String, BTreeSet<String>> =
+        all.iter().map(|(name, text)| (name, imports(name, text, all))).collect();
+    loop {
+        let leaves: Vec<&String> = left.iter().filter(|(_, uses)| uses.is_empty()).map(|(name, _)| *name).collect();
+        if leaves.is_empty() {
+            return left;
+        }
+        left.retain(|_, uses| !uses.is_empty());
+        left.values_mut().for_each(|uses| uses.retain(|used| !leaves.contains(&used)));
+    }
 }
 
 fn sources() -> BTreeMap<String, String> {
@@ -43,19 +85,32 @@ fn sources() -> BTreeMap<String, String> {
 }
 
 #[test]
-fn no_module_imports_one_that_imports_it() {
+fn modules_have_no_import_cycles() {
     let all = sources();
-    let mut left: BTreeMap<&String, BTreeSet<String>> =
-        all.iter().map(|(name, text)| (name, imports(name, text, &all))).collect();
-    loop {
-        let free: Vec<&String> = left.iter().filter(|(_, uses)| uses.is_empty()).map(|(name, _)| *name).collect();
-        if free.is_empty() {
-            break;
-        }
-        free.iter().for_each(|name| drop(left.remove(*name)));
-        left.values_mut().for_each(|uses| uses.retain(|used| !free.contains(&used)));
+    let found = cycles(&all);
+    assert!(found.is_empty(), "these modules are in an import cycle, or import one: {found:#?}");
+}
+
+#[test]
+fn a_cycle_is_found_through_every_form_of_use() {
+    let cycle_length = |import: &str| {
+        let files = [("dir::a", import), ("dir::b", "use super::a::A;"), ("dir::c", "")];
+        let all = BTreeMap::from(files.map(|(name, text)| (name.to_owned(), text.to_owned())));
+        cycles(&all).len()
+    };
+    for import in [
+        "use super::b::B;",
+        "use super::b;",
+        "use super::{c, b};",
+        "use super::{\n    c::{self, C},\n    b as other,\n};",
+        "use crate::{dir::{b::*, c}};",
+        "pub(super) use super::super::dir::b::B;",
+    ] {
+        assert_eq!(cycle_length(import), 2, "{import}");
     }
-    assert!(left.is_empty(), "these import each other in a circle, or one that does: {left:#?}");
+    for import in ["use super::{c::{b, C}};", "// use super::b;", "#[cfg(test)]\nuse super::b;"] {
+        assert_eq!(cycle_length(import), 0, "{import}");
+    }
 }
 
 #[test]

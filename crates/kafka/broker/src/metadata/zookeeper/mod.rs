@@ -3,7 +3,7 @@
 //! [`shared`] is what the parts here have in common. [`znodes`] are paths and contents. [`session`] registers the broker;
 //! [`controller`] elects leaders while this broker is the controller, and sends [`control`] requests, which each broker handles
 //! here too. [`isr`] stores what leaders propose, [`topics`], [`settings`] and [`producer_ids`] what clients ask for.
-//! [`shutdown`] hands leaderships over, [`directories`] sends word of a log directory that has failed.
+//! [`startup`] reads the stored settings, [`shutdown`] hands leaderships over, [`directories`] reports a failed log directory.
 
 mod alter_partition;
 pub mod control;
@@ -16,6 +16,7 @@ pub mod session;
 pub mod settings;
 pub mod shared;
 pub mod shutdown;
+mod startup;
 mod store;
 pub mod topics;
 pub mod znodes;

@@ -1,0 +1,66 @@
+//! Checks that the values of broker settings are in range.
+
+use super::known;
+use super::value::{ConfigError, Value};
+
+/// Smallest values of the settings that have one above zero.
+const MINIMA: &[(&str, i64)] = &[
+    ("replica.lag.time.max.ms", 1),
+    ("min.insync.replicas", 1),
+    ("default.replication.factor", 1),
+    ("num.partitions", 1),
+    ("log.segment.bytes", 14),
+    ("log.flush.interval.messages", 1),
+    ("zookeeper.session.timeout.ms", 1),
+    ("replica.high.watermark.checkpoint.interval.ms", 1),
+    ("broker.heartbeat.interval.ms", 1),
+    ("broker.session.timeout.ms", 1),
+    ("controller.quorum.election.timeout.ms", 1),
+    ("controller.quorum.fetch.timeout.ms", 1),
+    ("controller.quorum.request.timeout.ms", 1),
+    ("log.flush.offset.checkpoint.interval.ms", 1),
+    ("leader.imbalance.check.interval.seconds", 1),
+    ("log.retention.check.interval.ms", 1),
+    ("log.cleaner.backoff.ms", 1),
+    ("group.max.size", 1),
+    ("offsets.load.buffer.size", 1),
+    ("offsets.retention.minutes", 1),
+    ("offsets.retention.check.interval.ms", 1),
+    ("offsets.topic.num.partitions", 1),
+    ("offsets.topic.replication.factor", 1),
+    ("offsets.topic.segment.bytes", 14),
+    ("offsets.commit.timeout.ms", 1),
+];
+
+/// Settings whose -1 means "no limit", or "all".
+const UNLIMITED: &[&str] = &[
+    "log.retention.ms",
+    "log.retention.minutes",
+    "log.retention.hours",
+    "log.retention.bytes",
+    "metadata.max.retention.bytes",
+    "offsets.commit.required.acks",
+];
+
+/// Whether a value is in the range of the setting.
+pub fn in_range(name: &str, value: &str) -> Result<(), ConfigError> {
+    let policies = |value: &str| value.split(',').all(|it| matches!(it.trim(), "delete" | "compact"));
+    if name == "log.cleanup.policy" && !policies(value) {
+        let (name, value) = (name.to_owned(), value.to_owned());
+        return Err(ConfigError::Invalid { name, value, wanted: "a list of delete and compact" });
+    }
+    if name == "eligible.leader.replicas.version" && !matches!(value.trim(), "0" | "1") {
+        return Err(ConfigError::Invalid { name: name.to_owned(), value: value.to_owned(), wanted: "0 or 1" });
+    }
+    if name == "compression.type" {
+        return known::catalogue(false).brokers[name].check(value);
+    }
+    let Some(number) = <i64 as Value>::parse(value) else { return Ok(()) };
+    let floor = if UNLIMITED.contains(&name) { -1 } else { 0 };
+    let minimum = MINIMA.iter().find(|(limited, _)| *limited == name).map_or(floor, |(_, minimum)| *minimum);
+    if number < minimum {
+        let (name, value) = (name.to_owned(), value.to_owned());
+        return Err(ConfigError::Invalid { name, value, wanted: "large enough" });
+    }
+    Ok(())
+}

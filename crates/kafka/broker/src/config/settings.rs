@@ -1,0 +1,391 @@
+//! The broker and topic settings that take effect here, with Kafka's names and defaults.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use wire::batch::Compression;
+
+use super::known;
+use super::ranges::in_range;
+use super::value::{ConfigError, Value, milliseconds};
+
+macro_rules! settings {
+    ($(#[$about:meta])* $struct:ident { $($(#[$doc:meta])* $field:ident: $type:ty = $default:expr, $name:literal;)* }) => {
+        $(#[$about])*
+        #[derive(Clone, PartialEq, Debug)]
+        pub struct $struct {
+            $(#[doc = concat!("`", $name, "`.")] $(#[$doc])* pub $field: $type,)*
+        }
+
+        impl Default for $struct {
+            fn default() -> Self {
+                $struct { $($field: $default,)* }
+            }
+        }
+
+        impl $struct {
+            /// All names there are.
+            pub const NAMES: &[&str] = &[$($name,)*];
+
+            /// A setting's value as text; none if there is no such setting, or it is not set and has no default.
+            pub fn get(&self, name: &str) -> Option<String> {
+                match name { $($name => <$type as Value>::text(&self.$field),)* _ => None }
+            }
+
+
+            fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+                match name {
+                    $($name => {
+                        self.$field = <$type as Value>::parse(value).ok_or_else(|| ConfigError::Invalid {
+                            name: name.to_owned(),
+                            value: value.to_owned(),
+                            wanted: <$type as Value>::WANTED,
+                        })?;
+                    })*
+                    _ => return Err(ConfigError::Unknown(name.to_owned())),
+                }
+                Ok(())
+            }
+        }
+    };
+}
+
+const DAY_MS: i64 = 24 * 3600 * 1000;
+const CREATE_TIME: &str = "CreateTime";
+const AS_PRODUCED: &str = "producer";
+const UNCOMPRESSED: &str = "uncompressed";
+const LEADER_SELECTOR: &str = "org.apache.kafka.common.replica.LeaderSelector";
+
+settings! {
+    /// A broker's settings. Times are in the unit their name says, sizes in bytes.
+    Settings {
+        num_io_threads: i64 = 8, "num.io.threads";
+        replica_lag_time_max_ms: i64 = 30_000, "replica.lag.time.max.ms";
+        replica_fetch_wait_max_ms: i64 = 500, "replica.fetch.wait.max.ms";
+        max_incremental_fetch_session_cache_slots: i64 = 1000, "max.incremental.fetch.session.cache.slots";
+        replica_fetch_min_bytes: i64 = 1, "replica.fetch.min.bytes";
+        replica_fetch_backoff_ms: i64 = 1_000, "replica.fetch.backoff.ms";
+        replica_fetch_max_bytes: i64 = 1 << 20, "replica.fetch.max.bytes";
+        replica_fetch_response_max_bytes: i64 = 10 << 20, "replica.fetch.response.max.bytes";
+        replica_socket_timeout_ms: i64 = 30_000, "replica.socket.timeout.ms";
+        replica_high_watermark_checkpoint_interval_ms: i64 = 5_000, "replica.high.watermark.checkpoint.interval.ms";
+        replica_selector_class: String = LEADER_SELECTOR.to_owned(), "replica.selector.class";
+        inter_broker_protocol_version: String = "3.6".to_owned(), "inter.broker.protocol.version";
+        /// A feature level, which Kafka takes from `kafka-storage format` or `kafka-features` and not from a broker's properties.
+        eligible_leader_replicas_version: Option<i64> = None, "eligible.leader.replicas.version";
+        min_insync_replicas: i64 = 1, "min.insync.replicas";
+        default_replication_factor: i64 = 1, "default.replication.factor";
+        num_partitions: i64 = 1, "num.partitions";
+        unclean_leader_election_enable: bool = false, "unclean.leader.election.enable";
+        auto_leader_rebalance_enable: bool = true, "auto.leader.rebalance.enable";
+        leader_imbalance_check_interval_seconds: i64 = 300, "leader.imbalance.check.interval.seconds";
+        leader_imbalance_per_broker_percentage: i64 = 10, "leader.imbalance.per.broker.percentage";
+        auto_create_topics_enable: bool = true, "auto.create.topics.enable";
+        delete_topic_enable: bool = true, "delete.topic.enable";
+        message_max_bytes: i64 = 1_048_588, "message.max.bytes";
+        log_dirs: Vec<String> = Vec::new(), "log.dirs";
+        log_segment_bytes: i64 = 1 << 30, "log.segment.bytes";
+        log_roll_ms: Option<i64> = None, "log.roll.ms";
+        log_roll_hours: i64 = 168, "log.roll.hours";
+        log_retention_ms: Option<i64> = None, "log.retention.ms";
+        log_retention_minutes: Option<i64> = None, "log.retention.minutes";
+        log_retention_hours: i64 = 168, "log.retention.hours";
+        log_retention_bytes: i64 = -1, "log.retention.bytes";
+        log_retention_check_interval_ms: i64 = 300_000, "log.retention.check.interval.ms";
+        log_segment_delete_delay_ms: i64 = 60_000, "log.segment.delete.delay.ms";
+        log_index_interval_bytes: i64 = 4_096, "log.index.interval.bytes";
+        log_flush_interval_messages: i64 = i64::MAX, "log.flush.interval.messages";
+        log_flush_interval_ms: Option<i64> = None, "log.flush.interval.ms";
+        log_flush_scheduler_interval_ms: i64 = i64::MAX, "log.flush.scheduler.interval.ms";
+        log_flush_offset_checkpoint_interval_ms: i64 = 60_000, "log.flush.offset.checkpoint.interval.ms";
+        log_cleanup_policy: String = "delete".to_owned(), "log.cleanup.policy";
+        log_cleaner_enable: bool = true, "log.cleaner.enable";
+        log_cleaner_backoff_ms: i64 = 15_000, "log.cleaner.backoff.ms";
+        log_cleaner_min_cleanable_ratio: f64 = 0.5, "log.cleaner.min.cleanable.ratio";
+        log_cleaner_min_compaction_lag_ms: i64 = 0, "log.cleaner.min.compaction.lag.ms";
+        log_cleaner_max_compaction_lag_ms: i64 = i64::MAX, "log.cleaner.max.compaction.lag.ms";
+        log_message_timestamp_type: String = CREATE_TIME.to_owned(), "log.message.timestamp.type";
+        compression_type: String = AS_PRODUCED.to_owned(), "compression.type";
+        log_cleaner_delete_retention_ms: i64 = DAY_MS, "log.cleaner.delete.retention.ms";
+        producer_id_expiration_ms: i64 = DAY_MS, "producer.id.expiration.ms";
+        producer_id_expiration_check_interval_ms: i64 = 600_000, "producer.id.expiration.check.interval.ms";
+        group_min_session_timeout_ms: i64 = 6_000, "group.min.session.timeout.ms";
+        group_max_session_timeout_ms: i64 = 1_800_000, "group.max.session.timeout.ms";
+        group_initial_rebalance_delay_ms: i64 = 3_000, "group.initial.rebalance.delay.ms";
+        group_max_size: i64 = i32::MAX as i64, "group.max.size";
+        offset_metadata_max_bytes: i64 = 4_096, "offset.metadata.max.bytes";
+        offsets_load_buffer_size: i64 = 5 << 20, "offsets.load.buffer.size";
+        offsets_retention_minutes: i64 = 7 * 24 * 60, "offsets.retention.minutes";
+        offsets_retention_check_interval_ms: i64 = 600_000, "offsets.retention.check.interval.ms";
+        offsets_topic_num_partitions: i64 = 50, "offsets.topic.num.partitions";
+        offsets_topic_replication_factor: i64 = 3, "offsets.topic.replication.factor";
+        offsets_topic_segment_bytes: i64 = 100 << 20, "offsets.topic.segment.bytes";
+        offsets_commit_timeout_ms: i64 = 5_000, "offsets.commit.timeout.ms";
+        offsets_commit_required_acks: i64 = -1, "offsets.commit.required.acks";
+        transaction_max_timeout_ms: i64 = 900_000, "transaction.max.timeout.ms";
+        transaction_abort_timed_out_transaction_cleanup_interval_ms: i64 = 10_000, "transaction.abort.timed.out.transaction.cleanup.interval.ms";
+        transaction_remove_expired_transaction_cleanup_interval_ms: i64 = 3_600_000, "transaction.remove.expired.transaction.cleanup.interval.ms";
+        transactional_id_expiration_ms: i64 = 604_800_000, "transactional.id.expiration.ms";
+        transaction_partition_verification_enable: bool = true, "transaction.partition.verification.enable";
+        transaction_state_log_num_partitions: i64 = 50, "transaction.state.log.num.partitions";
+        transaction_state_log_replication_factor: i64 = 3, "transaction.state.log.replication.factor";
+        transaction_state_log_min_isr: i64 = 2, "transaction.state.log.min.isr";
+        transaction_state_log_segment_bytes: i64 = 100 << 20, "transaction.state.log.segment.bytes";
+        transaction_state_log_load_buffer_size: i64 = 5 << 20, "transaction.state.log.load.buffer.size";
+        zookeeper_session_timeout_ms: i64 = 18_000, "zookeeper.session.timeout.ms";
+        request_timeout_ms: i64 = 30_000, "request.timeout.ms";
+        controller_socket_timeout_ms: i64 = 30_000, "controller.socket.timeout.ms";
+        broker_heartbeat_interval_ms: i64 = 2_000, "broker.heartbeat.interval.ms";
+        broker_session_timeout_ms: i64 = 9_000, "broker.session.timeout.ms";
+        initial_broker_registration_timeout_ms: i64 = 60_000, "initial.broker.registration.timeout.ms";
+        controller_quorum_election_timeout_ms: i64 = 1_000, "controller.quorum.election.timeout.ms";
+        controller_quorum_fetch_timeout_ms: i64 = 2_000, "controller.quorum.fetch.timeout.ms";
+        controller_quorum_request_timeout_ms: i64 = 2_000, "controller.quorum.request.timeout.ms";
+        controller_quorum_retry_backoff_ms: i64 = 20, "controller.quorum.retry.backoff.ms";
+        controller_quorum_append_linger_ms: i64 = 25, "controller.quorum.append.linger.ms";
+        metadata_max_idle_interval_ms: i64 = 500, "metadata.max.idle.interval.ms";
+        metadata_log_max_record_bytes_between_snapshots: i64 = 20 << 20, "metadata.log.max.record.bytes.between.snapshots";
+        metadata_log_max_snapshot_interval_ms: i64 = 3_600_000, "metadata.log.max.snapshot.interval.ms";
+        metadata_max_retention_bytes: i64 = 100 << 20, "metadata.max.retention.bytes";
+        controlled_shutdown_enable: bool = true, "controlled.shutdown.enable";
+        controlled_shutdown_max_retries: i64 = 3, "controlled.shutdown.max.retries";
+        controlled_shutdown_retry_backoff_ms: i64 = 5_000, "controlled.shutdown.retry.backoff.ms";
+    }
+}
+
+settings! {
+    /// The settings of one topic: the broker's, overridden by the topic's own.
+    TopicSettings {
+        min_insync_replicas: i64 = 1, "min.insync.replicas";
+        unclean_leader_election_enable: bool = false, "unclean.leader.election.enable";
+        max_message_bytes: i64 = 1_048_588, "max.message.bytes";
+        segment_bytes: i64 = 1 << 30, "segment.bytes";
+        segment_ms: i64 = 7 * DAY_MS, "segment.ms";
+        retention_ms: i64 = 7 * DAY_MS, "retention.ms";
+        retention_bytes: i64 = -1, "retention.bytes";
+        file_delete_delay_ms: i64 = 60_000, "file.delete.delay.ms";
+        index_interval_bytes: i64 = 4_096, "index.interval.bytes";
+        flush_messages: i64 = i64::MAX, "flush.messages";
+        flush_ms: i64 = i64::MAX, "flush.ms";
+        cleanup_policy: String = "delete".to_owned(), "cleanup.policy";
+        delete_retention_ms: i64 = DAY_MS, "delete.retention.ms";
+        min_cleanable_dirty_ratio: f64 = 0.5, "min.cleanable.dirty.ratio";
+        min_compaction_lag_ms: i64 = 0, "min.compaction.lag.ms";
+        max_compaction_lag_ms: i64 = i64::MAX, "max.compaction.lag.ms";
+        leader_replication_throttled_replicas: String = String::new(), "leader.replication.throttled.replicas";
+        follower_replication_throttled_replicas: String = String::new(), "follower.replication.throttled.replicas";
+        message_timestamp_type: String = CREATE_TIME.to_owned(), "message.timestamp.type";
+        compression_type: String = AS_PRODUCED.to_owned(), "compression.type";
+    }
+}
+
+impl Settings {
+    /// Reads settings by Kafka's names.
+    ///
+    /// # Errors
+    /// If a name is unknown, or a value has the wrong type or is out of range.
+    pub fn parse(settings: &BTreeMap<String, String>) -> Result<Settings, ConfigError> {
+        let mut parsed = Settings::default();
+        for (name, value) in settings {
+            parsed.set(name, value)?;
+            in_range(name, value)?;
+        }
+        Ok(parsed)
+    }
+
+    /// These settings with others in their place, as far as they are known and valid.
+    #[must_use]
+    pub fn under(&self, changed: &BTreeMap<String, String>) -> Settings {
+        let mut settings = self.clone();
+        for (name, value) in changed.iter().filter(|(name, value)| in_range(name, value).is_ok()) {
+            // One that changes nothing here has no place among them.
+            let _ = settings.set(name, value);
+        }
+        settings
+    }
+
+    /// `replica.lag.time.max.ms`.
+    pub fn replica_lag_time_max(&self) -> Duration {
+        milliseconds(self.replica_lag_time_max_ms)
+    }
+
+    /// Whether brokers behave as this version of Kafka does, or a later one.
+    fn is_from(&self, major: u32, minor: u32) -> bool {
+        let mut parts = self.inter_broker_protocol_version.split('.').map(|part| part.parse().unwrap_or(0));
+        (parts.next().unwrap_or(0), parts.next().unwrap_or(0)) >= (major, minor)
+    }
+
+    /// Whether a cluster without ZooKeeper has `transaction.version` 2 (KIP-890): those that begin with Kafka 4.0 do.
+    pub fn has_transactions_v2(&self) -> bool {
+        self.is_from(4, 0)
+    }
+
+    /// Whether KRaft's controller tracks eligible leader replicas (KIP-966): by default in clusters that begin with Kafka 4.1.
+    pub fn has_eligible_leader_replicas(&self) -> bool {
+        self.eligible_leader_replicas_version.map_or_else(|| self.is_from(4, 1), |level| level > 0)
+    }
+
+    /// Whether followers learn from Fetch where their log leaves the leader's (KIP-595); before, they ask by OffsetForLeaderEpoch.
+    pub fn truncates_on_fetch(&self) -> bool {
+        self.is_from(2, 7)
+    }
+
+    /// Whether followers name a topic by its id, so that a leader of a deleted topic of that name refuses them (KIP-516).
+    pub fn fetches_by_topic_id(&self) -> bool {
+        self.is_from(3, 1)
+    }
+
+    /// Whether leaders ask the controller for another ISR (KIP-497); before, they write it to ZooKeeper.
+    pub fn asks_controller_for_isr(&self) -> bool {
+        self.is_from(2, 7)
+    }
+
+    /// Whether a `min.insync.replicas` above the number of replicas counts as that number (KAFKA-15583); before, it refuses every write.
+    pub fn caps_min_insync(&self) -> bool {
+        self.is_from(3, 7)
+    }
+
+    /// What topics inherit.
+    pub fn topic_defaults(&self) -> TopicSettings {
+        const HOUR_MS: i64 = 3_600_000;
+        let hours = |hours: i64| if hours < 0 { -1 } else { hours.saturating_mul(HOUR_MS) };
+        let minutes = |minutes: i64| if minutes < 0 { -1 } else { minutes.saturating_mul(60_000) };
+        let retention = self.log_retention_ms.or(self.log_retention_minutes.map(minutes));
+        TopicSettings {
+            min_insync_replicas: self.min_insync_replicas,
+            unclean_leader_election_enable: self.unclean_leader_election_enable,
+            max_message_bytes: self.message_max_bytes,
+            segment_bytes: self.log_segment_bytes,
+            segment_ms: self.log_roll_ms.unwrap_or(hours(self.log_roll_hours)),
+            retention_ms: retention.unwrap_or(hours(self.log_retention_hours)),
+            retention_bytes: self.log_retention_bytes,
+            file_delete_delay_ms: self.log_segment_delete_delay_ms,
+            index_interval_bytes: self.log_index_interval_bytes,
+            flush_messages: self.log_flush_interval_messages,
+            flush_ms: self.log_flush_interval_ms.unwrap_or(self.log_flush_scheduler_interval_ms),
+            cleanup_policy: self.log_cleanup_policy.clone(),
+            delete_retention_ms: self.log_cleaner_delete_retention_ms,
+            min_cleanable_dirty_ratio: self.log_cleaner_min_cleanable_ratio,
+            min_compaction_lag_ms: self.log_cleaner_min_compaction_lag_ms,
+            max_compaction_lag_ms: self.log_cleaner_max_compaction_lag_ms,
+            leader_replication_throttled_replicas: String::new(),
+            follower_replication_throttled_replicas: String::new(),
+            message_timestamp_type: self.log_message_timestamp_type.clone(),
+            compression_type: self.compression_type.clone(),
+        }
+    }
+}
+
+impl TopicSettings {
+    /// A broker's defaults under a topic's own settings.
+    ///
+    /// # Errors
+    /// If a name is unknown, or a value has the wrong type or is out of range.
+    pub fn parse(broker: &Settings, topic: &BTreeMap<String, String>) -> Result<TopicSettings, ConfigError> {
+        let mut parsed = broker.topic_defaults();
+        for (name, value) in topic {
+            let known = known::of_any_topic(name);
+            known.ok_or_else(|| ConfigError::Unknown(name.clone()))?.check(value)?;
+            if TopicSettings::NAMES.contains(&name.as_str()) {
+                parsed.set(name, value)?;
+            }
+        }
+        Ok(parsed)
+    }
+
+    /// Whether the leader's clock stamps records, not the producer's.
+    pub fn stamps_at_append(&self) -> bool {
+        self.message_timestamp_type != CREATE_TIME
+    }
+
+    /// How leaders compress batches; none if they keep what producers send.
+    pub fn compression(&self) -> Option<Compression> {
+        match self.compression_type.as_str() {
+            UNCOMPRESSED => Some(Compression::None),
+            other => Compression::named(other),
+        }
+    }
+
+    /// Whether the cleaner works on the topic's logs.
+    pub fn is_compacted(&self) -> bool {
+        self.cleanup_policy.split(',').any(|policy| policy.trim() == "compact")
+    }
+
+    /// `min.insync.replicas`, but no more than there are replicas.
+    pub fn min_isr(&self, replicas: usize) -> usize {
+        self.required_isr().min(replicas)
+    }
+
+    /// `min.insync.replicas`.
+    pub fn required_isr(&self) -> usize {
+        usize::try_from(self.min_insync_replicas).unwrap_or(1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn map(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
+        pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+    }
+
+    #[test]
+    fn what_is_not_set_has_kafkas_default() {
+        let settings = Settings::parse(&map(&[("replica.lag.time.max.ms", "10000")])).unwrap();
+        assert_eq!(settings.replica_lag_time_max_ms, 10_000);
+        assert_eq!(settings.zookeeper_session_timeout_ms, 18_000);
+        assert_eq!(settings.topic_defaults().segment_ms, 7 * DAY_MS);
+    }
+
+    #[test]
+    fn a_topic_overrides_its_brokers_setting() {
+        let settings = Settings::parse(&map(&[("min.insync.replicas", "2"), ("log.retention.minutes", "5")])).unwrap();
+        let inherited = TopicSettings::parse(&settings, &map(&[])).unwrap();
+        let own = TopicSettings::parse(&settings, &map(&[("min.insync.replicas", "3")])).unwrap();
+        assert_eq!((inherited.min_insync_replicas, own.min_insync_replicas), (2, 3));
+        assert_eq!(inherited.retention_ms, 300_000);
+        assert_eq!((own.min_isr(2), own.min_isr(5)), (2, 3));
+    }
+
+    #[test]
+    fn a_topic_is_compacted_if_its_cleanup_policy_says_so() {
+        let settings = Settings::default();
+        for (policy, compacted) in
+            [("delete", false), ("compact", true), ("compact,delete", true), ("delete, compact", true)]
+        {
+            let topic = TopicSettings::parse(&settings, &map(&[("cleanup.policy", policy)])).unwrap();
+            assert_eq!(topic.is_compacted(), compacted, "{policy}");
+        }
+    }
+
+    #[test]
+    fn each_version_behaves_as_kafka_did_from_there_on() {
+        let of = |version: &str| Settings::parse(&map(&[("inter.broker.protocol.version", version)])).unwrap();
+        let behaviour = |it: Settings| (it.truncates_on_fetch(), it.asks_controller_for_isr(), it.caps_min_insync());
+        assert_eq!(behaviour(of("2.6")), (false, false, false));
+        assert_eq!(behaviour(of("2.7")), (true, true, false));
+        assert_eq!(behaviour(Settings::default()), (true, true, false));
+        assert_eq!(behaviour(of("3.9")), (true, true, true));
+    }
+
+    #[test]
+    fn unknown_names_and_bad_values_are_refused() {
+        let refused = |name: &str, value: &str| Settings::parse(&map(&[(name, value)])).unwrap_err();
+        assert_eq!(refused("replica.lag", "1"), ConfigError::Unknown("replica.lag".to_owned()));
+        for (name, value) in [
+            ("replica.lag.time.max.ms", "soon"),
+            ("replica.lag.time.max.ms", "0"),
+            ("unclean.leader.election.enable", "yes"),
+            ("log.segment.bytes", "-1"),
+            ("log.cleaner.min.cleanable.ratio", "1.5"),
+            ("log.cleaner.backoff.ms", "0"),
+            ("log.cleanup.policy", "keep"),
+            ("log.cleanup.policy", ""),
+            ("eligible.leader.replicas.version", "2"),
+        ] {
+            assert!(matches!(refused(name, value), ConfigError::Invalid { .. }), "{name}={value}");
+        }
+        assert_eq!(Settings::parse(&map(&[("log.retention.bytes", "-1")])).unwrap().log_retention_bytes, -1);
+    }
+}
