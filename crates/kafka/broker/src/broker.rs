@@ -1,4 +1,4 @@
-//! A broker's parts, and how it starts and stops.
+//! Assembles a broker from its parts, starts it and shuts it down.
 
 use std::cell::RefCell;
 use std::future::{Future, pending, poll_fn};
@@ -12,13 +12,13 @@ use trace::EventId;
 use zookeeper::Client;
 
 use crate::apis::Services;
+use crate::applier::MetadataApplier;
 use crate::config::{BrokerConfig, Settings, milliseconds};
 use crate::controller::start_controller;
 use crate::coordinator::groups::Groups;
-use crate::duties::Duties;
 use crate::fatal::FatalError;
 use crate::framing::kafka_framing;
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::metadata::quorum;
 use crate::metadata::quorum::apply::run_applier;
 use crate::metadata::quorum::directories::run_directory_reports;
@@ -48,16 +48,16 @@ pub const CLUSTER_ID: &str = "T2RyYWRlay1pbi1LUmFmdA";
 /// Runs a broker for as long as its node lives.
 ///
 /// # Panics
-/// If a setting is unknown or invalid: [`Settings::parse`] says so before.
+/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
 pub fn run_broker(host: Host, config: BrokerConfig) -> LocalBoxFuture<()> {
     run(host, config, Box::pin(pending()))
 }
 
-/// Runs a broker until `stop` yields the event that asks it to end: it hands its leaderships over, flushes, leaves the
-/// marker of a clean shutdown, and closes its session.
+/// Runs a broker until `stop` yields the event that requests a shutdown. The broker then hands over its leaderships,
+/// flushes its logs, writes the clean shutdown marker and closes its session.
 ///
 /// # Panics
-/// If a setting is unknown or invalid: [`Settings::parse`] says so before.
+/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
 pub fn run_broker_until<'a>(
     host: Host,
     config: BrokerConfig,
@@ -72,21 +72,21 @@ fn run<'a>(host: Host, config: BrokerConfig, stop: Later<'a, EventId>) -> Later<
             Ok(settings) => Rc::new(settings),
             Err(error) => panic!("{error}"),
         };
-        let local = Rc::new(Local::new(host, &config, settings.clone()));
+        let local = Rc::new(LocalNode::new(host, &config, settings.clone()));
         let view = Rc::new(View::new(settings));
         let (partitions, proposals) = Partitions::new(local.clone(), config.data.clone(), view);
         let groups = Rc::new(Groups::new(partitions.clone()));
-        let duties = Rc::new(Duties::new(partitions.clone(), groups.clone()));
+        let applier = Rc::new(MetadataApplier::new(partitions.clone(), groups.clone()));
         if config.controllers.is_empty() {
-            run_with_zookeeper(&config, duties, proposals, stop).await;
+            run_with_zookeeper(&config, applier, proposals, stop).await;
         } else {
-            run_with_quorum(config, duties, proposals, stop).await;
+            run_with_quorum(config, applier, proposals, stop).await;
         }
     })
 }
 
-/// What a broker does by itself, wherever the metadata is kept.
-fn start_chores(partitions: &Rc<Partitions>) {
+/// Spawns the background tasks that a broker runs with both ZooKeeper and KRaft.
+fn start_background_tasks(partitions: &Rc<Partitions>) {
     let host = &partitions.local.host;
     host.spawn("isr-shrinker", run_isr_shrinker(partitions.clone()));
     host.spawn("high-watermark-checkpoints", run_high_watermark_checkpoints(partitions.clone()));
@@ -99,19 +99,20 @@ fn start_chores(partitions: &Rc<Partitions>) {
 
 async fn run_with_zookeeper(
     config: &BrokerConfig,
-    duties: Rc<Duties>,
+    applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
     stop: Later<'_, EventId>,
 ) {
-    let (local, partitions) = (duties.local.clone(), duties.partitions.clone());
+    let (local, partitions) = (applier.local.clone(), applier.partitions.clone());
     let host = &local.host;
     let session_timeout = u32::try_from(local.settings.zookeeper_session_timeout_ms).unwrap_or(u32::MAX);
     let client = Client::connect(host.clone(), config.zookeeper.clone(), session_timeout);
-    let (zookeeper, events) = ZooKeeper::new(client, duties.clone());
-    // Kafka's process gives up on an ensemble without a quorum (`zookeeper.connection.timeout.ms`); its supervisor does not.
+    let (zookeeper, events) = ZooKeeper::new(client, applier.clone());
+    // Kafka exits if the ensemble has no quorum for `zookeeper.connection.timeout.ms`. A supervisor keeps restarting
+    // it, so a supervised broker waits without a timeout.
     if config.restart.is_none() {
-        let patience = milliseconds(local.settings.zookeeper_session_timeout_ms);
-        if host.timeout(patience, zookeeper.prepare()).await.is_err() {
+        let timeout = milliseconds(local.settings.zookeeper_session_timeout_ms);
+        if host.timeout(timeout, zookeeper.prepare()).await.is_err() {
             return FatalError::ZooKeeperTimeout.exit(host, local.started);
         }
     } else {
@@ -124,35 +125,36 @@ async fn run_with_zookeeper(
         return FatalError::BindFailed(config.port).exit(host, local.started);
     };
     let unannounced = Rc::new(RefCell::new(Unannounced::default()));
-    let services = Services::new(&duties, zookeeper.clone());
+    let services = Services::new(&applier, zookeeper.clone());
     host.spawn("server", run_server(Rc::new(services), listener));
     host.spawn("controller", run_controller(zookeeper.clone(), events));
     host.spawn("session", run_session(zookeeper.clone()));
     host.spawn("isr-writer", run_isr_writer(zookeeper.clone(), proposals, unannounced.clone()));
     host.spawn("isr-notifier", run_isr_notifier(zookeeper.clone(), unannounced));
-    if partitions.directories.are_several() {
+    if partitions.directories.has_multiple() {
         host.spawn("directory-notifier", run_directory_notifier(zookeeper.clone()));
     }
-    start_chores(&partitions);
+    start_background_tasks(&partitions);
     let cause = stop.await;
-    duties.stop_following();
+    applier.stop_following();
     if local.settings.controlled_shutdown_enable {
         zookeeper.hand_over(cause).await;
     }
-    // Without the marker the next start recovers; there is nothing else to do about it.
+    // If closing fails there is no clean shutdown marker, and the next start recovers the logs.
     let _ = partitions.close(cause).await;
     zookeeper.leave().await;
     host.exit(cause);
 }
 
-/// Serves clients once the controller says that the broker has caught up with the metadata log: before that it only follows.
+/// Runs a KRaft broker. It serves clients only once the controller confirms that it has caught up with the metadata
+/// log.
 async fn run_with_quorum(
     config: BrokerConfig,
-    duties: Rc<Duties>,
+    applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
     stop: Later<'_, EventId>,
 ) {
-    let (local, partitions) = (duties.local.clone(), duties.partitions.clone());
+    let (local, partitions) = (applier.local.clone(), applier.partitions.clone());
     let host = &local.host;
     let (settings, flaws) = (local.settings.clone(), local.flaws);
     let controller_port = config.controllers.get(&local.id).map(|address| address.port);
@@ -160,7 +162,7 @@ async fn run_with_quorum(
         return FatalError::MetadataLogDirFailed.exit(host, local.started);
     };
     let journal = Rc::new(journal);
-    // A combined node takes part in the quorum at once: brokers register with that.
+    // A combined node joins the quorum first, because brokers need the quorum to register.
     if let Some(port) = controller_port {
         if start_controller(local.clone(), journal.clone(), port).await.is_err() {
             return FatalError::BindFailed(port).exit(host, local.started);
@@ -170,38 +172,38 @@ async fn run_with_quorum(
     if partitions.load(local.started).await.is_err() {
         return partitions.halt(local.started);
     }
-    duties.view.set_cluster_id(Some(CLUSTER_ID.to_owned()));
-    let member = Rc::new(Member::new(duties.clone(), journal.clone()));
+    applier.view.set_cluster_id(Some(CLUSTER_ID.to_owned()));
+    let member = Rc::new(Member::new(applier.clone(), journal.clone()));
     if controller_port.is_none() {
         host.spawn("metadata-follower", run_follower(journal));
     }
     host.spawn("metadata-applier", run_applier(member.clone()));
     host.spawn("registration", run_registration(member.clone()));
     host.spawn("isr-writer", quorum::isr::run_isr_writer(member.clone(), proposals));
-    if partitions.directories.are_several() {
+    if partitions.directories.has_multiple() {
         host.spawn("directory-reports", run_directory_reports(member.clone()));
     }
-    start_chores(&partitions);
+    start_background_tasks(&partitions);
     let mut stop = stop;
-    let served = async {
+    let serving = async {
         while !member.caught_up.get() {
             member.news.notified().await;
         }
-        duties.count_internal_partitions();
+        applier.count_internal_partitions();
         let Ok(listener) = host.listen(config.port, kafka_framing()).await else {
             return FatalError::BindFailed(config.port).exit(host, local.started);
         };
-        let services = Services::new(&duties, member.clone());
+        let services = Services::new(&applier, member.clone());
         host.spawn("server", run_server(Rc::new(services), listener));
         member.ready.set(true);
         member.stir();
         pending().await
     };
-    let cause = first(served, &mut stop).await;
+    let cause = serve_until_stopped(serving, &mut stop).await;
     if local.settings.controlled_shutdown_enable && local.epoch.get() >= 0 {
         member.stopping.set(Some(cause));
         member.stir();
-        // Kafka waits five minutes for a controller that lets it go.
+        // Kafka waits five minutes for the controller to allow the shutdown.
         let released = async {
             while !member.released.get() {
                 member.news.notified().await;
@@ -209,20 +211,20 @@ async fn run_with_quorum(
         };
         let _ = host.timeout(Duration::from_secs(300), released).await;
     }
-    duties.stop_following();
+    applier.stop_following();
     if partitions.close(cause).await.is_ok() {
-        // Without this note the controller takes the stop for an unclean one, which is safe.
+        // Without this file the controller treats the shutdown as unclean, which is safe.
         let _ = quorum::stopped::note(&host.disk(), local.epoch.get()).await;
     }
     host.exit(cause);
 }
 
-/// The event that asks to stop, while `served` goes on.
-async fn first(served: impl Future<Output = ()>, stop: &mut Later<'_, EventId>) -> EventId {
-    let mut served = pin!(served);
+/// Drives `serving` until `stop` yields the event that requests a shutdown.
+async fn serve_until_stopped(serving: impl Future<Output = ()>, stop: &mut Later<'_, EventId>) -> EventId {
+    let mut serving = pin!(serving);
     poll_fn(|context| {
-        // It never ends but with its process.
-        let _ = served.as_mut().poll(context);
+        // `serving` completes only when the process exits.
+        let _ = serving.as_mut().poll(context);
         stop.as_mut().poll(context)
     })
     .await

@@ -1,4 +1,5 @@
-//! A KRaft controller's parts: a voter of the metadata log that serves brokers while it is active. A node of its own, or a broker as well.
+//! Assembles a KRaft controller: a voter of the metadata log that serves brokers while it is active. A controller runs
+//! on a dedicated node or combined with a broker.
 
 use std::io;
 use std::rc::Rc;
@@ -10,7 +11,7 @@ use crate::apis::{self, Handled, Topics};
 use crate::config::{BrokerConfig, Settings};
 use crate::fatal::FatalError;
 use crate::framing::kafka_framing;
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::metadata::quorum::answers::Voter;
 use crate::metadata::quorum::controller::active::{Controller, run_controller, run_writer};
 use crate::metadata::quorum::controller::requests;
@@ -22,17 +23,17 @@ use crate::metadata::view::View;
 use crate::request::Context;
 use crate::server::{Service, run_server};
 
-/// Runs the controller whose id, address and voters the configuration has, for as long as its node lives.
+/// Runs a dedicated KRaft controller for as long as its node lives. `config` gives its id, its port and the voters.
 ///
 /// # Panics
-/// If a setting is unknown or invalid: [`Settings::parse`] says so before.
+/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
 pub fn run_controller_node(host: Host, config: BrokerConfig) -> LocalBoxFuture<()> {
     Box::pin(async move {
         let settings = match Settings::parse(&config.settings) {
             Ok(settings) => Rc::new(settings),
             Err(error) => panic!("{error}"),
         };
-        let local = Rc::new(Local::new(host.clone(), &config, settings.clone()));
+        let local = Rc::new(LocalNode::new(host.clone(), &config, settings.clone()));
         let Ok(journal) = Journal::open(host.clone(), config.id, config.controllers, settings, config.flaws).await
         else {
             return FatalError::MetadataLogDirFailed.exit(&host, local.started);
@@ -45,16 +46,17 @@ pub fn run_controller_node(host: Host, config: BrokerConfig) -> LocalBoxFuture<(
     })
 }
 
-/// Starts what makes a node a controller, over its replica of the metadata log. The caller runs its part in elections.
+/// Starts the controller's listener and tasks on the node's replica of the metadata log. The caller must run the
+/// election task.
 ///
 /// # Errors
-/// If nothing can listen on the port.
-pub(crate) async fn start_controller(local: Rc<Local>, journal: Rc<Journal>, port: u16) -> io::Result<()> {
+/// If the port cannot be bound.
+pub(crate) async fn start_controller(local: Rc<LocalNode>, journal: Rc<Journal>, port: u16) -> io::Result<()> {
     let (host, view) = (local.host.clone(), Rc::new(View::new(local.settings.clone())));
     let controller = Rc::new(Controller::new(journal.clone(), view.clone(), local.flaws));
     let listener = host.listen(port, kafka_framing()).await?;
     let topics = Topics { local, view, store: Rc::new(ActiveStore(controller.clone())) };
-    let service = Controlling { voter: Voter::new(journal.clone()), controller: controller.clone(), topics };
+    let service = ControllerService { voter: Voter::new(journal.clone()), controller: controller.clone(), topics };
     host.spawn("server", run_server(Rc::new(service), listener));
     host.spawn("metadata-follower", run_follower(journal));
     host.spawn("controller", run_controller(controller.clone()));
@@ -62,30 +64,30 @@ pub(crate) async fn start_controller(local: Rc<Local>, journal: Rc<Journal>, por
     Ok(())
 }
 
-/// What a controller answers.
-struct Controlling {
+/// Handles the requests on a controller's listener.
+struct ControllerService {
     voter: Voter,
     controller: Rc<Controller>,
     topics: Topics,
 }
 
-impl Service for Controlling {
+impl Service for ControllerService {
     fn host(&self) -> &Host {
         &self.topics.local.host
     }
 
     async fn handle(&self, context: Context, _client_id: &str, request: Request) -> Handled {
         if let Some(reply) = self.voter.handle(context, &request).await {
-            return Handled::Answer(reply);
+            return Handled::Respond(reply);
         }
         if let Some(reply) = requests::handle(&self.controller, context, &request).await {
-            return Handled::Answer(reply);
+            return Handled::Respond(reply);
         }
-        // A broker that passes something on tries again until it finds the active controller.
+        // A broker that forwards a request retries until it finds the active controller.
         if !self.controller.is_active() {
             return Handled::Close;
         }
-        let administered: Later<'_, _> = Box::pin(apis::administer(&self.topics, context, request));
-        administered.await.map_or(Handled::Close, Handled::Answer)
+        let handled: Later<'_, _> = Box::pin(apis::handle_admin(&self.topics, context, request));
+        handled.await.map_or(Handled::Close, Handled::Respond)
     }
 }

@@ -1,4 +1,4 @@
-//! The errors at which Kafka's process exits, in the words of its log.
+//! Errors at which Kafka's process exits, with the messages that Kafka logs.
 
 use host::Host;
 use quorum::LeaderConflict;
@@ -14,7 +14,7 @@ pub enum FatalError {
          {high_watermark}"
     )]
     MetadataLost {
-        /// Where the leader's log diverges from this node's.
+        /// The offset at which the leader's log diverges from this node's.
         offset: i64,
         /// This node's high watermark.
         high_watermark: i64,
@@ -25,7 +25,7 @@ pub enum FatalError {
     /// The metadata log cannot be read or written.
     #[error("the metadata log dir has failed")]
     MetadataLogDirFailed,
-    /// No log directory works.
+    /// Every log directory has failed.
     #[error("all log dirs have failed")]
     LogDirsFailed,
     /// Two log directories hold one partition.

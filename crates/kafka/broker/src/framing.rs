@@ -1,4 +1,4 @@
-//! Kafka's framing, as the host's network wants it.
+//! Kafka's frame format, described for the host's network.
 
 use std::sync::OnceLock;
 
@@ -23,7 +23,7 @@ fn describe(frame: &[u8], from_connector: bool) -> Label {
     Label { api: None, correlation: kafka::describe_response(frame).correlation }
 }
 
-/// The interned name of an API, without a lookup by text at each frame.
+/// The interned name of an API. Cached to avoid a lookup by text for each frame.
 pub fn api_name(key: i16) -> Name {
     const KEYS: i16 = 100;
     static NAMES: OnceLock<Vec<Name>> = OnceLock::new();

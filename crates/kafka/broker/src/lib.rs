@@ -1,13 +1,14 @@
 //! The Kafka broker: replication, group coordination, and metadata in ZooKeeper or in a quorum of controllers (KRaft).
 //!
-//! Decisions are plain structs without I/O; the rest moves bytes, waits, and applies them. See README.md for the map.
+//! Plain structs without I/O make the decisions; async code does the I/O and applies them. README.md lists the modules.
 
 mod apis;
+mod applier;
 mod broker;
+mod compat;
 mod config;
 mod controller;
 mod coordinator;
-mod duties;
 mod fatal;
 mod framing;
 mod local;
@@ -21,7 +22,9 @@ mod threads;
 mod util;
 
 pub use broker::{run_broker, run_broker_until};
-pub use config::{BEFORE_CONTROLLERS, BrokerConfig, ConfigError, Settings, TopicSettings, ValueType, milliseconds};
+#[allow(deprecated)]
+pub use compat::BEFORE_CONTROLLERS;
+pub use config::{BrokerConfig, CONTROLLER_ID_BASE, ConfigError, Settings, TopicSettings, ValueType, milliseconds};
 pub use controller::run_controller_node;
 pub use flaws::UnknownFlaw;
 pub use flaws::kafka::{Flaw, Flaws};

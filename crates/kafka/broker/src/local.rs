@@ -1,4 +1,4 @@
-//! What every part of a broker may know of the broker itself.
+//! The identity, settings and host of this node, shared by all parts of a broker or controller.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -11,47 +11,47 @@ use trace::EventId;
 use uuid::Uuid;
 
 use crate::Flaws;
-use crate::config::own::configured;
+use crate::config::static_config::configured;
 use crate::config::{BrokerConfig, Settings};
-use crate::threads::Threads;
+use crate::threads::IoThreads;
 
-/// The broker: its host, its name, its settings.
-pub struct Local {
-    /// The way to the world.
+/// This broker or controller.
+pub struct LocalNode {
+    /// The node's clock, network and disk.
     pub host: Host,
     /// `broker.id`.
     pub id: i32,
-    /// The event that stands for this broker's start.
+    /// The event of this process's start.
     pub started: EventId,
-    /// The epoch of its registration with KRaft's active controller, -1 before.
+    /// The broker epoch from the registration with the KRaft controller; -1 until registered.
     pub epoch: Cell<i64>,
-    /// Where it is reached.
+    /// The advertised address.
     pub address: Address,
-    /// Its rack.
+    /// `broker.rack`.
     pub rack: Option<String>,
-    /// Its settings.
+    /// The static settings, without dynamic changes.
     pub settings: Rc<Settings>,
-    /// Those among them that were configured, as they were, and what follows from which broker it is.
+    /// The static settings as text, for DescribeConfigs: the configured ones, and those derived from the broker's id
+    /// and address.
     pub configured: BTreeMap<String, String>,
-    /// Its request handlers.
-    pub threads: Threads,
+    pub threads: IoThreads,
     /// Flaws switched on.
     pub flaws: Flaws,
-    /// How long its supervisor waits before it starts the process again; none if there is no supervisor.
+    /// How long the supervisor waits before it restarts the process; `None` without a supervisor.
     pub restart: Option<Duration>,
     entropy: RefCell<Map<&'static str, Entropy>>,
 }
 
-impl Local {
-    /// The broker of this configuration, whose settings were read.
-    pub fn new(host: Host, config: &BrokerConfig, settings: Rc<Settings>) -> Local {
-        Local {
+impl LocalNode {
+    /// `settings` are the parsed `config.settings`.
+    pub fn new(host: Host, config: &BrokerConfig, settings: Rc<Settings>) -> LocalNode {
+        LocalNode {
             id: config.id,
             started: host.started(),
             epoch: Cell::new(-1),
             address: config.advertised,
             rack: config.rack.clone(),
-            threads: Threads::new(settings.num_io_threads),
+            threads: IoThreads::new(settings.num_io_threads),
             configured: configured(config, &settings, &host),
             settings,
             flaws: config.flaws,
@@ -61,20 +61,20 @@ impl Local {
         }
     }
 
-    /// A random id (UUID version 4) from a stream of this name.
+    /// Draws a version 4 UUID from the named random stream.
     pub fn new_id(&self, stream: &'static str) -> Uuid {
         let high = self.draw(stream, u64::MAX);
         let low = self.draw(stream, u64::MAX);
         uuid::Builder::from_random_bytes((u128::from(high) << 64 | u128::from(low)).to_be_bytes()).into_uuid()
     }
 
-    /// Where the placement of a new topic begins: two numbers below the number of brokers.
+    /// Draws the start index and the replica shift for placing a new topic, both below `brokers`.
     pub fn draw_placement(&self, brokers: usize) -> (usize, usize) {
         let draw = || self.draw("placement", brokers as u64) as usize;
         (draw(), draw())
     }
 
-    /// An id for a fetch session, which after a restart is hardly one that a fetcher still names.
+    /// Draws a fetch session id. Random, so that an id from before a restart is unlikely to match.
     pub fn draw_fetch_session(&self) -> i32 {
         self.draw("fetch sessions", 1 << 31) as i32
     }

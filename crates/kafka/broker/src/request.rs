@@ -1,41 +1,39 @@
-//! A request's circumstances, and what comes of it.
+//! Types shared by all request handlers: a request's context, its reply and its error.
 
 use trace::{EventId, Name};
 use wire::kafka::{ErrorCode, Response};
 
-/// A request's circumstances.
+/// A request's API version and origin.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
     /// The API version.
     pub version: i16,
-    /// The frame that carried it.
+    /// The event of the frame that carried the request.
     pub cause: EventId,
-    /// The node it comes from.
+    /// The node that sent the request.
     pub peer: Name,
 }
 
-/// A response and the event that made it possible.
+/// A response and the event that caused it.
 pub type Reply = (Response, EventId);
 
-/// Why what was asked for was not done.
+/// An error code with a message, like Kafka's `ApiError`.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Refused {
-    /// For programs.
+pub struct ApiError {
     pub error: ErrorCode,
-    /// For people.
+    /// Sent as the response's `error_message`; may be empty.
     pub message: String,
 }
 
-impl From<ErrorCode> for Refused {
-    /// One that says no more than its name.
-    fn from(error: ErrorCode) -> Refused {
-        Refused::new(error, "")
+impl From<ErrorCode> for ApiError {
+    /// An error with an empty message.
+    fn from(error: ErrorCode) -> ApiError {
+        ApiError::new(error, "")
     }
 }
 
-impl Refused {
-    /// A refusal.
-    pub fn new(error: ErrorCode, message: impl Into<String>) -> Refused {
-        Refused { error, message: message.into() }
+impl ApiError {
+    pub fn new(error: ErrorCode, message: impl Into<String>) -> ApiError {
+        ApiError { error, message: message.into() }
     }
 }

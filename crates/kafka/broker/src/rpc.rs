@@ -1,4 +1,4 @@
-//! Requests from one broker to another: one connection, one request at a time.
+//! Sends requests to another broker or a controller, one at a time over one connection.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -9,23 +9,22 @@ use wire::kafka::{Request, RequestHeader, Response, StrBytes, decode_response, e
 
 use crate::framing::{api_name, kafka_framing};
 
-/// A response and the event it came by.
+/// A received response.
 #[derive(Debug)]
-pub struct Answer {
-    /// The response.
+pub struct RpcResponse {
     pub response: Response,
-    /// The frame that carried it.
+    /// The event of the frame that carried the response.
     pub cause: EventId,
 }
 
-/// There was no answer; the connection is closed.
+/// A request got no response, and its connection is closed.
 #[derive(Clone, Copy, Debug)]
-pub struct NoAnswer {
-    /// The event to cite: the request that was sent, its timeout, or what caused it.
+pub struct RpcError {
+    /// The timeout event, or else the event of the sent request, or else the request's own cause.
     pub cause: EventId,
 }
 
-/// A peer to send requests to; it connects when there is something to send.
+/// A client for one peer. Connects on demand.
 pub struct Rpc {
     host: Host,
     client_id: StrBytes,
@@ -35,31 +34,36 @@ pub struct Rpc {
 }
 
 impl Rpc {
-    /// Requests to `peer` in the name of `client_id`.
     pub fn new(host: Host, client_id: String, peer: Address) -> Rpc {
         Rpc { host, client_id: StrBytes::from_string(client_id), peer, connection: None, correlation: 0 }
     }
 
-    /// Sends a request and waits up to `timeout` for its response, connecting included.
+    /// Sends a request and waits up to `timeout` for its response, including the time to connect.
     ///
     /// # Errors
-    /// If there is no connection, it broke, or the answer is late or malformed: whether the peer acted on the request
-    /// is unknown.
-    pub async fn call(&mut self, cause: EventId, request: &Request, timeout: Duration) -> Result<Answer, NoAnswer> {
-        self.call_at(cause, request, request.api().range().spoken(), timeout).await
+    /// If the connection fails or breaks, or the response is late or malformed. The peer may still have acted on the
+    /// request.
+    pub async fn call(
+        &mut self,
+        cause: EventId,
+        request: &Request,
+        timeout: Duration,
+    ) -> Result<RpcResponse, RpcError> {
+        self.call_at_version(cause, request, request.api().range().spoken(), timeout).await
     }
 
-    /// The same at a version of its own: what is passed on for a client must fit what the client understands.
+    /// Like [`Rpc::call`], at the given API version. A forwarded request must keep the version that its client
+    /// understands.
     ///
     /// # Errors
     /// As [`Rpc::call`].
-    pub async fn call_at(
+    pub async fn call_at_version(
         &mut self,
         cause: EventId,
         request: &Request,
         version: i16,
         timeout: Duration,
-    ) -> Result<Answer, NoAnswer> {
+    ) -> Result<RpcResponse, RpcError> {
         let connection = self.connection.take();
         self.correlation = self.correlation.wrapping_add(1) & i32::MAX;
         let correlation = self.correlation;
@@ -69,24 +73,24 @@ impl Rpc {
             self.host.timeout(timeout, exchange).await
         };
         match result {
-            Ok(Ok((connection, answer))) => {
+            Ok(Ok((connection, received))) => {
                 self.connection = Some(connection);
-                Ok(answer)
+                Ok(received)
             }
-            Ok(Err(())) => Err(NoAnswer { cause: sent.unwrap_or(cause) }),
+            Ok(Err(())) => Err(RpcError { cause: sent.unwrap_or(cause) }),
             Err(_elapsed) => {
-                let late = EventKind::RequestTimedOut {
+                let timed_out = EventKind::RequestTimedOut {
                     peer: self.peer.host,
                     api: api_name(request.api().key()),
                     correlation,
                 };
-                Err(NoAnswer { cause: self.host.emit(sent.unwrap_or(cause), late) })
+                Err(RpcError { cause: self.host.emit(sent.unwrap_or(cause), timed_out) })
             }
         }
     }
 }
 
-/// One request and its response. The connection comes back only if it is still good.
+/// Sends one request and reads its response. Returns the connection only if it can be reused.
 async fn exchange(
     rpc: &Rpc,
     connection: Option<Connection>,
@@ -94,20 +98,20 @@ async fn exchange(
     cause: EventId,
     request: &Request,
     sent: &mut Option<EventId>,
-) -> Result<(Connection, Answer), ()> {
+) -> Result<(Connection, RpcResponse), ()> {
     let mut connection = match connection {
         Some(connection) => connection,
         None => rpc.host.connect(rpc.peer, kafka_framing(), cause).await.map_err(|_| ())?,
     };
     let api = request.api();
     let header = RequestHeader::new(api, version, correlation, Some(rpc.client_id.clone()));
-    let frame = encode_request(&header, request).expect("our own requests fit the version they are sent at");
+    let frame = encode_request(&header, request).expect("our own requests can be encoded at their version");
     *sent = Some(connection.sender.send(cause, frame).await.map_err(|_| ())?);
     loop {
         let frame = connection.receiver.next().await.map_err(|_| ())?;
-        let (answered, response) = decode_response(api.key(), version, frame.bytes).map_err(|_| ())?;
-        if answered == correlation {
-            return Ok((connection, Answer { response, cause: frame.cause }));
+        let (response_correlation, response) = decode_response(api.key(), version, frame.bytes).map_err(|_| ())?;
+        if response_correlation == correlation {
+            return Ok((connection, RpcResponse { response, cause: frame.cause }));
         }
     }
 }

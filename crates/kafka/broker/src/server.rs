@@ -1,5 +1,5 @@
-//! The socket server: one task a connection. A connection's requests are handled one after the other, as in Kafka,
-//! which mutes a channel until its request is answered; so a producer's batches stay in order.
+//! The socket server, with one task per connection. A connection's requests are handled one at a time, which keeps a
+//! producer's batches in order. Kafka also mutes a channel until it has sent the response.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -13,16 +13,14 @@ use wire::kafka::{
 use crate::apis::{self, Handled, Services};
 use crate::request::Context;
 
-/// What connections are served by: a broker, or a controller.
+/// The request handler behind a listener: a broker or a controller.
 pub trait Service: 'static {
-    /// The node.
     fn host(&self) -> &Host;
 
-    /// Handles a request of the client that calls itself `client_id`.
     fn handle(&self, context: Context, client_id: &str, request: Request) -> impl Future<Output = Handled>;
 
-    /// A follower that fetched was sent its answer.
-    fn answered(&self, _follower: i32, _sent: EventId) {}
+    /// Called after a Fetch response was sent to a follower.
+    fn on_follower_response_sent(&self, _follower: i32, _sent: EventId) {}
 }
 
 impl Service for Services {
@@ -34,8 +32,8 @@ impl Service for Services {
         apis::handle(self, context, client_id, request)
     }
 
-    fn answered(&self, follower: i32, sent: EventId) {
-        self.partitions.follower_answered(follower, sent);
+    fn on_follower_response_sent(&self, follower: i32, sent: EventId) {
+        self.partitions.on_follower_response_sent(follower, sent);
     }
 }
 
@@ -47,21 +45,21 @@ pub async fn run_server<S: Service>(service: Rc<S>, listener: Listener) {
     }
 }
 
-/// The largest request but for Produce. Records stay bytes, while everything else takes many times its size once it is decoded, and
-/// its answer again.
-const LARGEST_DECODED: usize = 8 << 20;
+/// The size limit of all requests except Produce. Records stay undecoded, but other data takes many times its size once
+/// decoded, and again in the response.
+const MAX_NON_PRODUCE_REQUEST_BYTES: usize = 8 << 20;
 
 async fn serve<S: Service>(service: Rc<S>, mut connection: Connection) {
     while let Ok(frame) = connection.receiver.next().await {
         let carries_records = kafka::describe_request(&frame.bytes).api == Some(Api::Produce.key());
-        if frame.bytes.len() > LARGEST_DECODED && !carries_records {
+        if frame.bytes.len() > MAX_NON_PRODUCE_REQUEST_BYTES && !carries_records {
             return;
         }
         let (header, request) = match decode_request(frame.bytes) {
             Ok(decoded) => decoded,
             Err(RequestError::UnsupportedVersion(header)) if header.api_key == Api::ApiVersions.key() => {
-                let answer = unsupported_api_versions(header.correlation_id);
-                if connection.sender.send(frame.cause, answer).await.is_err() {
+                let encoded = unsupported_api_versions(header.correlation_id);
+                if connection.sender.send(frame.cause, encoded).await.is_err() {
                     return;
                 }
                 continue;
@@ -72,33 +70,33 @@ async fn serve<S: Service>(service: Rc<S>, mut connection: Connection) {
         let client_id = header.client_id.as_deref().unwrap_or_default();
         let context = Context { version: header.api_version, cause: frame.cause, peer: connection.peer };
         let (response, cause) = match service.handle(context, client_id, request).await {
-            Handled::Answer(reply) => reply,
-            Handled::Silence(wait) => {
-                hold_back(service.host(), wait).await;
+            Handled::Respond(reply) => reply,
+            Handled::NoResponse(wait) => {
+                mute(service.host(), wait).await;
                 continue;
             }
             Handled::Close => return,
         };
         let (key, version, correlation) = (header.api_key, header.api_version, header.correlation_id);
-        // A response that its version cannot carry is a bug, but no reason to end a broker.
-        let Ok(answer) = encode_response(key, version, correlation, &response) else { return };
-        if answer.len() > kafka::MAXIMUM_FRAME + wire::PREFIX {
-            return; // Whoever asks for so much at once cannot be answered.
+        // A response that cannot be encoded at this version is a bug, but it should cost only the connection.
+        let Ok(encoded) = encode_response(key, version, correlation, &response) else { return };
+        if encoded.len() > kafka::MAXIMUM_FRAME + wire::PREFIX {
+            return; // The response exceeds the maximum frame size.
         }
-        match connection.sender.send(cause, answer).await {
+        match connection.sender.send(cause, encoded).await {
             Ok(sent) => {
                 if let Some(follower) = follower {
-                    service.answered(follower, sent);
+                    service.on_follower_response_sent(follower, sent);
                 }
-                hold_back(service.host(), throttled(&response)).await;
+                mute(service.host(), throttle_time(&response)).await;
             }
             Err(_) => return,
         }
     }
 }
 
-/// How long a client that has exceeded its quota is asked to wait.
-fn throttled(response: &Response) -> Duration {
+/// The response's `throttle_time_ms`.
+fn throttle_time(response: &Response) -> Duration {
     let wait = match response {
         Response::Produce(response) => response.throttle_time_ms,
         Response::Fetch(response) => response.throttle_time_ms,
@@ -107,14 +105,14 @@ fn throttled(response: &Response) -> Duration {
     Duration::from_millis(u64::try_from(wait).unwrap_or(0))
 }
 
-/// Clients that do not wait by themselves wait here (KIP-219).
-async fn hold_back(host: &Host, wait: Duration) {
+/// Reads nothing from the connection for `wait`, to throttle clients that ignore the throttle time (KIP-219).
+async fn mute(host: &Host, wait: Duration) {
     if !wait.is_zero() {
         host.sleep(wait).await;
     }
 }
 
-/// The follower that fetches, if it is one.
+/// The follower's broker id, if the request is a follower's Fetch.
 fn follower(request: &Request) -> Option<i32> {
     match request {
         Request::Fetch(fetch) => [fetch.replica_id.0, fetch.replica_state.replica_id.0].into_iter().find(|id| *id >= 0),

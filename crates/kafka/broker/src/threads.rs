@@ -1,27 +1,26 @@
-//! A broker's request handlers (`num.io.threads`). One that waits for a disk does nothing else meanwhile. When all of them wait, so do
-//! heartbeats, metadata and followers' fetches.
+//! Models a broker's request handler threads (`num.io.threads`). A thread that waits for the disk is blocked. When all
+//! are blocked, heartbeats, metadata requests and follower fetches wait too.
 
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// The request handlers.
-pub struct Threads(Semaphore);
+/// The pool of request handler threads.
+pub struct IoThreads(Semaphore);
 
-impl Threads {
-    /// So many of them.
-    pub fn new(count: i64) -> Threads {
-        Threads(Semaphore::new(usize::try_from(count).unwrap_or(1).clamp(1, Semaphore::MAX_PERMITS)))
+impl IoThreads {
+    pub fn new(count: i64) -> IoThreads {
+        IoThreads(Semaphore::new(usize::try_from(count).unwrap_or(1).clamp(1, Semaphore::MAX_PERMITS)))
     }
 
-    /// Waits until a handler is free, in the order in which requests came.
-    pub async fn turn(&self) {
-        // As long as one is free, no request waits.
+    /// Waits in arrival order until a thread is free, without occupying it.
+    pub async fn wait_until_free(&self) {
+        // While a thread is free, no request is queued.
         if self.0.available_permits() == 0 {
             drop(self.occupy().await);
         }
     }
 
-    /// Keeps a handler busy until the result is dropped.
+    /// Occupies a thread until the permit is dropped.
     pub async fn occupy(&self) -> SemaphorePermit<'_> {
-        self.0.acquire().await.expect("the handlers live as long as their broker")
+        self.0.acquire().await.expect("the semaphore is never closed")
     }
 }

@@ -1,4 +1,4 @@
-//! Small things that several modules need.
+//! Protocol constants and helpers that several modules use.
 
 use std::collections::BTreeSet;
 use std::future::{Future, poll_fn};
@@ -10,37 +10,38 @@ use sorted::{Map, Set};
 use trace::{BrokerList, Partition};
 use wire::kafka::{ErrorCode, StrBytes, TopicName};
 
-use crate::request::Refused;
+use crate::request::ApiError;
 
-/// The topic that groups are kept in.
+/// The internal topic for group metadata and committed offsets.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
-/// The topic that transactions are kept in.
+/// The internal topic for transaction state.
 pub const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 
-/// ListOffsets asks for the end.
+/// The ListOffsets timestamp that requests the latest offset.
 pub const LATEST: i64 = -1;
-/// ListOffsets asks for the start.
+/// The ListOffsets timestamp that requests the log start offset.
 pub const EARLIEST: i64 = -2;
 
-/// The resource type that stands for topics.
+/// The config resource type of topics.
 pub const TOPIC_RESOURCE: i8 = 2;
-/// The resource type that stands for brokers.
+/// The config resource type of brokers.
 pub const BROKER_RESOURCE: i8 = 4;
 
-/// IncrementalAlterConfigs gives a setting a value.
+/// The IncrementalAlterConfigs operation that sets a value.
 pub const SET: i8 = 0;
-/// IncrementalAlterConfigs takes a setting's value away.
+/// The IncrementalAlterConfigs operation that removes a value.
 pub const DELETE: i8 = 1;
 
-/// Never, as far as a run is concerned.
-pub const FOR_EVER: Duration = Duration::from_secs(1_000_000_000);
+/// A timeout that no run reaches.
+pub const FOREVER: Duration = Duration::from_secs(1_000_000_000);
 
-/// Ids for an event. What the wire may carry but a list cannot hold (more than 8, or ids outside 1 to 255) is left out.
+/// Converts broker ids for an event. Drops ids that a `BrokerList` cannot hold: those outside 1 to 255, and any after
+/// the first 8.
 pub fn broker_list(ids: &[i32]) -> BrokerList {
     BrokerList::new(ids.iter().copied().filter(|id| (1..=255).contains(id)).take(BrokerList::CAPACITY))
 }
 
-/// Runs all futures at once; the results in their order.
+/// Runs all futures concurrently and returns their outputs in input order.
 pub async fn join_all<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F::Output> {
     let mut running: Vec<Pin<Box<F>>> = futures.into_iter().map(Box::pin).collect();
     let mut outputs: Vec<Option<F::Output>> = running.iter().map(|_| None).collect();
@@ -58,7 +59,7 @@ pub async fn join_all<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F:
     outputs.into_iter().map(|output| output.expect("each future has finished")).collect()
 }
 
-/// Runs all futures until one finishes, and removes that one; none if there are no futures.
+/// Polls all futures until one finishes, removes it and returns its output. Returns `None` if there are no futures.
 pub async fn next_finished<F: Future + Unpin>(running: &mut Vec<F>) -> Option<F::Output> {
     poll_fn(|context| {
         for index in 0..running.len() {
@@ -72,7 +73,7 @@ pub async fn next_finished<F: Future + Unpin>(running: &mut Vec<F>) -> Option<F:
     .await
 }
 
-/// The partitions of each topic.
+/// Groups partition indexes by topic.
 pub fn by_topic(partitions: &Set<Partition>) -> Map<&'static str, Vec<i32>> {
     let mut topics: Map<&str, Vec<i32>> = Map::new();
     for partition in partitions {
@@ -81,18 +82,18 @@ pub fn by_topic(partitions: &Set<Partition>) -> Map<&'static str, Vec<i32>> {
     topics
 }
 
-/// What there is more than once. A request may name hundreds of thousands of things.
-pub fn repeated<T: Ord + Clone>(all: impl IntoIterator<Item = T>) -> Set<T> {
+/// The items that occur more than once. Uses a tree, because a request may have hundreds of thousands of items.
+pub fn duplicates<T: Ord + Clone>(all: impl IntoIterator<Item = T>) -> Set<T> {
     let mut seen = BTreeSet::new();
     all.into_iter().filter(|it| !seen.insert(it.clone())).collect()
 }
 
-/// How long a client has to wait, for a response.
+/// Converts a duration to a response's `throttle_time_ms`.
 pub fn throttle_time_ms(wait: Duration) -> i32 {
     i32::try_from(wait.as_millis()).unwrap_or(i32::MAX)
 }
 
-/// A topic name for a message.
+/// Converts a name to the protocol's `TopicName`.
 pub fn topic_name(name: &str) -> TopicName {
     TopicName(StrBytes::from_string(name.to_owned()))
 }
@@ -102,57 +103,57 @@ pub fn is_legal_topic(name: &str) -> bool {
     check_topic_name(name).is_ok()
 }
 
-/// Whether a topic may have this name.
+/// Validates a topic name.
 ///
 /// # Errors
-/// Why not, in Kafka's words.
-pub fn check_topic_name(name: &str) -> Result<(), Refused> {
-    const LONGEST: usize = 249;
+/// `INVALID_TOPIC_EXCEPTION`, with Kafka's message.
+pub fn check_topic_name(name: &str) -> Result<(), ApiError> {
+    const MAX_LENGTH: usize = 249;
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
     let why = match name {
         "" => "the empty string is not allowed".to_owned(),
         "." | ".." => format!("'{name}' is not allowed"),
-        _ if name.len() > LONGEST => {
-            format!("the length of '{name}' is longer than the max allowed length {LONGEST}")
+        _ if name.len() > MAX_LENGTH => {
+            format!("the length of '{name}' is longer than the max allowed length {MAX_LENGTH}")
         }
         _ if !name.bytes().all(legal) => {
             format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")
         }
         _ => return Ok(()),
     };
-    Err(Refused::new(ErrorCode::InvalidTopic, format!("Topic name is invalid: {why}")))
+    Err(ApiError::new(ErrorCode::InvalidTopic, format!("Topic name is invalid: {why}")))
 }
 
-/// Whether a topic is the brokers' own: clients may read it, not write it.
+/// Whether a topic is internal: clients may read it but not write to it.
 pub fn is_internal(topic: &str) -> bool {
     matches!(topic, OFFSETS_TOPIC | TRANSACTIONS_TOPIC)
 }
 
-/// What may be asked of a resource, as the bits that responses tell of (KIP-430). Nobody is refused anything here, so that
-/// every client may do all of it.
+/// A resource whose authorized operations responses can report (KIP-430). There are no ACLs here, so every client may
+/// perform every operation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Authorized {
-    /// Of the cluster: create, alter, describe, cluster action, describe and alter configs, idempotent write.
+pub enum AclResource {
+    /// Create, alter, describe, cluster action, describe and alter configs, idempotent write.
     Cluster,
-    /// Of a topic: read, write, create, delete, alter, describe, describe and alter configs.
+    /// Read, write, create, delete, alter, describe, describe and alter configs.
     Topic,
-    /// Of a group: read, delete, describe.
+    /// Read, delete, describe.
     Group,
 }
 
-impl Authorized {
-    /// The bits: one for each code of an operation.
-    pub fn operations(self) -> i32 {
+impl AclResource {
+    /// A bit field with one bit per operation code.
+    pub fn authorized_operations(self) -> i32 {
         let codes: &[u8] = match self {
-            Authorized::Cluster => &[5, 7, 8, 9, 10, 11, 12],
-            Authorized::Topic => &[3, 4, 5, 6, 7, 8, 10, 11],
-            Authorized::Group => &[3, 6, 8],
+            AclResource::Cluster => &[5, 7, 8, 9, 10, 11, 12],
+            AclResource::Topic => &[3, 4, 5, 6, 7, 8, 10, 11],
+            AclResource::Group => &[3, 6, 8],
         };
         codes.iter().fold(0, |bits, code| bits | 1 << code)
     }
 }
 
-/// `NONE` or the error, for a response.
+/// The error code of a result, for a response; 0 (`NONE`) on success.
 pub fn code<T>(result: &Result<T, ErrorCode>) -> i16 {
     result.as_ref().err().map_or(0, |error| error.code())
 }
@@ -164,7 +165,7 @@ mod tests {
     use std::task::{Context, Waker};
 
     #[test]
-    fn ids_that_no_event_can_hold_are_left_out() {
+    fn broker_list_drops_ids_that_it_cannot_hold() {
         assert_eq!(broker_list(&[3, -1, 256, 0, 1]), BrokerList::new([3, 1]));
         assert_eq!(broker_list(&(1..=20).collect::<Vec<i32>>()).len(), BrokerList::CAPACITY);
     }

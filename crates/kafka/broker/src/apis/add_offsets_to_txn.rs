@@ -1,4 +1,4 @@
-//! AddOffsetsToTxn: a producer is about to commit a group's offsets within its transaction.
+//! AddOffsetsToTxn: prepares a transaction for committing a group's offsets.
 
 use std::rc::Rc;
 
@@ -6,19 +6,19 @@ use sorted::Set;
 use wire::kafka::ErrorCode;
 use wire::kafka::messages::{AddOffsetsToTxnRequest, AddOffsetsToTxnResponse};
 
-use super::transactional::as_understood;
+use super::transactional::downgrade_fenced;
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::joining::join;
 use crate::request::{Context, Reply};
 
-/// Takes the group's partition of `__consumer_offsets` into the transaction.
+/// Adds the group's partition of `__consumer_offsets` to the transaction.
 pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: &AddOffsetsToTxnRequest) -> Reply {
     let partition = transactions.groups.partition_for(&request.group_id);
     let producer = (request.producer_id.0, request.producer_epoch);
     let added = join(transactions, &request.transactional_id, producer, Set::from([partition]), context.cause).await;
     let (error, cause) = match added {
         Ok(event) => (ErrorCode::None, event),
-        Err(error) => (as_understood(error, context.version, 2), context.cause),
+        Err(error) => (downgrade_fenced(error, context.version, 2), context.cause),
     };
     (AddOffsetsToTxnResponse::default().with_error_code(error.code()).into(), cause)
 }

@@ -1,5 +1,5 @@
-//! AddPartitionsToTxn: a producer says where it is about to write within its transaction. Leaders ask by it whether they may take a
-//! producer's first batch (KIP-890).
+//! AddPartitionsToTxn: adds partitions to a producer's transaction. Leaders also send it to verify a producer's first
+//! batch (KIP-890).
 
 use std::rc::Rc;
 
@@ -11,32 +11,32 @@ use wire::kafka::messages::add_partitions_to_txn_response::{
 use wire::kafka::messages::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse};
 use wire::kafka::versions::ADD_PARTITIONS_OF_LEADERS;
 
-use super::transactional::as_understood;
+use super::transactional::downgrade_fenced;
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::joining::{Admission, admit, join};
 use crate::request::{Context, Reply};
 
-/// Takes all partitions in, or none if one of them does not exist.
+/// Adds all partitions, or none if one of them does not exist.
 pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: &AddPartitionsToTxnRequest) -> Reply {
     if context.version >= ADD_PARTITIONS_OF_LEADERS {
-        return answer_leader(transactions, context, request).await;
+        return handle_from_leader(transactions, context, request).await;
     }
     let cache = transactions.partitions.view.cache().clone();
     let exists = |topic: &str, index: i32| cache.partition(topic, index).is_some();
-    let asked = request.v3_and_below_topics.iter();
-    let asked: Vec<(&str, i32)> =
-        asked.flat_map(|topic| topic.partitions.iter().map(|index| (topic.name.as_str(), *index))).collect();
+    let requested = request.v3_and_below_topics.iter();
+    let requested: Vec<(&str, i32)> =
+        requested.flat_map(|topic| topic.partitions.iter().map(|index| (topic.name.as_str(), *index))).collect();
     let producer = (request.v3_and_below_producer_id.0, request.v3_and_below_producer_epoch);
     let id = request.v3_and_below_transactional_id.as_str();
-    let result = if asked.iter().all(|(topic, index)| exists(topic, *index)) {
-        let partitions = asked.iter().map(|(topic, index)| Partition::new(topic, *index)).collect();
+    let result = if requested.iter().all(|(topic, index)| exists(topic, *index)) {
+        let partitions = requested.iter().map(|(topic, index)| Partition::new(topic, *index)).collect();
         join(transactions, id, producer, partitions, context.cause).await
     } else {
         Err(ErrorCode::OperationNotAttempted)
     };
     let (error, cause) = match result {
         Ok(event) => (ErrorCode::None, event),
-        Err(error) => (as_understood(error, context.version, 2), context.cause),
+        Err(error) => (downgrade_fenced(error, context.version, 2), context.cause),
     };
     let topics = request.v3_and_below_topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|index| {
@@ -54,8 +54,8 @@ pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: 
     (response.into(), cause)
 }
 
-/// What the leaders of partitions ask, each of its own ones.
-async fn answer_leader(
+/// Handles the request versions that partition leaders send. Each partition succeeds or fails separately.
+async fn handle_from_leader(
     transactions: &Rc<Transactions>,
     context: Context,
     request: &AddPartitionsToTxnRequest,

@@ -1,4 +1,4 @@
-//! AlterClientQuotas: what users, client ids and addresses may send and fetch is set or removed (KIP-546).
+//! AlterClientQuotas: sets or removes the quotas of users, client ids and IP addresses (KIP-546).
 
 use std::collections::BTreeSet;
 
@@ -9,9 +9,9 @@ use wire::kafka::{ErrorCode, StrBytes};
 
 use crate::metadata::quotas::{self, Entity};
 use crate::metadata::store::Store;
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 
-/// Changes each entity's quotas, unless they only are to be checked.
+/// Changes each entity's quotas, or only validates the changes with `validate_only`.
 pub async fn handle(store: &dyn Store, context: Context, request: &AlterClientQuotasRequest) -> Reply {
     let mut cause = context.cause;
     let (mut seen, mut entries) = (BTreeSet::new(), Vec::new());
@@ -28,7 +28,7 @@ pub async fn handle(store: &dyn Store, context: Context, request: &AlterClientQu
         let response = EntryResponse::default().with_entity(named.collect());
         entries.push(match changed {
             Ok(()) => response,
-            Err(Refused { error, message }) => {
+            Err(ApiError { error, message }) => {
                 response.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
             }
         });
@@ -38,12 +38,12 @@ pub async fn handle(store: &dyn Store, context: Context, request: &AlterClientQu
 
 type Checked = (Entity, Vec<(String, Option<f64>)>);
 
-fn check(entry: &EntryData, seen: &mut BTreeSet<Entity>) -> Result<Checked, Refused> {
+fn check(entry: &EntryData, seen: &mut BTreeSet<Entity>) -> Result<Checked, ApiError> {
     let named =
         entry.entity.iter().map(|it| (it.entity_type.to_string(), it.entity_name.as_ref().map(ToString::to_string)));
     let entity: Entity = named.collect();
     if entity.len() < entry.entity.len() || !seen.insert(entity.clone()) {
-        return Err(Refused::new(ErrorCode::InvalidRequest, "it is named twice"));
+        return Err(ApiError::new(ErrorCode::InvalidRequest, "it is named twice"));
     }
     let changes: Vec<_> = entry.ops.iter().map(|it| (it.key.to_string(), (!it.remove).then_some(it.value))).collect();
     quotas::check(&entity, &changes)?;

@@ -1,16 +1,16 @@
-//! AlterConfigs: all settings that a topic or brokers have of their own are replaced.
+//! AlterConfigs: replaces all overrides of a topic, a broker or all brokers.
 
 use wire::kafka::messages::alter_configs_request::AlterConfigsResource;
 use wire::kafka::messages::alter_configs_response::AlterConfigsResourceResponse;
 use wire::kafka::messages::{AlterConfigsRequest, AlterConfigsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::describe_configs::owner;
+use super::describe_configs::parse_resource;
 use super::topics::Topics;
 use crate::metadata::store::Own;
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 
-/// Changes each resource, unless they only are to be checked.
+/// Changes each resource, or only validates the changes with `validate_only`.
 pub async fn handle(topics: &Topics, context: Context, request: &AlterConfigsRequest) -> Reply {
     let mut cause = context.cause;
     let mut responses = Vec::new();
@@ -18,11 +18,11 @@ pub async fn handle(topics: &Topics, context: Context, request: &AlterConfigsReq
         let response = AlterConfigsResourceResponse::default()
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
-        let replace = |own: &mut Own| replace(own, resource);
+        let replace = |overrides: &mut Own| replace(overrides, resource);
         let (kind, name) = (resource.resource_type, resource.resource_name.as_str());
         responses.push(match alter(topics, (kind, name), replace, request.validate_only, &mut cause, context).await {
             Ok(()) => response,
-            Err(Refused { error, message }) => {
+            Err(ApiError { error, message }) => {
                 response.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
             }
         });
@@ -30,13 +30,13 @@ pub async fn handle(topics: &Topics, context: Context, request: &AlterConfigsReq
     (AlterConfigsResponse::default().with_responses(responses).into(), cause)
 }
 
-fn replace(own: &mut Own, resource: &AlterConfigsResource) -> Result<(), Refused> {
-    own.clear();
+fn replace(overrides: &mut Own, resource: &AlterConfigsResource) -> Result<(), ApiError> {
+    overrides.clear();
     for config in &resource.configs {
         let Some(value) = &config.value else {
-            return Err(Refused::new(ErrorCode::InvalidRequest, format!("{} has no value", config.name)));
+            return Err(ApiError::new(ErrorCode::InvalidRequest, format!("{} has no value", config.name)));
         };
-        own.insert(config.name.to_string(), value.to_string());
+        overrides.insert(config.name.to_string(), value.to_string());
     }
     Ok(())
 }
@@ -45,14 +45,14 @@ fn replace(own: &mut Own, resource: &AlterConfigsResource) -> Result<(), Refused
 pub(super) async fn alter(
     topics: &Topics,
     (kind, name): (i8, &str),
-    edit: impl Fn(&mut Own) -> Result<(), Refused>,
-    only_check: bool,
+    edit: impl Fn(&mut Own) -> Result<(), ApiError>,
+    validate_only: bool,
     cause: &mut trace::EventId,
     context: Context,
-) -> Result<(), Refused> {
-    // KRaft's controller changes them for every broker.
-    let this = Some(topics.local.id).filter(|_| !topics.store.has_quorum());
-    let of = owner(kind, name, this)?;
-    *cause = topics.store.change_settings(of, &edit, only_check, context.cause).await?;
+) -> Result<(), ApiError> {
+    // A KRaft controller may change the settings of any broker.
+    let this_broker = Some(topics.local.id).filter(|_| !topics.store.has_quorum());
+    let owner = parse_resource(kind, name, this_broker)?;
+    *cause = topics.store.change_settings(owner, &edit, validate_only, context.cause).await?;
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! AlterPartitionReassignments: an administrator has replicas moved to other brokers, or takes that back (KIP-455).
+//! AlterPartitionReassignments: starts or cancels the reassignment of partitions (KIP-455).
 
 use trace::{Name, Partition};
 use wire::kafka::messages::alter_partition_reassignments_request::ReassignableTopic;
@@ -9,9 +9,9 @@ use wire::kafka::messages::{AlterPartitionReassignmentsRequest, AlterPartitionRe
 use wire::kafka::{ErrorCode, StrBytes};
 
 use super::topics::Topics;
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 
-/// Begins the reassignments, and says of each whether it was begun.
+/// Starts the reassignments, and reports a result for each.
 pub async fn handle(topics: &Topics, context: Context, request: &AlterPartitionReassignmentsRequest) -> Reply {
     let response = AlterPartitionReassignmentsResponse::default();
     let refused = |error: ErrorCode| (response.clone().with_error_code(error.code()).into(), context.cause);
@@ -20,25 +20,27 @@ pub async fn handle(topics: &Topics, context: Context, request: &AlterPartitionR
     }
     let known = |topic: &ReassignableTopic| topics.view.cache().topic(&topic.name).map(|it| it.name);
     let names: Vec<Option<Name>> = request.topics.iter().map(known).collect();
-    let mut wanted = Vec::new();
-    for (asked, topic) in request.topics.iter().zip(&names).filter_map(|(asked, name)| Some((asked, (*name)?))) {
-        for partition in &asked.partitions {
+    let mut targets = Vec::new();
+    for (requested, topic) in
+        request.topics.iter().zip(&names).filter_map(|(requested, name)| Some((requested, (*name)?)))
+    {
+        for partition in &requested.partitions {
             let replicas = partition.replicas.as_ref().map(|ids| ids.iter().map(|id| id.0).collect());
-            wanted.push((Partition { topic, index: partition.partition_index }, replicas));
+            targets.push((Partition { topic, index: partition.partition_index }, replicas));
         }
     }
-    let (outcomes, cause) = match topics.store.reassign(wanted, context.cause).await {
+    let (outcomes, cause) = match topics.store.reassign(targets, context.cause).await {
         Ok(begun) => begun,
         Err(error) => return refused(error),
     };
     let mut outcomes = outcomes.into_iter();
-    let unknown = || Err(Refused::new(ErrorCode::UnknownTopicOrPartition, "there is no such topic"));
+    let unknown = || Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, "there is no such topic"));
     let responses = request.topics.iter().zip(&names).map(|(topic, name)| {
         let results = topic.partitions.iter().map(|partition| {
             let result = ReassignablePartitionResponse::default().with_partition_index(partition.partition_index);
             match name.and_then(|_| outcomes.next()).unwrap_or_else(unknown) {
                 Ok(()) => result,
-                Err(Refused { error, message }) => {
+                Err(ApiError { error, message }) => {
                     result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
                 }
             }

@@ -1,4 +1,4 @@
-//! CreatePartitions: a topic grows. The controller's broker places the new partitions; the controller stores them.
+//! CreatePartitions: adds partitions to topics. The handler places the new replicas, and the controller stores them.
 
 use std::time::Duration;
 
@@ -10,35 +10,37 @@ use wire::kafka::messages::create_partitions_response::CreatePartitionsTopicResu
 use wire::kafka::messages::{CreatePartitionsRequest, CreatePartitionsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::topics::{MAXIMUM_PARTITIONS, Topics, within_limit};
+use super::topics::{MAX_PARTITIONS_PER_REQUEST, Topics, check_partition_limit};
 use crate::metadata::placement;
-use crate::request::{Context, Refused, Reply};
-use crate::util::{is_legal_topic, repeated};
+use crate::request::{ApiError, Context, Reply};
+use crate::util::{duplicates, is_legal_topic};
 
-/// Grows topics, and waits until the new partitions' leaders are known here.
+/// Adds the partitions, and waits until their leaders are in the local metadata cache.
 pub async fn handle(topics: &Topics, context: Context, request: &CreatePartitionsRequest) -> Reply {
     let mut cause = context.cause;
     let deadline = topics.local.host.now() + Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
     let mut results = Vec::new();
-    let mut left = MAXIMUM_PARTITIONS;
-    let repeated = repeated(request.topics.iter().map(|topic| topic.name.as_str()));
+    let mut left = MAX_PARTITIONS_PER_REQUEST;
+    let repeated = duplicates(request.topics.iter().map(|topic| topic.name.as_str()));
     for topic in &request.topics {
         let outcome = if !topics.store.changes_topics() {
-            Err(Refused::new(ErrorCode::NotController, "this broker is not the controller"))
+            Err(ApiError::new(ErrorCode::NotController, "this broker is not the controller"))
         } else if repeated.contains(topic.name.as_str()) {
-            Err(Refused::new(ErrorCode::InvalidRequest, "the topic is named twice"))
+            Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named twice"))
         } else {
-            let added = added(topics, topic, left);
+            let added = assign_new_partitions(topics, topic, left);
             left -= added.as_ref().map_or(0, Map::len);
             match added {
-                Ok(added) if !request.validate_only => grow(topics, topic, added, deadline, &mut cause).await,
+                Ok(added) if !request.validate_only => {
+                    add_partitions_and_wait(topics, topic, added, deadline, &mut cause).await
+                }
                 checked => checked.map(drop),
             }
         };
         let result = CreatePartitionsTopicResult::default().with_name(topic.name.clone());
         results.push(match outcome {
             Ok(()) => result,
-            Err(Refused { error, message }) => {
+            Err(ApiError { error, message }) => {
                 result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
             }
         });
@@ -46,25 +48,29 @@ pub async fn handle(topics: &Topics, context: Context, request: &CreatePartition
     (CreatePartitionsResponse::default().with_results(results).into(), cause)
 }
 
-/// The replicas of the partitions that are to come, if they are no more than the request has `left`.
-fn added(topics: &Topics, topic: &CreatePartitionsTopic, left: usize) -> Result<Map<i32, Vec<i32>>, Refused> {
+/// Assigns replicas to the new partitions. The request may create at most `left` more partitions.
+fn assign_new_partitions(
+    topics: &Topics,
+    topic: &CreatePartitionsTopic,
+    left: usize,
+) -> Result<Map<i32, Vec<i32>>, ApiError> {
     let name = topic.name.as_str();
     let cache = topics.view.cache();
-    let unknown = || Refused::new(ErrorCode::UnknownTopicOrPartition, format!("The topic '{name}' does not exist."));
+    let unknown = || ApiError::new(ErrorCode::UnknownTopicOrPartition, format!("The topic '{name}' does not exist."));
     let view = Some(name).filter(|name| is_legal_topic(name)).and_then(|name| cache.topic(name)).ok_or_else(unknown)?;
     let existing = view.partitions.len();
     let count = usize::try_from(topic.count).unwrap_or(0);
     if count <= existing {
-        let message = no_increase(name, existing, topic.count, topics.store.has_quorum());
-        return Err(Refused::new(ErrorCode::InvalidPartitions, message));
+        let message = no_increase_message(name, existing, topic.count, topics.store.has_quorum());
+        return Err(ApiError::new(ErrorCode::InvalidPartitions, message));
     }
-    within_limit(count - existing, left)?;
+    check_partition_limit(count - existing, left)?;
     let first = view.partitions.values().next().ok_or_else(unknown)?;
     let brokers: Vec<i32> = cache.alive().keys().copied().collect();
     let replicas = match &topic.assignments {
-        Some(manual) => checked(manual, count - existing, first.replicas.len(), &brokers)?,
+        Some(manual) => check_manual_assignment(manual, count - existing, first.replicas.len(), &brokers)?,
         None => {
-            // As Kafka continues: from the place of the first partition's preferred leader.
+            // As in Kafka, start from the index of the first partition's preferred leader.
             let start = brokers.iter().position(|id| first.replicas.first() == Some(id)).unwrap_or(0);
             let factor = first.replicas.len();
             let placed = placement::place(&brokers, count, factor, start, start);
@@ -72,33 +78,33 @@ fn added(topics: &Topics, topic: &CreatePartitionsTopic, left: usize) -> Result<
             placed.split_off(existing)
         }
     };
-    Ok(replicas.into_iter().enumerate().map(|(place, replicas)| ((existing + place) as i32, replicas)).collect())
+    Ok(replicas.into_iter().enumerate().map(|(index, replicas)| ((existing + index) as i32, replicas)).collect())
 }
 
-/// Why a topic does not get `wanted` partitions, in the words of Kafka's controller.
-fn no_increase(topic: &str, existing: usize, wanted: i32, has_quorum: bool) -> String {
-    match (has_quorum, usize::try_from(wanted) == Ok(existing)) {
+/// Kafka's error message for a partition count that is not an increase.
+fn no_increase_message(topic: &str, existing: usize, requested: i32, has_quorum: bool) -> String {
+    match (has_quorum, usize::try_from(requested) == Ok(existing)) {
         (false, true) => format!("Topic already has {existing} partitions."),
         (false, false) => {
-            format!("Topic currently has {existing} partitions, which is higher than the requested {wanted}.")
+            format!("Topic currently has {existing} partitions, which is higher than the requested {requested}.")
         }
         (true, true) => format!("Topic already has {existing} partition(s)."),
         (true, false) => {
-            format!("The topic {topic} currently has {existing} partition(s); {wanted} would not be an increase.")
+            format!("The topic {topic} currently has {existing} partition(s); {requested} would not be an increase.")
         }
     }
 }
 
-/// A manual assignment, if it can be used.
-fn checked(
+/// Validates a manual assignment.
+fn check_manual_assignment(
     manual: &[CreatePartitionsAssignment],
-    wanted: usize,
+    requested: usize,
     factor: usize,
     alive: &[i32],
-) -> Result<Vec<Vec<i32>>, Refused> {
-    let invalid = |message: String| Err(Refused::new(ErrorCode::InvalidReplicaAssignment, message));
-    if manual.len() != wanted {
-        return invalid(format!("{} assignments for {wanted} new partitions", manual.len()));
+) -> Result<Vec<Vec<i32>>, ApiError> {
+    let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
+    if manual.len() != requested {
+        return invalid(format!("{} assignments for {requested} new partitions", manual.len()));
     }
     let mut all = Vec::new();
     for assignment in manual {
@@ -117,19 +123,19 @@ fn checked(
     Ok(all)
 }
 
-async fn grow(
+async fn add_partitions_and_wait(
     topics: &Topics,
     topic: &CreatePartitionsTopic,
     added: Map<i32, Vec<i32>>,
     deadline: Time,
     cause: &mut EventId,
-) -> Result<(), Refused> {
-    let late = || Refused::new(ErrorCode::RequestTimedOut, "leaders are not elected yet");
+) -> Result<(), ApiError> {
+    let timed_out = || ApiError::new(ErrorCode::RequestTimedOut, "leaders are not elected yet");
     let (host, name) = (&topics.local.host, Name::new(topic.name.as_str()));
     let stored = host.timeout(deadline - host.now(), topics.store.add_partitions(name, added, *cause));
-    *cause = stored.await.map_err(|_| late())?.map_err(|error| Refused::new(error, "not stored"))?;
+    *cause = stored.await.map_err(|_| timed_out())?.map_err(|error| ApiError::new(error, "not stored"))?;
     while !topics.has_leaders(name.as_str(), usize::try_from(topic.count).unwrap_or(0)) {
-        *cause = host.timeout(deadline - host.now(), topics.view.changed()).await.map_err(|_| late())?;
+        *cause = host.timeout(deadline - host.now(), topics.view.changed()).await.map_err(|_| timed_out())?;
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! CreateTopics: the controller's broker stores the assignment; the controller does the rest when it sees that.
+//! CreateTopics: stores each topic's assignment, from which the controller creates the partitions.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -11,39 +11,39 @@ use wire::kafka::messages::create_topics_response::{CreatableTopicConfigs, Creat
 use wire::kafka::messages::{CreateTopicsRequest, CreateTopicsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::described::{Brokers, Detail};
-use super::topics::{MAXIMUM_PARTITIONS, Topics, within_limit};
+use super::config_entries::{BrokerSettings, Detail};
+use super::topics::{MAX_PARTITIONS_PER_REQUEST, Topics, check_partition_limit};
 use crate::metadata::store::{Assigned, NewTopic, Own, Owner, StoreError};
-use crate::request::{Context, Refused, Reply};
-use crate::util::{check_topic_name, join_all, repeated};
+use crate::request::{ApiError, Context, Reply};
+use crate::util::{check_topic_name, duplicates, join_all};
 
-/// What became of one topic.
-type Outcome = Result<Created, Refused>;
+/// The result for one topic.
+type Outcome = Result<Created, ApiError>;
 
 struct Created {
     id: Uuid,
     partitions: usize,
     replication: usize,
-    /// The topic's own settings.
+    /// The topic's overrides.
     settings: Own,
 }
 
-/// Creates topics, and waits until their leaders are known here.
+/// Creates topics, and waits until their leaders are in the local metadata cache.
 pub async fn handle(topics: &Topics, context: Context, request: CreateTopicsRequest) -> Reply {
-    let progress = Progress { left: Cell::new(MAXIMUM_PARTITIONS), cause: Cell::new(context.cause) };
-    let repeated = repeated(request.topics.iter().map(|topic| topic.name.as_str()));
+    let progress = Progress { left: Cell::new(MAX_PARTITIONS_PER_REQUEST), cause: Cell::new(context.cause) };
+    let repeated = duplicates(request.topics.iter().map(|topic| topic.name.as_str()));
     let create = async |topic: &CreatableTopic| {
         if !topics.store.changes_topics() {
-            Err(Refused::new(ErrorCode::NotController, "this broker is not the controller"))
+            Err(ApiError::new(ErrorCode::NotController, "this broker is not the controller"))
         } else if repeated.contains(topic.name.as_str()) {
-            Err(Refused::new(ErrorCode::InvalidRequest, "the topic is named twice"))
+            Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named twice"))
         } else {
             create(topics, topic, request.validate_only, &progress).await
         }
     };
     let mut outcomes = Vec::new();
     if topics.store.has_quorum() {
-        // One write for the metadata log.
+        // Concurrent, so that all topics share one write to the metadata log.
         outcomes = join_all(request.topics.iter().map(&create)).await;
     } else {
         for topic in &request.topics {
@@ -58,28 +58,28 @@ pub async fn handle(topics: &Topics, context: Context, request: CreateTopicsRequ
     (CreateTopicsResponse::default().with_topics(results.collect()).into(), cause)
 }
 
-/// How far a request is.
+/// State shared by the topics of one request.
 struct Progress {
-    /// How many partitions it may still create.
+    /// How many more partitions the request may create.
     left: Cell<usize>,
-    /// The event behind its last topic.
+    /// The event of the last created topic.
     cause: Cell<EventId>,
 }
 
-/// Creates a topic, unless it has more partitions than the request has left.
+/// Validates and creates one topic, within the request's partition limit.
 async fn create(topics: &Topics, topic: &CreatableTopic, validate_only: bool, progress: &Progress) -> Outcome {
     let (name, cause) = (topic.name.as_str(), progress.cause.get());
     check_topic_name(name)?;
-    // Before all else: who creates a topic at each start ignores this error, and no other.
-    if topics.store.has_topic(name, cause).await.map_err(|error| failed(name, error))? {
-        return Err(failed(name, StoreError::Exists));
+    // Checked first, because applications that create their topic at each start ignore only this error.
+    if topics.store.has_topic(name, cause).await.map_err(|error| store_error(name, error))? {
+        return Err(store_error(name, StoreError::Exists));
     }
     topics.check_collisions(name)?;
     let settings = settings(topics, topic)?;
     let left = progress.left.get();
-    within_limit(usize::try_from(topic.num_partitions).unwrap_or(0).max(topic.assignments.len()), left)?;
+    check_partition_limit(usize::try_from(topic.num_partitions).unwrap_or(0).max(topic.assignments.len()), left)?;
     let partitions = assignment(topics, topic)?;
-    within_limit(partitions.len(), left)?;
+    check_partition_limit(partitions.len(), left)?;
     let created = Created {
         id: topics.local.new_id("topic-ids"),
         partitions: partitions.len(),
@@ -98,20 +98,20 @@ async fn create(topics: &Topics, topic: &CreatableTopic, validate_only: bool, pr
         }
         Err(error) => {
             progress.left.set(progress.left.get() + created.partitions);
-            Err(failed(name, error))
+            Err(store_error(name, error))
         }
     }
 }
 
-/// What a client is told of the store's error; another broker may have created the topic meanwhile.
-fn failed(topic: &str, error: StoreError) -> Refused {
+/// Converts a store error for the response. Another broker may have created the topic meanwhile.
+fn store_error(topic: &str, error: StoreError) -> ApiError {
     match error {
-        StoreError::Exists => Refused::new(ErrorCode::TopicAlreadyExists, format!("Topic '{topic}' already exists.")),
-        StoreError::Failed(why) => Refused::new(ErrorCode::UnknownServerError, why),
+        StoreError::Exists => ApiError::new(ErrorCode::TopicAlreadyExists, format!("Topic '{topic}' already exists.")),
+        StoreError::Failed(why) => ApiError::new(ErrorCode::UnknownServerError, why),
     }
 }
 
-fn settings(topics: &Topics, topic: &CreatableTopic) -> Result<Own, Refused> {
+fn settings(topics: &Topics, topic: &CreatableTopic) -> Result<Own, ApiError> {
     let mut settings = BTreeMap::new();
     for config in &topic.configs {
         if let Some(value) = &config.value {
@@ -122,12 +122,13 @@ fn settings(topics: &Topics, topic: &CreatableTopic) -> Result<Own, Refused> {
     Ok(settings)
 }
 
-fn assignment(topics: &Topics, topic: &CreatableTopic) -> Result<Assigned, Refused> {
-    let invalid = |message: &str| Err(Refused::new(ErrorCode::InvalidReplicaAssignment, message));
+fn assignment(topics: &Topics, topic: &CreatableTopic) -> Result<Assigned, ApiError> {
+    let invalid = |message: &str| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     if topic.assignments.is_empty() {
-        let wanted = |asked: i64, default: i64| if asked == -1 { default } else { asked };
-        let partitions = wanted(i64::from(topic.num_partitions), topics.local.settings.num_partitions);
-        let replication = wanted(i64::from(topic.replication_factor), topics.local.settings.default_replication_factor);
+        let or_default = |requested: i64, default: i64| if requested == -1 { default } else { requested };
+        let partitions = or_default(i64::from(topic.num_partitions), topics.local.settings.num_partitions);
+        let replication =
+            or_default(i64::from(topic.replication_factor), topics.local.settings.default_replication_factor);
         return topics.place(partitions, replication);
     }
     let brokers = topics.view.cache();
@@ -153,7 +154,7 @@ fn assignment(topics: &Topics, topic: &CreatableTopic) -> Result<Assigned, Refus
     Ok(assignment.into_iter().collect())
 }
 
-/// Waits until each created topic has all its leaders in the metadata cache, or the request's time is up.
+/// Waits until all leaders of the created topics are in the metadata cache, or the request times out.
 async fn await_leaders(
     topics: &Topics,
     request: &CreateTopicsRequest,
@@ -167,9 +168,9 @@ async fn await_leaders(
             outcome.as_ref().map_or(true, |created| topics.has_leaders(topic.name.as_str(), created.partitions))
         };
         let mut unready: Vec<usize> = Vec::new();
-        for (place, pair) in request.topics.iter().zip(outcomes.iter()).enumerate() {
+        for (index, pair) in request.topics.iter().zip(outcomes.iter()).enumerate() {
             if !ready(pair) {
-                unready.push(place);
+                unready.push(index);
             }
         }
         if unready.is_empty() {
@@ -178,8 +179,8 @@ async fn await_leaders(
         match topics.local.host.timeout(deadline - topics.local.host.now(), topics.view.changed()).await {
             Ok(changed) => cause = changed,
             Err(_elapsed) => {
-                for place in unready {
-                    outcomes[place] = Err(Refused::new(ErrorCode::RequestTimedOut, "leaders are not elected yet"));
+                for index in unready {
+                    outcomes[index] = Err(ApiError::new(ErrorCode::RequestTimedOut, "leaders are not elected yet"));
                 }
                 return cause;
             }
@@ -196,23 +197,24 @@ fn respond(topics: &Topics, context: Context, topic: &CreatableTopic, outcome: O
             .with_replication_factor(created.replication as i16)
             .with_configs(Some(described(topics, &created.settings))),
         Ok(_) => result,
-        Err(Refused { error, message }) => {
+        Err(ApiError { error, message }) => {
             result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
         }
     }
 }
 
-/// All settings of a new topic, as DescribeConfigs tells them.
-fn described(topics: &Topics, own: &Own) -> Vec<CreatableTopicConfigs> {
+/// All settings of a new topic, as DescribeConfigs reports them.
+fn described(topics: &Topics, overrides: &Own) -> Vec<CreatableTopicConfigs> {
     let detail = Detail { synonyms: false, types: false };
-    let brokers = Brokers::of(topics);
-    let settings = topics.catalogue().topics.values().map(|known| brokers.of_topic(own, known, detail));
-    let told = settings.map(|it| {
+    let brokers = BrokerSettings::of(topics);
+    let settings =
+        topics.catalogue().topics.values().map(|known| brokers.describe_topic_setting(overrides, known, detail));
+    let configs = settings.map(|it| {
         CreatableTopicConfigs::default()
             .with_name(it.name)
             .with_value(it.value)
             .with_read_only(it.read_only)
             .with_config_source(it.config_source)
     });
-    told.collect()
+    configs.collect()
 }

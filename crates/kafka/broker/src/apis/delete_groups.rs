@@ -1,4 +1,4 @@
-//! DeleteGroups: empty groups are forgotten with all their offsets.
+//! DeleteGroups: deletes empty groups and their committed offsets.
 
 use std::rc::Rc;
 
@@ -12,14 +12,13 @@ use crate::coordinator::groups::deciding::{decide, forget_in_log};
 use crate::request::{Context, Reply};
 use crate::util::code;
 
-/// Answers for each group.
 pub async fn handle(groups: &Rc<Groups>, context: Context, request: &DeleteGroupsRequest) -> Reply {
     let mut cause = context.cause;
     let mut results = Vec::new();
     for group in &request.groups_names {
         let result = delete(groups, group, &mut cause).await;
-        let answer = DeletableGroupResult::default().with_group_id(group.clone());
-        results.push(answer.with_error_code(code(&result)));
+        let group_result = DeletableGroupResult::default().with_group_id(group.clone());
+        results.push(group_result.with_error_code(code(&result)));
     }
     (DeleteGroupsResponse::default().with_results(results).into(), cause)
 }

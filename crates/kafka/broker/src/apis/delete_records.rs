@@ -1,4 +1,5 @@
-//! DeleteRecords: the partition's leader deletes the records below an offset, and answers when every live replica has (KIP-107).
+//! DeleteRecords: deletes the records below an offset on the leader, and responds once every live replica has done so
+//! (KIP-107).
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -14,7 +15,7 @@ use crate::partitions::table::Partitions;
 use crate::request::{Context, Reply};
 use crate::util::is_internal;
 
-/// One partition of the request, and where its log is to start on every replica.
+/// One partition of the request, with the log start offset that every replica must reach.
 struct Part<'a> {
     topic: &'a TopicName,
     index: i32,
@@ -22,7 +23,7 @@ struct Part<'a> {
 }
 
 impl Part<'_> {
-    /// The partition's low watermark once it is high enough, or what is wrong; none while followers are behind.
+    /// The partition's low watermark once it has reached that offset, or its error. `None` while followers are behind.
     fn outcome(&self, partitions: &Partitions) -> Option<Result<i64, ErrorCode>> {
         match &self.deleted {
             Err(error) => Some(Err(*error)),
@@ -34,10 +35,10 @@ impl Part<'_> {
     }
 }
 
-/// Deletes, waits for the followers, answers.
 pub async fn handle(partitions: &Partitions, context: Context, request: &DeleteRecordsRequest) -> Reply {
-    let asked = request.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |part| (&topic.name, part)));
-    let parts: Vec<Part> = asked
+    let requested =
+        request.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |part| (&topic.name, part)));
+    let parts: Vec<Part> = requested
         .map(|(topic, part)| {
             let deleted = delete(partitions, topic, (part.partition_index, part.offset), context.cause);
             Part { topic, index: part.partition_index, deleted }
@@ -72,7 +73,7 @@ fn delete(
     Ok((replica, start))
 }
 
-/// Waits until all parts have an outcome or the time is up; returns the event that ended the wait too.
+/// Waits until every partition has an outcome or the request times out. Also returns the event that ended the wait.
 async fn wait(
     partitions: &Partitions,
     parts: &[Part<'_>],
@@ -81,7 +82,7 @@ async fn wait(
 ) -> (Vec<Result<i64, ErrorCode>>, EventId) {
     let host = &partitions.local.host;
     let watched = parts.iter().filter_map(|part| Some(part.deleted.as_ref().ok()?.0.partition));
-    let watch = partitions.trimmed.watch(watched.collect());
+    let watch = partitions.delete_records_purgatory.watch(watched.collect());
     let deadline = host.now() + Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(0));
     loop {
         let outcomes: Vec<Option<_>> = parts.iter().map(|part| part.outcome(partitions)).collect();

@@ -1,4 +1,4 @@
-//! DeleteTopics: the controller's broker marks the topic; the controller does the rest.
+//! DeleteTopics: marks topics for deletion, which the controller carries out.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use wire::kafka::{ErrorCode, TopicName};
 use super::topics::Topics;
 use crate::request::{Context, Reply};
 
-/// Deletes topics, and waits until they are gone from the metadata here.
+/// Deletes topics, and waits until they are gone from the local metadata cache.
 pub async fn handle(topics: &Topics, context: Context, request: DeleteTopicsRequest) -> Reply {
     let mut cause = context.cause;
     let deadline = topics.local.host.now() + Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));

@@ -1,4 +1,4 @@
-//! DescribeClientQuotas: what users, client ids and addresses may send and fetch (KIP-546).
+//! DescribeClientQuotas: lists the quotas of users, client ids and IP addresses (KIP-546).
 
 use wire::kafka::messages::describe_client_quotas_request::ComponentData;
 use wire::kafka::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
@@ -7,17 +7,17 @@ use wire::kafka::{ErrorCode, StrBytes};
 
 use crate::metadata::quotas::{CLIENT_ID, Entity, IP, Limits, USER};
 use crate::metadata::store::Store;
-use crate::request::{Context, Refused, Reply};
-use crate::util::repeated;
+use crate::request::{ApiError, Context, Reply};
+use crate::util::duplicates;
 
-/// The entity has this name.
+/// Matches the entity with the given name.
 const EXACT: i8 = 0;
-/// The entity stands for everyone without a quota of their own.
+/// Matches the default entity, which applies to clients without a quota of their own.
 const DEFAULT: i8 = 1;
-/// The entity has any name.
+/// Matches any entity of the type.
 const ANY: i8 = 2;
 
-/// Answers with the quotas of all entities that fit.
+/// Responds with the quotas of all entities that match the filter.
 pub async fn handle(store: &dyn Store, context: Context, request: &DescribeClientQuotasRequest) -> Reply {
     let response = DescribeClientQuotasResponse::default();
     let described = match check(&request.components) {
@@ -26,10 +26,10 @@ pub async fn handle(store: &dyn Store, context: Context, request: &DescribeClien
     };
     let response = match described {
         Ok(quotas) => {
-            let fitting = quotas.iter().filter(|(entity, _)| fits(entity, request));
-            response.with_entries(Some(fitting.map(|(entity, limits)| describe(entity, limits)).collect()))
+            let matching = quotas.iter().filter(|(entity, _)| matches_filter(entity, request));
+            response.with_entries(Some(matching.map(|(entity, limits)| describe(entity, limits)).collect()))
         }
-        Err(Refused { error, message }) => response
+        Err(ApiError { error, message }) => response
             .with_error_code(error.code())
             .with_error_message(Some(StrBytes::from_string(message)))
             .with_entries(None),
@@ -37,25 +37,25 @@ pub async fn handle(store: &dyn Store, context: Context, request: &DescribeClien
     (response.into(), context.cause)
 }
 
-fn check(components: &[ComponentData]) -> Result<(), Refused> {
-    if let Some(kind) = repeated(components.iter().map(|it| it.entity_type.as_str())).first() {
-        return Err(Refused::new(ErrorCode::InvalidRequest, format!("{kind} is named twice")));
+fn check(components: &[ComponentData]) -> Result<(), ApiError> {
+    if let Some(kind) = duplicates(components.iter().map(|it| it.entity_type.as_str())).first() {
+        return Err(ApiError::new(ErrorCode::InvalidRequest, format!("{kind} is named twice")));
     }
     for component in components {
         if ![USER, CLIENT_ID, IP].contains(&component.entity_type.as_str()) {
             let message = format!("there are no quotas for a {}", component.entity_type);
-            return Err(Refused::new(ErrorCode::UnsupportedVersion, message));
+            return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
         }
         if !(EXACT..=ANY).contains(&component.match_type) {
             let message = format!("there is no way {} to match a name", component.match_type);
-            return Err(Refused::new(ErrorCode::InvalidRequest, message));
+            return Err(ApiError::new(ErrorCode::InvalidRequest, message));
         }
     }
     Ok(())
 }
 
-fn fits(entity: &Entity, request: &DescribeClientQuotasRequest) -> bool {
-    let fits = |component: &ComponentData| {
+fn matches_filter(entity: &Entity, request: &DescribeClientQuotasRequest) -> bool {
+    let matches_filter = |component: &ComponentData| {
         let Some(name) = entity.get(component.entity_type.as_str()) else { return false };
         match component.match_type {
             EXACT => name.is_some() && name.as_deref() == component._match.as_deref(),
@@ -63,7 +63,7 @@ fn fits(entity: &Entity, request: &DescribeClientQuotasRequest) -> bool {
             _ => true,
         }
     };
-    request.components.iter().all(fits) && (!request.strict || entity.len() == request.components.len())
+    request.components.iter().all(matches_filter) && (!request.strict || entity.len() == request.components.len())
 }
 
 fn describe(entity: &Entity, limits: &Limits) -> EntryData {
@@ -79,7 +79,7 @@ fn describe(entity: &Entity, limits: &Limits) -> EntryData {
 mod tests {
     use super::*;
 
-    fn fitting(components: &[(&'static str, i8, Option<&'static str>)], strict: bool) -> Vec<usize> {
+    fn matching(components: &[(&'static str, i8, Option<&'static str>)], strict: bool) -> Vec<usize> {
         let named = |kind: &str, name: Option<&str>| (kind.to_owned(), name.map(str::to_owned));
         let entities = [
             Entity::from([named(USER, Some("alice"))]),
@@ -93,15 +93,15 @@ mod tests {
                 .with_match(name.map(StrBytes::from_static_str))
         });
         let request = DescribeClientQuotasRequest::default().with_components(components.collect()).with_strict(strict);
-        (0..entities.len()).filter(|place| fits(&entities[*place], &request)).collect()
+        (0..entities.len()).filter(|index| matches_filter(&entities[*index], &request)).collect()
     }
 
     #[test]
     fn entities_are_found_by_name_by_default_and_by_type() {
-        assert_eq!(fitting(&[], false), [0, 1, 2]);
-        assert_eq!(fitting(&[(USER, EXACT, Some("alice"))], false), [0, 2]);
-        assert_eq!(fitting(&[(USER, EXACT, Some("alice"))], true), [0]);
-        assert_eq!(fitting(&[(CLIENT_ID, DEFAULT, None)], false), [1]);
-        assert_eq!(fitting(&[(CLIENT_ID, ANY, None), (USER, ANY, None)], true), [2]);
+        assert_eq!(matching(&[], false), [0, 1, 2]);
+        assert_eq!(matching(&[(USER, EXACT, Some("alice"))], false), [0, 2]);
+        assert_eq!(matching(&[(USER, EXACT, Some("alice"))], true), [0]);
+        assert_eq!(matching(&[(CLIENT_ID, DEFAULT, None)], false), [1]);
+        assert_eq!(matching(&[(CLIENT_ID, ANY, None), (USER, ANY, None)], true), [2]);
     }
 }

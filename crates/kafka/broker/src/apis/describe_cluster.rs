@@ -1,4 +1,4 @@
-//! DescribeCluster: the brokers that are alive, and the controller (KIP-700).
+//! DescribeCluster: lists the live brokers and the controller (KIP-700).
 
 use wire::kafka::messages::describe_cluster_response::DescribeClusterBroker;
 use wire::kafka::messages::{DescribeClusterRequest, DescribeClusterResponse};
@@ -6,13 +6,13 @@ use wire::kafka::{BrokerId, ErrorCode, StrBytes};
 
 use super::topics::Topics;
 use crate::request::Context;
-use crate::util::Authorized;
+use crate::util::AclResource;
 
-/// Asks for brokers; 2 would ask for KRaft's controllers.
+/// The endpoint types that a request can select.
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;
 
-/// Answers from the cache.
+/// Responds from the metadata cache.
 pub fn handle(topics: &Topics, context: Context, request: &DescribeClusterRequest) -> DescribeClusterResponse {
     let refused = |error: ErrorCode, message: &'static str| {
         let message = Some(StrBytes::from_static_str(message));
@@ -37,7 +37,7 @@ pub fn handle(topics: &Topics, context: Context, request: &DescribeClusterReques
         .with_controller_id(BrokerId(cache.controller().unwrap_or(-1)))
         .with_brokers(brokers.collect());
     if request.include_cluster_authorized_operations {
-        return described.with_cluster_authorized_operations(Authorized::Cluster.operations());
+        return described.with_cluster_authorized_operations(AclResource::Cluster.authorized_operations());
     }
     described
 }

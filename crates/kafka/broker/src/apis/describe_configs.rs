@@ -1,18 +1,18 @@
-//! DescribeConfigs: settings of topics and of this broker, where each value comes from, and this broker's loggers.
+//! DescribeConfigs: lists the settings of topics and of this broker with their sources, and this broker's loggers.
 
 use wire::kafka::messages::describe_configs_request::DescribeConfigsResource;
 use wire::kafka::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
 use wire::kafka::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::described::{Brokers, Detail};
+use super::config_entries::{BrokerSettings, Detail};
 use super::loggers::{LOGGER_RESOURCE, Loggers};
 use super::topics::Topics;
 use crate::metadata::store::Owner;
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 use crate::util::{BROKER_RESOURCE, TOPIC_RESOURCE};
 
-/// Answers for each resource. What is read of a topic is used here from then on.
+/// Describes each resource. The broker also applies the topic settings that it reads from the store.
 pub async fn handle(topics: &Topics, loggers: &Loggers, context: Context, request: &DescribeConfigsRequest) -> Reply {
     let detail = Detail { synonyms: request.include_synonyms, types: context.version >= 3 };
     let mut results = Vec::new();
@@ -22,7 +22,7 @@ pub async fn handle(topics: &Topics, loggers: &Loggers, context: Context, reques
             .with_resource_name(resource.resource_name.clone());
         results.push(match describe(topics, loggers, context, resource, detail).await {
             Ok(configs) => result.with_configs(configs),
-            Err(Refused { error, message }) => {
+            Err(ApiError { error, message }) => {
                 result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
             }
         });
@@ -36,46 +36,52 @@ async fn describe(
     context: Context,
     resource: &DescribeConfigsResource,
     detail: Detail,
-) -> Result<Vec<DescribeConfigsResourceResult>, Refused> {
+) -> Result<Vec<DescribeConfigsResourceResult>, ApiError> {
     let keys = resource.configuration_keys.as_ref();
-    let wanted = |name: &str| keys.is_none_or(|keys| keys.iter().any(|key| key.as_str() == name));
+    let is_requested = |name: &str| keys.is_none_or(|keys| keys.iter().any(|key| key.as_str() == name));
     if resource.resource_type == LOGGER_RESOURCE {
-        return loggers.describe((&resource.resource_name, topics.local.id), wanted, detail);
+        return loggers.describe((&resource.resource_name, topics.local.id), is_requested, detail);
     }
-    let brokers = Brokers::of(topics);
-    let of = owner(resource.resource_type, &resource.resource_name, Some(topics.local.id))?;
-    let own = topics.store.settings(of, context.cause).await?;
-    Ok(match of {
+    let brokers = BrokerSettings::of(topics);
+    let owner = parse_resource(resource.resource_type, &resource.resource_name, Some(topics.local.id))?;
+    let overrides = topics.store.settings(owner, context.cause).await?;
+    Ok(match owner {
         Owner::Topic(_) => {
-            let known = topics.catalogue().topics.values().filter(|known| wanted(known.name));
-            known.map(|known| brokers.of_topic(&own, known, detail)).collect()
+            let known = topics.catalogue().topics.values().filter(|known| is_requested(known.name));
+            known.map(|known| brokers.describe_topic_setting(&overrides, known, detail)).collect()
         }
-        Owner::Brokers => brokers.changed_for_all(detail).into_iter().filter(|it| wanted(&it.name)).collect(),
+        Owner::Brokers => {
+            brokers.describe_cluster_defaults(detail).into_iter().filter(|it| is_requested(&it.name)).collect()
+        }
         Owner::Broker(_) => {
             let names = brokers.names();
-            names.iter().filter(|name| wanted(name)).map(|name| brokers.of_broker(name, detail)).collect()
+            names
+                .iter()
+                .filter(|name| is_requested(name))
+                .map(|name| brokers.describe_broker_setting(name, detail))
+                .collect()
         }
     })
 }
 
-/// Whose settings a client means. Where only the broker `this` answers for its own, others are refused.
+/// Parses a config resource. If `this_broker` is given, the ids of other brokers are rejected.
 ///
 /// # Errors
-/// If it is another broker, or none of Kafka's resources with settings here.
-pub(super) fn owner(kind: i8, name: &str, this: Option<i32>) -> Result<Owner<'_>, Refused> {
+/// `INVALID_REQUEST` for another broker, an invalid id or an unsupported resource type.
+pub(super) fn parse_resource(kind: i8, name: &str, this_broker: Option<i32>) -> Result<Owner<'_>, ApiError> {
     match kind {
         TOPIC_RESOURCE => Ok(Owner::Topic(name)),
         BROKER_RESOURCE if name.is_empty() => Ok(Owner::Brokers),
-        BROKER_RESOURCE => match (name.parse(), this) {
+        BROKER_RESOURCE => match (name.parse(), this_broker) {
             (Ok(id), None) => Ok(Owner::Broker(id)),
-            (Ok(id), Some(this)) if id == this => Ok(Owner::Broker(id)),
-            (_, Some(this)) => {
-                Err(Refused::new(ErrorCode::InvalidRequest, format!("this is broker {this}, not {name}")))
+            (Ok(id), Some(this_broker)) if id == this_broker => Ok(Owner::Broker(id)),
+            (_, Some(this_broker)) => {
+                Err(ApiError::new(ErrorCode::InvalidRequest, format!("this is broker {this_broker}, not {name}")))
             }
-            (Err(_), None) => Err(Refused::new(ErrorCode::InvalidRequest, format!("{name} is no broker's id"))),
+            (Err(_), None) => Err(ApiError::new(ErrorCode::InvalidRequest, format!("{name} is no broker's id"))),
         },
         other => {
-            Err(Refused::new(ErrorCode::InvalidRequest, format!("resources of type {other} have no settings here")))
+            Err(ApiError::new(ErrorCode::InvalidRequest, format!("resources of type {other} have no settings here")))
         }
     }
 }

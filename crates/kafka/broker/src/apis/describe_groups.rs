@@ -1,4 +1,4 @@
-//! DescribeGroups: a group's state and members.
+//! DescribeGroups: reports each group's state and members.
 
 use std::net::IpAddr;
 
@@ -7,24 +7,26 @@ use wire::kafka::messages::describe_groups_response::{DescribedGroup, DescribedG
 use wire::kafka::messages::{DescribeGroupsRequest, DescribeGroupsResponse};
 use wire::kafka::{ErrorCode, GroupId, StrBytes};
 
-use super::api_versions::GROUPS_NOT_FOUND;
+use super::api_versions::GROUP_NOT_FOUND_VERSION;
 use crate::coordinator::groups::Groups;
 use crate::coordinator::groups::classic::Group;
 use crate::coordinator::groups::member::Member;
-use crate::util::Authorized;
+use crate::util::AclResource;
 
-/// Answers for each group; one that does not exist is dead.
+/// Describes each group. An unknown group has the state `Dead`.
 pub fn handle(groups: &Groups, version: i16, request: &DescribeGroupsRequest) -> DescribeGroupsResponse {
     let groups = request.groups.iter().map(|name| {
         let described = groups.look(name, |group| describe(name, group));
         match described {
-            Ok(group) if version >= GROUPS_NOT_FOUND && group.group_state.as_str() == state_name(GroupState::Dead) => {
+            Ok(group)
+                if version >= GROUP_NOT_FOUND_VERSION && group.group_state.as_str() == state_name(GroupState::Dead) =>
+            {
                 group
                     .with_error_code(ErrorCode::GroupIdNotFound.code())
                     .with_error_message(Some(StrBytes::from_string(format!("Group {} not found.", name.as_str()))))
             }
             Ok(group) if request.include_authorized_operations => {
-                group.with_authorized_operations(Authorized::Group.operations())
+                group.with_authorized_operations(AclResource::Group.authorized_operations())
             }
             Ok(group) => group,
             Err(error) => DescribedGroup::default().with_group_id(name.clone()).with_error_code(ErrorCode::code(error)),
@@ -51,14 +53,14 @@ fn describe(name: &GroupId, group: Option<&Group>) -> DescribedGroup {
         .with_group_id(name.clone())
         .with_group_state(StrBytes::from_static_str(state_name(state)));
     let Some(group) = group else { return described };
-    // Only a stable group's members have agreed on a protocol and own something.
+    // Only the members of a stable group have a protocol and assignments.
     let protocol = group.protocol().filter(|_| state == GroupState::Stable);
     let members = group.members().map(|member| describe_member(member, protocol)).collect();
     described.with_protocol_type(text(group.protocol_type())).with_protocol_data(text(protocol)).with_members(members)
 }
 
-/// An address without a name has a slash before it, as Java prints it.
-fn as_java_prints(host: &str) -> String {
+/// Formats a host as Java's `InetAddress` does: an IP address gets a leading slash.
+fn format_host(host: &str) -> String {
     if host.parse::<IpAddr>().is_ok() { format!("/{host}") } else { host.to_owned() }
 }
 
@@ -68,7 +70,7 @@ fn describe_member(member: &Member, protocol: Option<&str>) -> DescribedGroupMem
         .with_member_id(text(&member.id))
         .with_group_instance_id(member.instance.as_deref().map(text))
         .with_client_id(text(&member.client_id))
-        .with_client_host(StrBytes::from_string(as_java_prints(&member.client_host)));
+        .with_client_host(StrBytes::from_string(format_host(&member.client_host)));
     let Some(protocol) = protocol else { return described };
     described
         .with_member_metadata(member.metadata(protocol).cloned().unwrap_or_default())

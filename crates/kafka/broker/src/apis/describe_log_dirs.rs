@@ -1,4 +1,4 @@
-//! DescribeLogDirs: how large this broker's logs are in each of its log directories.
+//! DescribeLogDirs: reports the size of each log in this broker's log directories.
 
 use std::rc::Rc;
 
@@ -14,23 +14,23 @@ use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
 use crate::util::topic_name;
 
-/// Answers for the partitions asked for, or all.
+/// Describes the requested partitions, or all if the request lists none.
 pub fn handle(partitions: &Partitions, request: &DescribeLogDirsRequest) -> DescribeLogDirsResponse {
-    let wanted = |replica: &Rc<Replica>| {
+    let is_requested = |replica: &Rc<Replica>| {
         let of = replica.partition;
         request.topics.as_ref().is_none_or(|topics| {
             topics.iter().any(|it| it.topic.as_str() == of.topic.as_str() && it.partitions.contains(&of.index))
         })
     };
     let failed = partitions.directories.failed();
-    let result = |place: usize| {
-        let path = partitions.local.host.disk().location(partitions.directories.path(place));
+    let result = |directory: usize| {
+        let path = partitions.local.host.disk().location(partitions.directories.path(directory));
         let result = DescribeLogDirsResult::default().with_log_dir(StrBytes::from_string(path));
-        if failed.contains_key(&place) {
+        if failed.contains_key(&directory) {
             return result.with_error_code(ErrorCode::KafkaStorageError.code());
         }
         let mut topics: Map<Name, Vec<DescribeLogDirsPartition>> = Map::new();
-        for replica in partitions.all().into_iter().filter(|it| it.directory == place).filter(wanted) {
+        for replica in partitions.all().into_iter().filter(|it| it.directory == directory).filter(is_requested) {
             topics.entry(replica.partition.topic).or_default().push(describe(&replica));
         }
         let topics = topics.into_iter().map(|(name, partitions)| {
@@ -38,8 +38,8 @@ pub fn handle(partitions: &Partitions, request: &DescribeLogDirsRequest) -> Desc
         });
         result.with_topics(topics.collect())
     };
-    let places = partitions.directories.working().into_iter().chain(failed.keys().copied());
-    DescribeLogDirsResponse::default().with_results(places.map(result).collect())
+    let indexes = partitions.directories.online().into_iter().chain(failed.keys().copied());
+    DescribeLogDirsResponse::default().with_results(indexes.map(result).collect())
 }
 
 fn describe(replica: &Replica) -> DescribeLogDirsPartition {

@@ -1,4 +1,4 @@
-//! DescribeProducers: who writes to a partition, and who has a transaction open there (KIP-664).
+//! DescribeProducers: lists a partition's active producers and their open transactions (KIP-664).
 
 use wire::kafka::ProducerId;
 use wire::kafka::messages::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
@@ -7,17 +7,17 @@ use wire::kafka::messages::{DescribeProducersRequest, DescribeProducersResponse}
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
 
-/// Answers for each partition asked that this broker has a replica of.
+/// Describes each requested partition that has a replica on this broker.
 pub fn handle(partitions: &Partitions, request: &DescribeProducersRequest) -> DescribeProducersResponse {
     let topics = request.topics.iter().map(|topic| {
-        let answers = topic.partition_indexes.iter().map(|index| {
+        let results = topic.partition_indexes.iter().map(|index| {
             let response = PartitionResponse::default().with_partition_index(*index);
             match partitions.find_or_error(topic.name.as_str(), *index) {
                 Ok(replica) => response.with_active_producers(producers(&replica)),
                 Err(error) => response.with_error_code(error.code()),
             }
         });
-        TopicResponse::default().with_name(topic.name.clone()).with_partitions(answers.collect())
+        TopicResponse::default().with_name(topic.name.clone()).with_partitions(results.collect())
     });
     DescribeProducersResponse::default().with_topics(topics.collect())
 }

@@ -1,4 +1,4 @@
-//! DescribeTopicPartitions (KIP-966): partitions with their eligible leader replicas, as many as fit into one answer.
+//! DescribeTopicPartitions: lists partitions with their eligible leader replicas, one page per response (KIP-966).
 
 use wire::kafka::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
@@ -7,14 +7,14 @@ use wire::kafka::messages::{DescribeTopicPartitionsRequest, DescribeTopicPartiti
 use wire::kafka::{BrokerId, ErrorCode};
 
 use crate::metadata::cache::{MetadataCache, PartitionView, TopicView};
-use crate::util::{Authorized, is_internal, is_legal_topic, topic_name};
+use crate::util::{AclResource, is_internal, is_legal_topic, topic_name};
 
 /// `max.request.partition.size.limit`.
-const LARGEST_ANSWER: usize = 2_000;
+const MAX_PARTITIONS_PER_RESPONSE: usize = 2_000;
 
-/// Answers from the cache, in the order of the topics' names. Where the answer is full, it names the partition to continue with.
+/// Responds from the metadata cache, sorted by topic name. A full response has a cursor to the next partition.
 pub fn handle(cache: &MetadataCache, request: &DescribeTopicPartitionsRequest) -> DescribeTopicPartitionsResponse {
-    let mut left = usize::try_from(request.response_partition_limit).unwrap_or(0).clamp(1, LARGEST_ANSWER);
+    let mut left = usize::try_from(request.response_partition_limit).unwrap_or(0).clamp(1, MAX_PARTITIONS_PER_RESPONSE);
     let (from, first) = request.cursor.as_ref().map_or(("", 0), |it| (it.topic_name.as_str(), it.partition_index));
     let mut names: Vec<&str> = match request.topics.is_empty() {
         true => cache.topics().keys().map(String::as_str).collect(),
@@ -52,7 +52,7 @@ fn topic(view: &TopicView) -> DescribeTopicPartitionsResponseTopic {
         .with_name(Some(topic_name(view.name.as_str())))
         .with_topic_id(view.id)
         .with_is_internal(is_internal(view.name.as_str()))
-        .with_topic_authorized_operations(Authorized::Topic.operations())
+        .with_topic_authorized_operations(AclResource::Topic.authorized_operations())
 }
 
 fn partition(index: i32, view: &PartitionView) -> DescribeTopicPartitionsResponsePartition {
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_is_full_names_where_the_next_one_begins() {
+    fn a_full_response_has_a_cursor_to_the_next_partition() {
         let (cache, mut request) = (cluster(), DescribeTopicPartitionsRequest::default());
         request.response_partition_limit = 2;
         let mut all = Vec::new();
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn eligible_leader_replicas_are_named_and_unknown_topics_are_errors() {
+    fn eligible_leader_replicas_are_listed_and_unknown_topics_are_errors() {
         let names = ["b", "none", "b"].map(|name| TopicRequest::default().with_name(topic_name(name)));
         let request = DescribeTopicPartitionsRequest::default().with_topics(names.into());
         let response = handle(&cluster(), &request.with_response_partition_limit(2_000));

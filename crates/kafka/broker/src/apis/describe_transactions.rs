@@ -1,4 +1,4 @@
-//! DescribeTransactions: how far transactional ids have come (KIP-664).
+//! DescribeTransactions: reports the state of transactional ids (KIP-664).
 
 use wire::kafka::messages::describe_transactions_response::{TopicData, TransactionState};
 use wire::kafka::messages::{DescribeTransactionsRequest, DescribeTransactionsResponse};
@@ -8,7 +8,6 @@ use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::transaction::Transaction;
 use crate::util::{by_topic, topic_name};
 
-/// Answers for each id asked.
 pub fn handle(transactions: &Transactions, request: &DescribeTransactionsRequest) -> DescribeTransactionsResponse {
     let states = request.transactional_ids.iter().map(|id| {
         let state = TransactionState::default().with_transactional_id(id.clone());

@@ -1,10 +1,11 @@
-//! DescribeUserScramCredentials: there are no users with passwords here. `kafka-configs --entity-type users --describe` asks for them.
+//! DescribeUserScramCredentials: always empty, since there are no SCRAM users here. `kafka-configs --entity-type users
+//! --describe` needs this API.
 
 use wire::kafka::ErrorCode;
 use wire::kafka::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult;
 use wire::kafka::messages::{DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse};
 
-/// Answers that there is no such user, for each that is named.
+/// Responds with `RESOURCE_NOT_FOUND` for each requested user.
 pub fn handle(request: &DescribeUserScramCredentialsRequest) -> DescribeUserScramCredentialsResponse {
     let unknown = request.users.iter().flatten().map(|user| {
         DescribeUserScramCredentialsResult::default()

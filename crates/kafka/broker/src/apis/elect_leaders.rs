@@ -1,4 +1,4 @@
-//! ElectLeaders: an administrator has preferred leaders elected, or any leader for partitions without one (KIP-460).
+//! ElectLeaders: elects preferred leaders, or unclean leaders for partitions without one (KIP-460).
 
 use std::collections::BTreeMap;
 
@@ -9,17 +9,17 @@ use wire::kafka::{ErrorCode, StrBytes};
 
 use super::topics::Topics;
 use crate::metadata::cache::TopicView;
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 use crate::util::topic_name;
 
 const PREFERRED: i8 = 0;
 const UNCLEAN: i8 = 1;
 
-/// Elects leaders of the partitions that are named, or of all.
+/// Elects leaders for the requested partitions, or for all.
 pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersRequest) -> Reply {
     let response = ElectLeadersResponse::default();
     let refused = |error: ErrorCode| {
-        // Version 0 has no place for an error of the whole request.
+        // Version 0 has no top-level error code.
         let response = response.clone().with_error_code(if context.version > 0 { error.code() } else { 0 });
         (response.into(), context.cause)
     };
@@ -30,7 +30,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
         return refused(ErrorCode::InvalidRequest);
     }
     let all = request.topic_partitions.is_none();
-    let (known, unknown) = wanted(topics, request);
+    let (known, unknown) = requested_partitions(topics, request);
     let unclean = request.election_type == UNCLEAN;
     let elected = topics.store.elect_leaders(known.clone(), unclean, context.cause).await;
     let (outcomes, cause) = match elected {
@@ -41,10 +41,10 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
     for (partition, outcome) in known.iter().zip(outcomes) {
         let result = PartitionResult::default().with_partition_id(partition.index);
         let result = match outcome {
-            // Who asks for all partitions is not told of those that have their leader.
-            Err(Refused { error: ErrorCode::ElectionNotNeeded, .. }) if all => continue,
+            // A request for all partitions omits those that need no election.
+            Err(ApiError { error: ErrorCode::ElectionNotNeeded, .. }) if all => continue,
             Ok(()) => result,
-            Err(Refused { error, message }) => {
+            Err(ApiError { error, message }) => {
                 result.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
             }
         };
@@ -67,10 +67,10 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
     (response.with_replica_election_results(results.collect()).into(), cause)
 }
 
-/// The partitions that are asked for and exist, and those that do not.
-fn wanted(topics: &Topics, request: &ElectLeadersRequest) -> (Vec<Partition>, Vec<(String, i32)>) {
+/// Splits the requested partitions into existing and unknown ones.
+fn requested_partitions(topics: &Topics, request: &ElectLeadersRequest) -> (Vec<Partition>, Vec<(String, i32)>) {
     let cache = topics.view.cache();
-    let Some(asked) = &request.topic_partitions else {
+    let Some(requested) = &request.topic_partitions else {
         let of = |topic: &TopicView| {
             let name = topic.name;
             topic.partitions.keys().map(move |index| Partition { topic: name, index: *index }).collect::<Vec<_>>()
@@ -78,7 +78,7 @@ fn wanted(topics: &Topics, request: &ElectLeadersRequest) -> (Vec<Partition>, Ve
         return (cache.topics().values().flat_map(of).collect(), Vec::new());
     };
     let (mut known, mut unknown) = (Vec::new(), Vec::new());
-    for topic in asked {
+    for topic in requested {
         for index in &topic.partitions {
             match cache.topic(&topic.topic).filter(|it| it.partitions.contains_key(index)) {
                 Some(it) => known.push(Partition { topic: it.name, index: *index }),

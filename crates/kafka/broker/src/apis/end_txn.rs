@@ -1,4 +1,5 @@
-//! EndTxn: a producer commits or aborts its transaction. The answer comes once the decision is replicated; the partitions are told after it.
+//! EndTxn: commits or aborts a transaction. The response is sent once the decision is replicated; the markers are
+//! written afterwards.
 
 use std::rc::Rc;
 
@@ -7,7 +8,7 @@ use wire::kafka::messages::{EndTxnRequest, EndTxnResponse};
 use wire::kafka::{Api, ErrorCode, ProducerId};
 
 use super::init_producer_id::{ProducerIds, next_id};
-use super::transactional::{as_understood, is_of_v2};
+use super::transactional::{downgrade_fenced, uses_transactions_v2};
 use crate::Flaw;
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::ending::step;
@@ -15,7 +16,7 @@ use crate::coordinator::transactions::table::Step;
 use crate::metadata::store::Store;
 use crate::request::{Context, Reply};
 
-/// Decides, answers. With transactions version 2 the answer says what the producer is from its next transaction on.
+/// With transactions version 2, the response has the producer id and epoch for the next transaction.
 pub async fn handle(
     ids: &ProducerIds,
     store: &dyn Store,
@@ -23,7 +24,7 @@ pub async fn handle(
     context: Context,
     request: &EndTxnRequest,
 ) -> Reply {
-    let gives_epoch = is_of_v2(Api::EndTxn, context);
+    let gives_epoch = uses_transactions_v2(Api::EndTxn, context);
     let ended = match gives_epoch {
         true => end_with_epoch(ids, store, transactions, request, context.cause).await,
         false => end(transactions, request, context.cause).await,
@@ -35,7 +36,9 @@ pub async fn handle(
             (response.with_producer_id(ProducerId(id)).with_producer_epoch(epoch).into(), event)
         }
         Ok(step) => (response.into(), step.event),
-        Err(error) => (response.with_error_code(as_understood(error, context.version, 2).code()).into(), context.cause),
+        Err(error) => {
+            (response.with_error_code(downgrade_fenced(error, context.version, 2).code()).into(), context.cause)
+        }
     }
 }
 

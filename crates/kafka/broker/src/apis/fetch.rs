@@ -1,6 +1,7 @@
-//! Fetch: consumers read below the high watermark, followers to the log's end; who finds too little waits.
+//! Fetch: consumers read up to the high watermark, followers up to the log end. A fetch that finds less than
+//! `min_bytes` waits.
 //!
-//! From version 13 on topics are named by their ids (KIP-516).
+//! From version 13, topics are identified by id (KIP-516).
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,12 +16,12 @@ use wire::kafka::messages::fetch_response::{
 use wire::kafka::messages::{FetchRequest, FetchResponse};
 use wire::kafka::{BrokerId, ErrorCode, ProducerId};
 
-use super::allowance::Allowance;
-use super::fetch_sessions::{Place, Sessions, Told, Turn};
+use super::client_quota::ClientQuota;
+use super::fetch_sessions::{FetchContext, FetchSessionCache, Position, SentOffsets};
 use crate::Flaw;
-use crate::partitions::nearest::preferred_read_replica;
-use crate::partitions::purgatory::Found;
+use crate::partitions::purgatory::ReadSummary;
 use crate::partitions::replica::{Offsets, Replica};
+use crate::partitions::replica_selector::preferred_read_replica;
 use crate::partitions::replica_state;
 use crate::partitions::table::Partitions;
 use crate::partitions::throttle::Side;
@@ -30,80 +31,80 @@ use crate::util::{throttle_time_ms, topic_name};
 /// `isolation.level=read_committed` in a request.
 pub(super) const READ_COMMITTED: i8 = 1;
 
-/// What one partition has for the reader.
+/// The result of reading one partition.
 struct Read {
     replica: Option<Rc<Replica>>,
     error: ErrorCode,
     offsets: Option<Offsets>,
     diverging: Option<(i32, i64)>,
-    /// Who should be asked instead.
+    /// The replica that the consumer should fetch from instead (KIP-392).
     preferred: Option<i32>,
     records: Bytes,
     batches: Vec<AppendedBatch>,
-    /// The aborted transactions in it; none for a reader that wants to see them.
+    /// The aborted transactions among the records; `None` unless the consumer uses `read_committed`.
     aborted: Option<Vec<EndedTransaction>>,
 }
 
-/// What was found, by its place in the request.
-type Reads = Vec<(Place, Read)>;
+/// Read results with their positions in the request.
+type Reads = Vec<(Position, Read)>;
 
-/// One look at what a request asks for.
+/// The parameters of one pass over a request's partitions.
 #[derive(Clone, Copy)]
-struct Look<'a> {
+struct ReadParams<'a> {
     request: &'a FetchRequest,
     version: i16,
-    /// The most that a quota leaves.
-    most: usize,
-    /// Whether it is the first: a fetch tells of its follower once.
+    /// The byte limit that the client's quota sets.
+    quota_bytes: usize,
+    /// Whether this is the request's first pass, the only one that updates the follower's progress.
     first: bool,
     cause: EventId,
 }
 
-impl Look<'_> {
-    /// Whether a follower may serve the reader: a consumer of a version that can be sent to one.
-    fn may_follow(&self) -> bool {
+impl ReadParams<'_> {
+    /// Whether the request may be served by a follower: it comes from a consumer, at version 11 or later.
+    fn may_read_from_follower(&self) -> bool {
         self.request.replica_id.0 < 0 && self.version >= 11
     }
 
-    /// Whether the reader is a consumer that wants no records of open and aborted transactions (`isolation.level`).
-    fn wants_committed(&self) -> bool {
+    /// Whether the request comes from a consumer with `isolation.level=read_committed`.
+    fn is_read_committed(&self) -> bool {
         self.request.replica_id.0 < 0 && self.request.isolation_level == READ_COMMITTED
     }
 }
 
-/// Reads; waits up to `max_wait_ms` for `min_bytes`; answers.
+/// Reads the partitions, and waits up to `max_wait_ms` for `min_bytes`.
 pub async fn handle(
     partitions: &Partitions,
-    sessions: &Sessions,
-    allowance: Option<Allowance>,
+    sessions: &FetchSessionCache,
+    quota: Option<ClientQuota>,
     context: Context,
     mut request: FetchRequest,
 ) -> Reply {
     let began = partitions.local.host.now();
-    let mut turn = match sessions.begin(&mut request, context.version >= 13, began) {
-        Ok(turn) => turn,
+    let mut fetch_context = match sessions.begin(&mut request, context.version >= 13, began) {
+        Ok(fetch_context) => fetch_context,
         Err(error) => return (FetchResponse::default().with_error_code(error.code()).into(), context.cause),
     };
-    translate(partitions, context.version, &mut request);
+    to_version_12(partitions, context.version, &mut request);
     let follower = request.replica_id.0 >= 0;
-    // Followers have a throttle of their own.
-    let allowance = allowance.filter(|_| !follower);
+    // Followers are limited by the replication quota instead.
+    let quota = quota.filter(|_| !follower);
     let deadline = began + Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let mut cause = context.cause;
-    let most = allowance.as_ref().map_or(usize::MAX, Allowance::capacity);
-    let enough = request.min_bytes.min(i32::try_from(most).unwrap_or(i32::MAX));
-    let look = Look { request: &request, version: context.version, most, first: true, cause };
-    let mut reads = read_all(partitions, look, turn.places(&request.topics));
-    turn.came();
-    // Nothing changes between the first look and this: no one else runs.
-    let purgatory = if follower { &partitions.replicated } else { &partitions.consumed };
-    let watch = match (found(&reads).suffices(enough), turn.all()) {
+    let quota_bytes = quota.as_ref().map_or(usize::MAX, ClientQuota::capacity);
+    let min_bytes = request.min_bytes.min(i32::try_from(quota_bytes).unwrap_or(i32::MAX));
+    let params = ReadParams { request: &request, version: context.version, quota_bytes, first: true, cause };
+    let mut reads = read_all(partitions, params, fetch_context.positions_to_read(&request.topics));
+    fetch_context.record_fetch();
+    // No change can be missed, because there is no await between the first read and this watch.
+    let purgatory = if follower { &partitions.follower_fetch_purgatory } else { &partitions.consumer_fetch_purgatory };
+    let watch = match (summarize(&reads).satisfies(min_bytes), fetch_context.all()) {
         (true, _) => None,
         (false, Some(all)) => Some(purgatory.watch_sorted(all)),
         (false, None) => Some(purgatory.watch(reads.iter().filter_map(|(_, read)| read.partition()).collect())),
     };
-    while let Some(watch) = watch.as_ref().filter(|watch| watch.is_for_any())
-        && !found(&reads).suffices(enough)
+    while let Some(watch) = watch.as_ref().filter(|watch| watch.has_partitions())
+        && !summarize(&reads).satisfies(min_bytes)
     {
         let left = deadline - partitions.local.host.now();
         if left.is_zero() {
@@ -113,7 +114,11 @@ pub async fn handle(
         if let Ok(changed) = changed {
             cause = changed;
         }
-        reads = read_all(partitions, Look { first: false, cause, ..look }, turn.places(&request.topics));
+        reads = read_all(
+            partitions,
+            ReadParams { first: false, cause, ..params },
+            fetch_context.positions_to_read(&request.topics),
+        );
         if changed.is_err() {
             cause = context.cause;
             break;
@@ -121,26 +126,27 @@ pub async fn handle(
     }
     if follower {
         for (replica, read) in reads.iter().filter_map(|(_, read)| Some((read.replica.as_ref()?, read))) {
-            partitions.count_copied(replica, Side::Leader, read.records.len());
+            partitions.record_replicated(replica, Side::Leader, read.records.len());
         }
-    } else if let Some(Err(wait)) = allowance.map(|it| it.take(found(&reads).bytes, partitions.local.host.now())) {
-        // It has to ask again, and knows no more than before.
-        let id = sessions.go_on(turn, request.topics);
+    } else if let Some(Err(wait)) = quota.map(|it| it.try_record(summarize(&reads).bytes, partitions.local.host.now()))
+    {
+        // The throttled consumer gets no data, so the session must not record anything as sent.
+        let id = sessions.end_without_creating(fetch_context, request.topics);
         let response = FetchResponse::default().with_throttle_time_ms(throttle_time_ms(wait)).with_session_id(id);
         return (response.into(), context.cause);
     } else {
-        cause = served(partitions, context, &reads, cause);
+        cause = emit_served(partitions, context, &reads, cause);
     }
-    leave_out(&request, &reads, &mut turn);
-    let response = respond(context, &request, reads, &mut turn);
+    mark_idle_partitions(&request, &reads, &mut fetch_context);
+    let response = respond(context, &request, reads, &mut fetch_context);
     let slots = partitions.local.settings.max_incremental_fetch_session_cache_slots;
     let slots = usize::try_from(slots).unwrap_or(0);
-    let id = sessions.end(turn, request.topics, slots, || partitions.local.draw_fetch_session());
+    let id = sessions.end(fetch_context, request.topics, slots, || partitions.local.draw_fetch_session());
     (response.with_session_id(id).into(), cause)
 }
 
-/// Makes a request of a later version one of version 12: there topics have names, and followers are named elsewhere.
-fn translate(partitions: &Partitions, version: i16, request: &mut FetchRequest) {
+/// Converts a later request to version 12, which has topic names and a top-level `replica_id`.
+fn to_version_12(partitions: &Partitions, version: i16, request: &mut FetchRequest) {
     if version >= 13 {
         let cache = partitions.view.cache();
         for topic in &mut request.topics {
@@ -153,62 +159,66 @@ fn translate(partitions: &Partitions, version: i16, request: &mut FetchRequest) 
     }
 }
 
-fn found(reads: &Reads) -> Found {
-    let urgent = |(_, read): &(Place, Read)| read.is_urgent();
-    Found { bytes: reads.iter().map(|(_, read)| read.records.len()).sum(), urgent: reads.iter().any(urgent) }
+fn summarize(reads: &Reads) -> ReadSummary {
+    let urgent = |(_, read): &(Position, Read)| read.is_urgent();
+    ReadSummary { bytes: reads.iter().map(|(_, read)| read.records.len()).sum(), urgent: reads.iter().any(urgent) }
 }
 
-/// A consumer, or a follower in sync, that has all of a partition comes for it again when something has changed there.
-fn leave_out(request: &FetchRequest, reads: &Reads, turn: &mut Turn) {
-    // Which replica is nearest to a rack may change at any time (KIP-392).
-    if turn.told.is_none() || !request.rack_id.is_empty() {
+/// Marks partitions idle for a consumer or in-sync follower that is caught up. Its session skips them until they
+/// change.
+fn mark_idle_partitions(request: &FetchRequest, reads: &Reads, fetch_context: &mut FetchContext) {
+    // The preferred replica for a rack may change at any time (KIP-392).
+    if fetch_context.last_sent.is_none() || !request.rack_id.is_empty() {
         return;
     }
     let follower = request.replica_id.0;
-    let Some(calm) = turn.calm(request, reads.iter().map(|(_, read)| read.partition()).collect()) else { return };
-    for (place, read) in reads {
-        let asked = &request.topics[place.0].partitions[place.1];
+    let Some(idle) = fetch_context.idle_partitions(request, reads.iter().map(|(_, read)| read.partition()).collect())
+    else {
+        return;
+    };
+    for (position, read) in reads {
+        let requested = &request.topics[position.0].partitions[position.1];
         let (Some(replica), Some(offsets)) = (&read.replica, read.offsets) else { continue };
-        // This very fetch may have moved the high watermark: the next answer says so.
+        // This fetch may itself have moved the high watermark, which the next response must report.
         let end = if follower >= 0 { offsets.log_end } else { offsets.high_watermark };
-        let knows_all = end == asked.fetch_offset && offsets.high_watermark == replica.high_watermark();
+        let is_caught_up = end == requested.fetch_offset && offsets.high_watermark == replica.high_watermark();
         match follower {
-            _ if !knows_all || read.is_urgent() => continue,
-            0.. if replica.has_in_sync(follower) => replica.leave_out_by(follower, &calm),
-            ..0 if replica.leads() => replica.leave_out(&calm),
+            _ if !is_caught_up || read.is_urgent() => continue,
+            0.. if replica.is_in_isr(follower) => replica.mark_idle_for_follower(follower, &idle),
+            ..0 if replica.leads() => replica.mark_idle(&idle),
             _ => continue,
         }
-        turn.leave_out(*place);
+        fetch_context.mark_idle(*position);
     }
 }
 
-/// The broker's `fetch.max.bytes`, at Kafka's default: no reader gets more at once, whatever it asks for.
+/// The broker's `fetch.max.bytes` at Kafka's default, which caps a request's `max_bytes`.
 const FETCH_MAX_BYTES: usize = 55 << 20;
 
-/// Looks at these partitions in the request's order, until `max_bytes` are found. The first batch comes in any case.
-fn read_all(partitions: &Partitions, look: Look, places: Vec<Place>) -> Reads {
-    let mut left = usize::try_from(look.request.max_bytes).unwrap_or(0).min(FETCH_MAX_BYTES).min(look.most);
-    if partitions.local.host.buggify("broker/fetch-one-batch", look.cause) {
+/// Reads these partitions in request order, up to `max_bytes`. The first batch is returned even if it is larger.
+fn read_all(partitions: &Partitions, params: ReadParams, positions: Vec<Position>) -> Reads {
+    let mut left = usize::try_from(params.request.max_bytes).unwrap_or(0).min(FETCH_MAX_BYTES).min(params.quota_bytes);
+    if partitions.local.host.buggify("broker/fetch-one-batch", params.cause) {
         left = 1;
     }
     let mut empty = true;
-    let mut read_at = |place: Place| {
-        let topic = &look.request.topics[place.0];
-        let partition = &topic.partitions[place.1];
+    let mut read_at = |position: Position| {
+        let topic = &params.request.topics[position.0];
+        let partition = &topic.partitions[position.1];
         let limit = usize::try_from(partition.partition_max_bytes).unwrap_or(0).min(left);
-        let read = read(partitions, look, topic, partition, (limit, empty));
+        let read = read(partitions, params, topic, partition, (limit, empty));
         left = left.saturating_sub(read.records.len());
         empty &= read.records.is_empty();
-        (place, read)
+        (position, read)
     };
-    places.into_iter().map(&mut read_at).collect()
+    positions.into_iter().map(&mut read_at).collect()
 }
 
 fn read(
     partitions: &Partitions,
-    look: Look,
+    params: ReadParams,
     topic: &FetchTopic,
-    asked: &FetchPartition,
+    requested: &FetchPartition,
     (max_bytes, at_least_one): (usize, bool),
 ) -> Read {
     let mut read = Read {
@@ -221,32 +231,38 @@ fn read(
         batches: Vec::new(),
         aborted: None,
     };
-    if look.version >= 13 && topic.topic.is_empty() {
+    if params.version >= 13 && topic.topic.is_empty() {
         read.error = ErrorCode::UnknownTopicId;
         return read;
     }
-    let result = partitions.find_or_error(topic.topic.as_str(), asked.partition).and_then(|replica| {
-        let named = Some(topic.topic_id).filter(|id| !id.is_nil());
-        let (known, named) = (replica.topic_id.get(), named.or(replica_state::topic_id(&topic.unknown_tagged_fields)));
-        if !known.is_nil() && named.is_some_and(|named| named != known) {
+    let result = partitions.find_or_error(topic.topic.as_str(), requested.partition).and_then(|replica| {
+        let requested_id = Some(topic.topic_id).filter(|id| !id.is_nil());
+        let (known, requested_id) =
+            (replica.topic_id.get(), requested_id.or(replica_state::topic_id(&topic.unknown_tagged_fields)));
+        if !known.is_nil() && requested_id.is_some_and(|requested_id| requested_id != known) {
             return Err(ErrorCode::UnknownTopicId);
         }
-        let epoch = asked.current_leader_epoch;
-        let offsets = if look.may_follow() { replica.as_source(epoch)? } else { replica.as_leader(epoch)? };
+        let epoch = requested.current_leader_epoch;
+        let offsets = if params.may_read_from_follower() {
+            replica.readable_offsets(epoch)?
+        } else {
+            replica.leader_offsets(epoch)?
+        };
         read.replica = Some(replica.clone());
-        if look.may_follow() {
-            read.preferred = preferred_read_replica(partitions, &replica, &look.request.rack_id, asked.fetch_offset);
+        if params.may_read_from_follower() {
+            read.preferred =
+                preferred_read_replica(partitions, &replica, &params.request.rack_id, requested.fetch_offset);
             if read.preferred.is_some() {
                 read.offsets = Some(offsets);
                 return Ok(());
             }
         }
-        let follower = look.request.replica_id.0;
-        if follower >= 0 && !replica.is_asked_by(follower) {
+        let follower = params.request.replica_id.0;
+        if follower >= 0 && !replica.mark_active_for_follower(follower) {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
-        read.diverging = diverging(&replica, asked)?;
-        let bound = match look.wants_committed() {
+        read.diverging = diverging(&replica, requested)?;
+        let bound = match params.is_read_committed() {
             true if partitions.local.flaws.has(Flaw::LsoOffByOne) => {
                 (offsets.last_stable + 1).min(offsets.high_watermark)
             }
@@ -254,24 +270,27 @@ fn read(
             false if follower >= 0 => offsets.log_end,
             false => offsets.high_watermark,
         };
-        let must_wait =
-            || follower >= 0 && !replica.has_in_sync(follower) && partitions.must_wait(&replica, Side::Leader);
-        if read.diverging.is_none() && !must_wait() {
-            let found = replica.read(asked.fetch_offset, max_bytes, bound, at_least_one)?;
+        let should_throttle =
+            || follower >= 0 && !replica.is_in_isr(follower) && partitions.should_throttle(&replica, Side::Leader);
+        if read.diverging.is_none() && !should_throttle() {
+            let found = replica.read(requested.fetch_offset, max_bytes, bound, at_least_one)?;
             (read.records, read.batches) = (found.bytes, found.batches);
-            if look.wants_committed() {
-                let end = read.batches.last().map_or(asked.fetch_offset, |last| last.next_offset());
-                read.aborted = Some(replica.aborted_transactions(asked.fetch_offset, end));
+            if params.is_read_committed() {
+                let end = read.batches.last().map_or(requested.fetch_offset, |last| last.next_offset());
+                read.aborted = Some(replica.aborted_transactions(requested.fetch_offset, end));
             }
         }
-        // Only now: a fetch outside of the log, or diverging from it, proves nothing about the follower's log.
+        // Only after the read: a fetch that is out of range or diverges proves nothing about the follower's log.
         let counts = read.diverging.is_none() || partitions.local.flaws.has(Flaw::DivergingFetchCounts);
-        if follower >= 0 && look.first && counts {
-            if replica.follower_starts_at(follower, asked.log_start_offset) {
-                partitions.trimmed.changed(replica.partition, look.cause);
+        if follower >= 0 && params.first && counts {
+            if replica.update_follower_log_start(follower, requested.log_start_offset) {
+                partitions.delete_records_purgatory.changed(replica.partition, params.cause);
             }
-            replica.follower_registered(follower, replica_state::broker_epoch(&look.request.unknown_tagged_fields));
-            partitions.follower_fetched(&replica, follower, asked.fetch_offset, look.cause);
+            replica.update_follower_broker_epoch(
+                follower,
+                replica_state::broker_epoch(&params.request.unknown_tagged_fields),
+            );
+            partitions.on_follower_fetch(&replica, follower, requested.fetch_offset, params.cause);
         }
         read.offsets = Some(offsets);
         Ok(())
@@ -280,24 +299,25 @@ fn read(
     read
 }
 
-/// Where the reader's log leaves the leader's, if the epoch of its last record ends earlier here (KIP-595).
+/// The epoch and end offset at which the fetcher's log diverges, if its last fetched epoch ends earlier in this log
+/// (KIP-595).
 ///
 /// # Errors
-/// `OFFSET_OUT_OF_RANGE` if this log knows nothing of the epoch.
-fn diverging(replica: &Replica, asked: &FetchPartition) -> Result<Option<(i32, i64)>, ErrorCode> {
-    if asked.last_fetched_epoch < 0 {
+/// `OFFSET_OUT_OF_RANGE` if the epoch is unknown to this log.
+fn diverging(replica: &Replica, requested: &FetchPartition) -> Result<Option<(i32, i64)>, ErrorCode> {
+    if requested.last_fetched_epoch < 0 {
         return Ok(None);
     }
-    let end = replica.epoch_end(asked.last_fetched_epoch);
+    let end = replica.epoch_end(requested.last_fetched_epoch);
     if end == EpochEnd::UNDEFINED {
         return Err(ErrorCode::OffsetOutOfRange);
     }
-    let diverges = end.epoch < asked.last_fetched_epoch || end.end_offset < asked.fetch_offset;
+    let diverges = end.epoch < requested.last_fetched_epoch || end.end_offset < requested.fetch_offset;
     Ok(diverges.then_some((end.epoch, end.end_offset)))
 }
 
-/// Says in the trace what a consumer is given; returns what the response is caused by.
-fn served(partitions: &Partitions, context: Context, reads: &Reads, cause: EventId) -> EventId {
+/// Emits a `Served` event for each batch sent to a consumer. Returns the cause of the response.
+fn emit_served(partitions: &Partitions, context: Context, reads: &Reads, cause: EventId) -> EventId {
     let mut last = cause;
     for (_, read) in reads {
         let (Some(replica), Some(offsets)) = (&read.replica, &read.offsets) else { continue };
@@ -322,39 +342,40 @@ impl Read {
         Some(self.replica.as_ref()?.partition)
     }
 
-    /// Whether the reader must know of it at once.
+    /// Whether the result must be reported without waiting for `min_bytes`.
     fn is_urgent(&self) -> bool {
         !self.error.is_none() || self.diverging.is_some() || self.preferred.is_some()
     }
 
-    /// Whether it says something that its fetcher was not `told` in this session, which is noted.
-    fn is_news(&self, told: &mut Told) -> bool {
-        // A follower that must cut its log takes over nothing else: it expects all that from the next answer.
+    /// Whether an incremental response must include this partition. Updates `last_sent`.
+    fn must_respond(&self, last_sent: &mut SentOffsets) -> bool {
+        // A follower that must truncate ignores the offsets in this response, so the next one must repeat them.
         let counts = self.error.is_none() && self.diverging.is_none();
-        let now = self.offsets.filter(|_| counts).map_or(Told::NOTHING, |offsets| Told {
+        let now = self.offsets.filter(|_| counts).map_or(SentOffsets::NOTHING, |offsets| SentOffsets {
             high_watermark: offsets.high_watermark,
             log_start: offsets.log_start,
         });
-        let before = std::mem::replace(told, now);
+        let before = std::mem::replace(last_sent, now);
         self.is_urgent() || !self.records.is_empty() || now != before
     }
 }
 
-/// The answer: of every partition, or within a session of those with news.
-fn respond(context: Context, request: &FetchRequest, reads: Reads, turn: &mut Turn) -> FetchResponse {
+/// Builds the response: with every partition for a full fetch, and with the changed ones for an incremental fetch.
+fn respond(context: Context, request: &FetchRequest, reads: Reads, fetch_context: &mut FetchContext) -> FetchResponse {
     let mut topics: Vec<FetchableTopicResponse> = Vec::new();
     let mut last = None;
-    for ((topic, place), read) in reads {
-        let is_news = turn.told.as_mut().is_none_or(|told| read.is_news(&mut told[topic][place]));
-        if !turn.is_whole && !is_news {
+    for ((topic, entry), read) in reads {
+        let must_respond =
+            fetch_context.last_sent.as_mut().is_none_or(|last_sent| read.must_respond(&mut last_sent[topic][entry]));
+        if !fetch_context.is_full && !must_respond {
             continue;
         }
-        let asked = &request.topics[topic];
+        let requested = &request.topics[topic];
         if last.replace(topic) != Some(topic) {
-            let answered = FetchableTopicResponse::default().with_topic(asked.topic.clone());
-            topics.push(answered.with_topic_id(asked.topic_id));
+            let topic_response = FetchableTopicResponse::default().with_topic(requested.topic.clone());
+            topics.push(topic_response.with_topic_id(requested.topic_id));
         }
-        let data = partition_data(context, asked.partitions[place].partition, read);
+        let data = partition_data(context, requested.partitions[entry].partition, read);
         topics.last_mut().expect("just pushed").partitions.push(data);
     }
     FetchResponse::default().with_responses(topics)

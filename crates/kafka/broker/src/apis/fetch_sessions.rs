@@ -1,7 +1,7 @@
-//! Fetch sessions (KIP-227): a request names only the partitions of which it asks something else than the one before, and its answer only
-//! those with news. The session of a fetcher that is gone stays until its place is needed.
+//! The leader's side of fetch sessions (KIP-227). An incremental request lists only the partitions whose position has
+//! changed, and its response only those with changes. An abandoned session stays until its slot is needed.
 //!
-//! A fetcher has all that is in most partitions, so that a request looks at those alone in which something has changed ([`Calm`]).
+//! A fetcher is caught up on most partitions, so a request reads only those that have changed ([`IdlePartitions`]).
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -16,187 +16,199 @@ use wire::kafka::ErrorCode;
 use wire::kafka::messages::FetchRequest;
 use wire::kafka::messages::fetch_request::{FetchTopic, ForgottenTopic};
 
-use crate::partitions::calm::Calm;
+use crate::partitions::idle::IdlePartitions;
 
-/// A session that was used since is not given up for another: Kafka's `min.incremental.fetch.session.eviction.ms`, which is fixed there too.
-const KEPT: Duration = Duration::from_secs(120);
+/// A session used within this time is not evicted: Kafka's `min.incremental.fetch.session.eviction.ms`, which is a
+/// constant there too.
+const MIN_EVICTION_AGE: Duration = Duration::from_secs(120);
 
-/// After a consumer's request that names or forgets more partitions than this, all are looked at.
-const ADAPTED: usize = 64;
+/// If a consumer's request lists or forgets more partitions than this, its `ActiveSet` is dropped and all partitions
+/// are read.
+const MAX_INCREMENTAL_CHANGES: usize = 64;
 
-/// What a fetcher was told last of a partition.
+/// The offsets of a partition that were last sent to the fetcher.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Told {
-    /// Its high watermark.
+pub struct SentOffsets {
     pub high_watermark: i64,
-    /// Where its log starts.
     pub log_start: i64,
 }
 
-impl Told {
-    /// Nothing yet, or an error: then it is told in any case.
-    pub const NOTHING: Told = Told { high_watermark: -1, log_start: -1 };
+impl SentOffsets {
+    /// Nothing or an error was sent, so the next response must include the partition.
+    pub const NOTHING: SentOffsets = SentOffsets { high_watermark: -1, log_start: -1 };
 }
 
-/// Where a partition is among those of a request: its topic's place, and its own there.
-pub type Place = (usize, usize);
+/// A partition's position in a request: the topic's index, and the partition's index within that topic's list.
+pub type Position = (usize, usize);
 
-/// Which partitions of a session to look at.
+/// The partitions of a session that a request must read.
 #[derive(Debug)]
-pub struct Attention {
-    /// Those that are not left out.
-    awake: Set<Place>,
-    calm: Rc<Calm>,
+pub struct ActiveSet {
+    /// The partitions that are not skipped as idle.
+    active: Set<Position>,
+    idle: Rc<IdlePartitions>,
     /// Every partition of the session, sorted.
     all: Rc<[Partition]>,
-    /// Where each topic is.
+    /// Each topic's index in the session.
     topics: Map<String, usize>,
-    /// What the follower said of its broker.
-    broker: BTreeMap<i32, Bytes>,
+    /// The request's tagged fields, which carry the follower's broker epoch.
+    tagged_fields: BTreeMap<i32, Bytes>,
     /// The follower's id; negative for a consumer.
     fetcher: i32,
 }
 
-impl Attention {
-    /// Whether it is kept when partitions come and go. A consumer forgets each one until its records are polled. A follower's leader
-    /// counts on its fetches for all that it left out, so there it begins again.
-    fn adapts(&self) -> bool {
+impl ActiveSet {
+    /// Whether the set survives when partitions are added or removed. True for consumers, which forget each partition
+    /// until its records are polled. A follower's set is rebuilt, because its fetches count as progress for every
+    /// skipped partition.
+    fn is_adaptable(&self) -> bool {
         self.fetcher < 0
     }
 
-    /// With one more partition.
-    fn with(mut self, topic: &str, index: i32, place: Place) -> Option<Attention> {
-        let partition = Partition { topic: Name::known(topic).filter(|_| self.adapts())?, index };
+    /// Adds a partition. Returns `None` if the set must be rebuilt.
+    fn with(mut self, topic: &str, index: i32, position: Position) -> Option<ActiveSet> {
+        let partition = Partition { topic: Name::known(topic).filter(|_| self.is_adaptable())?, index };
         if let Err(at) = self.all.binary_search(&partition) {
             self.all = [&self.all[..at], &[partition], &self.all[at..]].concat().into();
         }
-        self.topics.insert(topic.to_owned(), place.0);
-        self.awake.insert(place);
+        self.topics.insert(topic.to_owned(), position.0);
+        self.active.insert(position);
         Some(self)
     }
 
-    /// Without some partitions of the topic at `place`; `stays` says for each of its partitions whether it does.
-    fn without(mut self, forgotten: &ForgottenTopic, place: usize, stays: &[bool]) -> Attention {
+    /// Removes partitions from the topic at `topic_index`. `stays` has one flag for each of that topic's partitions.
+    fn without(mut self, forgotten: &ForgottenTopic, topic_index: usize, stays: &[bool]) -> ActiveSet {
         let is_gone =
             |it: &Partition| forgotten.partitions.contains(&it.index) && it.topic.as_str() == forgotten.topic.as_str();
         self.all = self.all.iter().copied().filter(|it| !is_gone(it)).collect();
-        let moved = |(topic, own): Place| match topic == place {
-            true => stays[own].then(|| (topic, stays[..own].iter().filter(|stays| **stays).count())),
-            false => Some((topic, own)),
+        let moved = |(topic, entry): Position| match topic == topic_index {
+            true => stays[entry].then(|| (topic, stays[..entry].iter().filter(|stays| **stays).count())),
+            false => Some((topic, entry)),
         };
-        self.awake = self.awake.into_iter().filter_map(moved).collect();
+        self.active = self.active.into_iter().filter_map(moved).collect();
         self
     }
 }
 
-/// A session's partitions in the order in which they were first named, and what was told of each.
+/// A session's partitions in the order in which they were added, and the offsets last sent for each.
 #[derive(Default)]
-struct Content {
+struct SessionPartitions {
     topics: Vec<FetchTopic>,
-    told: Vec<Vec<Told>>,
-    /// None: all are looked at.
-    attention: Option<Attention>,
+    last_sent: Vec<Vec<SentOffsets>>,
+    /// `None` if all partitions must be read.
+    active_set: Option<ActiveSet>,
 }
 
 struct Session {
-    /// What the next request must name.
+    /// The epoch that the next request must have.
     epoch: i32,
-    used: Time,
-    /// Whether it names topics by their ids (KIP-516).
+    last_used: Time,
+    /// Whether the session identifies topics by id (KIP-516).
     by_id: bool,
-    /// None while a request uses it.
-    content: Option<Content>,
+    /// `None` while a request uses the session.
+    content: Option<SessionPartitions>,
 }
 
-/// How one request is answered.
+/// The session state of one request, like Kafka's `FetchContext`.
 #[derive(Debug)]
-pub struct Turn {
-    /// The session that it goes on with, or 0.
+pub struct FetchContext {
+    /// The session that the request continues, or 0.
     id: i32,
     by_id: bool,
     began: Time,
-    /// Whether the answer names every partition.
-    pub is_whole: bool,
-    /// What was told last of each partition, by topic; none where no session is wanted.
-    pub told: Option<Vec<Vec<Told>>>,
-    attention: Option<Attention>,
+    /// Whether the response includes every partition.
+    pub is_full: bool,
+    /// The offsets last sent for each partition, by topic; `None` for a sessionless fetch.
+    pub last_sent: Option<Vec<Vec<SentOffsets>>>,
+    active_set: Option<ActiveSet>,
 }
 
-impl Turn {
-    /// Where to look now. What is left out has nothing new.
-    pub fn places(&mut self, topics: &[FetchTopic]) -> Vec<Place> {
-        let Some(Attention { awake, calm, topics: known, .. }) = &mut self.attention else {
+impl FetchContext {
+    /// The partitions to read now. Skipped partitions have not changed.
+    pub fn positions_to_read(&mut self, topics: &[FetchTopic]) -> Vec<Position> {
+        let Some(ActiveSet { active, idle, topics: known, .. }) = &mut self.active_set else {
             let all = topics.iter().enumerate();
-            return all.flat_map(|(topic, it)| (0..it.partitions.len()).map(move |place| (topic, place))).collect();
+            return all.flat_map(|(topic, it)| (0..it.partitions.len()).map(move |entry| (topic, entry))).collect();
         };
-        for changed in calm.take_changed() {
+        for changed in idle.take_changed() {
             let topic = known[changed.topic.as_str()];
-            awake.extend(place_in(&topics[topic], changed.index).map(|place| (topic, place)));
+            active.extend(find_partition(&topics[topic], changed.index).map(|entry| (topic, entry)));
         }
-        awake.iter().copied().collect()
+        active.iter().copied().collect()
     }
 
-    /// Every partition of the request, sorted, if they are known without a look at each.
+    /// Every partition of the request, sorted, if the session has that list cached.
     pub fn all(&self) -> Option<Rc<[Partition]>> {
-        self.attention.as_ref().map(|attention| attention.all.clone())
+        self.active_set.as_ref().map(|active_set| active_set.all.clone())
     }
 
-    /// The follower has come, and what it asks for was looked at.
-    pub fn came(&self) {
-        if let Some(attention) = &self.attention {
-            attention.calm.came.set(self.began);
+    /// Records the time of this fetch for the skipped partitions. Call after the first read.
+    pub fn record_fetch(&self) {
+        if let Some(active_set) = &self.active_set {
+            active_set.idle.last_fetch.set(self.began);
         }
     }
 
-    /// What the fetcher may leave out from now on. Nothing as long as one of the partitions `looked` at was not to be had here.
-    pub fn calm(&mut self, request: &FetchRequest, looked: Option<Vec<Partition>>) -> Option<Rc<Calm>> {
-        let Some(mut looked) = looked.filter(|_| self.told.is_some() && !self.by_id) else {
-            self.attention = None;
+    /// Returns the fetcher's idle tracker, creating it if needed. `read` has the partitions just read, or is `None` if
+    /// one of them is not available here; then nothing may be skipped.
+    pub fn idle_partitions(
+        &mut self,
+        request: &FetchRequest,
+        read: Option<Vec<Partition>>,
+    ) -> Option<Rc<IdlePartitions>> {
+        let Some(mut read) = read.filter(|_| self.last_sent.is_some() && !self.by_id) else {
+            self.active_set = None;
             return None;
         };
-        if self.attention.is_none() {
-            looked.sort_unstable();
-            self.attention = Some(Attention {
-                awake: self.places(&request.topics).into_iter().collect(),
-                calm: Rc::default(),
-                all: looked.into(),
-                topics: request.topics.iter().enumerate().map(|(place, it)| (it.topic.to_string(), place)).collect(),
-                broker: request.unknown_tagged_fields.clone(),
+        if self.active_set.is_none() {
+            read.sort_unstable();
+            self.active_set = Some(ActiveSet {
+                active: self.positions_to_read(&request.topics).into_iter().collect(),
+                idle: Rc::default(),
+                all: read.into(),
+                topics: request
+                    .topics
+                    .iter()
+                    .enumerate()
+                    .map(|(topic_index, it)| (it.topic.to_string(), topic_index))
+                    .collect(),
+                tagged_fields: request.unknown_tagged_fields.clone(),
                 fetcher: request.replica_id.0,
             });
-            self.came();
+            self.record_fetch();
         }
-        self.attention.as_ref().map(|attention| attention.calm.clone())
+        self.active_set.as_ref().map(|active_set| active_set.idle.clone())
     }
 
-    /// The partition at this place is left out.
-    pub fn leave_out(&mut self, place: Place) {
-        if let Some(attention) = &mut self.attention {
-            attention.awake.remove(&place);
+    /// Skips this partition until it changes.
+    pub fn mark_idle(&mut self, position: Position) {
+        if let Some(active_set) = &mut self.active_set {
+            active_set.active.remove(&position);
         }
     }
 }
 
-fn place_in(topic: &FetchTopic, partition: i32) -> Option<usize> {
+fn find_partition(topic: &FetchTopic, partition: i32) -> Option<usize> {
     topic.partitions.iter().position(|known| known.partition == partition)
 }
 
-/// The sessions of a broker.
+/// A broker's fetch sessions by id, like Kafka's `FetchSessionCache`.
 #[derive(Default)]
-pub struct Sessions(RefCell<Map<i32, Session>>);
+pub struct FetchSessionCache(RefCell<Map<i32, Session>>);
 
-impl Sessions {
-    /// Begins a request, which has all partitions of its session from here on.
+impl FetchSessionCache {
+    /// Begins a request, and fills it with all partitions of its session.
     ///
     /// # Errors
-    /// If its session is not known, or it is not the next one there: then the fetcher begins again.
-    pub fn begin(&self, request: &mut FetchRequest, by_id: bool, now: Time) -> Result<Turn, ErrorCode> {
+    /// If the session is unknown, or its epoch or use of topic ids does not match. The fetcher then starts over with a
+    /// full request.
+    pub fn begin(&self, request: &mut FetchRequest, by_id: bool, now: Time) -> Result<FetchContext, ErrorCode> {
         let (mut sessions, id) = (self.0.borrow_mut(), request.session_id);
         if request.session_epoch <= 0 {
             sessions.remove(&id);
-            let nothing = |topic: &FetchTopic| vec![Told::NOTHING; topic.partitions.len()];
-            let told = (request.session_epoch == 0).then(|| request.topics.iter().map(nothing).collect());
-            return Ok(Turn { id: 0, by_id, began: now, is_whole: true, told, attention: None });
+            let nothing = |topic: &FetchTopic| vec![SentOffsets::NOTHING; topic.partitions.len()];
+            let last_sent = (request.session_epoch == 0).then(|| request.topics.iter().map(nothing).collect());
+            return Ok(FetchContext { id: 0, by_id, began: now, is_full: true, last_sent, active_set: None });
         }
         let session = sessions.get_mut(&id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
         if session.by_id != by_id {
@@ -205,112 +217,132 @@ impl Sessions {
         let content = session.content.take_if(|_| session.epoch == request.session_epoch);
         let mut content = content.ok_or(ErrorCode::InvalidFetchSessionEpoch)?;
         session.epoch = session.epoch.checked_add(1).unwrap_or(1);
-        session.used = now;
-        // Each partition that comes or goes costs an attention one pass over all.
+        session.last_used = now;
+        // Each added or removed partition costs the active set one pass over all partitions.
         let changes = request
             .topics
             .iter()
             .map(|it| it.partitions.len())
             .chain(request.forgotten_topics_data.iter().map(|it| it.partitions.len().max(1)));
-        let is_much = changes.sum::<usize>() > ADAPTED;
-        content.attention.take_if(|attention| attention.adapts() && is_much);
-        std::mem::take(&mut request.topics).into_iter().for_each(|topic| content.name(topic));
+        let is_too_many = changes.sum::<usize>() > MAX_INCREMENTAL_CHANGES;
+        content.active_set.take_if(|active_set| active_set.is_adaptable() && is_too_many);
+        std::mem::take(&mut request.topics).into_iter().for_each(|topic| content.update(topic));
         request.forgotten_topics_data.iter().for_each(|topic| content.forget(topic));
-        let Content { topics, told, attention } = content;
+        let SessionPartitions { topics, last_sent, active_set } = content;
         request.topics = topics;
-        let attention = attention.filter(|it| {
-            it.broker == request.unknown_tagged_fields
+        let active_set = active_set.filter(|it| {
+            it.tagged_fields == request.unknown_tagged_fields
                 && it.fetcher == request.replica_id.0
                 && request.rack_id.is_empty()
         });
-        Ok(Turn { id, by_id, began: now, is_whole: false, told: Some(told), attention })
+        Ok(FetchContext { id, by_id, began: now, is_full: false, last_sent: Some(last_sent), active_set })
     }
 
-    /// Ends a request, and begins no session. Returns the one that the next request names, or 0.
-    pub fn go_on(&self, turn: Turn, topics: Vec<FetchTopic>) -> i32 {
-        let Turn { id, told, attention, .. } = turn;
-        if let (Some(session), Some(told)) = (self.0.borrow_mut().get_mut(&id), told) {
-            session.content = Some(Content { topics, told, attention });
+    /// Ends a request without creating a session. Returns the session id for the next request, or 0.
+    pub fn end_without_creating(&self, context: FetchContext, topics: Vec<FetchTopic>) -> i32 {
+        let FetchContext { id, last_sent, active_set, .. } = context;
+        if let (Some(session), Some(last_sent)) = (self.0.borrow_mut().get_mut(&id), last_sent) {
+            session.content = Some(SessionPartitions { topics, last_sent, active_set });
         }
         id
     }
 
-    /// Ends a request, and begins a session if it wants one and has none. Returns the one that the next request names; 0 if there is none,
-    /// also because all `slots` are in use. `draw` gives ids.
-    pub fn end(&self, turn: Turn, topics: Vec<FetchTopic>, slots: usize, mut draw: impl FnMut() -> i32) -> i32 {
-        if turn.id != 0 {
-            return self.go_on(turn, topics);
+    /// Ends a request, and creates a session if it requested a new one. Returns the session id for the next request, or
+    /// 0 if there is none or all `slots` are in use. `draw` generates ids.
+    pub fn end(
+        &self,
+        context: FetchContext,
+        topics: Vec<FetchTopic>,
+        slots: usize,
+        mut draw: impl FnMut() -> i32,
+    ) -> i32 {
+        if context.id != 0 {
+            return self.end_without_creating(context, topics);
         }
-        let Turn { by_id, began: now, told: Some(told), attention, .. } = turn else { return 0 };
+        let FetchContext { by_id, began: now, last_sent: Some(last_sent), active_set, .. } = context else { return 0 };
         let mut sessions = self.0.borrow_mut();
         if sessions.len() >= slots {
-            let oldest = sessions.iter().min_by_key(|(_, session)| session.used);
-            let Some(oldest) = oldest.filter(|(_, session)| now - session.used > KEPT).map(|(id, _)| *id) else {
+            let oldest = sessions.iter().min_by_key(|(_, session)| session.last_used);
+            let Some(oldest) =
+                oldest.filter(|(_, session)| now - session.last_used > MIN_EVICTION_AGE).map(|(id, _)| *id)
+            else {
                 return 0;
             };
             sessions.remove(&oldest);
         }
-        let id =
-            std::iter::repeat_with(&mut draw).find(|id| *id > 0 && !sessions.contains_key(id)).expect("ids are left");
-        sessions.insert(id, Session { epoch: 1, used: now, by_id, content: Some(Content { topics, told, attention }) });
+        let id = std::iter::repeat_with(&mut draw)
+            .find(|id| *id > 0 && !sessions.contains_key(id))
+            .expect("an unused session id exists");
+        sessions.insert(
+            id,
+            Session {
+                epoch: 1,
+                last_used: now,
+                by_id,
+                content: Some(SessionPartitions { topics, last_sent, active_set }),
+            },
+        );
         id
     }
 }
 
-impl Content {
-    fn place_of(&self, id: uuid::Uuid, name: &str) -> Option<usize> {
-        if let Some(attention) = &self.attention {
-            return attention.topics.get(name).copied();
+impl SessionPartitions {
+    fn find_topic(&self, id: uuid::Uuid, name: &str) -> Option<usize> {
+        if let Some(active_set) = &self.active_set {
+            return active_set.topics.get(name).copied();
         }
-        let is_it = |topic: &FetchTopic| if id.is_nil() { topic.topic.as_str() == name } else { topic.topic_id == id };
-        self.topics.iter().position(is_it)
+        let matches =
+            |topic: &FetchTopic| if id.is_nil() { topic.topic.as_str() == name } else { topic.topic_id == id };
+        self.topics.iter().position(matches)
     }
 
-    /// Takes over what is asked of a topic's partitions now.
-    fn name(&mut self, named: FetchTopic) {
-        let Some(place) = self.place_of(named.topic_id, named.topic.as_str()) else {
-            let mut added = named.partitions.iter().enumerate();
-            self.attention = self.attention.take().filter(|_| !named.partitions.is_empty()).and_then(|attention| {
-                added.try_fold(attention, |it, (own, asked)| {
-                    it.with(&named.topic, asked.partition, (self.topics.len(), own))
+    /// Adds or updates the partitions that a request lists for one topic.
+    fn update(&mut self, listed: FetchTopic) {
+        let Some(topic_index) = self.find_topic(listed.topic_id, listed.topic.as_str()) else {
+            let mut added = listed.partitions.iter().enumerate();
+            self.active_set = self.active_set.take().filter(|_| !listed.partitions.is_empty()).and_then(|active_set| {
+                added.try_fold(active_set, |it, (entry, requested)| {
+                    it.with(&listed.topic, requested.partition, (self.topics.len(), entry))
                 })
             });
-            self.told.push(vec![Told::NOTHING; named.partitions.len()]);
-            return self.topics.push(named);
+            self.last_sent.push(vec![SentOffsets::NOTHING; listed.partitions.len()]);
+            return self.topics.push(listed);
         };
-        let (topic, told) = (&mut self.topics[place], &mut self.told[place]);
-        topic.unknown_tagged_fields = named.unknown_tagged_fields;
-        for asked in named.partitions {
-            match place_in(topic, asked.partition) {
+        let (topic, last_sent) = (&mut self.topics[topic_index], &mut self.last_sent[topic_index]);
+        topic.unknown_tagged_fields = listed.unknown_tagged_fields;
+        for requested in listed.partitions {
+            match find_partition(topic, requested.partition) {
                 Some(known) => {
-                    topic.partitions[known] = asked;
-                    if let Some(attention) = &mut self.attention {
-                        attention.awake.insert((place, known));
+                    topic.partitions[known] = requested;
+                    if let Some(active_set) = &mut self.active_set {
+                        active_set.active.insert((topic_index, known));
                     }
                 }
                 None => {
-                    let at = (place, topic.partitions.len());
-                    self.attention = self.attention.take().and_then(|it| it.with(&topic.topic, asked.partition, at));
-                    topic.partitions.push(asked);
-                    told.push(Told::NOTHING);
+                    let at = (topic_index, topic.partitions.len());
+                    self.active_set =
+                        self.active_set.take().and_then(|it| it.with(&topic.topic, requested.partition, at));
+                    topic.partitions.push(requested);
+                    last_sent.push(SentOffsets::NOTHING);
                 }
             }
         }
     }
 
     fn forget(&mut self, forgotten: &ForgottenTopic) {
-        let Some(place) = self.place_of(forgotten.topic_id, forgotten.topic.as_str()) else { return };
-        let (topic, told) = (&mut self.topics[place], &mut self.told[place]);
+        let Some(topic_index) = self.find_topic(forgotten.topic_id, forgotten.topic.as_str()) else { return };
+        let (topic, last_sent) = (&mut self.topics[topic_index], &mut self.last_sent[topic_index]);
         let stays: Vec<bool> =
             topic.partitions.iter().map(|it| !forgotten.partitions.contains(&it.partition)).collect();
-        self.attention = self.attention.take().filter(Attention::adapts).map(|it| it.without(forgotten, place, &stays));
-        let (mut of_asked, mut of_told) = (stays.iter(), stays.iter());
-        topic.partitions.retain(|_| *of_asked.next().expect("one for each"));
-        told.retain(|_| *of_told.next().expect("one for each"));
-        // An attention knows the topics by their places.
-        if topic.partitions.is_empty() && self.attention.is_none() {
-            self.topics.remove(place);
-            self.told.remove(place);
+        self.active_set =
+            self.active_set.take().filter(ActiveSet::is_adaptable).map(|it| it.without(forgotten, topic_index, &stays));
+        let (mut partition_stays, mut last_sent_stays) = (stays.iter(), stays.iter());
+        topic.partitions.retain(|_| *partition_stays.next().expect("one flag per partition"));
+        last_sent.retain(|_| *last_sent_stays.next().expect("one flag per partition"));
+        // The active set refers to topics by index, so an empty topic stays while there is one.
+        if topic.partitions.is_empty() && self.active_set.is_none() {
+            self.topics.remove(topic_index);
+            self.last_sent.remove(topic_index);
         }
     }
 }
@@ -325,9 +357,9 @@ mod tests {
     const NOW: Time = Time::ZERO;
 
     fn topic(name: &str, partitions: &[(i32, i64)]) -> FetchTopic {
-        let asked =
+        let requested =
             |(index, offset): &(i32, i64)| FetchPartition::default().with_partition(*index).with_fetch_offset(*offset);
-        FetchTopic::default().with_topic(topic_name(name)).with_partitions(partitions.iter().map(asked).collect())
+        FetchTopic::default().with_topic(topic_name(name)).with_partitions(partitions.iter().map(requested).collect())
     }
 
     fn request(id: i32, epoch: i32, topics: Vec<FetchTopic>) -> FetchRequest {
@@ -335,9 +367,9 @@ mod tests {
     }
 
     /// Topic, partition and offset.
-    type Asked = (String, i32, i64);
+    type Requested = (String, i32, i64);
 
-    fn all(request: &FetchRequest) -> Vec<Asked> {
+    fn all(request: &FetchRequest) -> Vec<Requested> {
         let of = |topic: &FetchTopic| {
             let name = topic.topic.to_string();
             topic.partitions.iter().map(|it| (name.clone(), it.partition, it.fetch_offset)).collect::<Vec<_>>()
@@ -345,19 +377,23 @@ mod tests {
         request.topics.iter().flat_map(of).collect()
     }
 
-    /// Sends a request through; returns the session and what was looked at.
-    fn fetch(sessions: &Sessions, mut request: FetchRequest, slots: usize) -> Result<(i32, Vec<Asked>), ErrorCode> {
-        let turn = sessions.begin(&mut request, false, NOW)?;
+    /// Runs a request through the cache. Returns the session id and the partitions to read.
+    fn fetch(
+        sessions: &FetchSessionCache,
+        mut request: FetchRequest,
+        slots: usize,
+    ) -> Result<(i32, Vec<Requested>), ErrorCode> {
+        let context = sessions.begin(&mut request, false, NOW)?;
         assert!(
-            turn.told.iter().flatten().map(Vec::len).eq(request
+            context.last_sent.iter().flatten().map(Vec::len).eq(request
                 .topics
                 .iter()
-                .filter(|_| turn.told.is_some())
+                .filter(|_| context.last_sent.is_some())
                 .map(|it| it.partitions.len()))
         );
         let seen = all(&request);
         let mut next = 6;
-        let id = sessions.end(turn, request.topics, slots, || {
+        let id = sessions.end(context, request.topics, slots, || {
             next += 1;
             next
         });
@@ -365,8 +401,8 @@ mod tests {
     }
 
     #[test]
-    fn a_session_remembers_what_its_fetcher_does_not_name_again() {
-        let sessions = Sessions::default();
+    fn a_session_keeps_partitions_until_they_are_forgotten() {
+        let sessions = FetchSessionCache::default();
         let (id, seen) =
             fetch(&sessions, request(0, 0, vec![topic("a", &[(0, 5), (1, 5)]), topic("b", &[(0, 1)])]), 9).unwrap();
         assert_eq!((id, seen.len()), (7, 3));
@@ -385,48 +421,53 @@ mod tests {
     }
 
     #[test]
-    fn who_does_not_name_the_next_request_of_a_known_session_begins_again() {
-        let sessions = Sessions::default();
+    fn an_unknown_session_or_a_wrong_epoch_is_rejected() {
+        let sessions = FetchSessionCache::default();
         fetch(&sessions, request(0, 0, vec![topic("a", &[(0, 0)])]), 9).unwrap();
         assert_eq!(fetch(&sessions, request(8, 1, Vec::new()), 9), Err(ErrorCode::FetchSessionIdNotFound));
         assert_eq!(fetch(&sessions, request(7, 2, Vec::new()), 9), Err(ErrorCode::InvalidFetchSessionEpoch));
-        assert_eq!(fetch(&sessions, request(7, 1, Vec::new()), 9).unwrap().0, 7, "the session is as it was");
-        // The old one ends with the request that begins another.
+        assert_eq!(fetch(&sessions, request(7, 1, Vec::new()), 9).unwrap().0, 7, "the session is unchanged");
+        // A request that opens a new session closes the old one.
         assert_eq!(fetch(&sessions, request(7, 0, vec![topic("a", &[(0, 0)])]), 1).unwrap().0, 7);
         assert_eq!(fetch(&sessions, request(7, -1, vec![topic("a", &[(0, 0)])]), 9).unwrap().0, 0);
         assert_eq!(fetch(&sessions, request(7, 1, Vec::new()), 9), Err(ErrorCode::FetchSessionIdNotFound));
     }
 
     #[test]
-    fn a_request_looks_at_the_partitions_alone_in_which_something_changed() {
-        let sessions = Sessions::default();
+    fn an_incremental_fetch_reads_only_changed_partitions() {
+        let sessions = FetchSessionCache::default();
         fetch(&sessions, request(0, 0, vec![topic("a", &[(0, 5), (1, 5)]), topic("b", &[(0, 1)])]), 9).unwrap();
         let all = || Some([("a", 0), ("a", 1), ("b", 0)].map(|(topic, index)| Partition::new(topic, index)).into());
-        // One request of the session. Its follower has all that it looks at, so that all is left out then.
-        let places = |request: FetchRequest, looked: Option<Vec<Partition>>| {
+        // Runs one request of a follower that is caught up on everything it reads, so that those partitions become
+        // idle.
+        let positions = |request: FetchRequest, read: Option<Vec<Partition>>| {
             let mut request = request.with_replica_id(2.into());
-            let mut turn = sessions.begin(&mut request, false, NOW).unwrap();
-            let places = turn.places(&request.topics);
-            let calm = turn.calm(&request, looked);
-            places.iter().for_each(|place| turn.leave_out(*place));
-            sessions.end(turn, request.topics, 9, || unreachable!("it goes on with its session"));
-            (places, calm)
+            let mut context = sessions.begin(&mut request, false, NOW).unwrap();
+            let positions = context.positions_to_read(&request.topics);
+            let idle = context.idle_partitions(&request, read);
+            positions.iter().for_each(|position| context.mark_idle(*position));
+            sessions.end(context, request.topics, 9, || unreachable!("an incremental fetch creates no session"));
+            (positions, idle)
         };
-        let (first, calm) = places(request(7, 1, Vec::new()), all());
+        let (first, idle) = positions(request(7, 1, Vec::new()), all());
         assert_eq!(first, [(0, 0), (0, 1), (1, 0)]);
         let known = || Some(Vec::new());
-        assert_eq!(places(request(7, 2, Vec::new()), known()).0, []);
-        calm.expect("all are here").ends_for(Partition::new("a", 1));
-        let (woken, _) = places(request(7, 3, vec![topic("b", &[(0, 2)])]), known());
-        assert_eq!(woken, [(0, 1), (1, 0)], "one changed, and of the other something else is asked");
-        let (grown, _) = places(request(7, 4, vec![topic("b", &[(1, 0)])]), None);
-        assert_eq!(grown, [(0, 0), (0, 1), (1, 0), (1, 1)], "another partition: all are looked at");
-        assert_eq!(places(request(7, 5, Vec::new()), all()).0.len(), 4, "one was not here");
+        assert_eq!(positions(request(7, 2, Vec::new()), known()).0, []);
+        idle.expect("all are here").mark_changed(Partition::new("a", 1));
+        let (woken, _) = positions(request(7, 3, vec![topic("b", &[(0, 2)])]), known());
+        assert_eq!(woken, [(0, 1), (1, 0)], "one partition changed, and the other has a new position");
+        let (grown, _) = positions(request(7, 4, vec![topic("b", &[(1, 0)])]), None);
+        assert_eq!(grown, [(0, 0), (0, 1), (1, 0), (1, 1)], "after a partition is added, all are read");
+        assert_eq!(
+            positions(request(7, 5, Vec::new()), all()).0.len(),
+            4,
+            "after an unavailable partition, all are read"
+        );
     }
 
     #[test]
-    fn without_a_free_slot_a_fetch_is_answered_without_a_session() {
-        let sessions = Sessions::default();
+    fn without_a_free_slot_a_fetch_gets_no_session() {
+        let sessions = FetchSessionCache::default();
         let whole = || request(0, 0, vec![topic("a", &[(0, 0)])]);
         assert_eq!(fetch(&sessions, whole(), 0).unwrap().0, 0);
         assert_eq!(fetch(&sessions, whole(), 1).unwrap().0, 7);
@@ -434,31 +475,32 @@ mod tests {
     }
 
     #[test]
-    fn a_consumers_idle_partitions_stay_left_out_while_others_come_and_go() {
-        let sessions = Sessions::default();
+    fn a_consumers_idle_partitions_stay_skipped_when_others_are_added_or_forgotten() {
+        let sessions = FetchSessionCache::default();
         let mut first = request(0, 0, vec![topic("a", &[(0, 0), (1, 0), (2, 0)])]);
-        let mut turn = sessions.begin(&mut first, false, NOW).unwrap();
+        let mut context = sessions.begin(&mut first, false, NOW).unwrap();
         let a = |index| Partition::new("a", index);
-        let calm = turn.calm(&first, Some(vec![a(0), a(1), a(2)])).unwrap();
-        turn.leave_out((0, 1));
-        let id = sessions.end(turn, first.topics, 1, || 7);
-        // The partitions that are looked at, and those that are watched.
-        let look = |mut request: FetchRequest| {
-            let mut turn = sessions.begin(&mut request, false, NOW).unwrap();
-            let places = turn.places(&request.topics).into_iter();
-            let looked: Vec<i32> = places.map(|(topic, own)| request.topics[topic].partitions[own].partition).collect();
-            let watched = turn.all().unwrap().to_vec();
-            sessions.go_on(turn, request.topics);
-            (looked, watched)
+        let idle = context.idle_partitions(&first, Some(vec![a(0), a(1), a(2)])).unwrap();
+        context.mark_idle((0, 1));
+        let id = sessions.end(context, first.topics, 1, || 7);
+        // Returns the partitions that are read, and those that are watched.
+        let run = |mut request: FetchRequest| {
+            let mut context = sessions.begin(&mut request, false, NOW).unwrap();
+            let positions = context.positions_to_read(&request.topics).into_iter();
+            let read: Vec<i32> =
+                positions.map(|(topic, entry)| request.topics[topic].partitions[entry].partition).collect();
+            let watched = context.all().unwrap().to_vec();
+            sessions.end_without_creating(context, request.topics);
+            (read, watched)
         };
         let forgotten = ForgottenTopic::default().with_topic(topic_name("a")).with_partitions(vec![0]);
         assert_eq!(
-            look(request(id, 1, Vec::new()).with_forgotten_topics_data(vec![forgotten])),
+            run(request(id, 1, Vec::new()).with_forgotten_topics_data(vec![forgotten])),
             (vec![2], vec![a(1), a(2)])
         );
         let watched = vec![a(0), a(1), a(2), Partition::new("b", 9)];
-        assert_eq!(look(request(id, 2, vec![topic("a", &[(0, 5)]), topic("b", &[(9, 0)])])), (vec![2, 0, 9], watched));
-        calm.ends_for(a(1));
-        assert_eq!(look(request(id, 3, Vec::new())).0, [1, 2, 0, 9]);
+        assert_eq!(run(request(id, 2, vec![topic("a", &[(0, 5)]), topic("b", &[(9, 0)])])), (vec![2, 0, 9], watched));
+        idle.mark_changed(a(1));
+        assert_eq!(run(request(id, 3, Vec::new())).0, [1, 2, 0, 9]);
     }
 }

@@ -1,4 +1,5 @@
-//! FindCoordinator: the coordinator of a group or a transactional id leads its partition of `__consumer_offsets` or `__transaction_state`.
+//! FindCoordinator: finds the coordinator of a group or transactional id, which is the leader of its partition of
+//! `__consumer_offsets` or `__transaction_state`.
 
 use trace::{EventId, Partition};
 use wire::kafka::messages::find_coordinator_response::Coordinator;
@@ -9,12 +10,12 @@ use super::topics::Topics;
 use crate::coordinator::transactions::Transactions;
 use crate::request::Context;
 
-/// The kind of key that stands for a group.
+/// The key type of a group id.
 const GROUP: i8 = 0;
-/// The kind of key that stands for a transactional id.
+/// The key type of a transactional id.
 const TRANSACTION: i8 = 1;
 
-/// Answers for each key asked. The first question of a kind creates the coordinators' topic.
+/// Looks up each key. The first request for a key type creates its internal topic.
 pub async fn handle(
     topics: &Topics,
     transactions: &Transactions,

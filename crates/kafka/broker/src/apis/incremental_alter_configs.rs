@@ -1,4 +1,5 @@
-//! IncrementalAlterConfigs: single settings of a topic or of brokers are set, deleted, or changed as lists (KIP-339).
+//! IncrementalAlterConfigs: sets, deletes, appends to or subtracts from individual settings of topics and brokers
+//! (KIP-339).
 
 use wire::kafka::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use wire::kafka::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
@@ -7,15 +8,15 @@ use wire::kafka::{ErrorCode, StrBytes};
 
 use super::alter_configs::alter;
 use super::topics::Topics;
-use crate::config::known::{Kind, catalogue};
+use crate::config::definitions::{ConfigType, catalogue};
 use crate::metadata::store::Own;
-use crate::request::{Context, Refused, Reply};
-use crate::util::{DELETE, SET, repeated};
+use crate::request::{ApiError, Context, Reply};
+use crate::util::{DELETE, SET, duplicates};
 
 const APPEND: i8 = 2;
 const SUBTRACT: i8 = 3;
 
-/// Changes each resource, unless they only are to be checked.
+/// Changes each resource, or only validates the changes with `validate_only`.
 pub async fn handle(topics: &Topics, context: Context, request: &IncrementalAlterConfigsRequest) -> Reply {
     let mut cause = context.cause;
     let mut responses = Vec::new();
@@ -24,11 +25,11 @@ pub async fn handle(topics: &Topics, context: Context, request: &IncrementalAlte
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
         let inherited = topics.view.settings().topic_defaults();
-        let edit = |own: &mut Own| edit(own, resource, |name| inherited.get(name));
+        let edit = |overrides: &mut Own| edit(overrides, resource, |name| inherited.get(name));
         let (kind, name) = (resource.resource_type, resource.resource_name.as_str());
         responses.push(match alter(topics, (kind, name), edit, request.validate_only, &mut cause, context).await {
             Ok(()) => response,
-            Err(Refused { error, message }) => {
+            Err(ApiError { error, message }) => {
                 response.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
             }
         });
@@ -37,51 +38,51 @@ pub async fn handle(topics: &Topics, context: Context, request: &IncrementalAlte
 }
 
 fn edit(
-    own: &mut Own,
+    overrides: &mut Own,
     resource: &AlterConfigsResource,
     inherited: impl Fn(&str) -> Option<String>,
-) -> Result<(), Refused> {
-    if let Some(name) = repeated(resource.configs.iter().map(|config| config.name.as_str())).first() {
-        return Err(Refused::new(ErrorCode::InvalidRequest, format!("{name} is named twice")));
+) -> Result<(), ApiError> {
+    if let Some(name) = duplicates(resource.configs.iter().map(|config| config.name.as_str())).first() {
+        return Err(ApiError::new(ErrorCode::InvalidRequest, format!("{name} is named twice")));
     }
-    resource.configs.iter().try_for_each(|config| edit_one(own, config, &inherited))
+    resource.configs.iter().try_for_each(|config| edit_one(overrides, config, &inherited))
 }
 
 fn edit_one(
-    own: &mut Own,
+    overrides: &mut Own,
     config: &AlterableConfig,
     inherited: impl Fn(&str) -> Option<String>,
-) -> Result<(), Refused> {
+) -> Result<(), ApiError> {
     let name = config.name.as_str();
     let value = config.value.as_ref().map(ToString::to_string);
     let needed = || {
-        let missing = Refused::new(ErrorCode::InvalidRequest, format!("{name} has no value"));
+        let missing = ApiError::new(ErrorCode::InvalidRequest, format!("{name} has no value"));
         value.clone().ok_or(missing)
     };
     match config.config_operation {
         SET => {
-            own.insert(name.to_owned(), needed()?);
+            overrides.insert(name.to_owned(), needed()?);
         }
         DELETE => {
-            own.remove(name);
+            overrides.remove(name);
         }
         APPEND | SUBTRACT if !is_list(name) => {
-            return Err(Refused::new(ErrorCode::InvalidConfig, format!("{name} is not a list")));
+            return Err(ApiError::new(ErrorCode::InvalidConfig, format!("{name} is not a list")));
         }
         operation @ (APPEND | SUBTRACT) => {
-            let present = own.get(name).cloned().or_else(|| inherited(name)).unwrap_or_default();
+            let present = overrides.get(name).cloned().or_else(|| inherited(name)).unwrap_or_default();
             let changed =
                 if operation == APPEND { joined(&present, &needed()?) } else { without(&present, &needed()?) };
-            own.insert(name.to_owned(), changed);
+            overrides.insert(name.to_owned(), changed);
         }
-        other => return Err(Refused::new(ErrorCode::InvalidRequest, format!("there is no operation {other}"))),
+        other => return Err(ApiError::new(ErrorCode::InvalidRequest, format!("there is no operation {other}"))),
     }
     Ok(())
 }
 
 fn is_list(name: &str) -> bool {
     let tables = [false, true].map(catalogue).into_iter().flat_map(|it| [&it.topics, &it.brokers]);
-    tables.filter_map(|table| table.get(name)).any(|known| known.kind == Kind::List)
+    tables.filter_map(|table| table.get(name)).any(|known| known.kind == ConfigType::List)
 }
 
 fn items(list: &str) -> impl Iterator<Item = &str> {
@@ -106,8 +107,12 @@ fn without(list: &str, less: &str) -> String {
 mod tests {
     use super::*;
 
-    fn edited(own: &[(&str, &str)], operations: &[(&'static str, i8, Option<&'static str>)]) -> Result<Own, ErrorCode> {
-        let mut own: Own = own.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+    fn edited(
+        overrides: &[(&str, &str)],
+        operations: &[(&'static str, i8, Option<&'static str>)],
+    ) -> Result<Own, ErrorCode> {
+        let mut overrides: Own =
+            overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let configs = operations.iter().map(|(name, operation, value)| {
             AlterableConfig::default()
                 .with_name(StrBytes::from_static_str(name))
@@ -115,27 +120,29 @@ mod tests {
                 .with_value(value.map(StrBytes::from_static_str))
         });
         let resource = AlterConfigsResource::default().with_configs(configs.collect());
-        edit(&mut own, &resource, |_| Some("delete".to_owned())).map_err(|refused| refused.error)?;
-        Ok(own)
+        edit(&mut overrides, &resource, |_| Some("delete".to_owned())).map_err(|refused| refused.error)?;
+        Ok(overrides)
     }
 
     #[test]
     fn settings_are_set_and_deleted_one_by_one() {
-        let own = edited(&[("a", "1"), ("b", "2")], &[("a", DELETE, None), ("c", SET, Some("3"))]).unwrap();
+        let overrides = edited(&[("a", "1"), ("b", "2")], &[("a", DELETE, None), ("c", SET, Some("3"))]).unwrap();
         let expected = [("b", "2"), ("c", "3")].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        assert_eq!(own, Own::from(expected));
+        assert_eq!(overrides, Own::from(expected));
     }
 
     #[test]
-    fn lists_grow_and_shrink_from_what_is_inherited() {
-        let policy = |own, operations: &[_]| edited(own, operations).map(|own| own["cleanup.policy"].clone());
+    fn append_and_subtract_start_from_the_current_or_inherited_list() {
+        let policy = |overrides, operations: &[_]| {
+            edited(overrides, operations).map(|overrides| overrides["cleanup.policy"].clone())
+        };
         assert_eq!(policy(&[], &[("cleanup.policy", APPEND, Some("compact"))]).unwrap(), "delete,compact");
         let both = &[("cleanup.policy", "delete, compact")];
         assert_eq!(policy(both, &[("cleanup.policy", SUBTRACT, Some("delete"))]).unwrap(), "compact");
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn invalid_operations_are_rejected() {
         for (operation, error) in [
             (("a", SET, None), ErrorCode::InvalidRequest),
             (("a", 9, Some("1")), ErrorCode::InvalidRequest),

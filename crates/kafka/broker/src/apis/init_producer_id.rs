@@ -1,4 +1,4 @@
-//! InitProducerId: ids for idempotent producers, and epochs for transactional ones.
+//! InitProducerId: assigns ids to idempotent producers, and epochs to transactional ones.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -8,18 +8,18 @@ use trace::EventId;
 use wire::kafka::messages::{InitProducerIdRequest, InitProducerIdResponse};
 use wire::kafka::{ErrorCode, ProducerId};
 
-use super::transactional::as_understood;
+use super::transactional::downgrade_fenced;
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::ending::step;
 use crate::coordinator::transactions::transaction::{Begin, Producer, Transaction};
 use crate::metadata::store::Store;
 use crate::request::{Context, Reply};
 
-/// Producer ids taken and not handed out yet.
+/// The unused rest of this broker's block of producer ids.
 #[derive(Default)]
 pub struct ProducerIds(Mutex<Range<i64>>);
 
-/// Answers with a new id at epoch 0, or with the next epoch of a transactional id, which fences the producer before.
+/// Responds with a new id at epoch 0, or with the next epoch of a transactional id, which fences the previous producer.
 pub async fn handle(
     ids: &ProducerIds,
     store: &dyn Store,
@@ -30,7 +30,7 @@ pub async fn handle(
     let mut cause = context.cause;
     let producer = match &request.transactional_id {
         Some(empty) if empty.is_empty() => Err(ErrorCode::InvalidRequest),
-        Some(id) => begin(ids, store, transactions, id, request, &mut cause).await,
+        Some(id) => init_transactional(ids, store, transactions, id, request, &mut cause).await,
         None => next_id(ids, store, &mut cause).await.map(|id| (id, 0)),
     };
     let response = match producer {
@@ -38,14 +38,14 @@ pub async fn handle(
             InitProducerIdResponse::default().with_producer_id(ProducerId(id)).with_producer_epoch(epoch)
         }
         Err(error) => InitProducerIdResponse::default()
-            .with_error_code(as_understood(error, context.version, 4).code())
+            .with_error_code(downgrade_fenced(error, context.version, 4).code())
             .with_producer_id(ProducerId(-1))
             .with_producer_epoch(-1),
     };
     (response.into(), cause)
 }
 
-async fn begin(
+async fn init_transactional(
     ids: &ProducerIds,
     store: &dyn Store,
     transactions: &Rc<Transactions>,
@@ -57,15 +57,15 @@ async fn begin(
     if !(1..=transactions.local.settings.transaction_max_timeout_ms).contains(&i64::from(timeout_ms)) {
         return Err(ErrorCode::InvalidTransactionTimeout);
     }
-    let was = Some((request.producer_id.0, request.producer_epoch)).filter(|(id, _)| *id >= 0);
+    let expected = Some((request.producer_id.0, request.producer_epoch)).filter(|(id, _)| *id >= 0);
     let known = transactions.get(id)?;
-    let needs_id = known.is_none_or(|known| known.begin(was, timeout_ms, wall) == Ok(Begin::Exhausted));
+    let needs_id = known.is_none_or(|known| known.begin(expected, timeout_ms, wall) == Ok(Begin::Exhausted));
     let fresh = if needs_id { Some(next_id(ids, store, cause).await?) } else { None };
     let new = || fresh.map(|id| Transaction::new(id, timeout_ms, wall)).ok_or(ErrorCode::ConcurrentTransactions);
     let mut aborts = false;
     let begun = step(transactions, id, *cause, |now| {
         let Some(now) = now else { return new().map(Some) };
-        match now.begin(was, timeout_ms, wall)? {
+        match now.begin(expected, timeout_ms, wall)? {
             Begin::Ready(next) => Ok(Some(next)),
             Begin::Abort(next) => {
                 aborts = true;
@@ -79,12 +79,12 @@ async fn begin(
     if aborts { Err(ErrorCode::ConcurrentTransactions) } else { Ok(begun.now.producer) }
 }
 
-/// A producer id that no one had before.
+/// Allocates an unused producer id.
 ///
 /// # Errors
-/// If the cluster cannot give out more now.
+/// If the store cannot allocate a new block now.
 pub(super) async fn next_id(ids: &ProducerIds, store: &dyn Store, cause: &mut EventId) -> Result<i64, ErrorCode> {
-    // One at a time: two requests must not both take a block.
+    // The lock keeps two requests from both allocating a block.
     let mut ids = ids.0.lock().await;
     if ids.is_empty() {
         *ids = store.take_producer_ids(cause).await?;

@@ -1,4 +1,4 @@
-//! JoinGroup: a member asks for its place in the next generation, and waits for it.
+//! JoinGroup: adds a member to the group's next generation.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -14,23 +14,23 @@ use crate::coordinator::groups::requests::Join;
 use crate::coordinator::groups::turn::JoinAnswer;
 use crate::request::{Context, Reply};
 
-/// Answers when the group's rebalance is complete.
+/// Responds when the group's rebalance is complete.
 pub async fn handle(groups: &Rc<Groups>, context: Context, client_id: &str, request: JoinGroupRequest) -> Reply {
     let group = request.group_id.to_string();
     let settings = &groups.local.settings;
     let session = i64::from(request.session_timeout_ms);
     let allowed = settings.group_min_session_timeout_ms..=settings.group_max_session_timeout_ms;
     let refused = |error| {
-        let answer = JoinAnswer::refused(&request.member_id, error);
-        (respond(context, answer).into(), context.cause)
+        let result = JoinAnswer::refused(&request.member_id, error);
+        (respond(context, result).into(), context.cause)
     };
     if group.is_empty() {
         return refused(ErrorCode::InvalidGroupId);
     }
-    if is_excessive(client_id, &request) {
+    if has_overlong_string(client_id, &request) {
         return refused(ErrorCode::InvalidRequest);
     }
-    // A broker that does not coordinate the group says so first.
+    // A coordinator error takes precedence over an invalid session timeout.
     if let Err(error) = groups.shard_of(&group) {
         return refused(error);
     }
@@ -38,12 +38,12 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, client_id: &str, requ
         return refused(ErrorCode::InvalidSessionTimeout);
     }
     let join = join(groups, context, client_id, request);
-    let (answer, cause) = deciding::join(groups, &group, join, context.cause).await;
-    (respond(context, answer).into(), cause)
+    let (result, cause) = deciding::join(groups, &group, join, context.cause).await;
+    (respond(context, result).into(), cause)
 }
 
-/// Whether a text is too long for the group's record.
-fn is_excessive(client_id: &str, request: &JoinGroupRequest) -> bool {
+/// Whether a string in the request is too long for the group's record in `__consumer_offsets`.
+fn has_overlong_string(client_id: &str, request: &JoinGroupRequest) -> bool {
     let names = request.protocols.iter().map(|it| it.name.len());
     let instance = request.group_instance_id.as_ref().map_or(0, |it| it.len());
     let others = [request.group_id.len(), request.protocol_type.len(), instance, client_id.len()];
@@ -52,7 +52,7 @@ fn is_excessive(client_id: &str, request: &JoinGroupRequest) -> bool {
 
 fn join(groups: &Groups, context: Context, client_id: &str, request: JoinGroupRequest) -> Join {
     let milliseconds = |ms: i32| Duration::from_millis(u64::try_from(ms).unwrap_or(0));
-    // Version 0 has one timeout for both.
+    // Version 0 uses the session timeout as the rebalance timeout.
     let rebalance = if context.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms };
     let instance = request.group_instance_id.map(|it| it.to_string());
     let new_id = if request.member_id.is_empty() {
@@ -77,7 +77,7 @@ fn join(groups: &Groups, context: Context, client_id: &str, request: JoinGroupRe
     }
 }
 
-fn respond(context: Context, answer: JoinAnswer) -> JoinGroupResponse {
+fn respond(context: Context, result: JoinAnswer) -> JoinGroupResponse {
     let text = StrBytes::from_string;
     let member = |it: crate::coordinator::groups::turn::JoinedMember| {
         JoinGroupResponseMember::default()
@@ -86,15 +86,15 @@ fn respond(context: Context, answer: JoinAnswer) -> JoinGroupResponse {
             .with_metadata(it.metadata)
     };
     // Before version 7 the protocol cannot be null.
-    let protocol = answer.protocol.map(text);
+    let protocol = result.protocol.map(text);
     let protocol = if context.version >= 7 { protocol } else { protocol.or_else(|| Some(StrBytes::default())) };
     JoinGroupResponse::default()
-        .with_error_code(answer.error.code())
-        .with_generation_id(answer.generation)
-        .with_protocol_type(answer.protocol_type.map(text))
+        .with_error_code(result.error.code())
+        .with_generation_id(result.generation)
+        .with_protocol_type(result.protocol_type.map(text))
         .with_protocol_name(protocol)
-        .with_leader(text(answer.leader))
-        .with_skip_assignment(answer.skip_assignment)
-        .with_member_id(text(answer.member))
-        .with_members(answer.members.into_iter().map(member).collect())
+        .with_leader(text(result.leader))
+        .with_skip_assignment(result.skip_assignment)
+        .with_member_id(text(result.member))
+        .with_members(result.members.into_iter().map(member).collect())
 }

@@ -1,4 +1,4 @@
-//! LeaveGroup: members go, or are removed by an administrator.
+//! LeaveGroup: removes members from a group, at their own or an administrator's request.
 
 use std::rc::Rc;
 
@@ -13,7 +13,6 @@ use crate::coordinator::groups::requests::Leave;
 use crate::request::{Context, Reply};
 use crate::util::code;
 
-/// Answers for each member.
 pub fn handle(groups: &Rc<Groups>, context: Context, request: &LeaveGroupRequest) -> Reply {
     let mut cause = context.cause;
     let leaving: Vec<Leave> = if context.version >= 3 {

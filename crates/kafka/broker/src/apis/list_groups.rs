@@ -1,4 +1,4 @@
-//! ListGroups: the groups that this broker coordinates.
+//! ListGroups: lists the groups that this broker coordinates.
 
 use wire::kafka::messages::list_groups_response::ListedGroup;
 use wire::kafka::messages::{ListGroupsRequest, ListGroupsResponse};
@@ -10,7 +10,7 @@ use crate::coordinator::groups::Groups;
 /// The type of groups of the classic protocol (KIP-848).
 const CLASSIC: &str = "classic";
 
-/// Answers with all groups in the states and of the types asked for.
+/// Responds with the groups that match the state and type filters.
 pub fn handle(groups: &Groups, request: &ListGroupsRequest) -> ListGroupsResponse {
     let among = |filter: &[StrBytes], value: &str| {
         filter.is_empty() || filter.iter().any(|wanted| wanted.eq_ignore_ascii_case(value))
@@ -26,7 +26,7 @@ pub fn handle(groups: &Groups, request: &ListGroupsRequest) -> ListGroupsRespons
                 .with_group_type(StrBytes::from_static_str(CLASSIC))
         })
     });
-    // What is being loaded is missing.
+    // Groups that are still loading are missing from the list.
     let error = if groups.is_loading() { ErrorCode::CoordinatorLoadInProgress } else { ErrorCode::None };
     ListGroupsResponse::default().with_error_code(error.code()).with_groups(listed.into_iter().flatten().collect())
 }

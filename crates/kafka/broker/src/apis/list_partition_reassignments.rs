@@ -1,4 +1,4 @@
-//! ListPartitionReassignments: which replicas are being moved (KIP-455).
+//! ListPartitionReassignments: lists the reassignments in progress (KIP-455).
 
 use sorted::Map;
 use wire::kafka::BrokerId;
@@ -11,20 +11,20 @@ use super::topics::Topics;
 use crate::request::{Context, Reply};
 use crate::util::topic_name;
 
-/// Lists the reassignments of the partitions that are named, or all.
+/// Lists the reassignments of the requested partitions, or of all.
 pub async fn handle(topics: &Topics, context: Context, request: &ListPartitionReassignmentsRequest) -> Reply {
     let response = ListPartitionReassignmentsResponse::default();
     let moves = match topics.store.reassignments(context.cause).await {
         Ok(moves) => moves,
         Err(error) => return (response.with_error_code(error.code()).into(), context.cause),
     };
-    let is_wanted = |topic: &str, index: i32| {
+    let is_requested = |topic: &str, index: i32| {
         let named = request.topics.as_ref();
         named.is_none_or(|all| all.iter().any(|it| it.name.as_str() == topic && it.partition_indexes.contains(&index)))
     };
     let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect();
     let mut listed: Map<&str, Vec<OngoingPartitionReassignment>> = Map::new();
-    for (partition, placement) in moves.iter().filter(|(it, _)| is_wanted(it.topic.as_str(), it.index)) {
+    for (partition, placement) in moves.iter().filter(|(it, _)| is_requested(it.topic.as_str(), it.index)) {
         let one = OngoingPartitionReassignment::default()
             .with_partition_index(partition.index)
             .with_replicas(ids(&placement.replicas))

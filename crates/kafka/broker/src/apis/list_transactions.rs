@@ -1,4 +1,4 @@
-//! ListTransactions: the transactional ids that this broker coordinates (KIP-664).
+//! ListTransactions: lists the transactional ids that this broker coordinates (KIP-664).
 
 use wire::kafka::messages::list_transactions_response::TransactionState;
 use wire::kafka::messages::{ListTransactionsRequest, ListTransactionsResponse};
@@ -7,7 +7,7 @@ use wire::kafka::{ProducerId, StrBytes};
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::transaction::{Phase, Transaction};
 
-/// Answers with those that pass every filter: states, producers, and for how many ms a transaction has been open.
+/// Responds with the transactions that match every filter: state, producer id, and time open in ms.
 pub fn handle(transactions: &Transactions, request: &ListTransactionsRequest) -> ListTransactionsResponse {
     let response = ListTransactionsResponse::default();
     let known = |name: &StrBytes| Phase::ALL.iter().any(|phase| phase.name() == name.as_str());

@@ -1,5 +1,5 @@
-//! The loggers of a broker's process (KIP-412). What Kafka writes to them is in the trace here: their levels are kept and described, and
-//! change nothing.
+//! Describes and alters a broker's log levels (KIP-412). The levels are stored but have no effect, because the trace
+//! replaces Kafka's logs.
 
 use std::cell::RefCell;
 
@@ -10,16 +10,16 @@ use wire::kafka::messages::incremental_alter_configs_response::AlterConfigsResou
 use wire::kafka::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use super::described::{Detail, logger};
-use crate::request::Refused;
+use super::config_entries::{Detail, logger};
+use crate::request::ApiError;
 use crate::util::{DELETE, SET};
 
-/// The resource type that stands for loggers.
+/// The config resource type of broker loggers.
 pub const LOGGER_RESOURCE: i8 = 8;
 
 const ROOT: &str = "root";
 const LEVELS: [&str; 6] = ["FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"];
-/// Those that Kafka's own log4j.properties names, with their levels there.
+/// The loggers and levels in Kafka's own log4j.properties.
 const LOGGERS: [(&str, &str); 10] = [
     (ROOT, "INFO"),
     ("kafka", "INFO"),
@@ -42,48 +42,52 @@ impl Default for Loggers {
     }
 }
 
-fn refused<T>(error: ErrorCode, message: String) -> Result<T, Refused> {
-    Err(Refused::new(error, message))
+fn refused<T>(error: ErrorCode, message: String) -> Result<T, ApiError> {
+    Err(ApiError::new(error, message))
 }
 
-/// Whether the loggers are those of the broker `this`: each is asked for its own.
-fn check(name: &str, this: i32) -> Result<(), Refused> {
-    match name.parse() == Ok(this) {
+/// Checks that the resource is this broker. Each broker handles only its own loggers.
+fn check(name: &str, this_broker: i32) -> Result<(), ApiError> {
+    match name.parse() == Ok(this_broker) {
         true => Ok(()),
-        false => refused(ErrorCode::InvalidRequest, format!("this is broker {this}, not {name}")),
+        false => refused(ErrorCode::InvalidRequest, format!("this is broker {this_broker}, not {name}")),
     }
 }
 
-/// Whether a request changes loggers alone, which no other broker has to know.
-pub fn is_about_loggers(request: &IncrementalAlterConfigsRequest) -> bool {
+/// Whether a request changes only loggers, and so can be handled locally.
+pub fn alters_only_loggers(request: &IncrementalAlterConfigsRequest) -> bool {
     !request.resources.is_empty() && request.resources.iter().all(|it| it.resource_type == LOGGER_RESOURCE)
 }
 
 impl Loggers {
-    /// The loggers that are `wanted`, with their levels.
+    /// Describes the loggers that `is_requested` selects.
     ///
     /// # Errors
-    /// If another broker is meant.
+    /// If the resource is another broker.
     pub fn describe(
         &self,
-        (name, this): (&str, i32),
-        wanted: impl Fn(&str) -> bool,
+        (name, this_broker): (&str, i32),
+        is_requested: impl Fn(&str) -> bool,
         detail: Detail,
-    ) -> Result<Vec<DescribeConfigsResourceResult>, Refused> {
-        check(name, this)?;
+    ) -> Result<Vec<DescribeConfigsResourceResult>, ApiError> {
+        check(name, this_broker)?;
         let levels = self.0.borrow();
-        Ok(levels.iter().filter(|(name, _)| wanted(name)).map(|(name, level)| logger(name, level, detail)).collect())
+        Ok(levels
+            .iter()
+            .filter(|(name, _)| is_requested(name))
+            .map(|(name, level)| logger(name, level, detail))
+            .collect())
     }
 
-    /// Changes levels, unless they only are to be checked.
-    pub fn alter(&self, request: &IncrementalAlterConfigsRequest, this: i32) -> IncrementalAlterConfigsResponse {
+    /// Changes levels, or only validates the changes with `validate_only`.
+    pub fn alter(&self, request: &IncrementalAlterConfigsRequest, this_broker: i32) -> IncrementalAlterConfigsResponse {
         let responses = request.resources.iter().map(|resource| {
             let response = AlterConfigsResourceResponse::default()
                 .with_resource_type(resource.resource_type)
                 .with_resource_name(resource.resource_name.clone());
-            match self.alter_all(resource, this, request.validate_only) {
+            match self.alter_all(resource, this_broker, request.validate_only) {
                 Ok(()) => response,
-                Err(Refused { error, message }) => {
+                Err(ApiError { error, message }) => {
                     response.with_error_code(error.code()).with_error_message(Some(StrBytes::from_string(message)))
                 }
             }
@@ -91,18 +95,24 @@ impl Loggers {
         IncrementalAlterConfigsResponse::default().with_responses(responses.collect())
     }
 
-    fn alter_all(&self, resource: &AlterConfigsResource, this: i32, only_check: bool) -> Result<(), Refused> {
-        check(&resource.resource_name, this)?;
+    fn alter_all(
+        &self,
+        resource: &AlterConfigsResource,
+        this_broker: i32,
+        validate_only: bool,
+    ) -> Result<(), ApiError> {
+        check(&resource.resource_name, this_broker)?;
         let changed = resource.configs.iter().map(changed).collect::<Result<Vec<_>, _>>()?;
-        if !only_check {
+        if !validate_only {
             self.0.borrow_mut().extend(changed);
         }
         Ok(())
     }
 }
 
-/// A logger and its new level. One that loses its own has the root's.
-fn changed(config: &AlterableConfig) -> Result<(&'static str, &'static str), Refused> {
+/// Validates one change, and returns the logger with its new level. Deleting a level resets it to INFO, the root
+/// logger's default.
+fn changed(config: &AlterableConfig) -> Result<(&'static str, &'static str), ApiError> {
     let value = config.value.as_deref().unwrap_or_default();
     let level = LEVELS.into_iter().find(|level| *level == value);
     if config.config_operation == SET && level.is_none() {
@@ -114,7 +124,7 @@ fn changed(config: &AlterableConfig) -> Result<(&'static str, &'static str), Ref
         return refused(ErrorCode::InvalidConfig, format!("there is no logger {}", config.name));
     };
     match config.config_operation {
-        SET => Ok((name, level.expect("it was checked"))),
+        SET => Ok((name, level.expect("the level was validated"))),
         DELETE if *name == ROOT => refused(ErrorCode::InvalidRequest, "the root logger keeps a level".to_owned()),
         DELETE => Ok((name, "INFO")),
         _ => refused(ErrorCode::InvalidRequest, format!("{name} is not a list")),
@@ -139,12 +149,12 @@ mod tests {
             .with_resource_name(StrBytes::from_static_str(broker))
             .with_configs(vec![config]);
         let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-        assert!(is_about_loggers(&request));
+        assert!(alters_only_loggers(&request));
         loggers.alter(&request, 1).responses[0].error_code
     }
 
     #[test]
-    fn a_level_is_kept_and_one_that_makes_no_sense_is_refused() {
+    fn a_valid_level_is_stored_and_invalid_changes_are_rejected() {
         let loggers = Loggers::default();
         let level = || {
             let described = loggers.describe(("1", 1), |name| name == "kafka", Detail { synonyms: false, types: true });

@@ -1,4 +1,4 @@
-//! Metadata: brokers, topics and leaders as the controller last told them; topics are created on demand.
+//! Metadata: lists brokers, topics and leaders as last received from the controller, and auto-creates missing topics.
 
 use std::collections::BTreeSet;
 
@@ -13,13 +13,13 @@ use wire::kafka::{BrokerId, ErrorCode, StrBytes};
 use super::topics::Topics;
 use crate::metadata::cache::{MetadataCache, PartitionView, TopicView};
 use crate::request::Context;
-use crate::util::{Authorized, is_internal, is_legal_topic, topic_name};
+use crate::util::{AclResource, is_internal, is_legal_topic, topic_name};
 
-/// Answers from the cache.
+/// Responds from the metadata cache.
 pub async fn handle(topics: &Topics, context: Context, request: &MetadataRequest) -> MetadataResponse {
     let mut described = Vec::new();
-    for asked in wanted(topics, context, request) {
-        described.push(topic(topics, context, request, asked).await);
+    for requested in requested_topics(topics, context, request) {
+        described.push(topic(topics, context, request, requested).await);
     }
     let cache = topics.view.cache();
     let brokers = cache.alive().iter().map(|(id, node)| {
@@ -35,53 +35,58 @@ pub async fn handle(topics: &Topics, context: Context, request: &MetadataRequest
         .with_controller_id(BrokerId(cache.controller().unwrap_or(-1)))
         .with_topics(described);
     if request.include_cluster_authorized_operations {
-        return response.with_cluster_authorized_operations(Authorized::Cluster.operations());
+        return response.with_cluster_authorized_operations(AclResource::Cluster.authorized_operations());
     }
     response
 }
 
-/// What is asked for: a topic by name, or by id.
-enum Wanted {
+/// A topic requested by name or by id.
+enum TopicRef {
     Name(String),
     Id(Uuid),
 }
 
-fn wanted(topics: &Topics, context: Context, request: &MetadataRequest) -> Vec<Wanted> {
-    // Version 0 has no null: there an empty list stands for all topics.
+fn requested_topics(topics: &Topics, context: Context, request: &MetadataRequest) -> Vec<TopicRef> {
+    // Version 0 has no null list; an empty list means all topics.
     let some = request.topics.as_ref().filter(|topics| context.version > 0 || !topics.is_empty());
     let Some(topics) = some else {
-        return topics.view.cache().topics().keys().cloned().map(Wanted::Name).collect();
+        return topics.view.cache().topics().keys().cloned().map(TopicRef::Name).collect();
     };
     let one = |topic: &MetadataRequestTopic| match &topic.name {
-        Some(name) => Wanted::Name(name.to_string()),
-        None => Wanted::Id(topic.topic_id),
+        Some(name) => TopicRef::Name(name.to_string()),
+        None => TopicRef::Id(topic.topic_id),
     };
-    // As a set: who names a topic a thousand times is told of it once.
-    let mut told = BTreeSet::new();
-    topics.iter().filter(|topic| told.insert((&topic.name, topic.topic_id))).map(one).collect()
+    // A topic that is listed many times is described once.
+    let mut seen = BTreeSet::new();
+    topics.iter().filter(|topic| seen.insert((&topic.name, topic.topic_id))).map(one).collect()
 }
 
-async fn topic(topics: &Topics, context: Context, request: &MetadataRequest, wanted: Wanted) -> MetadataResponseTopic {
+async fn topic(
+    topics: &Topics,
+    context: Context,
+    request: &MetadataRequest,
+    requested: TopicRef,
+) -> MetadataResponseTopic {
     let name = {
         let cache = topics.view.cache();
-        let found = match &wanted {
-            Wanted::Name(name) => cache.topic(name),
-            Wanted::Id(id) => cache.topic_by_id(*id),
+        let found = match &requested {
+            TopicRef::Name(name) => cache.topic(name),
+            TopicRef::Id(id) => cache.topic_by_id(*id),
         };
         if let Some(view) = found {
             return known(context, request, &cache, view);
         }
-        match wanted {
-            Wanted::Name(name) => name,
-            Wanted::Id(id) => return unknown(ErrorCode::UnknownTopicId).with_topic_id(id),
+        match requested {
+            TopicRef::Name(name) => name,
+            TopicRef::Id(id) => return unknown(ErrorCode::UnknownTopicId).with_topic_id(id),
         }
     };
     let response = |error| unknown(error).with_name(Some(topic_name(&name)));
     if !is_legal_topic(&name) {
         return response(ErrorCode::InvalidTopic);
     }
-    let wished = context.version < 4 || request.allow_auto_topic_creation;
-    if !wished || !topics.local.settings.auto_create_topics_enable {
+    let allows_creation = context.version < 4 || request.allow_auto_topic_creation;
+    if !allows_creation || !topics.local.settings.auto_create_topics_enable {
         return response(ErrorCode::UnknownTopicOrPartition);
     }
     response(topics.auto_create(&name, context.cause).await)
@@ -104,19 +109,19 @@ fn known(
         .with_is_internal(is_internal(view.name.as_str()))
         .with_partitions(partitions);
     if request.include_topic_authorized_operations {
-        return topic.with_topic_authorized_operations(Authorized::Topic.operations());
+        return topic.with_topic_authorized_operations(AclResource::Topic.authorized_operations());
     }
     topic
 }
 
 fn partition(context: Context, cache: &MetadataCache, index: i32, view: &PartitionView) -> MetadataResponsePartition {
     let ids = |ids: &[i32]| ids.iter().map(|id| BrokerId(*id)).collect::<Vec<_>>();
-    let led = cache.is_alive(view.leader);
-    let error = if led { ErrorCode::None } else { ErrorCode::LeaderNotAvailable };
+    let has_leader = cache.is_alive(view.leader);
+    let error = if has_leader { ErrorCode::None } else { ErrorCode::LeaderNotAvailable };
     let response = MetadataResponsePartition::default()
         .with_error_code(error.code())
         .with_partition_index(index)
-        .with_leader_id(BrokerId(if led { view.leader } else { -1 }))
+        .with_leader_id(BrokerId(if has_leader { view.leader } else { -1 }))
         .with_replica_nodes(ids(&view.replicas))
         .with_isr_nodes(ids(&view.isr))
         .with_offline_replicas(ids(&view.offline));

@@ -1,13 +1,14 @@
-//! What clients ask for: one file an API. A handler gets the request, the event it came by and the few parts of the broker that it
-//! needs; it returns the response and what made it so.
+//! Handlers for the client APIs, one file per API. A handler takes the request, its context and only the parts of the
+//! broker that it needs. It returns the response and the event that caused it.
 
 mod add_offsets_to_txn;
 mod add_partitions_to_txn;
-mod allowance;
 mod alter_client_quotas;
 mod alter_configs;
 mod alter_partition_reassignments;
 mod api_versions;
+mod client_quota;
+mod config_entries;
 mod create_partitions;
 mod create_topics;
 mod delete_groups;
@@ -22,7 +23,6 @@ mod describe_producers;
 mod describe_topic_partitions;
 mod describe_transactions;
 mod describe_user_scram_credentials;
-mod described;
 mod elect_leaders;
 mod end_txn;
 mod fetch;
@@ -55,37 +55,35 @@ use std::time::Duration;
 
 use wire::kafka::{Request, Response};
 
-use self::allowance::{Flow, Usage};
-use self::fetch_sessions::Sessions;
+use self::client_quota::{ClientQuotaManager, QuotaType};
+use self::fetch_sessions::FetchSessionCache;
 use self::init_producer_id::ProducerIds;
-use self::loggers::{Loggers, is_about_loggers};
+use self::loggers::{Loggers, alters_only_loggers};
 pub use self::topics::Topics;
+use crate::applier::MetadataApplier;
 use crate::coordinator::groups::Groups;
 use crate::coordinator::transactions::Transactions;
-use crate::duties::Duties;
 use crate::metadata::store::Store;
 use crate::partitions::table::Partitions;
 use crate::request::{Context, Reply};
 
 /// The parts of a broker that its APIs need.
 pub struct Services {
-    /// Its replicas.
     pub partitions: Rc<Partitions>,
     groups: Rc<Groups>,
     transactions: Rc<Transactions>,
     topics: Topics,
     producer_ids: ProducerIds,
     loggers: Loggers,
-    usage: Usage,
-    fetch_sessions: Sessions,
+    quota_manager: ClientQuotaManager,
+    fetch_sessions: FetchSessionCache,
     store: Rc<dyn Store>,
 }
 
 impl Services {
-    /// Over a broker's replicas and coordinators, with metadata in this store.
-    pub fn new(duties: &Duties, store: Rc<dyn Store>) -> Services {
+    pub fn new(applier: &MetadataApplier, store: Rc<dyn Store>) -> Services {
         let (partitions, groups, transactions) =
-            (duties.partitions.clone(), duties.groups.clone(), duties.transactions.clone());
+            (applier.partitions.clone(), applier.groups.clone(), applier.transactions.clone());
         let topics = Topics { local: partitions.local.clone(), view: partitions.view.clone(), store: store.clone() };
         Services {
             partitions,
@@ -94,45 +92,48 @@ impl Services {
             topics,
             producer_ids: ProducerIds::default(),
             loggers: Loggers::default(),
-            usage: Usage::default(),
-            fetch_sessions: Sessions::default(),
+            quota_manager: ClientQuotaManager::default(),
+            fetch_sessions: FetchSessionCache::default(),
             store,
         }
     }
 }
 
-/// What becomes of a request.
+/// The server's next action after a request was handled.
 #[derive(Debug)]
-#[allow(clippy::large_enum_variant, reason = "it is matched at once")]
+#[allow(clippy::large_enum_variant, reason = "the value is matched at once")]
 pub enum Handled {
-    /// It is answered.
-    Answer(Reply),
-    /// Nothing is answered: Produce with acks=0. The client's next request waits for so long.
-    Silence(Duration),
-    /// The connection is closed: Produce with acks=0 that failed has no other way to tell.
+    /// Send this response.
+    Respond(Reply),
+    /// Send nothing (Produce with acks=0), and throttle the connection for this long.
+    NoResponse(Duration),
+    /// Close the connection. For Produce with acks=0 this is the only way to report an error.
     Close,
 }
 
-/// Handles a request of the client that calls itself `client_id`, which is perhaps empty. (It is not interned: a client may
-/// choose another one each time.)
+/// Dispatches a request to its handler. `client_id` may be empty. It is not interned, because a client may send a new
+/// one with each request.
 pub async fn handle(services: &Services, context: Context, client_id: &str, request: Request) -> Handled {
-    let Services { partitions, transactions, usage, fetch_sessions, .. } = services;
-    partitions.local.threads.turn().await;
-    let allowance = |flow| usage.allowance(&partitions.view, flow, client_id, partitions.local.host.now());
+    let Services { partitions, transactions, quota_manager, fetch_sessions, .. } = services;
+    partitions.local.threads.wait_until_free().await;
+    let quota = |quota_type| quota_manager.quota(&partitions.view, quota_type, client_id, partitions.local.host.now());
     match request {
         Request::Produce(request) => {
-            produce::handle(partitions, transactions, allowance(Flow::Produced), context, request).await
+            produce::handle(partitions, transactions, quota(QuotaType::Produce), context, request).await
         }
         Request::Fetch(request) => {
-            Handled::Answer(fetch::handle(partitions, fetch_sessions, allowance(Flow::Fetched), context, request).await)
+            Handled::Respond(fetch::handle(partitions, fetch_sessions, quota(QuotaType::Fetch), context, request).await)
         }
-        // Boxed, so that each connection holds a small future.
-        other => Box::pin(answer(services, context, client_id, other)).await.map_or(Handled::Close, Handled::Answer),
+        // Boxed to keep each connection's future small.
+        other => {
+            Box::pin(handle_other(services, context, client_id, other)).await.map_or(Handled::Close, Handled::Respond)
+        }
     }
 }
 
-/// Handles what changes topics, their leaders and their settings; none for any other request. KRaft's controllers do nothing else for clients.
-pub async fn administer(topics: &Topics, context: Context, request: Request) -> Option<Reply> {
+/// Handles the admin requests that change topics, leaders or settings; returns `None` for any other. These are the only
+/// client requests that KRaft controllers handle.
+pub async fn handle_admin(topics: &Topics, context: Context, request: Request) -> Option<Reply> {
     match request {
         Request::CreateTopics(request) => Some(create_topics::handle(topics, context, request).await),
         Request::CreatePartitions(request) => Some(create_partitions::handle(topics, context, &request).await),
@@ -155,7 +156,7 @@ pub async fn administer(topics: &Topics, context: Context, request: Request) -> 
     }
 }
 
-async fn answer(services: &Services, context: Context, client_id: &str, request: Request) -> Option<Reply> {
+async fn handle_other(services: &Services, context: Context, client_id: &str, request: Request) -> Option<Reply> {
     let Services { partitions, groups, transactions, topics, producer_ids, loggers, store, .. } = services;
     let now = |response: Response| Some((response, context.cause));
     match request {
@@ -200,7 +201,7 @@ async fn answer(services: &Services, context: Context, client_id: &str, request:
             Some(describe_client_quotas::handle(&**store, context, &request).await)
         }
         Request::DescribeUserScramCredentials(request) => now(describe_user_scram_credentials::handle(&request).into()),
-        Request::IncrementalAlterConfigs(request) if is_about_loggers(&request) => {
+        Request::IncrementalAlterConfigs(request) if alters_only_loggers(&request) => {
             now(loggers.alter(&request, partitions.local.id).into())
         }
         Request::CreateTopics(_)
@@ -219,7 +220,7 @@ async fn answer(services: &Services, context: Context, client_id: &str, request:
             };
             match forwarded {
                 Some(reply) => reply,
-                None => administer(topics, context, request).await,
+                None => handle_admin(topics, context, request).await,
             }
         }
         Request::InitProducerId(request) => {

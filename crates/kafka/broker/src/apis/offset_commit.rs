@@ -1,4 +1,5 @@
-//! OffsetCommit: written to the group's partition of `__consumer_offsets`; known from when it is replicated there.
+//! OffsetCommit: writes offsets to the group's partition of `__consumer_offsets`. They take effect once they are
+//! replicated.
 
 use std::rc::Rc;
 
@@ -17,7 +18,7 @@ use crate::coordinator::groups::write_offsets;
 use crate::request::{Context, Reply};
 use crate::util::is_legal_topic;
 
-/// One partition's commit: which topic of the request it belongs to, and what became of it.
+/// One partition's commit: the index of its topic in the request, and its result.
 pub(super) struct Part {
     pub topic: usize,
     pub index: i32,
@@ -25,13 +26,13 @@ pub(super) struct Part {
     pub result: Result<OffsetValue, ErrorCode>,
 }
 
-/// Checks, writes, answers.
 pub async fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetCommitRequest) -> Reply {
     let (parts, cause) = commit_all(groups, context, request, None).await;
     (respond(request, &parts).into(), cause)
 }
 
-/// Checks and writes, perhaps as part of this producer's transaction. Returns what became of each partition, and the last event of it.
+/// Validates and writes the offsets, within the transaction of `producer` if given. Returns each partition's result and
+/// the last event.
 pub(super) async fn commit_all(
     groups: &Rc<Groups>,
     context: Context,
@@ -77,8 +78,8 @@ fn value(
     it: &OffsetCommitRequestPartition,
 ) -> Result<OffsetValue, ErrorCode> {
     let metadata = it.committed_metadata.as_deref().unwrap_or_default();
-    let most = usize::try_from(groups.local.settings.offset_metadata_max_bytes).unwrap_or(usize::MAX);
-    if metadata.len() > most.min(LONGEST_TEXT) {
+    let max_bytes = usize::try_from(groups.local.settings.offset_metadata_max_bytes).unwrap_or(usize::MAX);
+    if metadata.len() > max_bytes.min(LONGEST_TEXT) {
         return Err(ErrorCode::OffsetMetadataTooLarge);
     }
     let commit_timestamp = groups.local.host.wall();
@@ -107,16 +108,16 @@ async fn commit(
     }
     let index = groups.shard_of(group)?;
     if generation < 0 {
-        // The group may use Kafka for its offsets alone.
+        // The group may use Kafka only to store offsets, without group membership.
         groups.ensure(index, group);
     }
-    // One for each: a request may name a partition twice, and the last counts.
+    // One ticket per entry: a request may list a partition twice, and the last entry wins.
     let tickets: Vec<_> = accepted.iter().map(|_| groups.ticket()).collect();
     let checked = decide(groups, index, group, *cause, |group, turn| {
-        // A producer may say no more than the group's name: before KIP-447 it knew no more.
+        // A producer may send only the group id, as all did before KIP-447.
         let is_unchecked = groups.local.flaws.has(Flaw::StaleGenerationCommit);
-        let says_nothing = generation < 0 && member.is_empty() && instance.is_none();
-        let is_anonymous = producer.is_some() && (says_nothing || is_unchecked);
+        let has_no_member = generation < 0 && member.is_empty() && instance.is_none();
+        let is_anonymous = producer.is_some() && (has_no_member || is_unchecked);
         if !is_anonymous {
             group.check_commit(member, instance, generation, turn)?;
         }
@@ -149,41 +150,41 @@ async fn commit(
         }
     };
     let name = Name::told(group);
-    let committed = |place: usize| {
-        let (partition, value) = &accepted[place];
-        let (offset, at) = (value.offset, base + place as i64);
+    let committed = |entry: usize| {
+        let (partition, value) = &accepted[entry];
+        let (offset, at) = (value.offset, base + entry as i64);
         let (partition, member) = (*partition, Name::told(member));
         EventKind::OffsetCommitted { group: name, partition, offset, member, generation, at }
     };
-    // The partition may have been loaded again since, and the group with it: then it does not know the tickets.
+    // If the partition was reloaded meanwhile, the reloaded group does not know these tickets.
     let is_same = groups.load_of(index) == load;
     let done = decide(groups, index, group, event, |group, turn| {
-        for (place, (partition, value)) in accepted.iter().enumerate() {
-            let found = Committed { value: value.clone(), at: base + place as i64 };
+        for (entry, (partition, value)) in accepted.iter().enumerate() {
+            let found = Committed { value: value.clone(), at: base + entry as i64 };
             if let Some((producer_id, _)) = producer {
-                // Another load has it from the log.
-                if is_same && group.offsets.finish(*partition, tickets[place], None) {
+                // After a reload, the group already has this offset from the log.
+                if is_same && group.offsets.finish(*partition, tickets[entry], None) {
                     let staged = Staged { committed: found, member: Name::told(member), generation };
                     group.offsets.stage(producer_id, *partition, staged);
                 }
                 continue;
             }
             let counts = if is_same {
-                group.offsets.finish(*partition, tickets[place], Some(found))
+                group.offsets.finish(*partition, tickets[entry], Some(found))
             } else {
                 group.offsets.put(*partition, found);
                 true
             };
             if counts {
-                turn.emit(committed(place));
+                turn.emit(committed(entry));
             }
         }
     });
     *cause = match done {
         Some(((), event)) => event,
-        // Another coordinator reads it from the log, or this one is about to.
+        // The coordinator that loads the partition next reads the commit from the log.
         None if !is_same && producer.is_none() => {
-            (0..accepted.len()).fold(event, |cause, place| groups.local.host.emit(cause, committed(place)))
+            (0..accepted.len()).fold(event, |cause, entry| groups.local.host.emit(cause, committed(entry)))
         }
         None => event,
     };

@@ -1,4 +1,4 @@
-//! OffsetDelete: committed offsets are forgotten, but of topics that the group reads.
+//! OffsetDelete: deletes committed offsets, except for topics that the group is subscribed to.
 
 use std::rc::Rc;
 
@@ -12,8 +12,7 @@ use crate::coordinator::groups::Groups;
 use crate::coordinator::groups::deciding::{decide, forget_in_log};
 use crate::request::{Context, Reply};
 
-/// Answers for each partition. Where the cluster `has_quorum`, a group without offsets stays until expired offsets are looked for next: so does
-/// the coordinator of Kafka 4.
+/// With KRaft (`has_quorum`), a group left without offsets stays until the next expiration check, as in Kafka 4.
 pub async fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetDeleteRequest, has_quorum: bool) -> Reply {
     let mut cause = context.cause;
     let known = |topic: &str, index: i32| groups.partitions.view.cache().partition(topic, index).is_some();
@@ -22,15 +21,15 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetDelet
         let indexes = topic.partitions.iter().map(|it| it.partition_index).filter(|index| known(&topic.name, *index));
         partitions.extend(indexes.map(|index| Partition::new(&topic.name, index)));
     }
-    let answers = match delete(groups, &request.group_id, &partitions, !has_quorum, &mut cause).await {
-        Ok(answers) => answers,
+    let results = match delete(groups, &request.group_id, &partitions, !has_quorum, &mut cause).await {
+        Ok(results) => results,
         Err(error) => return (OffsetDeleteResponse::default().with_error_code(error.code()).into(), cause),
     };
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|it| {
             let index = it.partition_index;
-            let answer = known(&topic.name, index).then(|| answers.get(&Partition::new(&topic.name, index))).flatten();
-            let error = answer.copied().unwrap_or(ErrorCode::UnknownTopicOrPartition);
+            let result = known(&topic.name, index).then(|| results.get(&Partition::new(&topic.name, index))).flatten();
+            let error = result.copied().unwrap_or(ErrorCode::UnknownTopicOrPartition);
             OffsetDeleteResponsePartition::default().with_partition_index(index).with_error_code(error.code())
         });
         OffsetDeleteResponseTopic::default().with_name(topic.name.clone()).with_partitions(partitions.collect())
@@ -42,21 +41,21 @@ async fn delete(
     groups: &Rc<Groups>,
     group: &str,
     partitions: &[Partition],
-    may_die: bool,
+    may_remove_group: bool,
     cause: &mut EventId,
 ) -> Result<Map<Partition, ErrorCode>, ErrorCode> {
     let index = groups.shard_of(group)?;
     let decided = decide(groups, index, group, *cause, |group, turn| {
-        let answers = group.delete_offsets(partitions, turn)?;
-        if may_die {
+        let results = group.delete_offsets(partitions, turn)?;
+        if may_remove_group {
             group.die_if_useless(turn);
         }
-        Ok(answers)
+        Ok(results)
     });
-    let (answers, event) = decided.ok_or(ErrorCode::GroupIdNotFound)?;
-    let answers: Map<Partition, ErrorCode> = answers?.into_iter().collect();
+    let (results, event) = decided.ok_or(ErrorCode::GroupIdNotFound)?;
+    let results: Map<Partition, ErrorCode> = results?.into_iter().collect();
     *cause = event;
-    let deleted: Vec<Partition> = answers.iter().filter(|(_, error)| error.is_none()).map(|(it, _)| *it).collect();
+    let deleted: Vec<Partition> = results.iter().filter(|(_, error)| error.is_none()).map(|(it, _)| *it).collect();
     forget_in_log(groups, index, group, &deleted, event).await?;
-    Ok(answers)
+    Ok(results)
 }

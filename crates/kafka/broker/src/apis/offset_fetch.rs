@@ -1,4 +1,4 @@
-//! OffsetFetch: committed offsets, from the coordinator's memory.
+//! OffsetFetch: returns committed offsets from the coordinator's memory.
 
 use std::rc::Rc;
 
@@ -17,46 +17,46 @@ use crate::coordinator::groups::records::OffsetValue;
 use crate::request::{Context, Reply};
 use crate::util::{code, is_legal_topic, topic_name};
 
-/// What is asked: some partitions by topic, or (none) all that have an offset.
-type Wanted = Option<Vec<(String, Vec<i32>)>>;
+/// The requested partitions by topic; `None` for all that have a committed offset.
+type RequestedTopics = Option<Vec<(String, Vec<i32>)>>;
 
-/// A partition's offset if it has one, or why it cannot be told.
-type Known = Result<Option<OffsetValue>, ErrorCode>;
+/// A partition's committed offset, if any, or an error.
+type OffsetResult = Result<Option<OffsetValue>, ErrorCode>;
 
-/// What is found of a topic.
-type FoundTopic = (String, Vec<(i32, Known)>);
+/// A topic's name and the result for each partition.
+type FoundTopic = (String, Vec<(i32, OffsetResult)>);
 
-/// Answers for one group, or from version 8 on for several. With `require_stable` an offset that an open transaction may change is refused,
-/// so that no one reads again what the transaction has done (KIP-447).
+/// Handles one group, or several from version 8. With `require_stable`, an offset that an open transaction may change
+/// is refused, so that no consumer reprocesses that transaction's input (KIP-447).
 pub fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetFetchRequest) -> Reply {
     let mut cause = context.cause;
     if context.version >= 8 {
-        let groups = request.groups.iter().map(|asked| {
-            let topics = asked.topics.as_ref();
-            let wanted = topics.map(|topics| {
+        let groups = request.groups.iter().map(|requested| {
+            let topics = requested.topics.as_ref();
+            let requested_topics = topics.map(|topics| {
                 topics.iter().map(|it| (it.name.to_string(), it.partition_indexes.clone())).collect::<Vec<_>>()
             });
-            let group = OffsetFetchResponseGroup::default().with_group_id(asked.group_id.clone());
-            match fetch(groups, context, (&asked.group_id, request.require_stable), wanted, &mut cause) {
+            let group = OffsetFetchResponseGroup::default().with_group_id(requested.group_id.clone());
+            match fetch(groups, context, (&requested.group_id, request.require_stable), requested_topics, &mut cause) {
                 Ok(found) => group.with_topics(found.into_iter().map(topics_of_group).collect()),
                 Err(error) => group.with_error_code(error.code()),
             }
         });
         return (OffsetFetchResponse::default().with_groups(groups.collect()).into(), cause);
     }
-    let wanted: Wanted = request
+    let requested_topics: RequestedTopics = request
         .topics
         .as_ref()
         .map(|topics| topics.iter().map(|it| (it.name.to_string(), it.partition_indexes.clone())).collect::<Vec<_>>());
     let response = OffsetFetchResponse::default();
-    let asked = (request.group_id.as_str(), request.require_stable);
-    let response = match fetch(groups, context, asked, wanted.clone(), &mut cause) {
+    let requested = (request.group_id.as_str(), request.require_stable);
+    let response = match fetch(groups, context, requested, requested_topics.clone(), &mut cause) {
         Ok(found) => response.with_topics(found.into_iter().map(topic).collect()),
-        // Version 1 has errors of partitions only.
+        // Version 1 has only per-partition errors.
         Err(error) if context.version < 2 => {
             let refused =
                 |(name, indexes): (String, Vec<i32>)| (name, indexes.into_iter().map(|it| (it, Err(error))).collect());
-            let topics = wanted.unwrap_or_default().into_iter().map(|it| topic(refused(it)));
+            let topics = requested_topics.unwrap_or_default().into_iter().map(|it| topic(refused(it)));
             response.with_topics(topics.collect())
         }
         Err(error) => response.with_error_code(error.code()),
@@ -68,11 +68,11 @@ fn fetch(
     groups: &Groups,
     context: Context,
     (group, stable): (&str, bool),
-    wanted: Wanted,
+    requested_topics: RequestedTopics,
     cause: &mut EventId,
 ) -> Result<Vec<FoundTopic>, ErrorCode> {
     let found = groups.look(group, |group| {
-        let value = |topic: &str, index: i32| -> Known {
+        let value = |topic: &str, index: i32| -> OffsetResult {
             let group = group.filter(|_| is_legal_topic(topic));
             let Some((group, topic)) = group.zip(Name::known(topic)) else { return Ok(None) };
             let partition = Partition { topic, index };
@@ -82,7 +82,7 @@ fn fetch(
             }
             Ok(group.offsets.get(partition).map(|committed| committed.value.clone()))
         };
-        match wanted {
+        match requested_topics {
             Some(topics) => {
                 let one = |(topic, indexes): (String, Vec<i32>)| {
                     let found = indexes.iter().map(|index| (*index, value(&topic, *index))).collect();
@@ -91,7 +91,7 @@ fn fetch(
                 topics.into_iter().map(one).collect::<Vec<_>>()
             }
             None => {
-                let mut all: Map<String, Vec<(i32, Known)>> = Map::new();
+                let mut all: Map<String, Vec<(i32, OffsetResult)>> = Map::new();
                 for partition in group.iter().flat_map(|group| group.offsets.all().keys()) {
                     let found = (partition.index, value(partition.topic.as_str(), partition.index));
                     all.entry(partition.topic.to_string()).or_default().push(found);
@@ -113,8 +113,8 @@ fn fetch(
     Ok(found)
 }
 
-/// Offset, leader epoch, metadata and error as they are told.
-fn told(known: Known) -> (i64, i32, Option<StrBytes>, i16) {
+/// The offset, leader epoch, metadata and error code for the response.
+fn response_fields(known: OffsetResult) -> (i64, i32, Option<StrBytes>, i16) {
     match known {
         Ok(Some(it)) => (it.offset, it.leader_epoch, Some(StrBytes::from_string(it.metadata)), 0),
         known => (-1, -1, Some(StrBytes::default()), code(&known)),
@@ -123,7 +123,7 @@ fn told(known: Known) -> (i64, i32, Option<StrBytes>, i16) {
 
 fn topic((name, partitions): FoundTopic) -> OffsetFetchResponseTopic {
     let partition = |(index, value)| {
-        let (offset, leader_epoch, metadata, error) = told(value);
+        let (offset, leader_epoch, metadata, error) = response_fields(value);
         OffsetFetchResponsePartition::default()
             .with_partition_index(index)
             .with_committed_offset(offset)
@@ -137,7 +137,7 @@ fn topic((name, partitions): FoundTopic) -> OffsetFetchResponseTopic {
 
 fn topics_of_group((name, partitions): FoundTopic) -> OffsetFetchResponseTopics {
     let partition = |(index, value)| {
-        let (offset, leader_epoch, metadata, error) = told(value);
+        let (offset, leader_epoch, metadata, error) = response_fields(value);
         OffsetFetchResponsePartitions::default()
             .with_partition_index(index)
             .with_committed_offset(offset)

@@ -1,4 +1,4 @@
-//! Produce: append on the leader; with acks=all wait until the in-sync replicas have it.
+//! Produce: appends batches on the leader and, with acks=all, waits until the in-sync replicas have them.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -13,12 +13,12 @@ use wire::kafka::messages::{ProduceRequest, ProduceResponse};
 use wire::kafka::{Api, ErrorCode, StrBytes};
 
 use super::Handled;
-use super::allowance::Allowance;
-use super::transactional::{admission, as_abortable};
+use super::client_quota::ClientQuota;
+use super::transactional::{admission, downgrade_abortable};
 use crate::Flaw;
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::verifying::verify;
-use crate::partitions::append::{Entry, Written, transactional_producer};
+use crate::partitions::append::{AppendInfo, Entry, transactional_producer};
 use crate::partitions::purgatory::DelayedProduce;
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
@@ -28,39 +28,39 @@ use crate::util::{is_internal, is_legal_topic, throttle_time_ms};
 /// One partition of the request.
 struct Part<'a> {
     topic: usize,
-    place: usize,
+    entry: usize,
     name: &'a str,
     index: i32,
-    result: Result<(Rc<Replica>, Written), ErrorCode>,
+    result: Result<(Rc<Replica>, AppendInfo), ErrorCode>,
 }
 
-/// An acks=all part that waits: which one it is, and up to where it must be replicated.
+/// An acks=all partition that waits for the high watermark to reach `required`.
 #[derive(Clone)]
 struct Waiting {
     part: usize,
     replica: Rc<Replica>,
     required: i64,
     leader_epoch: i32,
-    since: i32,
+    first_epoch: i32,
 }
 
 impl Waiting {
-    /// What became of it, if that is known.
-    fn fate(&self, partitions: &Partitions) -> Option<ErrorCode> {
+    /// The partition's error code; `None` while it must wait.
+    fn outcome(&self, partitions: &Partitions) -> Option<ErrorCode> {
         if partitions.local.flaws.has(Flaw::AckAfterTermChange)
             && self.replica.still_holds(self.required, self.leader_epoch)
         {
             return Some(ErrorCode::None);
         }
-        self.replica.fate(self.required, self.since)
+        self.replica.ack_outcome(self.required, self.first_epoch)
     }
 }
 
-/// Appends, waits, answers. With acks=0 nothing is answered; an error then closes the connection.
+/// With acks=0 there is no response, and an error closes the connection.
 pub async fn handle(
     partitions: &Partitions,
     transactions: &Rc<Transactions>,
-    allowance: Option<Allowance>,
+    quota: Option<ClientQuota>,
     context: Context,
     request: ProduceRequest,
 ) -> Handled {
@@ -71,20 +71,20 @@ pub async fn handle(
         cause = replicate(partitions, &mut parts, request.timeout_ms, cause).await;
     }
     for part in &parts {
-        cause = account(partitions, part, acks, cause);
+        cause = emit_result(partitions, part, acks, cause);
     }
-    let wait = allowance.map_or(Duration::ZERO, |it| it.took(size(&request), partitions.local.host.now()));
+    let wait = quota.map_or(Duration::ZERO, |it| it.record(size(&request), partitions.local.host.now()));
     match acks {
         0 if parts.iter().any(|part| part.result.is_err()) => Handled::Close,
-        0 => Handled::Silence(wait),
+        0 => Handled::NoResponse(wait),
         _ => {
             let response = respond(partitions, context, &request, &parts).with_throttle_time_ms(throttle_time_ms(wait));
-            Handled::Answer((response.into(), cause))
+            Handled::Respond((response.into(), cause))
         }
     }
 }
 
-/// How many bytes of records a request brings.
+/// The total size in bytes of a request's records.
 fn size(request: &ProduceRequest) -> usize {
     let all = request.topic_data.iter().flat_map(|topic| &topic.partition_data);
     all.map(|partition| partition.records.as_ref().map_or(0, Bytes::len)).sum()
@@ -99,7 +99,7 @@ async fn append<'a>(
 ) -> Vec<Part<'a>> {
     let mut parts = Vec::new();
     for (topic, data) in request.topic_data.iter().enumerate() {
-        for (place, partition) in data.partition_data.iter().enumerate() {
+        for (entry, partition) in data.partition_data.iter().enumerate() {
             let name = data.name.as_str();
             let result = if matches!(acks, -1..=1) {
                 let records = partition.records.clone().unwrap_or_default();
@@ -108,7 +108,7 @@ async fn append<'a>(
             } else {
                 Err(ErrorCode::InvalidRequiredAcks)
             };
-            parts.push(Part { topic, place, name, index: partition.index, result });
+            parts.push(Part { topic, entry, name, index: partition.index, result });
         }
     }
     parts
@@ -122,7 +122,7 @@ async fn append_one(
     (topic, index): (&str, i32),
     (id, records): (Option<&str>, Bytes),
     acks: i16,
-) -> Result<(Rc<Replica>, Written), ErrorCode> {
+) -> Result<(Rc<Replica>, AppendInfo), ErrorCode> {
     if is_internal(topic) {
         return Err(ErrorCode::InvalidTopic);
     }
@@ -132,55 +132,56 @@ async fn append_one(
         && let Some(producer) = transactional_producer(&records)
     {
         let verified = verify(transactions, &replica, (id, producer), admission(Api::Produce, context), cause).await;
-        cause = verified.map_err(|error| as_abortable(error, context.version, 11))?;
+        cause = verified.map_err(|error| downgrade_abortable(error, context.version, 11))?;
     }
     let written = partitions.append(&replica, Entry::Produced(records), acks, cause).await?;
     Ok((replica, written))
 }
 
-/// Waits until every appended part is replicated, refused or out of time. Returns the event that ended the wait.
+/// Waits until every appended batch is replicated, has failed or has timed out. Returns the event that ended the wait.
 async fn replicate(partitions: &Partitions, parts: &mut [Part<'_>], timeout_ms: i32, cause: EventId) -> EventId {
     let waiting: Vec<Waiting> = parts
         .iter()
         .enumerate()
         .filter_map(|(part, it)| {
             let (replica, written) = it.result.as_ref().ok()?;
-            let Written { last_offset, leader_epoch, since, .. } = *written;
-            Some(Waiting { part, replica: replica.clone(), required: last_offset + 1, leader_epoch, since })
+            let AppendInfo { last_offset, leader_epoch, first_epoch, .. } = *written;
+            Some(Waiting { part, replica: replica.clone(), required: last_offset + 1, leader_epoch, first_epoch })
         })
         .collect();
-    let watch = partitions.produced.watch(waiting.iter().map(|it| it.replica.partition).collect());
-    // What is replicated already is never out of time: an earlier batch must not stay in doubt while later ones are acknowledged.
-    let hasty = partitions.local.host.buggify("broker/produce-times-out", cause);
-    let patience = if hasty { 0 } else { u64::try_from(timeout_ms).unwrap_or(0) };
-    let deadline = partitions.local.host.now() + Duration::from_millis(patience);
+    let watch = partitions.produce_purgatory.watch(waiting.iter().map(|it| it.replica.partition).collect());
+    // A batch that is already replicated never times out: an earlier batch must not stay in doubt while later ones are
+    // acknowledged.
+    let times_out_at_once = partitions.local.host.buggify("broker/produce-times-out", cause);
+    let wait_ms = if times_out_at_once { 0 } else { u64::try_from(timeout_ms).unwrap_or(0) };
+    let deadline = partitions.local.host.now() + Duration::from_millis(wait_ms);
     let mut delayed = DelayedProduce::new(waiting);
     let mut ended_by = cause;
     loop {
-        settle(parts, delayed.decide(|it| it.fate(partitions)));
+        apply_outcomes(parts, delayed.take_completed(|it| it.outcome(partitions)));
         if delayed.is_complete() {
             return ended_by;
         }
         match partitions.local.host.timeout(deadline - partitions.local.host.now(), watch.changed()).await {
             Ok(changed) => ended_by = changed,
             Err(_elapsed) => {
-                settle(parts, delayed.expire());
+                apply_outcomes(parts, delayed.expire());
                 return cause;
             }
         }
     }
 }
 
-fn settle(parts: &mut [Part], decided: Vec<(Waiting, ErrorCode)>) {
-    for (waiting, error) in decided {
+fn apply_outcomes(parts: &mut [Part], completed: Vec<(Waiting, ErrorCode)>) {
+    for (waiting, error) in completed {
         if !error.is_none() {
             parts[waiting.part].result = Err(error);
         }
     }
 }
 
-/// Says in the trace what the producer is told; returns what the response is caused by.
-fn account(partitions: &Partitions, part: &Part, acks: i16, cause: EventId) -> EventId {
+/// Emits `ProduceAcked` or `ProduceRefused` for one partition. Returns the cause of the response.
+fn emit_result(partitions: &Partitions, part: &Part, acks: i16, cause: EventId) -> EventId {
     match &part.result {
         Ok((_, written)) if acks == 0 => written.event,
         Ok((replica, written)) => {
@@ -201,16 +202,16 @@ fn account(partitions: &Partitions, part: &Part, acks: i16, cause: EventId) -> E
     }
 }
 
-/// The records that their topic does not take: those without a key, where records are compacted by key. A producer may send the others again.
+/// The errors for records without a key, which a compacted topic rejects. The producer may resend the other records.
 fn refused_records(request: &ProduceRequest, part: &Part) -> Vec<BatchIndexAndErrorMessage> {
-    let sent = request.topic_data[part.topic].partition_data[part.place].records.clone();
+    let sent = request.topic_data[part.topic].partition_data[part.entry].records.clone();
     let sent = sent.and_then(|sent| records(&sent).ok()).unwrap_or_default();
     let message =
         format!("Compacted topic cannot accept message without key in topic partition {}-{}", part.name, part.index);
     let message = StrBytes::from_string(message);
-    let refused = (0..).zip(sent).filter(|(_, record)| record.key.is_none()).map(|(place, _)| {
+    let refused = (0..).zip(sent).filter(|(_, record)| record.key.is_none()).map(|(entry, _)| {
         BatchIndexAndErrorMessage::default()
-            .with_batch_index(place)
+            .with_batch_index(entry)
             .with_batch_index_error_message(Some(message.clone()))
     });
     refused.collect()
@@ -220,7 +221,7 @@ fn is_compacted(partitions: &Partitions, part: &Part) -> bool {
     partitions.find_or_error(part.name, part.index).is_ok_and(|replica| replica.settings.borrow().is_compacted())
 }
 
-/// Kafka's words about a batch with such records.
+/// Kafka's error message for a batch with rejected records.
 fn summary(refused: &[BatchIndexAndErrorMessage]) -> StrBytes {
     let first = refused.iter().take(3).map(|record| {
         let message = record.batch_index_error_message.as_deref().unwrap_or_default();
@@ -241,14 +242,14 @@ fn respond(partitions: &Partitions, context: Context, request: &ProduceRequest, 
         let response = match &part.result {
             Ok((_, written)) => response
                 .with_base_offset(written.base_offset)
-                .with_log_append_time_ms(written.stamped_at)
+                .with_log_append_time_ms(written.log_append_time)
                 .with_log_start_offset(written.log_start),
             Err(error) => {
-                // Where the leader is now is told by Metadata: KIP-951's hint (version 10) is left out.
+                // The leader hint of KIP-951 (version 10) is omitted. Clients find the new leader with Metadata.
                 let refused = response.with_error_code(error.code()).with_base_offset(-1);
                 let refused = refused.with_log_append_time_ms(-1).with_log_start_offset(-1);
-                let has_names = context.version >= 8 && *error == ErrorCode::InvalidRecord;
-                let named = Some(part).filter(|part| has_names && is_compacted(partitions, part));
+                let has_record_errors = context.version >= 8 && *error == ErrorCode::InvalidRecord;
+                let named = Some(part).filter(|part| has_record_errors && is_compacted(partitions, part));
                 match named.map(|part| refused_records(request, part)).filter(|records| !records.is_empty()) {
                     Some(records) => {
                         let message = summary(&records);
@@ -259,7 +260,7 @@ fn respond(partitions: &Partitions, context: Context, request: &ProduceRequest, 
             }
         };
         let responses = &mut topics[part.topic].partition_responses;
-        assert_eq!(responses.len(), part.place, "parts keep their request's order");
+        assert_eq!(responses.len(), part.entry, "parts keep their request's order");
         responses.push(response);
     }
     ProduceResponse::default().with_responses(topics)

@@ -1,4 +1,4 @@
-//! SyncGroup: the leader says who owns what; the others wait to hear it.
+//! SyncGroup: the group leader sends the assignments, and the other members wait for theirs.
 
 use std::rc::Rc;
 
@@ -11,10 +11,10 @@ use crate::coordinator::groups::requests::Sync;
 use crate::coordinator::groups::turn::SyncAnswer;
 use crate::request::{Context, Reply};
 
-/// Answers with the member's assignment.
+/// Responds with the member's assignment.
 pub async fn handle(groups: &Rc<Groups>, context: Context, request: SyncGroupRequest) -> Reply {
     let group = request.group_id.to_string();
-    // From version 5 on a member says what it believes the protocol to be.
+    // From version 5 a member must send the protocol type and name.
     if context.version >= 5 && (request.protocol_type.is_none() || request.protocol_name.is_none()) {
         let refused = SyncAnswer::refused(ErrorCode::InconsistentGroupProtocol);
         return (respond(refused).into(), context.cause);
@@ -31,14 +31,14 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, request: SyncGroupReq
         protocol: request.protocol_name.map(|it| it.to_string()),
         assignments: request.assignments.into_iter().map(|it| (it.member_id.to_string(), it.assignment)).collect(),
     };
-    let (answer, cause) = deciding::sync(groups, &group, sync, context.cause).await;
-    (respond(answer).into(), cause)
+    let (result, cause) = deciding::sync(groups, &group, sync, context.cause).await;
+    (respond(result).into(), cause)
 }
 
-fn respond(answer: SyncAnswer) -> SyncGroupResponse {
+fn respond(result: SyncAnswer) -> SyncGroupResponse {
     SyncGroupResponse::default()
-        .with_error_code(answer.error.code())
-        .with_protocol_type(answer.protocol_type.map(StrBytes::from_string))
-        .with_protocol_name(answer.protocol.map(StrBytes::from_string))
-        .with_assignment(answer.assignment)
+        .with_error_code(result.error.code())
+        .with_protocol_type(result.protocol_type.map(StrBytes::from_string))
+        .with_protocol_name(result.protocol.map(StrBytes::from_string))
+        .with_assignment(result.assignment)
 }

@@ -1,4 +1,4 @@
-//! What the APIs about topics have in common: placing replicas, and topics that are created without having been asked for.
+//! Code shared by the topic APIs: replica placement, validation and auto-creation.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -7,53 +7,52 @@ use sorted::Map;
 use trace::EventId;
 use wire::kafka::ErrorCode;
 
-use crate::config::known::{Catalogue, catalogue};
-use crate::local::Local;
+use crate::config::definitions::{Catalogue, catalogue};
+use crate::local::LocalNode;
 use crate::metadata::cache::Node;
 use crate::metadata::placement;
 use crate::metadata::store::{Assigned, NewTopic, Own, Store, StoreError};
 use crate::metadata::view::View;
-use crate::request::Refused;
+use crate::request::ApiError;
 use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
-/// What the APIs about topics need of the broker.
+/// The parts of a broker or controller that the topic APIs need.
 pub struct Topics {
-    /// The broker.
-    pub local: Rc<Local>,
-    /// What it knows of the cluster.
+    pub local: Rc<LocalNode>,
+    /// The node's copy of the cluster metadata.
     pub view: Rc<View>,
-    /// Where metadata is kept.
     pub store: Rc<dyn Store>,
 }
 
-/// How many partitions one request may create: KRaft's limit, so that no single frame fills the memory.
-pub const MAXIMUM_PARTITIONS: usize = 10_000;
+/// How many partitions one request may create. This is KRaft's limit, and keeps a single request from exhausting the
+/// memory.
+pub const MAX_PARTITIONS_PER_REQUEST: usize = 10_000;
 
-/// Whether a request that may create `left` more partitions may create so many.
+/// Checks a partition count against the number that the request may still create.
 ///
 /// # Errors
-/// If it may not.
-pub fn within_limit(partitions: usize, left: usize) -> Result<(), Refused> {
+/// `POLICY_VIOLATION` if `partitions` exceeds `left`.
+pub fn check_partition_limit(partitions: usize, left: usize) -> Result<(), ApiError> {
     if partitions > left {
-        let message = format!("a request creates at most {MAXIMUM_PARTITIONS} partitions");
-        return Err(Refused::new(ErrorCode::PolicyViolation, message));
+        let message = format!("a request creates at most {MAX_PARTITIONS_PER_REQUEST} partitions");
+        return Err(ApiError::new(ErrorCode::PolicyViolation, message));
     }
     Ok(())
 }
 
 impl Topics {
-    /// Replicas for a new topic on live brokers.
+    /// Assigns a new topic's replicas to live brokers.
     ///
     /// # Errors
-    /// If there are too few of them, or no partition is wanted.
-    pub fn place(&self, partitions: i64, replication: i64) -> Result<Assigned, Refused> {
+    /// If there are too few brokers, only some have a rack, or the partition count is not positive.
+    pub fn place(&self, partitions: i64, replication: i64) -> Result<Assigned, ApiError> {
         let count = usize::try_from(partitions).ok().filter(|count| *count > 0);
         let Some(count) = count else {
-            return Err(Refused::new(ErrorCode::InvalidPartitions, format!("{partitions} partitions")));
+            return Err(ApiError::new(ErrorCode::InvalidPartitions, format!("{partitions} partitions")));
         };
         let factor = usize::try_from(replication).unwrap_or(0);
         let cache = self.view.cache();
-        // A fenced broker gets a replica only where there are too few others.
+        // Fenced brokers get replicas only if there are too few unfenced ones.
         let fenced = if cache.alive().len() < factor { Some(cache.fenced()) } else { None };
         let nodes: Map<i32, &Node> =
             cache.alive().iter().chain(fenced.into_iter().flatten()).map(|(id, node)| (*id, node)).collect();
@@ -65,20 +64,20 @@ impl Topics {
             named if named == brokers.len() => placement::place_over_racks(&racks, count, factor, start, shift),
             _ => {
                 let message = "some brokers have a broker.rack and others have none";
-                return Err(Refused::new(ErrorCode::UnknownServerError, message));
+                return Err(ApiError::new(ErrorCode::UnknownServerError, message));
             }
         };
         let placed = placed.map_err(|_| self.too_few_brokers(factor, brokers.len()))?;
         Ok(placed.into_iter().enumerate().map(|(index, replicas)| (index as i32, replicas)).collect())
     }
 
-    /// The settings that the cluster's Kafka has.
+    /// The setting definitions of this cluster's Kafka release.
     pub fn catalogue(&self) -> &'static Catalogue {
         catalogue(self.store.has_quorum())
     }
 
-    /// Why a partition cannot have `factor` replicas, in the words of Kafka's controller.
-    pub fn too_few_brokers(&self, factor: usize, brokers: usize) -> Refused {
+    /// Kafka's error for a replication factor above the number of brokers.
+    pub fn too_few_brokers(&self, factor: usize, brokers: usize) -> ApiError {
         let message = match self.store.has_quorum() {
             false => format!("Replication factor: {factor} larger than available brokers: {brokers}."),
             true => format!(
@@ -87,14 +86,15 @@ impl Topics {
                  cordoned."
             ),
         };
-        Refused::new(ErrorCode::InvalidReplicationFactor, message)
+        ApiError::new(ErrorCode::InvalidReplicationFactor, message)
     }
 
-    /// Whether no other topic has the same name except for dots and underscores: metrics of both would have one name.
+    /// Checks that no other topic's name differs only in dots and underscores, which would give both the same metric
+    /// names.
     ///
     /// # Errors
-    /// If there is one.
-    pub fn check_collisions(&self, name: &str) -> Result<(), Refused> {
+    /// `INVALID_TOPIC_EXCEPTION` on a collision.
+    pub fn check_collisions(&self, name: &str) -> Result<(), ApiError> {
         let in_metrics = |name: &str| name.replace('.', "_");
         let cache = self.view.cache();
         let others = cache.topics().values().map(|topic| topic.name.as_str());
@@ -105,17 +105,17 @@ impl Topics {
             Some(first) if self.store.has_quorum() => format!("Topic '{name}' collides with existing topic: {first}"),
             Some(_) => format!("Topic '{name}' collides with existing topics: {}", others.join(", ")),
         };
-        Err(Refused::new(ErrorCode::InvalidTopic, message))
+        Err(ApiError::new(ErrorCode::InvalidTopic, message))
     }
 
-    /// Whether so many partitions of a topic have a leader, as far as this broker knows.
+    /// Whether at least `partitions` partitions of the topic have a leader in the metadata cache.
     pub fn has_leaders(&self, topic: &str, partitions: usize) -> bool {
         let cache = self.view.cache();
         let led = cache.topic(topic).map(|view| view.partitions.values().filter(|it| it.leader >= 0).count());
         led.is_some_and(|led| led >= partitions)
     }
 
-    /// Creates a topic that a client asked about, with the broker's defaults. The client is told to ask again.
+    /// Auto-creates a topic with the broker's defaults. Returns the error code for the client, which then retries.
     pub async fn auto_create(&self, name: &str, cause: EventId) -> ErrorCode {
         match name {
             OFFSETS_TOPIC => return self.create_offsets_topic(cause).await,
@@ -127,34 +127,35 @@ impl Topics {
         self.create_internally(name, partitions, replication, BTreeMap::new(), cause).await
     }
 
-    /// Creates `__consumer_offsets`. If that fails, most likely because too few brokers are alive, the client asks again.
+    /// Creates `__consumer_offsets`. If that fails, usually because too few brokers are alive, the client retries.
     pub async fn create_offsets_topic(&self, cause: EventId) -> ErrorCode {
         let settings = &self.local.settings;
         let segment_bytes = settings.offsets_topic_segment_bytes.to_string();
-        let own = [("cleanup.policy", "compact".to_owned()), ("segment.bytes", segment_bytes)];
-        let own: Own = own.map(|(name, value)| (name.to_owned(), value)).into();
+        let overrides = [("cleanup.policy", "compact".to_owned()), ("segment.bytes", segment_bytes)];
+        let overrides: Own = overrides.map(|(name, value)| (name.to_owned(), value)).into();
         let (partitions, replication) =
             (settings.offsets_topic_num_partitions, settings.offsets_topic_replication_factor);
-        self.create_internally(OFFSETS_TOPIC, partitions, replication, own, cause).await
+        self.create_internally(OFFSETS_TOPIC, partitions, replication, overrides, cause).await
     }
 
     /// Creates `__transaction_state`.
     pub async fn create_transactions_topic(&self, cause: EventId) -> ErrorCode {
         let settings = &self.local.settings;
-        let own = [
+        let overrides = [
             ("cleanup.policy", "compact".to_owned()),
             ("compression.type", "uncompressed".to_owned()),
             ("segment.bytes", settings.transaction_state_log_segment_bytes.to_string()),
             ("min.insync.replicas", settings.transaction_state_log_min_isr.to_string()),
             ("unclean.leader.election.enable", "false".to_owned()),
         ];
-        let own: Own = own.map(|(name, value)| (name.to_owned(), value)).into();
+        let overrides: Own = overrides.map(|(name, value)| (name.to_owned(), value)).into();
         let (partitions, replication) =
             (settings.transaction_state_log_num_partitions, settings.transaction_state_log_replication_factor);
-        self.create_internally(TRANSACTIONS_TOPIC, partitions, replication, own, cause).await
+        self.create_internally(TRANSACTIONS_TOPIC, partitions, replication, overrides, cause).await
     }
 
-    /// Creates a topic that no CreateTopics asked for; `LEADER_NOT_AVAILABLE` if it is under way.
+    /// Creates a topic without a CreateTopics request. Returns `LEADER_NOT_AVAILABLE` while the creation is in
+    /// progress.
     async fn create_internally(
         &self,
         name: &str,

@@ -1,4 +1,4 @@
-//! TxnOffsetCommit: a group's offsets that count once the producer's transaction is committed.
+//! TxnOffsetCommit: commits a group's offsets within a transaction. They take effect when the transaction commits.
 
 use std::rc::Rc;
 
@@ -11,20 +11,20 @@ use wire::kafka::messages::{OffsetCommitRequest, TxnOffsetCommitRequest, TxnOffs
 use wire::kafka::{Api, ErrorCode};
 
 use super::offset_commit::commit_all;
-use super::transactional::{admission, as_abortable};
+use super::transactional::{admission, downgrade_abortable};
 use crate::coordinator::transactions::Transactions;
 use crate::coordinator::transactions::verifying::verify;
 use crate::request::{Context, Reply};
 use crate::util::code;
 
-/// Checks and writes as OffsetCommit does, with the producer's id and epoch.
+/// Validates and writes the offsets like OffsetCommit, with the producer's id and epoch.
 pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: &TxnOffsetCommitRequest) -> Reply {
     let producer = (request.producer_id.0, request.producer_epoch);
-    let context = match open(transactions, context, request, producer).await {
+    let context = match verify_partition(transactions, context, request, producer).await {
         Ok(cause) => Context { cause, ..context },
         Err(error) => return refuse(context, request, error),
     };
-    let (parts, cause) = commit_all(&transactions.groups, context, &plain(request), Some(producer)).await;
+    let (parts, cause) = commit_all(&transactions.groups, context, &to_offset_commit(request), Some(producer)).await;
     let mut topics: Vec<TxnOffsetCommitResponseTopic> =
         request.topics.iter().map(|it| TxnOffsetCommitResponseTopic::default().with_name(it.name.clone())).collect();
     for part in &parts {
@@ -36,22 +36,22 @@ pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: 
     (TxnOffsetCommitResponse::default().with_topics(topics).into(), cause)
 }
 
-/// Sees to it that the group's partition is in the transaction.
-async fn open(
+/// Verifies that the group's partition of `__consumer_offsets` is in the transaction, or adds it with version 2.
+async fn verify_partition(
     transactions: &Rc<Transactions>,
     context: Context,
     request: &TxnOffsetCommitRequest,
     producer: (i64, i16),
 ) -> Result<EventId, ErrorCode> {
     let home = transactions.groups.partition_for(&request.group_id);
-    // Where another broker coordinates the group, the commit itself is refused.
+    // If another broker coordinates the group, the commit itself fails later.
     let Ok(replica) = transactions.partitions.find_or_error(home.topic.as_str(), home.index) else {
         return Ok(context.cause);
     };
     let (id, admission) = (request.transactional_id.as_str(), admission(Api::TxnOffsetCommit, context));
     verify(transactions, &replica, (id, producer), admission, context.cause).await.map_err(|error| match error {
         ErrorCode::NotEnoughReplicas => ErrorCode::CoordinatorNotAvailable,
-        error => as_abortable(error, context.version, 4),
+        error => downgrade_abortable(error, context.version, 4),
     })
 }
 
@@ -66,8 +66,8 @@ fn refuse(context: Context, request: &TxnOffsetCommitRequest, error: ErrorCode) 
     (TxnOffsetCommitResponse::default().with_topics(topics.collect()).into(), context.cause)
 }
 
-/// The same without a transaction.
-fn plain(request: &TxnOffsetCommitRequest) -> OffsetCommitRequest {
+/// Converts the request to an OffsetCommit request.
+fn to_offset_commit(request: &TxnOffsetCommitRequest) -> OffsetCommitRequest {
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|it| {
             OffsetCommitRequestPartition::default()

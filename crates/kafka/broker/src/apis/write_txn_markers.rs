@@ -1,4 +1,4 @@
-//! WriteTxnMarkers: a transaction coordinator tells this leader's partitions how a transaction ended.
+//! WriteTxnMarkers: appends the commit or abort markers that a transaction coordinator sends to this leader.
 
 use trace::EventId;
 use wire::batch::{EndTransactionMarker, MarkerKind};
@@ -15,12 +15,12 @@ use crate::util::{code, join_all};
 /// Writes a transaction's markers to all its partitions at once, and responds when all are replicated.
 pub async fn handle(transactions: &Transactions, context: Context, request: &WriteTxnMarkersRequest) -> Reply {
     let (mut cause, mut markers) = (context.cause, Vec::new());
-    for asked in &request.markers {
-        let kind = if asked.transaction_result { MarkerKind::Commit } else { MarkerKind::Abort };
-        let marker = EndTransactionMarker { kind, coordinator_epoch: asked.coordinator_epoch };
-        let producer = (asked.producer_id.0, asked.producer_epoch);
+    for requested in &request.markers {
+        let kind = if requested.transaction_result { MarkerKind::Commit } else { MarkerKind::Abort };
+        let marker = EndTransactionMarker { kind, coordinator_epoch: requested.coordinator_epoch };
+        let producer = (requested.producer_id.0, requested.producer_epoch);
         let indexes =
-            asked.topics.iter().flat_map(|topic| topic.partition_indexes.iter().map(move |index| (topic, *index)));
+            requested.topics.iter().flat_map(|topic| topic.partition_indexes.iter().map(move |index| (topic, *index)));
         let marking = indexes.map(|(topic, index)| async move {
             let replica = transactions.partitions.find_or_error(&topic.name, index)?;
             mark(transactions, replica.partition, producer, marker, context.cause).await
@@ -28,14 +28,14 @@ pub async fn handle(transactions: &Transactions, context: Context, request: &Wri
         let results = join_all(marking).await;
         cause = results.iter().flatten().copied().fold(cause, EventId::max);
         let (mut results, mut topics) = (results.iter(), Vec::new());
-        for topic in &asked.topics {
+        for topic in &requested.topics {
             let partitions = topic.partition_indexes.iter().zip(&mut results).map(|(index, result)| {
                 WritableTxnMarkerPartitionResult::default().with_partition_index(*index).with_error_code(code(result))
             });
-            let answered = WritableTxnMarkerTopicResult::default().with_name(topic.name.clone());
-            topics.push(answered.with_partitions(partitions.collect()));
+            let topic_response = WritableTxnMarkerTopicResult::default().with_name(topic.name.clone());
+            topics.push(topic_response.with_partitions(partitions.collect()));
         }
-        markers.push(WritableTxnMarkerResult::default().with_producer_id(asked.producer_id).with_topics(topics));
+        markers.push(WritableTxnMarkerResult::default().with_producer_id(requested.producer_id).with_topics(topics));
     }
     (WriteTxnMarkersResponse::default().with_markers(markers).into(), cause)
 }

@@ -1,9 +1,13 @@
-//! A broker's configuration: Kafka's own names, typed, with Kafka's defaults; topics override what they may.
+//! A broker's configuration, with Kafka's setting names and defaults.
+//!
+//! [`settings`] declares the settings that take effect, [`value`] parses their values and [`ranges`] checks them.
+//! [`definitions`] lists every setting that Kafka has. [`static_config`] gives the settings that DescribeConfigs
+//! reports as static.
 
-pub mod known;
-pub mod own;
+pub mod definitions;
 mod ranges;
 mod settings;
+pub mod static_config;
 mod value;
 
 use std::collections::BTreeMap;
@@ -15,31 +19,31 @@ pub use self::settings::{Settings, TopicSettings};
 pub use self::value::{ConfigError, ValueType, milliseconds};
 use crate::Flaws;
 
-/// KRaft's controllers are numbered from the next id on, so that none has the id of a broker.
-pub const BEFORE_CONTROLLERS: i32 = 3_000;
+/// Dedicated KRaft controllers have ids from this value plus one, so that they cannot collide with broker ids.
+pub const CONTROLLER_ID_BASE: i32 = 3_000;
 
-/// All that `run_broker` must know.
+/// The configuration of a broker or a KRaft controller.
 #[derive(Clone, Debug)]
 pub struct BrokerConfig {
     /// `broker.id`, from 1 to 255.
     pub id: i32,
     /// `broker.rack`: reported to clients; placement ignores it.
     pub rack: Option<String>,
-    /// The port it listens on, 9092 in simulations.
+    /// The listener's port; 9092 in simulations.
     pub port: u16,
-    /// The address that other brokers and clients reach it by.
+    /// The address that other brokers and clients connect to.
     pub advertised: Address,
-    /// The ensemble's members; none in a KRaft cluster.
+    /// The ZooKeeper servers; empty in a KRaft cluster.
     pub zookeeper: Vec<Address>,
-    /// KRaft's controllers by their ids: the voters of the metadata log. None in a ZooKeeper cluster.
+    /// The KRaft controllers by id, which are the voters of the metadata log. Empty in a ZooKeeper cluster.
     pub controllers: BTreeMap<i32, Address>,
-    /// Settings by Kafka's names; what is missing has Kafka's default.
+    /// Settings by Kafka's names. Missing ones have Kafka's defaults.
     pub settings: BTreeMap<String, String>,
     /// Historical flaws switched on.
     pub flaws: Flaws,
     /// The data directory, relative to the node's root: `data`.
     pub data: String,
-    /// Kafka's process ends where it finds the registration of its former session. How long a supervisor then waits before it starts
-    /// another one; none if there is no supervisor.
+    /// How long a supervisor waits before it restarts the process; `None` without a supervisor. Kafka exits when it
+    /// finds the registration of its previous ZooKeeper session.
     pub restart: Option<Duration>,
 }

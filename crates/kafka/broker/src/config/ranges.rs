@@ -1,9 +1,9 @@
 //! Checks that the values of broker settings are in range.
 
-use super::known;
+use super::definitions;
 use super::value::{ConfigError, Value};
 
-/// Smallest values of the settings that have one above zero.
+/// The minimum of each setting whose minimum is above zero.
 const MINIMA: &[(&str, i64)] = &[
     ("replica.lag.time.max.ms", 1),
     ("min.insync.replicas", 1),
@@ -32,7 +32,7 @@ const MINIMA: &[(&str, i64)] = &[
     ("offsets.commit.timeout.ms", 1),
 ];
 
-/// Settings whose -1 means "no limit", or "all".
+/// Settings for which -1 means "no limit" or "all".
 const UNLIMITED: &[&str] = &[
     "log.retention.ms",
     "log.retention.minutes",
@@ -42,8 +42,8 @@ const UNLIMITED: &[&str] = &[
     "offsets.commit.required.acks",
 ];
 
-/// Whether a value is in the range of the setting.
-pub fn in_range(name: &str, value: &str) -> Result<(), ConfigError> {
+/// Checks that a value is in the setting's range.
+pub fn check_range(name: &str, value: &str) -> Result<(), ConfigError> {
     let policies = |value: &str| value.split(',').all(|it| matches!(it.trim(), "delete" | "compact"));
     if name == "log.cleanup.policy" && !policies(value) {
         let (name, value) = (name.to_owned(), value.to_owned());
@@ -53,7 +53,7 @@ pub fn in_range(name: &str, value: &str) -> Result<(), ConfigError> {
         return Err(ConfigError::Invalid { name: name.to_owned(), value: value.to_owned(), wanted: "0 or 1" });
     }
     if name == "compression.type" {
-        return known::catalogue(false).brokers[name].check(value);
+        return definitions::catalogue(false).brokers[name].check(value);
     }
     let Some(number) = <i64 as Value>::parse(value) else { return Ok(()) };
     let floor = if UNLIMITED.contains(&name) { -1 } else { 0 };

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use wire::batch::Compression;
 
-use super::known;
-use super::ranges::in_range;
+use super::definitions;
+use super::ranges::check_range;
 use super::value::{ConfigError, Value, milliseconds};
 
 macro_rules! settings {
@@ -24,10 +24,10 @@ macro_rules! settings {
         }
 
         impl $struct {
-            /// All names there are.
+            /// Kafka's names of all these settings.
             pub const NAMES: &[&str] = &[$($name,)*];
 
-            /// A setting's value as text; none if there is no such setting, or it is not set and has no default.
+            /// A setting's value as text. `None` if the name is unknown, or if the setting is unset and has no default.
             pub fn get(&self, name: &str) -> Option<String> {
                 match name { $($name => <$type as Value>::text(&self.$field),)* _ => None }
             }
@@ -39,7 +39,7 @@ macro_rules! settings {
                         self.$field = <$type as Value>::parse(value).ok_or_else(|| ConfigError::Invalid {
                             name: name.to_owned(),
                             value: value.to_owned(),
-                            wanted: <$type as Value>::WANTED,
+                            wanted: <$type as Value>::EXPECTED,
                         })?;
                     })*
                     _ => return Err(ConfigError::Unknown(name.to_owned())),
@@ -52,12 +52,12 @@ macro_rules! settings {
 
 const DAY_MS: i64 = 24 * 3600 * 1000;
 const CREATE_TIME: &str = "CreateTime";
-const AS_PRODUCED: &str = "producer";
+const PRODUCER_COMPRESSION: &str = "producer";
 const UNCOMPRESSED: &str = "uncompressed";
 const LEADER_SELECTOR: &str = "org.apache.kafka.common.replica.LeaderSelector";
 
 settings! {
-    /// A broker's settings. Times are in the unit their name says, sizes in bytes.
+    /// A broker's settings. Times are in the unit that their name gives, sizes in bytes.
     Settings {
         num_io_threads: i64 = 8, "num.io.threads";
         replica_lag_time_max_ms: i64 = 30_000, "replica.lag.time.max.ms";
@@ -105,7 +105,7 @@ settings! {
         log_cleaner_min_compaction_lag_ms: i64 = 0, "log.cleaner.min.compaction.lag.ms";
         log_cleaner_max_compaction_lag_ms: i64 = i64::MAX, "log.cleaner.max.compaction.lag.ms";
         log_message_timestamp_type: String = CREATE_TIME.to_owned(), "log.message.timestamp.type";
-        compression_type: String = AS_PRODUCED.to_owned(), "compression.type";
+        compression_type: String = PRODUCER_COMPRESSION.to_owned(), "compression.type";
         log_cleaner_delete_retention_ms: i64 = DAY_MS, "log.cleaner.delete.retention.ms";
         producer_id_expiration_ms: i64 = DAY_MS, "producer.id.expiration.ms";
         producer_id_expiration_check_interval_ms: i64 = 600_000, "producer.id.expiration.check.interval.ms";
@@ -154,7 +154,7 @@ settings! {
 }
 
 settings! {
-    /// The settings of one topic: the broker's, overridden by the topic's own.
+    /// A topic's effective settings: the broker's defaults with the topic's overrides.
     TopicSettings {
         min_insync_replicas: i64 = 1, "min.insync.replicas";
         unclean_leader_election_enable: bool = false, "unclean.leader.election.enable";
@@ -175,12 +175,12 @@ settings! {
         leader_replication_throttled_replicas: String = String::new(), "leader.replication.throttled.replicas";
         follower_replication_throttled_replicas: String = String::new(), "follower.replication.throttled.replicas";
         message_timestamp_type: String = CREATE_TIME.to_owned(), "message.timestamp.type";
-        compression_type: String = AS_PRODUCED.to_owned(), "compression.type";
+        compression_type: String = PRODUCER_COMPRESSION.to_owned(), "compression.type";
     }
 }
 
 impl Settings {
-    /// Reads settings by Kafka's names.
+    /// Parses settings given by Kafka's names.
     ///
     /// # Errors
     /// If a name is unknown, or a value has the wrong type or is out of range.
@@ -188,17 +188,17 @@ impl Settings {
         let mut parsed = Settings::default();
         for (name, value) in settings {
             parsed.set(name, value)?;
-            in_range(name, value)?;
+            check_range(name, value)?;
         }
         Ok(parsed)
     }
 
-    /// These settings with others in their place, as far as they are known and valid.
+    /// Returns these settings with `changed` applied. Unknown or invalid entries are ignored.
     #[must_use]
-    pub fn under(&self, changed: &BTreeMap<String, String>) -> Settings {
+    pub fn with_overrides(&self, changed: &BTreeMap<String, String>) -> Settings {
         let mut settings = self.clone();
-        for (name, value) in changed.iter().filter(|(name, value)| in_range(name, value).is_ok()) {
-            // One that changes nothing here has no place among them.
+        for (name, value) in changed.iter().filter(|(name, value)| check_range(name, value).is_ok()) {
+            // Settings without an effect here have no field, and are skipped.
             let _ = settings.set(name, value);
         }
         settings
@@ -209,43 +209,47 @@ impl Settings {
         milliseconds(self.replica_lag_time_max_ms)
     }
 
-    /// Whether brokers behave as this version of Kafka does, or a later one.
-    fn is_from(&self, major: u32, minor: u32) -> bool {
+    /// Whether `inter.broker.protocol.version` is at least this version.
+    fn is_at_least(&self, major: u32, minor: u32) -> bool {
         let mut parts = self.inter_broker_protocol_version.split('.').map(|part| part.parse().unwrap_or(0));
         (parts.next().unwrap_or(0), parts.next().unwrap_or(0)) >= (major, minor)
     }
 
-    /// Whether a cluster without ZooKeeper has `transaction.version` 2 (KIP-890): those that begin with Kafka 4.0 do.
+    /// Whether a KRaft cluster has `transaction.version` 2 (KIP-890), as clusters created with Kafka 4.0 or later do.
     pub fn has_transactions_v2(&self) -> bool {
-        self.is_from(4, 0)
+        self.is_at_least(4, 0)
     }
 
-    /// Whether KRaft's controller tracks eligible leader replicas (KIP-966): by default in clusters that begin with Kafka 4.1.
+    /// Whether the KRaft controller tracks eligible leader replicas (KIP-966): the default in clusters created with
+    /// Kafka 4.1 or later.
     pub fn has_eligible_leader_replicas(&self) -> bool {
-        self.eligible_leader_replicas_version.map_or_else(|| self.is_from(4, 1), |level| level > 0)
+        self.eligible_leader_replicas_version.map_or_else(|| self.is_at_least(4, 1), |level| level > 0)
     }
 
-    /// Whether followers learn from Fetch where their log leaves the leader's (KIP-595); before, they ask by OffsetForLeaderEpoch.
+    /// Whether followers learn from Fetch responses where their log diverges (KIP-595). Before 2.7 they send
+    /// OffsetForLeaderEpoch.
     pub fn truncates_on_fetch(&self) -> bool {
-        self.is_from(2, 7)
+        self.is_at_least(2, 7)
     }
 
-    /// Whether followers name a topic by its id, so that a leader of a deleted topic of that name refuses them (KIP-516).
+    /// Whether followers send topic ids, so that the leader of a deleted topic with the same name rejects them
+    /// (KIP-516).
     pub fn fetches_by_topic_id(&self) -> bool {
-        self.is_from(3, 1)
+        self.is_at_least(3, 1)
     }
 
-    /// Whether leaders ask the controller for another ISR (KIP-497); before, they write it to ZooKeeper.
-    pub fn asks_controller_for_isr(&self) -> bool {
-        self.is_from(2, 7)
+    /// Whether leaders change the ISR with AlterPartition (KIP-497). Before 2.7 they write it to ZooKeeper.
+    pub fn uses_alter_partition(&self) -> bool {
+        self.is_at_least(2, 7)
     }
 
-    /// Whether a `min.insync.replicas` above the number of replicas counts as that number (KAFKA-15583); before, it refuses every write.
+    /// Whether `min.insync.replicas` is capped at the number of replicas (KAFKA-15583). Before 3.7 a larger value
+    /// rejects every acks=all write.
     pub fn caps_min_insync(&self) -> bool {
-        self.is_from(3, 7)
+        self.is_at_least(3, 7)
     }
 
-    /// What topics inherit.
+    /// The settings of a topic without overrides.
     pub fn topic_defaults(&self) -> TopicSettings {
         const HOUR_MS: i64 = 3_600_000;
         let hours = |hours: i64| if hours < 0 { -1 } else { hours.saturating_mul(HOUR_MS) };
@@ -277,14 +281,14 @@ impl Settings {
 }
 
 impl TopicSettings {
-    /// A broker's defaults under a topic's own settings.
+    /// Applies a topic's overrides to the broker's defaults.
     ///
     /// # Errors
     /// If a name is unknown, or a value has the wrong type or is out of range.
     pub fn parse(broker: &Settings, topic: &BTreeMap<String, String>) -> Result<TopicSettings, ConfigError> {
         let mut parsed = broker.topic_defaults();
         for (name, value) in topic {
-            let known = known::of_any_topic(name);
+            let known = definitions::find_topic_key(name);
             known.ok_or_else(|| ConfigError::Unknown(name.clone()))?.check(value)?;
             if TopicSettings::NAMES.contains(&name.as_str()) {
                 parsed.set(name, value)?;
@@ -293,12 +297,12 @@ impl TopicSettings {
         Ok(parsed)
     }
 
-    /// Whether the leader's clock stamps records, not the producer's.
-    pub fn stamps_at_append(&self) -> bool {
+    /// Whether `message.timestamp.type` is `LogAppendTime`: the leader sets the timestamps, not the producer.
+    pub fn uses_log_append_time(&self) -> bool {
         self.message_timestamp_type != CREATE_TIME
     }
 
-    /// How leaders compress batches; none if they keep what producers send.
+    /// The codec with which leaders store batches; `None` if they keep the producer's.
     pub fn compression(&self) -> Option<Compression> {
         match self.compression_type.as_str() {
             UNCOMPRESSED => Some(Compression::None),
@@ -306,12 +310,12 @@ impl TopicSettings {
         }
     }
 
-    /// Whether the cleaner works on the topic's logs.
+    /// Whether `cleanup.policy` includes `compact`.
     pub fn is_compacted(&self) -> bool {
         self.cleanup_policy.split(',').any(|policy| policy.trim() == "compact")
     }
 
-    /// `min.insync.replicas`, but no more than there are replicas.
+    /// `min.insync.replicas`, capped at the number of replicas.
     pub fn min_isr(&self, replicas: usize) -> usize {
         self.required_isr().min(replicas)
     }
@@ -331,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_set_has_kafkas_default() {
+    fn unset_settings_have_kafkas_defaults() {
         let settings = Settings::parse(&map(&[("replica.lag.time.max.ms", "10000")])).unwrap();
         assert_eq!(settings.replica_lag_time_max_ms, 10_000);
         assert_eq!(settings.zookeeper_session_timeout_ms, 18_000);
@@ -360,9 +364,9 @@ mod tests {
     }
 
     #[test]
-    fn each_version_behaves_as_kafka_did_from_there_on() {
+    fn the_protocol_version_enables_the_features_of_that_kafka_release() {
         let of = |version: &str| Settings::parse(&map(&[("inter.broker.protocol.version", version)])).unwrap();
-        let behaviour = |it: Settings| (it.truncates_on_fetch(), it.asks_controller_for_isr(), it.caps_min_insync());
+        let behaviour = |it: Settings| (it.truncates_on_fetch(), it.uses_alter_partition(), it.caps_min_insync());
         assert_eq!(behaviour(of("2.6")), (false, false, false));
         assert_eq!(behaviour(of("2.7")), (true, true, false));
         assert_eq!(behaviour(Settings::default()), (true, true, false));

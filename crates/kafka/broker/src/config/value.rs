@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-/// A setting that cannot be used.
+/// An unknown setting or an invalid value.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum ConfigError {
     /// Kafka, or this broker, has no setting of this name.
@@ -13,40 +13,38 @@ pub enum ConfigError {
     /// The value does not fit the setting's type or range.
     #[error("setting `{name}`: `{value}` is not {wanted}")]
     Invalid {
-        /// The setting.
+        /// Kafka's name of the setting.
         name: String,
-        /// Its value as given.
+        /// The rejected value, as given.
         value: String,
-        /// What it should be.
+        /// A description of the valid values.
         wanted: &'static str,
     },
 }
 
-/// How a setting's text becomes its value.
+/// A type that a setting's value can have.
 pub trait Value: Sized {
-    const WANTED: &'static str;
-    const TYPE: ValueType;
+    const EXPECTED: &'static str;
     fn parse(text: &str) -> Option<Self>;
-    /// What [`Value::parse`] would read as this value; none if nothing was set.
+    /// The inverse of [`Value::parse`]; `None` if the setting is unset.
     fn text(&self) -> Option<String>;
 }
 
-/// What a setting's value is.
+/// The type of a setting's value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ValueType {
     /// `true` or `false`.
     Boolean,
-    /// A whole number.
+    /// An integer.
     Whole,
     /// A number from 0 to 1.
     Fraction,
-    /// Text.
+    /// A string or a comma-separated list.
     Text,
 }
 
 impl Value for i64 {
-    const WANTED: &'static str = "a whole number";
-    const TYPE: ValueType = ValueType::Whole;
+    const EXPECTED: &'static str = "a whole number";
     fn parse(text: &str) -> Option<i64> {
         text.trim().parse().ok()
     }
@@ -56,8 +54,7 @@ impl Value for i64 {
 }
 
 impl Value for bool {
-    const WANTED: &'static str = "true or false";
-    const TYPE: ValueType = ValueType::Boolean;
+    const EXPECTED: &'static str = "true or false";
     fn parse(text: &str) -> Option<bool> {
         text.trim().to_ascii_lowercase().parse().ok()
     }
@@ -67,8 +64,7 @@ impl Value for bool {
 }
 
 impl Value for Option<i64> {
-    const WANTED: &'static str = "a whole number";
-    const TYPE: ValueType = ValueType::Whole;
+    const EXPECTED: &'static str = "a whole number";
     fn parse(text: &str) -> Option<Option<i64>> {
         i64::parse(text).map(Some)
     }
@@ -78,8 +74,7 @@ impl Value for Option<i64> {
 }
 
 impl Value for f64 {
-    const WANTED: &'static str = "a number from 0 to 1";
-    const TYPE: ValueType = ValueType::Fraction;
+    const EXPECTED: &'static str = "a number from 0 to 1";
     fn parse(text: &str) -> Option<f64> {
         text.trim().parse().ok().filter(|number| (0.0..=1.0).contains(number))
     }
@@ -90,8 +85,7 @@ impl Value for f64 {
 }
 
 impl Value for String {
-    const WANTED: &'static str = "text";
-    const TYPE: ValueType = ValueType::Text;
+    const EXPECTED: &'static str = "text";
     fn parse(text: &str) -> Option<String> {
         Some(text.trim().to_owned())
     }
@@ -101,8 +95,7 @@ impl Value for String {
 }
 
 impl Value for Vec<String> {
-    const WANTED: &'static str = "a list with commas between";
-    const TYPE: ValueType = ValueType::Text;
+    const EXPECTED: &'static str = "a list with commas between";
     fn parse(text: &str) -> Option<Vec<String>> {
         Some(text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(str::to_owned).collect())
     }
@@ -111,8 +104,9 @@ impl Value for Vec<String> {
     }
 }
 
-/// A duration from a setting's milliseconds; `Long.MAX` is as good as never.
+/// Converts a setting's milliseconds to a duration. Negative values become zero, and large ones such as
+/// `Long.MAX_VALUE` are capped at 100 years.
 pub fn milliseconds(value: i64) -> Duration {
-    const NEVER: u64 = 100 * 365 * 24 * 3600 * 1000;
-    Duration::from_millis(u64::try_from(value).unwrap_or(0).min(NEVER))
+    const MAX_MILLIS: u64 = 100 * 365 * 24 * 3600 * 1000;
+    Duration::from_millis(u64::try_from(value).unwrap_or(0).min(MAX_MILLIS))
 }

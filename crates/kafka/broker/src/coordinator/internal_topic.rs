@@ -8,7 +8,7 @@ use wire::batch::{Batch, batches};
 use wire::kafka::ErrorCode;
 
 use crate::metadata::view::View;
-use crate::partitions::append::{Entry, Written};
+use crate::partitions::append::{AppendInfo, Entry};
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
 
@@ -36,10 +36,10 @@ pub async fn append(
     to: Target<'_>,
     batch: Bytes,
     cause: EventId,
-) -> Result<(Written, EventId), ErrorCode> {
+) -> Result<(AppendInfo, EventId), ErrorCode> {
     let host = &partitions.local.host;
     let replica = partitions.find_or_error(to.topic, to.index)?;
-    let written = partitions.append(&replica, Entry::Own(batch, to.decided_in), to.acks, cause).await?;
+    let written = partitions.append(&replica, Entry::Coordinator(batch, to.decided_in), to.acks, cause).await?;
     if to.acks != -1 {
         return Ok((written, written.event));
     }
@@ -55,15 +55,15 @@ pub async fn append(
 pub async fn await_replicas(
     partitions: &Partitions,
     replica: &Replica,
-    written: Written,
+    written: AppendInfo,
     patience: Duration,
 ) -> Result<EventId, ErrorCode> {
     let host = &partitions.local.host;
-    let watch = partitions.produced.watch(vec![replica.partition]);
+    let watch = partitions.produce_purgatory.watch(vec![replica.partition]);
     let deadline = host.now() + patience;
     let mut event = written.event;
     loop {
-        match replica.fate(written.last_offset + 1, written.since) {
+        match replica.ack_outcome(written.last_offset + 1, written.first_epoch) {
             Some(ErrorCode::None) => return Ok(event),
             Some(error) => return Err(error),
             None => match host.timeout(deadline - host.now(), watch.changed()).await {

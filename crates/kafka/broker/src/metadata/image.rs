@@ -8,7 +8,7 @@ use wire::kafka::ErrorCode;
 
 use super::election::{self, Decision, LeaderAndIsr};
 use super::reassignment::{self, Placement};
-use crate::request::Refused;
+use crate::request::ApiError;
 
 /// A registered broker.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -246,11 +246,11 @@ impl Image {
     ///
     /// # Errors
     /// `UNKNOWN_TOPIC_OR_PARTITION`, `INVALID_REPLICA_ASSIGNMENT`, `NO_REASSIGNMENT_IN_PROGRESS`.
-    pub fn reassigned(&self, partition: Partition, target: Option<&[i32]>) -> Result<Placement, Refused> {
+    pub fn reassigned(&self, partition: Partition, target: Option<&[i32]>) -> Result<Placement, ApiError> {
         let topic = self.topics.get(&partition.topic).filter(|_| !self.deleting.contains(&partition.topic));
         let placement = topic.and_then(|topic| topic.placements.get(&partition.index));
         let placement =
-            placement.ok_or_else(|| Refused::new(ErrorCode::UnknownTopicOrPartition, "there is no such partition"))?;
+            placement.ok_or_else(|| ApiError::new(ErrorCode::UnknownTopicOrPartition, "there is no such partition"))?;
         reassignment::ordered(placement, target, |id| self.live(id) || placement.replicas.contains(&id))
     }
 

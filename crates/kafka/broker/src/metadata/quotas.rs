@@ -3,7 +3,7 @@
 use sorted::Map;
 use wire::kafka::ErrorCode;
 
-use crate::request::Refused;
+use crate::request::ApiError;
 
 /// Whom quotas limit: names by their types, `user`, `client-id` or `ip`. None stands for everyone of a type without a quota of their own.
 pub type Entity = Map<String, Option<String>>;
@@ -57,8 +57,8 @@ pub fn limit(quotas: &Quotas, name: &str, client_id: &str) -> Option<Limit> {
 ///
 /// # Errors
 /// `INVALID_REQUEST`, with what is wrong.
-pub fn check(entity: &Entity, changes: &Changes) -> Result<(), Refused> {
-    let refused = |message: String| Err(Refused::new(ErrorCode::InvalidRequest, message));
+pub fn check(entity: &Entity, changes: &Changes) -> Result<(), ApiError> {
+    let refused = |message: String| Err(ApiError::new(ErrorCode::InvalidRequest, message));
     if entity.is_empty() {
         return refused("a quota needs a user, a client id or an address".to_owned());
     }

@@ -2,7 +2,7 @@
 
 use wire::kafka::ErrorCode;
 
-use crate::request::Refused;
+use crate::request::ApiError;
 
 /// Where a partition's replicas are, and where they go.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -61,16 +61,16 @@ pub fn ordered(
     placement: &Placement,
     target: Option<&[i32]>,
     is_known: impl Fn(i32) -> bool,
-) -> Result<Placement, Refused> {
+) -> Result<Placement, ApiError> {
     match target {
         Some(target) => check(target, is_known).map(|()| placement.towards(target)),
         None if placement.is_moving() => Ok(placement.reverted()),
-        None => Err(Refused::new(ErrorCode::NoReassignmentInProgress, "no reassignment is under way")),
+        None => Err(ApiError::new(ErrorCode::NoReassignmentInProgress, "no reassignment is under way")),
     }
 }
 
-fn check(target: &[i32], is_known: impl Fn(i32) -> bool) -> Result<(), Refused> {
-    let refused = |message: String| Err(Refused::new(ErrorCode::InvalidReplicaAssignment, message));
+fn check(target: &[i32], is_known: impl Fn(i32) -> bool) -> Result<(), ApiError> {
+    let refused = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     if target.is_empty() {
         return refused("the list of replicas is empty".into());
     }

@@ -11,9 +11,9 @@ use wire::kafka::{ErrorCode, Request};
 
 use super::quotas::{Changes, Entity, Quotas};
 use super::reassignment::Placement;
-use crate::config::known::{Catalogue, is_each_brokers_own, is_listener, of_any_topic};
+use crate::config::definitions::{Catalogue, find_topic_key, is_listener, is_per_broker};
 use crate::config::{Settings, TopicSettings};
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 use crate::util::{BROKER_RESOURCE, TOPIC_RESOURCE};
 
 /// The settings that a topic or brokers have of their own, by their names.
@@ -47,29 +47,29 @@ impl Owner<'_> {
     ///
     /// # Errors
     /// If they may not.
-    pub fn check(self, own: &Own, brokers: &Settings, catalogue: &Catalogue) -> Result<(), Refused> {
+    pub fn check(self, own: &Own, brokers: &Settings, catalogue: &Catalogue) -> Result<(), ApiError> {
         let is_topic = matches!(self, Owner::Topic(_));
         let (all, error) = match is_topic {
             true => (&catalogue.topics, ErrorCode::InvalidConfig),
             false => (&catalogue.brokers, ErrorCode::InvalidRequest),
         };
-        let refused = |why: String| Err(Refused::new(error, why));
+        let refused = |why: String| Err(ApiError::new(error, why));
         for (name, value) in own {
             // What another release has is taken too: a scenario may run on both kinds of cluster.
-            let known = all.get(name.as_str()).or_else(|| of_any_topic(name).filter(|_| is_topic));
+            let known = all.get(name.as_str()).or_else(|| find_topic_key(name).filter(|_| is_topic));
             match known {
                 None if is_topic => return refused(format!("Unknown topic config name: {name}")),
                 // Brokers take settings of any name: plugins may read them.
                 None => {}
                 Some(known) if !is_topic && !known.is_dynamic => {
-                    return refused(format!("Cannot update these configs dynamically: {}", catalogue.set_of(name)));
+                    return refused(format!("Cannot update these configs dynamically: {}", catalogue.format_set(name)));
                 }
-                Some(_) if matches!(self, Owner::Brokers) && is_each_brokers_own(name) => {
-                    let names = catalogue.set_of(name);
+                Some(_) if matches!(self, Owner::Brokers) && is_per_broker(name) => {
+                    let names = catalogue.format_set(name);
                     let why = "Cannot update these configs at default cluster level, broker id must be specified";
                     return refused(format!("{why}: {names}"));
                 }
-                Some(known) if known.check(value).is_err() => return refused(known.refusal(value)),
+                Some(known) if known.check(value).is_err() => return refused(known.error_message(value)),
                 Some(_) if !is_topic && name == "listeners" => {
                     if let Some(wrong) = value.split(',').map(str::trim).find(|it| !is_listener(it)) {
                         let shown = if catalogue.has_quorum { format!("[{value}]") } else { value.clone() };
@@ -81,14 +81,14 @@ impl Owner<'_> {
             }
         }
         if is_topic {
-            TopicSettings::parse(brokers, own).map_err(|it| Refused::new(error, it.to_string()))?;
+            TopicSettings::parse(brokers, own).map_err(|it| ApiError::new(error, it.to_string()))?;
         }
         Ok(())
     }
 }
 
 /// Changes settings, or says why not.
-pub type Edit<'a> = &'a dyn Fn(&mut Own) -> Result<(), Refused>;
+pub type Edit<'a> = &'a dyn Fn(&mut Own) -> Result<(), ApiError>;
 
 /// A topic to be created.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -104,7 +104,7 @@ pub struct NewTopic {
 }
 
 /// What became of each partition that something was ordered for.
-pub type Outcomes = Vec<Result<(), Refused>>;
+pub type Outcomes = Vec<Result<(), ApiError>>;
 
 /// Why the store did not do what it was asked for.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -161,7 +161,7 @@ pub trait Store {
     fn reassignments(&self, cause: EventId) -> Later<'_, Result<Map<Partition, Placement>, ErrorCode>>;
 
     /// The settings that a topic or brokers have of their own; this broker uses them from then on.
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, Refused>>;
+    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, ApiError>>;
 
     /// Changes such settings in all brokers that they concern, or only checks the change.
     fn change_settings<'a>(
@@ -170,10 +170,10 @@ pub trait Store {
         edit: Edit<'a>,
         only_check: bool,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>>;
+    ) -> Later<'a, Result<EventId, ApiError>>;
 
     /// What clients may send and fetch; this broker limits them by that from then on.
-    fn quotas(&self, cause: EventId) -> Later<'_, Result<Quotas, Refused>>;
+    fn quotas(&self, cause: EventId) -> Later<'_, Result<Quotas, ApiError>>;
 
     /// Changes what these clients may send and fetch, in all brokers.
     fn change_quotas<'a>(
@@ -181,7 +181,7 @@ pub trait Store {
         of: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>>;
+    ) -> Later<'a, Result<EventId, ApiError>>;
 
     /// Ids for idempotent producers that no other broker hands out.
     fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> Later<'a, Result<Range<i64>, ErrorCode>>;

@@ -97,7 +97,7 @@ impl View {
             return false;
         }
         *place = own;
-        self.settings.replace(Rc::new(self.configured.under(&changed.0).under(&changed.1)));
+        self.settings.replace(Rc::new(self.configured.with_overrides(&changed.0).with_overrides(&changed.1)));
         drop(changed);
         let known: Vec<String> = self.topics.borrow().keys().cloned().collect();
         for topic in known {

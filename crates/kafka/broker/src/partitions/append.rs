@@ -1,4 +1,4 @@
-//! Appends on the leader, and the flushes that they wait for.
+//! Appends batches on the leader, and flushes logs.
 
 use std::rc::Rc;
 
@@ -13,33 +13,29 @@ use super::replica::{Replica, Role};
 use super::table::Partitions;
 use crate::Flaw;
 
-/// What a produce request's batch became on the leader.
+/// The result of an append on the leader, like Kafka's `LogAppendInfo`.
 #[derive(Clone, Copy, Debug)]
-pub struct Written {
-    /// Offset of its first record.
+pub struct AppendInfo {
     pub base_offset: i64,
-    /// Offset of its last record.
     pub last_offset: i64,
-    /// The leader epoch.
     pub leader_epoch: i32,
-    /// The first epoch of the leadership it was appended in.
-    pub since: i32,
-    /// Log start offset.
+    /// The first epoch of the uninterrupted leadership in which the batch was appended.
+    pub first_epoch: i32,
     pub log_start: i64,
-    /// The leader's clock that stamped it, in ms; -1 if the producer's did.
-    pub stamped_at: i64,
-    /// Its `Appended` or `Deduplicated` event.
+    /// The timestamp that the leader set, in ms; -1 if the batch keeps the producer's timestamps.
+    pub log_append_time: i64,
+    /// The batch's `Appended` or `Deduplicated` event.
     pub event: EventId,
 }
 
-/// What is appended on a leader.
+/// A batch or marker to append on the leader.
 #[derive(Clone, Debug)]
 pub enum Entry {
-    /// A client's batch. Only clients number their batches.
+    /// A client's batch. Only these have sequence numbers.
     Produced(Bytes),
-    /// A batch of a coordinator on this broker, and the leader epoch in which it was decided, if that matters: another coordinator may
-    /// have decided otherwise since.
-    Own(Bytes, Option<i32>),
+    /// A batch from a coordinator on this broker. If a leader epoch is given, the append fails in any other epoch,
+    /// because another coordinator may have changed the state since.
+    Coordinator(Bytes, Option<i32>),
     /// The marker that ends the transaction of a producer, given by id and epoch.
     Marker((i64, i16), EndTransactionMarker),
 }
@@ -47,38 +43,38 @@ pub enum Entry {
 impl Entry {
     fn size(&self) -> usize {
         match self {
-            Entry::Produced(batch) | Entry::Own(batch, _) => batch.len(),
+            Entry::Produced(batch) | Entry::Coordinator(batch, _) => batch.len(),
             Entry::Marker(..) => MARKER_SIZE,
         }
     }
 }
 
-/// The producer of a batch that belongs to a transaction.
+/// The producer id and epoch of a transactional batch; `None` for any other batch.
 pub fn transactional_producer(batch: &[u8]) -> Option<(i64, i16)> {
     let header = BatchHeader::parse(batch).ok().filter(BatchHeader::is_transactional)?;
     Some((header.producer_id, header.producer_epoch))
 }
 
-/// The size of a batch with a transaction marker.
+/// The size in bytes of a batch with a transaction marker.
 const MARKER_SIZE: usize = 78;
 
 impl Partitions {
-    /// Appends on the leader, flushes if that is due, and lets the high watermark follow.
+    /// Appends on the leader, flushes if a flush is due, and tries to advance the high watermark.
     ///
     /// # Errors
-    /// `NOT_LEADER_OR_FOLLOWER`, `NOT_ENOUGH_REPLICAS` (acks=all and an ISR below min.insync.replicas: nothing was
-    /// appended), or what the log says.
+    /// `NOT_LEADER_OR_FOLLOWER`; `NOT_ENOUGH_REPLICAS` with acks=all and an ISR below `min.insync.replicas`, in which
+    /// case nothing was appended; or the log's error.
     pub async fn append(
         &self,
         replica: &Rc<Replica>,
         entry: Entry,
         acks: i16,
         cause: EventId,
-    ) -> Result<Written, ErrorCode> {
-        let busy = self.local.threads.occupy().await;
+    ) -> Result<AppendInfo, ErrorCode> {
+        let thread = self.local.threads.occupy().await;
         let written = {
-            // In the order in which they came, also after a stall of the disk: a group's commits were decided in that order.
-            let _turn = replica.appending.lock().await;
+            // Keeps appends in arrival order, even after a disk stall: a group's commits were validated in that order.
+            let _in_order = replica.appending.lock().await;
             self.local.host.disk().admit(entry.size()).await;
             if self.write_topic_id(replica).await.is_err() {
                 self.disk_failed(replica, cause);
@@ -86,50 +82,52 @@ impl Partitions {
             }
             self.append_now(replica, entry, acks, cause)?
         };
-        self.count_appended(replica, written.event).await?;
-        drop(busy);
+        self.publish_appended(replica, written.event).await?;
+        drop(thread);
         if self.canary.is_due()
-            && let Some(moved) = replica.advance_alone(&self.local.host, written.event)
+            && let Some(moved) = replica.force_high_watermark(&self.local.host, written.event)
         {
-            self.produced.changed(replica.partition, moved);
+            self.produce_purgatory.changed(replica.partition, moved);
         }
-        let event = self.advance(replica, written.event).unwrap_or(written.event);
-        self.replicated.changed(replica.partition, event);
+        let event = self.advance_high_watermark(replica, written.event).unwrap_or(written.event);
+        self.follower_fetch_purgatory.changed(replica.partition, event);
         Ok(written)
     }
 
-    /// Whether this leader asks a producer's coordinator before it takes the first batch of a transaction (KIP-890).
-    pub fn asks_coordinators(&self) -> bool {
+    /// Whether leaders verify a transaction with its coordinator before they append its first batch (KIP-890).
+    pub fn verifies_transactions(&self) -> bool {
         self.local.settings.transaction_partition_verification_enable && !self.local.flaws.has(Flaw::HangingTxn)
     }
 
-    fn append_now(&self, replica: &Replica, entry: Entry, acks: i16, cause: EventId) -> Result<Written, ErrorCode> {
-        let mut state = replica.change();
+    fn append_now(&self, replica: &Replica, entry: Entry, acks: i16, cause: EventId) -> Result<AppendInfo, ErrorCode> {
+        let mut state = replica.state_mut();
         let Role::Leader(leader) = &state.role else { return Err(ErrorCode::NotLeaderOrFollower) };
         if self.is_closing() {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
-        if acks == -1 && leader.isr().len() < replica.isr_for_acks(leader) {
+        if acks == -1 && leader.isr().len() < replica.min_isr_for_acks(leader) {
             return Err(ErrorCode::NotEnoughReplicas);
         }
-        let (leader_epoch, since) = (leader.epoch(), leader.since());
+        let (leader_epoch, first_epoch) = (leader.epoch(), leader.first_epoch());
         let now = self.local.host.wall();
-        let stamped_at = if replica.settings.borrow().stamps_at_append() { now } else { -1 };
-        if let Entry::Produced(batch) | Entry::Own(batch, _) = &entry
+        let log_append_time = if replica.settings.borrow().uses_log_append_time() { now } else { -1 };
+        if let Entry::Produced(batch) | Entry::Coordinator(batch, _) = &entry
             && let Some(producer) = transactional_producer(batch)
             && !state.log.has_open_transaction(producer)
             && replica.verified.borrow_mut().remove(&producer.0).is_none()
-            && self.asks_coordinators()
+            && self.verifies_transactions()
         {
-            // No coordinator was asked, or the transaction has ended since.
+            // The transaction was not verified, or has ended since.
             return Err(ErrorCode::InvalidTxnState);
         }
         let appended = match entry {
             Entry::Produced(batch) => state.log.append_as_leader(batch, leader_epoch, now),
-            Entry::Own(_, Some(decided_in)) if decided_in != leader_epoch => {
+            Entry::Coordinator(_, Some(required_epoch)) if required_epoch != leader_epoch => {
                 return Err(ErrorCode::NotLeaderOrFollower);
             }
-            Entry::Own(batch, _) => state.log.append_as_coordinator(batch, leader_epoch, now).map(Appended::New),
+            Entry::Coordinator(batch, _) => {
+                state.log.append_as_coordinator(batch, leader_epoch, now).map(Appended::New)
+            }
             Entry::Marker(producer, marker) => {
                 let (id, epoch) = producer;
                 if !self.local.flaws.has(Flaw::VerifyThenAppendRace) {
@@ -148,33 +146,34 @@ impl Partitions {
         let event = match appended {
             Appended::New(batch) => {
                 let event = replica.emit_appended(&self.local.host, &batch, true, cause);
-                // This event comes before any reader can get the marker.
-                batch
-                    .marker
-                    .map_or(event, |marker| self.local.host.emit(event, marked(replica.partition, &batch, marker)))
+                // Emitted before any reader can fetch the marker.
+                batch.marker.map_or(event, |marker| {
+                    self.local.host.emit(event, marker_event(replica.partition, &batch, marker))
+                })
             }
             Appended::Duplicate { base_offset, producer_id, producer_epoch, sequence, .. } => {
                 let partition = replica.partition;
-                let known = EventKind::Deduplicated { partition, base_offset, producer_id, producer_epoch, sequence };
-                self.local.host.emit(cause, known)
+                let deduplicated =
+                    EventKind::Deduplicated { partition, base_offset, producer_id, producer_epoch, sequence };
+                self.local.host.emit(cause, deduplicated)
             }
         };
         let (base_offset, last_offset) = (appended.base_offset(), appended.last_offset());
         let log_start = state.log.start_offset();
-        Ok(Written { base_offset, last_offset, leader_epoch, since, log_start, stamped_at, event })
+        Ok(AppendInfo { base_offset, last_offset, leader_epoch, first_epoch, log_start, log_append_time, event })
     }
 
-    /// Lets what was appended count: at once, or after the flush that is due (`log.flush.interval.messages`). Until then
-    /// no one may replicate or acknowledge it.
+    /// Makes appended records available for replication and acknowledgement. If a flush is due
+    /// (`log.flush.interval.messages`), waits for it first.
     ///
     /// # Errors
     /// `KAFKA_STORAGE_ERROR` if the flush failed.
-    pub async fn count_appended(&self, replica: &Rc<Replica>, cause: EventId) -> Result<(), ErrorCode> {
+    pub async fn publish_appended(&self, replica: &Rc<Replica>, cause: EventId) -> Result<(), ErrorCode> {
         loop {
             let flush = {
-                let (now, mut state) = (self.local.host.wall(), replica.change());
+                let (now, mut state) = (self.local.host.wall(), replica.state_mut());
                 if !state.log.interval_is_over(now) {
-                    state.counted_end = state.log.end_offset();
+                    state.visible_end = state.log.end_offset();
                     drop(state);
                     self.flush_in_background(replica, cause);
                     return Ok(());
@@ -198,7 +197,7 @@ impl Partitions {
     pub async fn flush(&self, replica: &Rc<Replica>, cause: EventId) -> Result<(), ErrorCode> {
         let flush = loop {
             {
-                let mut state = replica.work();
+                let mut state = replica.state_mut_quietly();
                 if !state.flushing {
                     state.flushing = true;
                     break state.log.begin_flush();
@@ -209,8 +208,8 @@ impl Partitions {
         self.finish_flush(replica, flush, cause).await
     }
 
-    /// Flushes segments that were rolled, and the directory, if that is due; no one waits for it, as in Kafka. A flush that is under way
-    /// already looks again at its end.
+    /// Flushes rolled segments and the directory, if due. As in Kafka, no request waits for this. If a flush is already
+    /// running, it checks again when it ends.
     fn flush_in_background(&self, replica: &Rc<Replica>, cause: EventId) {
         let Some(mut flush) = begin_due_flush(&self.local.host, replica) else { return };
         let (host, replica, directories) = (self.local.host.clone(), replica.clone(), self.directories.clone());
@@ -238,14 +237,14 @@ impl Partitions {
     }
 }
 
-fn marked(partition: Partition, batch: &AppendedBatch, marker: EndTransactionMarker) -> EventKind {
+fn marker_event(partition: Partition, batch: &AppendedBatch, marker: EndTransactionMarker) -> EventKind {
     let AppendedBatch { base_offset: offset, producer_id, producer_epoch, .. } = *batch;
     let committed = marker.kind == MarkerKind::Commit;
     EventKind::TransactionMarked { partition, offset, producer_id, producer_epoch, committed }
 }
 
 fn begin_due_flush(host: &Host, replica: &Replica) -> Option<log::Flush> {
-    let mut state = replica.work();
+    let mut state = replica.state_mut_quietly();
     if state.flushing {
         return None;
     }
@@ -254,20 +253,21 @@ fn begin_due_flush(host: &Host, replica: &Replica) -> Option<log::Flush> {
     Some(flush)
 }
 
-/// Flushes a log; `NOT_LEADER_OR_FOLLOWER` if its files went meanwhile, which no fsync can find then.
+/// Runs a flush. Returns `NOT_LEADER_OR_FOLLOWER` if the log was deleted meanwhile, so that fsync could not find its
+/// files.
 async fn run_flush(host: &Host, replica: &Replica, flush: log::Flush, cause: EventId) -> Result<(), ErrorCode> {
     let result = flush.run().await;
     {
-        let mut state = replica.change();
+        let mut state = replica.state_mut();
         state.flushing = false;
-        // Where files are gone, another log may have been begun in their place, and what was synced may be its directory.
+        // After a deletion a new log may exist at the same path, and the fsync may have applied to its directory.
         if let Ok(flushed) = result
             && !replica.deleted.get()
         {
-            // None if the log was truncated meanwhile, or others flushed as far.
+            // `None` if the log was truncated meanwhile, or another flush got as far.
             if let Some(to) = state.log.flushed(flushed, host.wall()) {
                 host.emit(cause, EventKind::Flushed { partition: replica.partition, to });
-                state.counted_end = state.counted_end.max(to);
+                state.visible_end = state.visible_end.max(to);
             }
             replica.flushed.notify_waiters();
             return Ok(());

@@ -1,57 +1,55 @@
-//! What the metadata says of a partition, and what a replica becomes by it.
+//! A partition's leader and replicas from the metadata, and the role change that they cause for a replica.
 
 use wire::kafka::ErrorCode;
 
 /// A partition's leader and replicas, as the controller decided them.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Assignment {
-    /// Epoch of the controller that decided it.
+    /// The epoch of the controller that made the assignment.
     pub controller_epoch: i32,
     /// The leader's broker id, or -1.
     pub leader: i32,
-    /// The leader epoch.
     pub leader_epoch: i32,
-    /// The in-sync replicas.
     pub isr: Vec<i32>,
-    /// The version under which it is stored.
+    /// The version of the stored partition state.
     pub partition_epoch: i32,
     /// All replicas, preferred leader first.
     pub replicas: Vec<i32>,
 }
 
-/// What a broker becomes by an assignment.
+/// The role that an assignment gives a replica.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Transition {
-    /// The leader.
     Lead,
-    /// A follower of this broker, or of no one (-1).
+    /// Follow the broker with this id; -1 if there is no leader.
     Follow(i32),
 }
 
-/// What `local` becomes, given the leader epoch it has (-1 before the first).
+/// The new role of the replica on broker `local`, whose leader epoch is `current_epoch` (-1 before its first
+/// assignment).
 ///
 /// # Errors
-/// `STALE_CONTROLLER_EPOCH` if the epoch is not newer, as Kafka answers; `UNKNOWN_TOPIC_OR_PARTITION` if the broker is
-/// no replica.
-pub fn transition(local: i32, current_epoch: i32, asked: &Assignment) -> Result<Transition, ErrorCode> {
-    if asked.leader_epoch <= current_epoch {
+/// `STALE_CONTROLLER_EPOCH`, as in Kafka, if the leader epoch is not newer; `UNKNOWN_TOPIC_OR_PARTITION` if the broker
+/// is not a replica.
+pub fn transition(local: i32, current_epoch: i32, assignment: &Assignment) -> Result<Transition, ErrorCode> {
+    if assignment.leader_epoch <= current_epoch {
         return Err(ErrorCode::StaleControllerEpoch);
     }
-    if !asked.replicas.contains(&local) {
+    if !assignment.replicas.contains(&local) {
         return Err(ErrorCode::UnknownTopicOrPartition);
     }
-    Ok(if asked.leader == local { Transition::Lead } else { Transition::Follow(asked.leader) })
+    Ok(if assignment.leader == local { Transition::Lead } else { Transition::Follow(assignment.leader) })
 }
 
-/// Compares the leader epoch that a request believes in (-1: it does not say) with the replica's own (KIP-320).
+/// Compares a request's leader epoch (-1 if it has none) with the replica's (KIP-320).
 ///
 /// # Errors
 /// `FENCED_LEADER_EPOCH` if the request is behind, `UNKNOWN_LEADER_EPOCH` if this replica is.
-pub fn check_leader_epoch(asked: i32, current: i32) -> Result<(), ErrorCode> {
-    match asked {
+pub fn check_leader_epoch(requested: i32, current: i32) -> Result<(), ErrorCode> {
+    match requested {
         -1 => Ok(()),
-        asked if asked < current => Err(ErrorCode::FencedLeaderEpoch),
-        asked if asked > current => Err(ErrorCode::UnknownLeaderEpoch),
+        requested if requested < current => Err(ErrorCode::FencedLeaderEpoch),
+        requested if requested > current => Err(ErrorCode::UnknownLeaderEpoch),
         _ => Ok(()),
     }
 }
@@ -62,19 +60,19 @@ mod tests {
 
     #[test]
     fn only_a_newer_leader_epoch_changes_a_replica() {
-        let asked = |leader, leader_epoch, replicas: &[i32]| Assignment {
+        let assigned = |leader, leader_epoch, replicas: &[i32]| Assignment {
             leader,
             leader_epoch,
             replicas: replicas.to_vec(),
             ..Assignment::default()
         };
         let cases = [
-            (asked(1, 0, &[1, 2]), -1, Ok(Transition::Lead)),
-            (asked(2, 0, &[1, 2]), -1, Ok(Transition::Follow(2))),
-            (asked(-1, 4, &[1, 2]), 3, Ok(Transition::Follow(-1))),
-            (asked(1, 3, &[1, 2]), 3, Err(ErrorCode::StaleControllerEpoch)),
-            (asked(1, 2, &[1, 2]), 3, Err(ErrorCode::StaleControllerEpoch)),
-            (asked(2, 5, &[2, 3]), 3, Err(ErrorCode::UnknownTopicOrPartition)),
+            (assigned(1, 0, &[1, 2]), -1, Ok(Transition::Lead)),
+            (assigned(2, 0, &[1, 2]), -1, Ok(Transition::Follow(2))),
+            (assigned(-1, 4, &[1, 2]), 3, Ok(Transition::Follow(-1))),
+            (assigned(1, 3, &[1, 2]), 3, Err(ErrorCode::StaleControllerEpoch)),
+            (assigned(1, 2, &[1, 2]), 3, Err(ErrorCode::StaleControllerEpoch)),
+            (assigned(2, 5, &[2, 3]), 3, Err(ErrorCode::UnknownTopicOrPartition)),
         ];
         for (assignment, current, expected) in cases {
             assert_eq!(transition(1, current, &assignment), expected, "{assignment:?} at epoch {current}");
@@ -82,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_of_another_leader_epoch_is_fenced() {
+    fn a_request_with_another_leader_epoch_is_rejected() {
         assert_eq!(check_leader_epoch(-1, 7), Ok(()));
         assert_eq!(check_leader_epoch(7, 7), Ok(()));
         assert_eq!(check_leader_epoch(6, 7), Err(ErrorCode::FencedLeaderEpoch));

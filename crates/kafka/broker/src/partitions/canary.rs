@@ -1,6 +1,7 @@
-//! The canary: a flaw that few runs show, to prove that a sweep's alarm works. It is no flaw that Kafka had.
+//! The canary: a flaw that shows in few runs, to prove that a sweep reports failures. Kafka never had this flaw.
 //!
-//! Drawn at a broker's start, not for each batch, so that the share of failing seeds does not depend on the load.
+//! The canary is drawn at a broker's start, not per batch, so that the share of failing seeds does not depend on the
+//! load.
 
 use std::cell::Cell;
 
@@ -8,23 +9,24 @@ use host::Host;
 
 use crate::{Flaw, Flaws};
 
-/// How many of a million starts draw it. A seed of the chaos set starts about five brokers, so one in a hundred fails.
-const PPM: u32 = 2_000;
-/// It sings at one of the first so many batches that the broker appends as a leader.
-const WITHIN: u64 = 50;
+/// The chance per broker start, in parts per million. A seed of the chaos set starts about five brokers, so one seed in
+/// a hundred fails.
+const CHANCE_PPM: u32 = 2_000;
+/// The flaw hits one of this many first batches that the broker appends as a leader.
+const MAX_BATCHES: u64 = 50;
 
-/// Counts down to the batch that is counted as committed before any follower has it.
+/// Counts down to the batch that is committed before any follower has it.
 pub(crate) struct Canary(Cell<Option<u64>>);
 
 impl Canary {
-    /// Draws whether this incarnation has it, and when.
+    /// Draws whether this incarnation has the flaw, and at which batch.
     pub fn new(host: &Host, flaws: Flaws) -> Canary {
         let drawn = flaws.has(Flaw::Canary).then(|| host.entropy("canary"));
-        let batch = drawn.and_then(|mut entropy| entropy.chance(PPM).then(|| entropy.below(WITHIN)));
+        let batch = drawn.and_then(|mut entropy| entropy.chance(CHANCE_PPM).then(|| entropy.below(MAX_BATCHES)));
         Canary(Cell::new(batch))
     }
 
-    /// Whether the batch appended now is the one.
+    /// Counts an appended batch. Returns whether it is the drawn one.
     pub fn is_due(&self) -> bool {
         let left = self.0.get();
         self.0.set(left.and_then(|left| left.checked_sub(1)));
@@ -37,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_due_once_at_the_batch_drawn() {
+    fn the_canary_is_due_only_at_the_drawn_batch() {
         let due = |drawn: Option<u64>| {
             let canary = Canary(Cell::new(drawn));
             (0..100).filter(|_| canary.is_due()).count()

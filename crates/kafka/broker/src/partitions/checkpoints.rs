@@ -1,4 +1,4 @@
-//! High watermarks and recovery points on disk, and the end of a broker that ends well.
+//! Writes the checkpoint files, and closes the logs at a clean shutdown.
 
 use std::io;
 use std::rc::Rc;
@@ -10,19 +10,19 @@ use super::table::Partitions;
 use crate::config::milliseconds;
 
 impl Partitions {
-    /// Writes a checkpoint of this name into each log directory that works, for the logs in it.
+    /// Writes the checkpoint `file` in each online log directory, with the offsets of the logs there.
     ///
     /// # Errors
-    /// Of the only disk that was left.
+    /// If the last online log directory fails.
     pub(super) async fn write_checkpoints(&self, file: &str, offsets: &Offsets) -> io::Result<()> {
-        for place in self.directories.working() {
-            let is_here = |partition: &Partition| self.get(*partition).is_none_or(|it| it.directory == place);
+        for directory in self.directories.online() {
+            let is_here = |partition: &Partition| self.get(*partition).is_none_or(|it| it.directory == directory);
             let here = offsets.iter().filter(|(partition, _)| is_here(partition));
             let here = here.map(|(partition, offset)| (*partition, *offset)).collect();
-            let path = format!("{}/{file}", self.directories.path(place));
+            let path = format!("{}/{file}", self.directories.path(directory));
             let written = checkpoint::write_offsets(&self.local.host.disk(), &path, &here).await;
             if let Err(error) = written {
-                self.directories.survive(place, error, self.local.started)?;
+                self.directories.try_take_offline(directory, error, self.local.started)?;
             }
         }
         Ok(())
@@ -35,25 +35,25 @@ impl Partitions {
     /// Writes all high watermarks.
     ///
     /// # Errors
-    /// Of the only disk that was left.
+    /// If the last online log directory fails.
     pub async fn checkpoint_high_watermarks(&self) -> io::Result<()> {
         let _one_at_a_time = self.high_watermarks.lock().await;
         self.write_checkpoints(checkpoint::REPLICATION_OFFSET_CHECKPOINT, &self.offsets(log::Log::high_watermark)).await
     }
 
-    /// Writes all recovery points: below them nothing has to be looked at again after a crash.
+    /// Writes all recovery points. Records below a recovery point need no validation after a crash.
     ///
     /// # Errors
-    /// Of the only disk that was left.
+    /// If the last online log directory fails.
     pub async fn checkpoint_recovery_points(&self) -> io::Result<()> {
         let _one_at_a_time = self.recovery_points.lock().await;
         self.write_checkpoints(checkpoint::RECOVERY_POINT_CHECKPOINT, &self.offsets(log::Log::recovery_point)).await
     }
 
-    /// Writes where logs start of which a request has deleted records, unless the file has that already.
+    /// Writes the log start offsets that DeleteRecords moved into a segment, unless the file is up to date.
     ///
     /// # Errors
-    /// Of the only disk that was left.
+    /// If the last online log directory fails.
     pub async fn checkpoint_log_starts(&self) -> io::Result<()> {
         let mut written = self.log_starts.lock().await;
         let mut starts = self.offsets(|log| log.start_within_segment().unwrap_or(0));
@@ -65,30 +65,31 @@ impl Partitions {
         Ok(())
     }
 
-    /// Writes them again if the file names this partition, whose log may start further back now.
+    /// Rewrites the log start checkpoint if it lists this partition, whose log start may now be lower.
     pub(super) async fn correct_log_start(&self, partition: Partition) -> io::Result<()> {
-        let is_named = self.log_starts.lock().await.contains_key(&partition);
-        if is_named { self.checkpoint_log_starts().await } else { Ok(()) }
+        let is_listed = self.log_starts.lock().await.contains_key(&partition);
+        if is_listed { self.checkpoint_log_starts().await } else { Ok(()) }
     }
 
-    /// Writes the index files that are out of date, where others may read them.
+    /// Rewrites outdated index files, if other programs can read the disk.
     fn refresh_indexes(&self) {
         if self.local.host.disk().has_other_readers() {
             for replica in self.all() {
-                // The log does without them: a disk that fails shows when something is appended.
-                let _ = replica.work().log.refresh_index();
+                // The log does not need its index files, and a failed disk shows at the next append.
+                let _ = replica.state_mut_quietly().log.refresh_index();
             }
         }
     }
 
-    /// Appends nothing more, flushes and closes all logs, writes the checkpoints, and last the marker that makes the next start skip recovery.
+    /// Stops appends, closes and flushes all logs, and writes the checkpoints. Last, writes the clean shutdown marker,
+    /// with which the next start skips recovery.
     ///
     /// # Errors
-    /// Of the only disk that was left; then there is no marker.
+    /// If the last online log directory fails. No marker is written then.
     pub async fn close(&self, cause: EventId) -> io::Result<()> {
         self.closing.set(true);
         for replica in self.all() {
-            let closed = replica.change().log.close().map_err(io::Error::other);
+            let closed = replica.state_mut().log.close().map_err(io::Error::other);
             let closed = match closed {
                 Ok(()) => self.write_topic_id(&replica).await,
                 Err(error) => Err(error),
@@ -98,18 +99,19 @@ impl Partitions {
                 Err(error) => Err(error),
             };
             if let Err(error) = flushed {
-                self.directories.survive(replica.directory, error, cause)?;
+                self.directories.try_take_offline(replica.directory, error, cause)?;
             }
         }
         self.checkpoint_recovery_points().await?;
         self.checkpoint_log_starts().await?;
         self.checkpoint_high_watermarks().await?;
-        // Before the marker: a process killed while that is synced leaves it, and rightly.
+        // Emitted before the marker is written: a process killed during the marker's fsync still leaves a valid marker.
         self.local.host.emit(cause, EventKind::LogsClosed);
-        for place in self.directories.working() {
-            let written = checkpoint::write_clean_shutdown(&self.local.host.disk(), self.directories.path(place)).await;
+        for directory in self.directories.online() {
+            let written =
+                checkpoint::write_clean_shutdown(&self.local.host.disk(), self.directories.path(directory)).await;
             if let Err(error) = written {
-                self.directories.survive(place, error, cause)?;
+                self.directories.try_take_offline(directory, error, cause)?;
             }
         }
         Ok(())

@@ -1,5 +1,5 @@
-//! The log cleaner: of a compacted log it keeps each key's latest record (KIP-58). One task a broker, as with Kafka's default
-//! `log.cleaner.threads` of 1; a broker without a compacted log has none.
+//! The log cleaner, which keeps only the latest record of each key in compacted logs (KIP-58). A broker runs one task,
+//! like Kafka's default `log.cleaner.threads` of 1, or none if it has no compacted log.
 
 use std::io;
 use std::rc::Rc;
@@ -13,16 +13,16 @@ use super::replica::Replica;
 use super::table::Partitions;
 use crate::config::milliseconds;
 
-/// Starts the cleaner when there is something for it to do for the first time.
+/// Starts the cleaner, unless it is disabled, already runs or has no compacted log to clean.
 pub fn start_cleaner(partitions: &Rc<Partitions>) {
     let replicas = &partitions;
     if !partitions.local.settings.log_cleaner_enable
-        || replicas.cleaner_runs.get()
+        || replicas.cleaner_started.get()
         || !replicas.all().iter().any(is_compacted)
     {
         return;
     }
-    replicas.cleaner_runs.set(true);
+    replicas.cleaner_started.set(true);
     partitions.local.host.spawn("log-cleaner", run_cleaner(partitions.clone()));
 }
 
@@ -30,17 +30,17 @@ fn is_compacted(replica: &Rc<Replica>) -> bool {
     replica.settings.borrow().is_compacted()
 }
 
-/// Cleans the dirtiest log, and the next; when none is dirty enough, looks again after `log.cleaner.backoff.ms`.
+/// Cleans one log after another, dirtiest first. Sleeps for `log.cleaner.backoff.ms` when none is dirty enough.
 async fn run_cleaner(partitions: Rc<Partitions>) {
     let backoff = milliseconds(partitions.local.settings.log_cleaner_backoff_ms);
-    // As in Kafka, a log with a damaged segment is left alone until the next start.
+    // As in Kafka, a log with a corrupt segment is skipped until the next start.
     let mut uncleanable = Set::new();
     loop {
         let mut cleaned = false;
         if let Some(replica) = dirtiest(&partitions, &uncleanable) {
             match clean(&partitions, &replica).await {
                 Ok(done) => cleaned = done,
-                // Its files went with it.
+                // The replica was deleted, and its files with it.
                 Err(_) if replica.deleted.get() => {}
                 Err(CleanError::Corrupt { .. }) => {
                     uncleanable.insert(replica.partition);
@@ -60,7 +60,7 @@ async fn run_cleaner(partitions: Rc<Partitions>) {
     }
 }
 
-/// The log with the largest dirty part, of those that are dirty enough (`min.cleanable.dirty.ratio`).
+/// The log with the highest dirty ratio among those that are due for cleaning (`min.cleanable.dirty.ratio`).
 fn dirtiest(partitions: &Partitions, uncleanable: &Set<Partition>) -> Option<Rc<Replica>> {
     let now = partitions.local.host.wall();
     let due = |replica: Rc<Replica>| {
@@ -71,14 +71,14 @@ fn dirtiest(partitions: &Partitions, uncleanable: &Set<Partition>) -> Option<Rc<
         Some((cleanable.dirty_permille(), replica))
     };
     let candidates = partitions.all().into_iter().filter(|it| is_compacted(it) && !uncleanable.contains(&it.partition));
-    // Of equally dirty ones the first, so that the choice does not depend on the iterator's habits.
+    // Ties go to the first log. `max_by_key` would pick the last.
     candidates
         .filter_map(due)
-        .reduce(|most, next| if next.0 > most.0 { next } else { most })
+        .reduce(|dirtiest_so_far, next| if next.0 > dirtiest_so_far.0 { next } else { dirtiest_so_far })
         .map(|(_, replica)| replica)
 }
 
-/// Cleans one log. False if it was cut, deleted, or cleaned away by retention meanwhile: then nothing is known to be clean.
+/// Cleans one log. Returns false if truncation, deletion or retention interfered, so that nothing is known to be clean.
 async fn clean(partitions: &Partitions, replica: &Rc<Replica>) -> Result<bool, CleanError> {
     let begun = replica.state().log.begin_clean(partitions.local.host.wall());
     let Some(mut clean) = begun else { return Ok(false) };
@@ -88,20 +88,21 @@ async fn clean(partitions: &Partitions, replica: &Rc<Replica>) -> Result<bool, C
             return Ok(false);
         }
         clean.sync().await?;
-        if replica.deleted.get() || !replica.change().log.finish_swap(rewritten)? {
+        if replica.deleted.get() || !replica.state_mut().log.finish_swap(rewritten)? {
             return Ok(false);
         }
         clean.sync().await?;
     }
-    Ok(replica.change().log.end_clean(clean).is_some())
+    Ok(replica.state_mut().log.end_clean(clean).is_some())
 }
 
-/// From the swap on a start finds the cleaned segments, even if this process does not live to see its end.
+/// Begins to swap in a cleaned segment. From this point a restart uses the cleaned segment, even if the swap did not
+/// finish.
 fn begin_swap(partitions: &Partitions, replica: &Rc<Replica>, rewritten: &Rewritten) -> Result<bool, LogError> {
-    let mut state = replica.change();
+    let mut state = replica.state_mut();
     let begun = state.log.begin_swap(rewritten)?;
     if begun {
-        assert!(rewritten.end() <= state.log.high_watermark(), "only what is committed is cleaned");
+        assert!(rewritten.end() <= state.log.high_watermark(), "the cleaner must stay below the high watermark");
         let (partition, upto) = (replica.partition, rewritten.end());
         let cleaned = EventKind::LogCleaned { partition, upto, kept: rewritten.kept(), removed: rewritten.removed() };
         partitions.local.host.emit(cause(partitions, replica), cleaned);
@@ -109,23 +110,23 @@ fn begin_swap(partitions: &Partitions, replica: &Rc<Replica>, rewritten: &Rewrit
     Ok(begun)
 }
 
-/// What made the replica what it is; before any controller has spoken, the broker's start.
+/// The event of the replica's last role change, or the broker's start if it has had no role yet.
 fn cause(partitions: &Partitions, replica: &Replica) -> EventId {
-    Some(replica.became.get()).filter(|event| *event != EventId::ROOT).unwrap_or(partitions.local.started)
+    Some(replica.role_event.get()).filter(|event| *event != EventId::ROOT).unwrap_or(partitions.local.started)
 }
 
 impl Partitions {
-    /// Writes how far logs are cleaned, for those that were.
+    /// Writes the first dirty offset of each log that has been cleaned.
     ///
     /// # Errors
-    /// Of the only disk that was left.
+    /// If the last online log directory fails.
     pub async fn checkpoint_cleaned(&self) -> io::Result<()> {
         let _one_at_a_time = self.cleaner_offsets.lock().await;
-        self.write_checkpoints(checkpoint::CLEANER_OFFSET_CHECKPOINT, &self.cleaned()).await
+        self.write_checkpoints(checkpoint::CLEANER_OFFSET_CHECKPOINT, &self.first_dirty_offsets()).await
     }
 
-    /// How far logs are cleaned, for those that were.
-    pub(super) fn cleaned(&self) -> Offsets {
+    /// The first dirty offset of each log that has been cleaned.
+    pub(super) fn first_dirty_offsets(&self) -> Offsets {
         let mut offsets = self.offsets(log::Log::first_dirty_offset);
         offsets.retain(|_, offset| *offset > 0);
         offsets

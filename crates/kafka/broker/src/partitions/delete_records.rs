@@ -1,4 +1,4 @@
-//! Records that a request deletes: the leader's log starts further on, and so do its followers' (KIP-107).
+//! Advances the log start offset for DeleteRecords, on the leader and then on its followers (KIP-107).
 
 use trace::{EventId, EventKind};
 use wire::kafka::ErrorCode;
@@ -6,14 +6,15 @@ use wire::kafka::ErrorCode;
 use super::replica::{Replica, Role};
 use super::table::Partitions;
 
-/// Stands for the high watermark in a request.
-const ALL: i64 = -1;
+/// The offset in a request that means the high watermark.
+const HIGH_WATERMARK: i64 = -1;
 
 impl Partitions {
-    /// Deletes the records of a led partition below `offset`; returns where its log shall start on every replica.
+    /// Deletes the records below `offset` on the leader. Returns the log start offset that every replica must reach.
     ///
     /// # Errors
-    /// `NOT_LEADER_OR_FOLLOWER`; `POLICY_VIOLATION` if the topic deletes nothing; `OFFSET_OUT_OF_RANGE` beyond the high watermark.
+    /// `NOT_LEADER_OR_FOLLOWER`; `POLICY_VIOLATION` if `cleanup.policy` lacks `delete`; `OFFSET_OUT_OF_RANGE` beyond
+    /// the high watermark.
     pub fn delete_records(&self, replica: &Replica, offset: i64, cause: EventId) -> Result<i64, ErrorCode> {
         if !replica.leads() {
             return Err(ErrorCode::NotLeaderOrFollower);
@@ -22,26 +23,26 @@ impl Partitions {
             return Err(ErrorCode::PolicyViolation);
         }
         let committed = replica.high_watermark();
-        let offset = if offset == ALL { committed } else { offset };
+        let offset = if offset == HIGH_WATERMARK { committed } else { offset };
         if !(0..=committed).contains(&offset) {
             return Err(ErrorCode::OffsetOutOfRange);
         }
-        self.start_at(replica, offset, cause);
+        self.advance_log_start(replica, offset, cause);
         Ok(offset)
     }
 
-    /// A follower's log starts where its leader's does, once it knows that all before is committed.
-    pub(super) fn start_with_leader(&self, replica: &Replica, leaders: i64, cause: EventId) {
-        if leaders <= replica.high_watermark() {
-            self.start_at(replica, leaders, cause);
+    /// Advances a follower's log start to the leader's, once the follower's high watermark has reached it.
+    pub(super) fn follow_leader_log_start(&self, replica: &Replica, leader_log_start: i64, cause: EventId) {
+        if leader_log_start <= replica.high_watermark() {
+            self.advance_log_start(replica, leader_log_start, cause);
         }
     }
 
-    fn start_at(&self, replica: &Replica, offset: i64, cause: EventId) {
+    fn advance_log_start(&self, replica: &Replica, offset: i64, cause: EventId) {
         if offset <= replica.log_start() {
             return;
         }
-        let deleted = replica.change().log.delete_records_before(offset);
+        let deleted = replica.state_mut().log.delete_records_before(offset);
         match deleted {
             Ok(to) => {
                 self.local.host.emit(cause, EventKind::LogStartMoved { partition: replica.partition, to });
@@ -50,7 +51,7 @@ impl Partitions {
         }
     }
 
-    /// The lowest log start of a led partition's live replicas.
+    /// The lowest log start offset among the leader and its live followers.
     ///
     /// # Errors
     /// `NOT_LEADER_OR_FOLLOWER`.

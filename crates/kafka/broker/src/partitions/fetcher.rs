@@ -1,9 +1,9 @@
-//! Followers fetch from their leaders: one loop for each broker that leads partitions this one follows.
+//! Replica fetchers: one fetch loop for each leader that this broker follows.
 //!
-//! A partition first finds where its log agrees with the leader's (OffsetForLeaderEpoch, KIP-101 and KIP-279) and cuts
-//! what does not; then it fetches. From version 2.7 of the protocol between brokers on it fetches at once, names the epoch
-//! of its last record, and is told with the answer where the logs part (KIP-595). Whatever an answer says counts only
-//! while the replica still follows this leader in the epoch the request was sent in (KAFKA-7786).
+//! A partition first finds where its log diverges from the leader's (OffsetForLeaderEpoch, KIP-101 and KIP-279) and
+//! truncates there; then it fetches. From `inter.broker.protocol.version` 2.7 it fetches at once, sends the epoch of
+//! its last record, and learns the divergence from the response (KIP-595). A response is applied only if the replica
+//! still follows this leader in the epoch of the request (KAFKA-7786).
 
 use std::cell::RefCell;
 use std::io;
@@ -21,10 +21,10 @@ use wire::kafka::messages::offset_for_leader_epoch_request::{OffsetForLeaderPart
 use wire::kafka::messages::{FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest};
 use wire::kafka::{BrokerId, ErrorCode, Response, StrBytes, TopicName};
 
-use super::calm::Calm;
-use super::fetch_session::{Question, Session};
-use super::follower::{Start, keeps_doubtful, start_following, truncation};
-use super::following::{Asked, Followed, Following, Stage};
+use super::fetch_session::{FetchPosition, FetchSessionHandler};
+use super::fetcher_state::{FetchTarget, FetcherState, PartitionFetchState, Stage};
+use super::follower::{FirstStep, has_unverifiable_records, start_following, truncation};
+use super::idle::IdlePartitions;
 use super::replica::Replica;
 use super::replica_state;
 use super::retention;
@@ -37,7 +37,7 @@ use crate::rpc::Rpc;
 use crate::util::{EARLIEST, LATEST, topic_name};
 
 struct Fetcher {
-    shared: Rc<RefCell<Following>>,
+    shared: Rc<RefCell<FetcherState>>,
     changed: Rc<Notify>,
     address: Address,
     task: Task,
@@ -50,7 +50,6 @@ pub struct Fetchers {
 }
 
 impl Fetchers {
-    /// None yet: they fetch for these replicas.
     pub fn new(partitions: Rc<Partitions>) -> Fetchers {
         Fetchers { partitions, by_leader: RefCell::default() }
     }
@@ -62,7 +61,7 @@ impl Fetchers {
         }
     }
 
-    /// Begins to follow `leader` at `address`, in the epoch the replica has now.
+    /// Starts fetching a replica from `leader` at `address`, in the replica's current leader epoch.
     pub fn add(&self, leader: i32, address: Address, replica: Rc<Replica>, stage: Stage, cause: EventId) {
         let mut by_leader = self.by_leader.borrow_mut();
         if by_leader.get(&leader).is_some_and(|fetcher| fetcher.address != address) {
@@ -79,57 +78,57 @@ impl Fetchers {
 }
 
 fn start(partitions: &Rc<Partitions>, leader: i32, address: Address) -> Fetcher {
-    let (shared, changed) = (Rc::new(RefCell::new(Following::default())), Rc::new(Notify::new()));
+    let (shared, changed) = (Rc::new(RefCell::new(FetcherState::default())), Rc::new(Notify::new()));
     let rpc = Rpc::new(partitions.local.host.clone(), format!("broker-{}-fetcher", partitions.local.id), address);
-    let run = Loop {
+    let run = FetchLoop {
         partitions: partitions.clone(),
         leader,
         rpc,
-        session: Session::default(),
-        truncates: partitions.local.settings.truncates_on_fetch(),
-        names_ids: partitions.local.settings.fetches_by_topic_id(),
-        asked: Map::new(),
-        calm: Rc::default(),
+        session: FetchSessionHandler::default(),
+        truncates_on_fetch: partitions.local.settings.truncates_on_fetch(),
+        sends_topic_ids: partitions.local.settings.fetches_by_topic_id(),
+        in_session: Map::new(),
+        idle: Rc::default(),
         shared: shared.clone(),
         changed: changed.clone(),
     };
     Fetcher { shared, changed, address, task: partitions.local.host.spawn("fetcher", run.run()) }
 }
 
-struct Loop {
+struct FetchLoop {
     partitions: Rc<Partitions>,
     leader: i32,
     rpc: Rpc,
-    session: Session,
-    /// What the version of the protocol between brokers allows. Asked once: versions are compared by their text.
-    truncates: bool,
-    names_ids: bool,
-    /// What the session asks for.
-    asked: Map<Partition, Asked>,
-    /// Partitions of which it asks the same until something changes here.
-    calm: Rc<Calm>,
-    shared: Rc<RefCell<Following>>,
+    session: FetchSessionHandler,
+    /// Features of `inter.broker.protocol.version`, cached because checking one parses the version string.
+    truncates_on_fetch: bool,
+    sends_topic_ids: bool,
+    /// The partitions in the fetch session.
+    in_session: Map<Partition, FetchTarget>,
+    /// The partitions whose position stays the same until their local replica changes.
+    idle: Rc<IdlePartitions>,
+    shared: Rc<RefCell<FetcherState>>,
     changed: Rc<Notify>,
 }
 
-impl Loop {
+impl FetchLoop {
     async fn run(mut self) {
         loop {
             let now = self.partitions.local.host.now();
-            self.look_around();
+            self.activate_changed();
             let truncating = self.shared.borrow().ready(Stage::Truncating, now);
             if !truncating.is_empty() {
                 self.truncate(truncating).await;
                 continue;
             }
             let mut fetching = self.shared.borrow().ready(Stage::Fetching, now);
-            fetching.extract_if(.., |asked| self.must_wait(asked)).for_each(|asked| self.delay(&asked));
-            self.ask_for(fetching);
-            if !self.asked.is_empty() {
+            fetching.extract_if(.., |target| self.should_throttle(target)).for_each(|target| self.delay(&target));
+            self.update_session(fetching);
+            if !self.in_session.is_empty() {
                 self.fetch().await;
                 continue;
             }
-            let earliest = self.shared.borrow().partitions.values().map(|it| it.ready).min();
+            let earliest = self.shared.borrow().partitions.values().map(|it| it.not_before).min();
             match earliest {
                 Some(ready) => {
                     let _ = self.partitions.local.host.timeout(ready - now, self.changed.notified()).await;
@@ -139,20 +138,20 @@ impl Loop {
         }
     }
 
-    /// Finds the partitions of which the next request may have to ask something else: all, if it begins a session.
-    fn look_around(&mut self) {
-        let Following { partitions, awake, .. } = &mut *self.shared.borrow_mut();
-        awake.extend(self.calm.take_changed());
+    /// Activates the partitions whose position may have changed, or all of them if the next request opens a session.
+    fn activate_changed(&mut self) {
+        let FetcherState { partitions, active, .. } = &mut *self.shared.borrow_mut();
+        active.extend(self.idle.take_changed());
         if self.session.epoch == 0 {
-            self.asked.clear();
-            awake.extend(partitions.keys());
+            self.in_session.clear();
+            active.extend(partitions.keys());
         }
     }
 
-    /// Whether an operator limits how fast this partition is copied, and too much was lately.
-    fn must_wait(&self, (replica, _): &Asked) -> bool {
+    /// Whether the partition is out of sync and held back by the replication quota.
+    fn should_throttle(&self, (replica, _): &FetchTarget) -> bool {
         let in_sync = self.shared.borrow().partitions.get(&replica.partition).is_some_and(|it| it.in_sync);
-        !in_sync && self.partitions.must_wait(replica, Side::Follower)
+        !in_sync && self.partitions.should_throttle(replica, Side::Follower)
     }
 
     fn cause(&self) -> EventId {
@@ -167,56 +166,60 @@ impl Loop {
         milliseconds(self.partitions.local.settings.replica_socket_timeout_ms)
     }
 
-    /// Whether an answer still concerns the replica.
-    fn current(&self, (replica, epoch): &Asked) -> bool {
+    /// Whether the replica still follows this leader in the epoch of the request.
+    fn is_current(&self, (replica, epoch): &FetchTarget) -> bool {
         let shared = self.shared.borrow();
         let followed = shared.partitions.get(&replica.partition);
         followed.is_some_and(|it| it.leader_epoch == *epoch) && replica.follows(self.leader, *epoch)
     }
 
-    /// Whether an answer to OffsetForLeaderEpoch still counts.
-    fn obeys(&self, asked: &Asked) -> bool {
-        // Fetchers are kept from epoch to epoch: the partition may be back, in another one.
-        let back = self.partitions.local.flaws.has(Flaw::StaleEpochResponse)
-            && self.shared.borrow().partitions.contains_key(&asked.0.partition);
-        back || self.current(asked)
+    /// Whether a truncation that the leader's response called for may still be applied.
+    fn may_truncate(&self, target: &FetchTarget) -> bool {
+        // Fetchers outlive leader epochs, so the partition may have been added again in a later epoch.
+        let is_added_again = self.partitions.local.flaws.has(Flaw::StaleEpochResponse)
+            && self.shared.borrow().partitions.contains_key(&target.0.partition);
+        is_added_again || self.is_current(target)
     }
 
-    /// The leader epoch that a request in this epoch names.
-    fn named(&self, epoch: i32) -> i32 {
+    /// The `current_leader_epoch` to send in a request.
+    fn epoch_to_send(&self, epoch: i32) -> i32 {
         if self.partitions.local.flaws.has(Flaw::UnfencedFetch) { -1 } else { epoch }
     }
 
-    fn update(&self, asked: &Asked, change: impl FnOnce(&mut Followed)) {
-        if self.current(asked) {
-            let (mut shared, partition) = (self.shared.borrow_mut(), asked.0.partition);
-            shared.awake.insert(partition);
-            change(shared.partitions.get_mut(&partition).expect("it is current"));
+    fn update(&self, target: &FetchTarget, change: impl FnOnce(&mut PartitionFetchState)) {
+        if self.is_current(target) {
+            let (mut shared, partition) = (self.shared.borrow_mut(), target.0.partition);
+            shared.active.insert(partition);
+            change(shared.partitions.get_mut(&partition).expect("a current partition is in the map"));
         }
     }
 
-    fn delay(&self, asked: &Asked) {
+    fn delay(&self, target: &FetchTarget) {
         let ready = self.partitions.local.host.now() + self.backoff();
-        self.update(asked, |it| it.ready = ready);
+        self.update(target, |it| it.not_before = ready);
     }
 
-    /// The partition's leader epoch is over: it waits for the next LeaderAndIsr.
-    fn give_up(&self, asked: &Asked) {
-        if self.current(asked) {
-            self.shared.borrow_mut().remove(asked.0.partition);
+    /// Stops fetching a partition whose leader epoch is fenced, until the next LeaderAndIsr.
+    fn on_fenced(&self, target: &FetchTarget) {
+        if self.is_current(target) {
+            self.shared.borrow_mut().remove(target.0.partition);
         }
     }
 
-    async fn call(&mut self, request: impl Into<wire::kafka::Request>, asked: &[Asked]) -> Option<(Response, EventId)> {
+    async fn call(
+        &mut self,
+        request: impl Into<wire::kafka::Request>,
+        targets: &[FetchTarget],
+    ) -> Option<(Response, EventId)> {
         let (cause, timeout) = (self.cause(), self.timeout());
         match self.rpc.call(cause, &request.into(), timeout).await {
-            Ok(answer) => {
-                self.shared.borrow_mut().cause = answer.cause;
-                Some((answer.response, answer.cause))
+            Ok(result) => {
+                self.shared.borrow_mut().cause = result.cause;
+                Some((result.response, result.cause))
             }
             Err(failure) => {
                 self.shared.borrow_mut().cause = failure.cause;
-                asked.iter().for_each(|asked| self.delay(asked));
+                targets.iter().for_each(|target| self.delay(target));
                 None
             }
         }
@@ -224,81 +227,85 @@ impl Loop {
 
     // ---- truncation
 
-    async fn truncate(&mut self, truncating: Vec<Asked>) {
-        let mut questions = Vec::new();
-        for asked in truncating {
-            let replica = &asked.0;
+    async fn truncate(&mut self, truncating: Vec<FetchTarget>) {
+        let mut lookups = Vec::new();
+        for target in truncating {
+            let replica = &target.0;
             match start_following(replica.latest_epoch(), replica.high_watermark(), self.partitions.local.flaws) {
-                Start::AskEpochEnd(epoch) => questions.push((asked, epoch)),
-                Start::TruncateTo(offset) => self.cut(&asked, offset, true, replica.became.get()).await,
+                FirstStep::RequestEpochEnd(epoch) => lookups.push((target, epoch)),
+                FirstStep::TruncateTo(offset) => {
+                    self.truncate_to(&target, offset, true, replica.role_event.get()).await
+                }
             }
         }
-        if questions.is_empty() {
+        if lookups.is_empty() {
             return;
         }
-        let all: Vec<Asked> = questions.iter().map(|(asked, _)| asked.clone()).collect();
-        let request = epoch_ends_request(self.partitions.local.id, &questions, |epoch| self.named(epoch));
+        let all: Vec<FetchTarget> = lookups.iter().map(|(target, _)| target.clone()).collect();
+        let request = epoch_ends_request(self.partitions.local.id, &lookups, |epoch| self.epoch_to_send(epoch));
         let Some((Response::OffsetForLeaderEpoch(response), cause)) = self.call(request, &all).await else { return };
         self.partitions.local.host.dawdle("broker/truncates-late", Duration::from_secs(1), cause).await;
-        let answers: Map<(&str, i32), _> = response
+        let results: Map<(&str, i32), _> = response
             .topics
             .iter()
             .flat_map(|topic| topic.partitions.iter().map(|it| ((topic.topic.as_str(), it.partition), it)))
             .collect();
-        for asked in &all {
-            let Partition { topic, index } = asked.0.partition;
-            let Some(answer) = answers.get(&(topic.as_str(), index)) else {
-                self.delay(asked);
+        for target in &all {
+            let Partition { topic, index } = target.0.partition;
+            let Some(result) = results.get(&(topic.as_str(), index)) else {
+                self.delay(target);
                 continue;
             };
-            match ErrorCode::from_code(answer.error_code) {
-                ErrorCode::None => self.agree(asked, (answer.leader_epoch, answer.end_offset), cause).await,
-                ErrorCode::FencedLeaderEpoch => self.give_up(asked),
-                _ => self.delay(asked),
+            match ErrorCode::from_code(result.error_code) {
+                ErrorCode::None => {
+                    self.truncate_to_epoch_end(target, (result.leader_epoch, result.end_offset), cause).await
+                }
+                ErrorCode::FencedLeaderEpoch => self.on_fenced(target),
+                _ => self.delay(target),
             }
         }
     }
 
-    /// Cuts the log by what the leader said of an epoch.
-    async fn agree(&self, asked: &Asked, leaders: (i32, i64), cause: EventId) {
-        let replica = &asked.0;
+    /// Truncates the log according to the leader's (epoch, end offset).
+    async fn truncate_to_epoch_end(&self, target: &FetchTarget, leader_epoch_end: (i32, i64), cause: EventId) {
+        let replica = &target.0;
         let own_end = |epoch| {
             let end = replica.epoch_end(epoch);
             (end.epoch, end.end_offset)
         };
-        let mut step = truncation(leaders, replica.log_end(), replica.high_watermark(), own_end);
+        let mut step = truncation(leader_epoch_end, replica.log_end(), replica.high_watermark(), own_end);
         if self.partitions.local.flaws.has(Flaw::HwTruncationDivergence) {
             step.to = step.to.max(replica.high_watermark());
         }
         if self.partitions.local.flaws.has(Flaw::HaltOnAheadFollower) && step.to < replica.log_end() {
             return FatalError::TruncationNotAllowed(replica.partition).exit(&self.partitions.local.host, cause);
         }
-        self.cut(asked, step.to, step.complete, cause).await;
+        self.truncate_to(target, step.to, step.complete, cause).await;
     }
 
-    async fn cut(&self, asked: &Asked, to: i64, complete: bool, cause: EventId) {
-        if !self.obeys(asked) {
+    async fn truncate_to(&self, target: &FetchTarget, to: i64, complete: bool, cause: EventId) {
+        if !self.may_truncate(target) {
             return;
         }
-        if self.partitions.truncate(&asked.0, to, cause).await.is_err() {
-            return self.partitions.disk_failed(&asked.0, cause);
+        if self.partitions.truncate(&target.0, to, cause).await.is_err() {
+            return self.partitions.disk_failed(&target.0, cause);
         }
-        let fetches = complete || self.truncates;
+        let fetches = complete || self.truncates_on_fetch;
         let stage = if fetches { Stage::Fetching } else { Stage::Truncating };
-        self.update(asked, |it| it.stage = stage);
+        self.update(target, |it| it.stage = stage);
     }
 
     // ---- fetching
 
     async fn fetch(&mut self) {
         let request = self.fetch_request();
-        self.shared.borrow_mut().leave_out(&self.asked, &self.calm);
-        let is_whole = self.session.epoch == 0;
+        self.shared.borrow_mut().skip_idle(&self.in_session, &self.idle);
+        let is_full = self.session.epoch == 0;
         let Some((Response::Fetch(response), cause)) = self.call(request, &[]).await else {
             self.delay_all();
-            return self.session.lost();
+            return self.session.reset();
         };
-        if !self.session.answered(ErrorCode::from_code(response.error_code), response.session_id) {
+        if !self.session.on_response(ErrorCode::from_code(response.error_code), response.session_id) {
             return;
         }
         if response.error_code != 0 {
@@ -311,65 +318,65 @@ impl Loop {
             .map(|it| it.records.as_ref().map_or(0, Bytes::len))
             .sum();
         self.partitions.local.host.disk().admit(bytes).await;
-        let answers = response.responses.iter();
-        let answers = answers.flat_map(|topic| topic.partitions.iter().map(|data| (topic.topic.as_str(), data)));
-        let answers = answers
+        let results = response.responses.iter();
+        let results = results.flat_map(|topic| topic.partitions.iter().map(|data| (topic.topic.as_str(), data)));
+        let results = results
             .filter_map(|(topic, data)| Some((self.partitions.find(topic, data.partition_index)?.partition, data)));
-        let answers: Map<Partition, &PartitionData> = answers.collect();
-        // Within a session no answer means: nothing new.
-        let asked: Vec<Asked> = match is_whole {
-            true => self.asked.values().cloned().collect(),
-            false => answers.keys().filter_map(|partition| self.asked.get(partition).cloned()).collect(),
+        let results: Map<Partition, &PartitionData> = results.collect();
+        // An incremental response omits the partitions without changes.
+        let targets: Vec<FetchTarget> = match is_full {
+            true => self.in_session.values().cloned().collect(),
+            false => results.keys().filter_map(|partition| self.in_session.get(partition).cloned()).collect(),
         };
-        for asked in &asked {
-            match answers.get(&asked.0.partition) {
-                Some(data) => self.fetched(asked, data, cause).await,
-                None => self.delay(asked),
+        for target in &targets {
+            match results.get(&target.0.partition) {
+                Some(data) => self.handle_partition_data(target, data, cause).await,
+                None => self.delay(target),
             }
         }
     }
 
     fn delay_all(&self) {
-        self.asked.values().for_each(|asked| self.delay(asked));
+        self.in_session.values().for_each(|target| self.delay(target));
     }
 
-    /// Of the partitions that are awake, the next request asks for these alone.
-    fn ask_for(&mut self, fetching: Vec<Asked>) {
-        self.shared.borrow().awake.iter().for_each(|partition| _ = self.asked.remove(partition));
-        self.asked.extend(fetching.into_iter().map(|asked| (asked.0.partition, asked)));
+    /// Removes the active partitions from the session, except those in `fetching`.
+    fn update_session(&mut self, fetching: Vec<FetchTarget>) {
+        self.shared.borrow().active.iter().for_each(|partition| _ = self.in_session.remove(partition));
+        self.in_session.extend(fetching.into_iter().map(|target| (target.0.partition, target)));
     }
 
-    /// Names those of which the last request of the session asked something else.
+    /// Builds a request with the partitions whose position has changed since the session's last request.
     fn fetch_request(&mut self) -> FetchRequest {
         let settings = self.partitions.local.settings.clone();
-        let question = |(replica, epoch): &Asked| Question {
+        let position = |(replica, epoch): &FetchTarget| FetchPosition {
             offset: replica.log_end(),
             log_start: replica.state().log.start_offset(),
-            leader_epoch: self.named(*epoch),
-            last_epoch: replica.latest_epoch().filter(|_| self.truncates).unwrap_or(-1),
-            topic_id: self.names_ids.then(|| replica.topic_id.get()),
+            leader_epoch: self.epoch_to_send(*epoch),
+            last_epoch: replica.latest_epoch().filter(|_| self.truncates_on_fetch).unwrap_or(-1),
+            topic_id: self.sends_topic_ids.then(|| replica.topic_id.get()),
         };
-        let asks = |partition: &Partition| (*partition, self.asked.get(partition).map(question));
-        let awake: Vec<_> = self.shared.borrow().awake.iter().map(asks).collect();
-        let (changed, forgotten) = self.session.next(awake);
+        let position_of = |partition: &Partition| (*partition, self.in_session.get(partition).map(position));
+        let active: Vec<_> = self.shared.borrow().active.iter().map(position_of).collect();
+        let (changed, forgotten) = self.session.next(active);
         let bytes = |value: i64| i32::try_from(value).unwrap_or(i32::MAX);
         let mut topics: Vec<FetchTopic> = Vec::new();
-        for (partition, question) in changed {
-            let asked = FetchPartition::default()
+        for (partition, position) in changed {
+            let data = FetchPartition::default()
                 .with_partition(partition.index)
-                .with_current_leader_epoch(question.leader_epoch)
-                .with_last_fetched_epoch(question.last_epoch)
-                .with_fetch_offset(question.offset)
-                .with_log_start_offset(question.log_start)
+                .with_current_leader_epoch(position.leader_epoch)
+                .with_last_fetched_epoch(position.last_epoch)
+                .with_fetch_offset(position.offset)
+                .with_log_start_offset(position.log_start)
                 .with_partition_max_bytes(bytes(settings.replica_fetch_max_bytes));
-            // They are sorted: a topic's partitions come one after the other.
+            // The partitions are sorted, so those of one topic are adjacent.
             match topics.last_mut().filter(|topic| topic.topic.as_str() == partition.topic.as_str()) {
-                Some(topic) => topic.partitions.push(asked),
+                Some(topic) => topic.partitions.push(data),
                 None => topics.push(
                     FetchTopic::default()
                         .with_topic(TopicName(StrBytes::from_static_str(partition.topic.as_str())))
-                        .with_partitions(vec![asked])
-                        .with_unknown_tagged_fields(replica_state::topic_fields(question.topic_id)),
+                        .with_partitions(vec![data])
+                        .with_unknown_tagged_fields(replica_state::topic_fields(position.topic_id)),
                 ),
             }
         }
@@ -392,58 +399,59 @@ impl Loop {
             .with_topics(topics)
     }
 
-    async fn fetched(&mut self, asked: &Asked, data: &PartitionData, cause: EventId) {
-        if !self.current(asked) {
+    async fn handle_partition_data(&mut self, target: &FetchTarget, data: &PartitionData, cause: EventId) {
+        if !self.is_current(target) {
             return;
         }
         if self.partitions.is_closing() {
-            return self.delay(asked);
+            return self.delay(target);
         }
         match ErrorCode::from_code(data.error_code) {
             ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
                 let diverging = &data.diverging_epoch;
                 self.partitions.local.host.dawdle("broker/truncates-late", Duration::from_secs(1), cause).await;
                 if self.partitions.local.flaws.has(Flaw::HwBeforeTruncate) {
-                    asked.0.learn_high_watermark(&self.partitions.local.host, data.high_watermark, cause);
+                    target.0.update_follower_high_watermark(&self.partitions.local.host, data.high_watermark, cause);
                 }
-                self.agree(asked, (diverging.epoch, diverging.end_offset), cause).await;
+                self.truncate_to_epoch_end(target, (diverging.epoch, diverging.end_offset), cause).await;
             }
-            ErrorCode::None => self.append(asked, data, cause).await,
-            ErrorCode::OffsetOutOfRange => self.find_range(asked).await,
-            ErrorCode::FencedLeaderEpoch => self.give_up(asked),
-            _ => self.delay(asked),
+            ErrorCode::None => self.append(target, data, cause).await,
+            ErrorCode::OffsetOutOfRange => self.handle_out_of_range(target).await,
+            ErrorCode::FencedLeaderEpoch => self.on_fenced(target),
+            _ => self.delay(target),
         }
     }
 
-    async fn append(&self, asked: &Asked, data: &PartitionData, cause: EventId) {
-        let (partitions, replica) = (&self.partitions, &asked.0);
+    async fn append(&self, target: &FetchTarget, data: &PartitionData, cause: EventId) {
+        let (partitions, replica) = (&self.partitions, &target.0);
         let start = data.log_start_offset;
-        if replica.leaders_start.replace(start) < start {
-            // What the leader has deleted must not come back if this replica leads. Before anything is appended: the logs part there.
-            replica.learn_high_watermark(&partitions.local.host, data.high_watermark, cause);
+        if replica.leader_log_start.replace(start) < start {
+            // Records that the leader deleted must not reappear if this replica becomes the leader. Delete them before
+            // appending, while the segment boundary can still match the leader's.
+            replica.update_follower_high_watermark(&partitions.local.host, data.high_watermark, cause);
             retention::enforce(partitions, replica).await;
-            if !self.current(asked) {
+            if !self.is_current(target) {
                 return;
             }
         }
-        let is_current = replica.latest_epoch() == Some(asked.1);
-        if keeps_doubtful(is_current, replica.high_watermark(), replica.log_end(), start) {
-            if partitions.restart_at(replica, start, cause).await.is_err() {
+        let is_in_current_epoch = replica.latest_epoch() == Some(target.1);
+        if has_unverifiable_records(is_in_current_epoch, replica.high_watermark(), replica.log_end(), start) {
+            if partitions.truncate_fully_and_start_at(replica, start, cause).await.is_err() {
                 return partitions.disk_failed(replica, cause);
             }
-            if !self.current(asked) {
+            if !self.is_current(target) {
                 return;
             }
         }
         if let Some(records) = data.records.clone().filter(|records| !records.is_empty()) {
-            partitions.count_copied(replica, Side::Follower, records.len());
+            partitions.record_replicated(replica, Side::Follower, records.len());
             if partitions.write_topic_id(replica).await.is_err() {
                 return partitions.disk_failed(replica, cause);
             }
-            if !self.current(asked) {
+            if !self.is_current(target) {
                 return;
             }
-            let appended = replica.change().log.append_as_follower(records);
+            let appended = replica.state_mut().log.append_as_follower(records);
             match appended {
                 Ok(batches) => {
                     for batch in &batches {
@@ -453,70 +461,75 @@ impl Loop {
                 Err(error) if error.code() == ErrorCode::KafkaStorageError => {
                     return partitions.disk_failed(replica, cause);
                 }
-                // Damaged on its way, or not what follows: ask again.
-                Err(_) => return self.delay(asked),
+                // The batch was corrupted in transit or does not continue the log: fetch again.
+                Err(_) => return self.delay(target),
             }
         }
-        self.update(asked, |it| it.in_sync = data.high_watermark <= replica.log_end());
-        if partitions.count_appended(replica, cause).await.is_ok() && self.current(asked) {
-            let moved = replica.learn_high_watermark(&partitions.local.host, data.high_watermark, cause);
-            partitions.start_with_leader(replica, start, cause);
-            // Consumers may wait here too (KIP-392).
+        self.update(target, |it| it.in_sync = data.high_watermark <= replica.log_end());
+        if partitions.publish_appended(replica, cause).await.is_ok() && self.is_current(target) {
+            let moved = replica.update_follower_high_watermark(&partitions.local.host, data.high_watermark, cause);
+            partitions.follow_leader_log_start(replica, start, cause);
+            // Consumers may be waiting on this follower (KIP-392).
             if let Some(moved) = moved {
-                partitions.consumed.changed(replica.partition, moved);
+                partitions.consumer_fetch_purgatory.changed(replica.partition, moved);
             }
         }
     }
 
-    /// The leader does not have the offset: go to its end if that is before ours, else to its start.
-    async fn find_range(&mut self, asked: &Asked) {
-        let Some((end, cause)) = self.leaders_offset(asked, LATEST).await else { return };
-        if end < asked.0.log_end() {
-            return self.cut(asked, end, true, cause).await;
+    /// Handles `OFFSET_OUT_OF_RANGE`: truncates to the leader's log end if that is lower than ours, or else restarts
+    /// the log at the leader's log start.
+    async fn handle_out_of_range(&mut self, target: &FetchTarget) {
+        let Some((end, cause)) = self.fetch_leader_offset(target, LATEST).await else { return };
+        if end < target.0.log_end() {
+            return self.truncate_to(target, end, true, cause).await;
         }
-        let Some((start, cause)) = self.leaders_offset(asked, EARLIEST).await else { return };
-        if start <= asked.0.log_end() || !self.current(asked) {
-            return self.delay(asked);
+        let Some((start, cause)) = self.fetch_leader_offset(target, EARLIEST).await else { return };
+        if start <= target.0.log_end() || !self.is_current(target) {
+            return self.delay(target);
         }
-        let restarted: io::Result<()> = self.partitions.restart_at(&asked.0, start, cause).await;
+        let restarted: io::Result<()> = self.partitions.truncate_fully_and_start_at(&target.0, start, cause).await;
         if restarted.is_err() {
-            self.partitions.disk_failed(&asked.0, cause);
+            self.partitions.disk_failed(&target.0, cause);
         }
     }
 
-    async fn leaders_offset(&mut self, asked: &Asked, timestamp: i64) -> Option<(i64, EventId)> {
-        let Partition { topic, index } = asked.0.partition;
+    async fn fetch_leader_offset(&mut self, target: &FetchTarget, timestamp: i64) -> Option<(i64, EventId)> {
+        let Partition { topic, index } = target.0.partition;
         let partition = ListOffsetsPartition::default()
             .with_partition_index(index)
-            .with_current_leader_epoch(self.named(asked.1))
+            .with_current_leader_epoch(self.epoch_to_send(target.1))
             .with_timestamp(timestamp);
         let request =
             ListOffsetsRequest::default().with_replica_id(BrokerId(self.partitions.local.id)).with_topics(vec![
                 ListOffsetsTopic::default().with_name(topic_name(topic.as_str())).with_partitions(vec![partition]),
             ]);
-        let (response, cause) = self.call(request, std::slice::from_ref(asked)).await?;
+        let (response, cause) = self.call(request, std::slice::from_ref(target)).await?;
         let Response::ListOffsets(response) = response else { return None };
         let found = response.topics.first().and_then(|topic| topic.partitions.first());
         match found {
-            Some(found) if found.error_code == 0 && self.current(asked) => Some((found.offset, cause)),
+            Some(found) if found.error_code == 0 && self.is_current(target) => Some((found.offset, cause)),
             _ => {
-                self.delay(asked);
+                self.delay(target);
                 None
             }
         }
     }
 }
 
-fn epoch_ends_request(id: i32, questions: &[(Asked, i32)], named: impl Fn(i32) -> i32) -> OffsetForLeaderEpochRequest {
-    let partition = |((replica, current), epoch): &(Asked, i32)| {
+fn epoch_ends_request(
+    id: i32,
+    lookups: &[(FetchTarget, i32)],
+    epoch_to_send: impl Fn(i32) -> i32,
+) -> OffsetForLeaderEpochRequest {
+    let partition = |((replica, current), epoch): &(FetchTarget, i32)| {
         let partition = OffsetForLeaderPartition::default()
             .with_partition(replica.partition.index)
-            .with_current_leader_epoch(named(*current))
+            .with_current_leader_epoch(epoch_to_send(*current))
             .with_leader_epoch(*epoch);
         (replica.partition.topic, partition)
     };
     let mut topics: Map<_, Vec<_>> = Map::new();
-    for (topic, partition) in questions.iter().map(partition) {
+    for (topic, partition) in lookups.iter().map(partition) {
         topics.entry(topic).or_default().push(partition);
     }
     let topics = topics.into_iter().map(|(topic, partitions)| {

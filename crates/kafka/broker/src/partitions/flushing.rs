@@ -1,4 +1,5 @@
-//! Flushes by time. `flush.ms` alone does nothing in Kafka: a log is looked at every `log.flush.scheduler.interval.ms`, by default never.
+//! Flushes logs by time. As in Kafka, `flush.ms` alone has no effect: logs are checked every
+//! `log.flush.scheduler.interval.ms`, by default never.
 
 use std::rc::Rc;
 
@@ -6,7 +7,7 @@ use super::retention::INITIAL_DELAY;
 use super::table::Partitions;
 use crate::config::milliseconds;
 
-/// Flushes logs whose last flush is `flush.ms` ago.
+/// Flushes each log whose last flush was at least `flush.ms` ago.
 pub async fn run_log_flusher(partitions: Rc<Partitions>) {
     let (host, interval) = (&partitions.local.host, partitions.local.settings.log_flush_scheduler_interval_ms);
     host.sleep(INITIAL_DELAY).await;
@@ -15,8 +16,8 @@ pub async fn run_log_flusher(partitions: Rc<Partitions>) {
             let limit = replica.settings.borrow().flush_ms;
             let waited = replica.state().log.unflushed_for(host.wall());
             if waited.is_some_and(|waited| waited >= limit) && !replica.deleted.get() && !partitions.is_closing() {
-                // A failure has been dealt with.
-                let _ = partitions.flush(&replica, replica.became.get()).await;
+                // `flush` handles a failure itself.
+                let _ = partitions.flush(&replica, replica.role_event.get()).await;
             }
         }
         host.sleep(milliseconds(interval)).await;

@@ -1,4 +1,4 @@
-//! A leading replica: its followers' progress, the ISR and the high watermark.
+//! The state of a leader replica: its followers' progress, the ISR and the high watermark.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -7,25 +7,26 @@ use host::Time;
 use sorted::Map;
 
 use super::assignment::Assignment;
-use super::calm::Calm;
+use super::idle::IdlePartitions;
 use crate::{Flaw, Flaws};
 
-/// How far one follower is, as its leader sees it.
+/// A follower's replication progress, as its leader sees it.
 #[derive(Clone, Debug)]
 pub struct Progress {
-    /// Its log end offset: the offset of its last fetch. -1 until it fetched in this leadership.
+    /// The offset of the follower's last fetch; -1 until it has fetched from this leader.
     pub log_end: i64,
-    /// Its log start offset, as it told with its last fetch.
+    /// The log start offset in the follower's last fetch.
     pub log_start: i64,
-    /// The epoch of its broker's registration, as its last fetch named it; -1 if it named none.
+    /// The broker epoch in the follower's last fetch; -1 if it had none.
     broker_epoch: i64,
-    /// When it was last known to have all that the leader had, if ever.
+    /// The last time at which the follower is known to have been at the leader's log end.
     caught_up: Option<Time>,
-    /// The leader's log end when it last fetched: having that by its next fetch means it was caught up back then.
-    leader_end_then: i64,
-    fetched: Option<Time>,
-    /// Where its later fetches are noted, as long as it leaves this partition out: it is caught up at each.
-    left_out: Option<Rc<Calm>>,
+    /// The leader's log end at the last fetch. If the next fetch has reached it, the follower was caught up at the last
+    /// one.
+    leader_end_at_last_fetch: i64,
+    last_fetch_time: Option<Time>,
+    /// Set while the follower skips this partition as idle. Each of its fetches then counts as caught up.
+    skipped: Option<Rc<IdlePartitions>>,
 }
 
 impl Progress {
@@ -38,44 +39,42 @@ impl Progress {
             log_start: 0,
             broker_epoch: -1,
             caught_up,
-            leader_end_then: Self::UNKNOWN,
-            fetched: None,
-            left_out: None,
+            leader_end_at_last_fetch: Self::UNKNOWN,
+            last_fetch_time: None,
+            skipped: None,
         }
     }
 
     fn caught_up(&self) -> Option<Time> {
-        self.caught_up.max(self.left_out.as_ref().map(|calm| calm.came.get()))
+        self.caught_up.max(self.skipped.as_ref().map(|idle| idle.last_fetch.get()))
     }
 
-    fn keeps_up(&self, leader_end: i64, now: Time, lag_max: Duration) -> bool {
+    fn is_caught_up(&self, leader_end: i64, now: Time, lag_max: Duration) -> bool {
         self.log_end == leader_end || self.caught_up().is_some_and(|then| now - then <= lag_max)
     }
 }
 
-/// An ISR change the leader wants stored, on condition that the znode still has the version it knows.
+/// An ISR change that a leader proposes. It is stored only if the partition epoch (the znode's version) still matches.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct IsrChange {
-    /// The ISR it wants.
+    /// The proposed ISR.
     pub isr: Vec<i32>,
-    /// The broker epoch of each of them that is known, and -1 for the others.
+    /// The broker epoch of each member of `isr`; -1 where unknown.
     pub epochs: Vec<i64>,
-    /// Its leader epoch.
     pub leader_epoch: i32,
-    /// Epoch of the controller that made it leader: the znode repeats it.
+    /// The epoch of the controller that elected the leader, which is written back to the znode.
     pub controller_epoch: i32,
-    /// The znode's version it knows.
+    /// The partition epoch that the leader knows.
     pub partition_epoch: i32,
 }
 
-/// How an acks=all produce request stands.
+/// The status of an acks=all produce request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Acknowledgement {
-    /// The high watermark has not reached it.
+    /// The high watermark has not passed the records yet.
     Waiting,
-    /// It is replicated.
     Replicated,
-    /// It is below the high watermark, but the ISR has become too small meanwhile.
+    /// The records are below the high watermark, but the ISR has become too small.
     NotEnoughReplicas,
 }
 
@@ -86,7 +85,7 @@ pub struct Leader {
     controller_epoch: i32,
     epoch: i32,
     epoch_start: i64,
-    since: i32,
+    first_epoch: i32,
     partition_epoch: i32,
     replicas: Vec<i32>,
     isr: Vec<i32>,
@@ -95,38 +94,37 @@ pub struct Leader {
 }
 
 impl Leader {
-    /// `local` leads by this assignment; its log ends at `log_end`. `before` is its state if it led already: a
-    /// re-elected leader still knows where its followers are.
-    pub fn new(local: i32, by: &Assignment, log_end: i64, now: Time, before: Option<Leader>) -> Leader {
-        let since = before.as_ref().map_or(by.leader_epoch, |before| before.since);
+    /// Makes broker `local` the leader, with a log that ends at `log_end`. `before` is its state if it was already the
+    /// leader: a re-elected leader keeps its followers' offsets.
+    pub fn new(local: i32, assignment: &Assignment, log_end: i64, now: Time, before: Option<Leader>) -> Leader {
+        let first_epoch = before.as_ref().map_or(assignment.leader_epoch, |before| before.first_epoch);
         let known = before.map(|before| before.followers).unwrap_or_default();
         let follower = |id: &i32| {
-            let mut progress = Progress::new(by.isr.contains(id), now);
+            let mut progress = Progress::new(assignment.isr.contains(id), now);
             if let Some(known) = known.get(id) {
-                // Only where it is. That it kept up once says nothing of one that this epoch's ISR leaves out: the high
-                // watermark would wait for a broker that has just shut down.
+                // Keep the offsets but not the caught-up time. Otherwise the high watermark would wait for a follower
+                // that has just shut down and is not in this epoch's ISR.
                 progress.log_end = known.log_end;
                 progress.broker_epoch = known.broker_epoch;
-                progress.leader_end_then = log_end;
-                progress.fetched = progress.caught_up.and(Some(now));
+                progress.leader_end_at_last_fetch = log_end;
+                progress.last_fetch_time = progress.caught_up.and(Some(now));
             }
             (*id, progress)
         };
         Leader {
             local,
-            controller_epoch: by.controller_epoch,
-            epoch: by.leader_epoch,
+            controller_epoch: assignment.controller_epoch,
+            epoch: assignment.leader_epoch,
             epoch_start: log_end,
-            since,
-            partition_epoch: by.partition_epoch,
-            replicas: by.replicas.clone(),
-            isr: by.isr.clone(),
+            first_epoch,
+            partition_epoch: assignment.partition_epoch,
+            replicas: assignment.replicas.clone(),
+            isr: assignment.isr.clone(),
             pending: None,
-            followers: by.replicas.iter().filter(|id| **id != local).map(follower).collect(),
+            followers: assignment.replicas.iter().filter(|id| **id != local).map(follower).collect(),
         }
     }
 
-    /// The leader epoch.
     pub fn epoch(&self) -> i32 {
         self.epoch
     }
@@ -136,12 +134,12 @@ impl Leader {
         self.epoch_start
     }
 
-    /// The first epoch of this unbroken leadership: what was appended in it was never truncated here since.
-    pub fn since(&self) -> i32 {
-        self.since
+    /// The first epoch of this uninterrupted leadership. Nothing appended since then has been truncated here.
+    pub fn first_epoch(&self) -> i32 {
+        self.first_epoch
     }
 
-    /// The ISR as stored, as far as this leader knows.
+    /// The stored ISR, as far as this leader knows.
     pub fn isr(&self) -> &[i32] {
         &self.isr
     }
@@ -151,72 +149,74 @@ impl Leader {
         &self.replicas
     }
 
-    /// A follower's progress; none if the broker is no replica.
+    /// A follower's progress; `None` if the broker is not a replica.
     pub fn follower(&self, id: i32) -> Option<&Progress> {
         self.followers.get(&id)
     }
 
-    /// Whether the largest ISR that may be stored has it: while a change is pending no one knows whether it took effect, so what it
-    /// adds counts already and what it removes counts still (`maximalIsr` in Kafka, AsyncIsr.tla).
+    /// Whether a broker is in the ISR or in the pending change. A pending change may or may not have taken effect, so
+    /// both added and removed members count (`maximalIsr` in Kafka, AsyncIsr.tla).
     fn is_in_maximal_isr(&self, id: i32) -> bool {
         self.isr.contains(&id) || self.pending.as_ref().is_some_and(|change| change.isr.contains(&id))
     }
 
-    /// A follower tells where its log starts: retention is each replica's own. Returns whether that is news.
-    pub fn starts_at(&mut self, follower: i32, log_start: i64) -> bool {
+    /// Records a follower's log start offset; each replica applies retention by itself. Returns whether it changed.
+    pub fn update_follower_log_start(&mut self, follower: i32, log_start: i64) -> bool {
         let Some(progress) = self.followers.get_mut(&follower) else { return false };
         std::mem::replace(&mut progress.log_start, log_start) != log_start
     }
 
-    /// The lowest log start of this leader, which is `own`, and its live followers: all below is deleted on each (KIP-107).
+    /// The lowest log start among this leader (`own`) and its live followers. Records below it are deleted on all of
+    /// them (KIP-107).
     pub fn low_watermark(&self, own: i64, alive: impl Fn(i32) -> bool) -> i64 {
         let live = self.followers.iter().filter(|(id, _)| alive(**id));
         live.map(|(_, progress)| progress.log_start).fold(own, i64::min)
     }
 
-    /// A follower names its broker's epoch, -1 if it has none.
-    pub fn registered(&mut self, follower: i32, broker_epoch: i64) {
+    /// Records the broker epoch from a follower's fetch; -1 if it has none.
+    pub fn update_follower_broker_epoch(&mut self, follower: i32, broker_epoch: i64) {
         if let Some(progress) = self.followers.get_mut(&follower) {
             progress.broker_epoch = broker_epoch;
         }
     }
 
-    /// A follower asks for records from `offset` on, and so has all before. Returns whether its log end moved;
-    /// none if it is no replica.
-    pub fn fetched(&mut self, follower: i32, offset: i64, leader_end: i64, now: Time) -> Option<bool> {
+    /// Records a follower's fetch at `offset`, which shows that it has all earlier records. Returns whether its log end
+    /// moved, or `None` if it is not a replica.
+    pub fn on_follower_fetch(&mut self, follower: i32, offset: i64, leader_end: i64, now: Time) -> Option<bool> {
         let progress = self.followers.get_mut(&follower)?;
         if offset >= leader_end {
             progress.caught_up = progress.caught_up.max(Some(now));
-        } else if offset >= progress.leader_end_then {
-            progress.caught_up = progress.caught_up.max(progress.fetched);
+        } else if offset >= progress.leader_end_at_last_fetch {
+            progress.caught_up = progress.caught_up.max(progress.last_fetch_time);
         }
         let moved = progress.log_end != offset;
         progress.log_end = offset;
-        progress.leader_end_then = leader_end;
-        progress.fetched = Some(now);
+        progress.leader_end_at_last_fetch = leader_end;
+        progress.last_fetch_time = Some(now);
         Some(moved)
     }
 
-    /// A follower that has all leaves the partition out until something changes: its fetches are noted in `calm`.
-    pub fn leave_out_by(&mut self, follower: i32, calm: Rc<Calm>) {
+    /// Records that a caught-up follower skips this partition until it changes. `idle` has the time of its last fetch.
+    pub fn mark_idle_for_follower(&mut self, follower: i32, idle: Rc<IdlePartitions>) {
         if let Some(progress) = self.followers.get_mut(&follower) {
-            progress.left_out = Some(calm);
+            progress.skipped = Some(idle);
         }
     }
 
-    /// A follower asks for this partition: from here on its fetches of others say nothing of this one. False if it is no replica.
-    pub fn is_asked_by(&mut self, follower: i32) -> bool {
+    /// Records that a follower fetches this partition, so that its fetches of other partitions no longer count for it.
+    /// Returns false if the broker is not a replica.
+    pub fn mark_active_for_follower(&mut self, follower: i32) -> bool {
         let Some(progress) = self.followers.get_mut(&follower) else { return false };
-        if let Some(calm) = progress.left_out.take() {
-            progress.fetched = Some(calm.came.get());
-            progress.caught_up = progress.caught_up.max(progress.fetched);
+        if let Some(idle) = progress.skipped.take() {
+            progress.last_fetch_time = Some(idle.last_fetch.get());
+            progress.caught_up = progress.caught_up.max(progress.last_fetch_time);
         }
         true
     }
 
-    /// Where the high watermark moves, if it does: to the smallest log end among the maximal ISR and the live followers
-    /// that keep up and so are about to join, lest it run away from them. It stands still while the ISR is under
-    /// `min_isr` (KAFKA-15583). `leader_end` is the part of the own log that may count.
+    /// The new high watermark, if it advances: the lowest log end among the maximal ISR and the live, caught-up
+    /// followers that are about to join. Without the latter it could stay ahead of them forever. It does not advance
+    /// while the ISR is smaller than `min_isr` (KAFKA-15583). `leader_end` is the leader's visible log end.
     pub fn high_watermark(
         &self,
         leader_end: i64,
@@ -232,16 +232,16 @@ impl Leader {
         let optimistic = flaws.has(Flaw::OptimisticIsrHw) && self.pending.is_some();
         let counts = |id: i32, progress: &Progress| match optimistic {
             true => self.isr.contains(&id),
-            false => self.is_in_maximal_isr(id) || (progress.keeps_up(leader_end, now, lag_max) && alive(id)),
+            false => self.is_in_maximal_isr(id) || (progress.is_caught_up(leader_end, now, lag_max) && alive(id)),
         };
         let ends = self.followers.iter().filter(|(id, progress)| counts(**id, progress)).map(|(_, it)| it.log_end);
         let lowest = ends.fold(leader_end, i64::min);
         (lowest > current).then_some(lowest)
     }
 
-    /// The change that lets `follower` in, if it is time: it must hold all below the high watermark, *and* all from
-    /// before this epoch, since a new leader's high watermark lags what is committed (KAFKA-7128).
-    pub fn expand(
+    /// Proposes to add `follower` to the ISR if it has reached the high watermark *and* the start of this epoch. A new
+    /// leader's high watermark can be behind the committed records (KAFKA-7128).
+    pub fn maybe_expand_isr(
         &mut self,
         follower: i32,
         high_watermark: i64,
@@ -259,14 +259,14 @@ impl Leader {
         Some(self.propose(isr))
     }
 
-    /// The change that puts out whoever has not caught up for `lag_max`, and who that is.
-    pub fn shrink(&mut self, leader_end: i64, now: Time, lag_max: Duration) -> Option<(IsrChange, Vec<i32>)> {
-        let lags = |id: &i32| self.followers.get(id).is_some_and(|it| !it.keeps_up(leader_end, now, lag_max));
-        let (late, isr): (Vec<i32>, Vec<i32>) = self.isr.iter().partition(|id| lags(id));
-        if self.pending.is_some() || late.is_empty() {
+    /// Proposes to remove the followers that have not caught up within `lag_max`. Returns the change and their ids.
+    pub fn maybe_shrink_isr(&mut self, leader_end: i64, now: Time, lag_max: Duration) -> Option<(IsrChange, Vec<i32>)> {
+        let lags = |id: &i32| self.followers.get(id).is_some_and(|it| !it.is_caught_up(leader_end, now, lag_max));
+        let (lagging, isr): (Vec<i32>, Vec<i32>) = self.isr.iter().partition(|id| lags(id));
+        if self.pending.is_some() || lagging.is_empty() {
             return None;
         }
-        Some((self.propose(isr), late))
+        Some((self.propose(isr), lagging))
     }
 
     fn propose(&mut self, isr: Vec<i32>) -> IsrChange {
@@ -284,7 +284,7 @@ impl Leader {
         change
     }
 
-    /// A change was refused for a reason that passes. False if it is not the pending one any more.
+    /// Drops a change that was rejected for a transient reason. Returns false if it is no longer pending.
     pub fn withdraw(&mut self, change: &IsrChange) -> bool {
         let is_pending = self.is_pending(change);
         if is_pending {
@@ -293,9 +293,9 @@ impl Leader {
         is_pending
     }
 
-    /// A change was stored as version `partition_epoch`. False if it is not the pending one any more. A refused change
-    /// stays pending: somebody else has written, and the next LeaderAndIsr will tell what.
-    pub fn stored(&mut self, change: &IsrChange, partition_epoch: i32) -> bool {
+    /// Applies a change that was stored as `partition_epoch`. Returns false if it is no longer pending. A change
+    /// rejected for a conflicting write stays pending until the next LeaderAndIsr brings the new state.
+    pub fn on_isr_stored(&mut self, change: &IsrChange, partition_epoch: i32) -> bool {
         if self.pending.as_ref() != Some(change) {
             return false;
         }
@@ -305,28 +305,28 @@ impl Leader {
         true
     }
 
-    /// The metadata has another ISR for this epoch. Returns whether it is newer than the one known; then it counts, whatever was asked for.
-    pub fn told(&mut self, by: &Assignment, now: Time) -> bool {
-        if by.leader_epoch != self.epoch || by.partition_epoch <= self.partition_epoch {
+    /// Applies an ISR from the metadata if it is for this leader epoch and has a newer partition epoch, and drops any
+    /// pending change. Returns whether it was applied.
+    pub fn on_metadata_isr(&mut self, assignment: &Assignment, now: Time) -> bool {
+        if assignment.leader_epoch != self.epoch || assignment.partition_epoch <= self.partition_epoch {
             return false;
         }
-        // Replicas that a reassignment brings. When one goes, a new epoch begins.
-        for id in by.replicas.iter().filter(|id| !self.replicas.contains(id)) {
+        // A reassignment may add replicas. Removing one begins a new leader epoch.
+        for id in assignment.replicas.iter().filter(|id| !self.replicas.contains(id)) {
             self.followers.insert(*id, Progress::new(false, now));
         }
-        self.replicas.clone_from(&by.replicas);
-        self.isr.clone_from(&by.isr);
-        self.partition_epoch = by.partition_epoch;
+        self.replicas.clone_from(&assignment.replicas);
+        self.isr.clone_from(&assignment.isr);
+        self.partition_epoch = assignment.partition_epoch;
         self.pending = None;
         true
     }
 
-    /// Whether `change` still waits for its fate.
     pub fn is_pending(&self, change: &IsrChange) -> bool {
         self.pending.as_ref() == Some(change)
     }
 
-    /// How a request stands whose last record must be below `required`.
+    /// The status of an acks=all request that needs the high watermark to reach `required`.
     pub fn acknowledgement(&self, required: i64, high_watermark: i64, min_isr: usize) -> Acknowledgement {
         match (high_watermark >= required, self.isr.len() >= min_isr) {
             (false, _) => Acknowledgement::Waiting,
@@ -381,7 +381,7 @@ mod tests {
             let mut leader = leader(isr, 0);
             for (id, offset) in [(2, *two), (3, *three)] {
                 if offset >= 0 {
-                    leader.fetched(id, offset, 20, at(100)).unwrap();
+                    leader.on_follower_fetch(id, offset, 20, at(100)).unwrap();
                 }
             }
             assert_eq!(hw(&leader, *end, *current, 101), *expected, "{isr:?} {two} {three}");
@@ -391,40 +391,40 @@ mod tests {
     #[test]
     fn while_an_isr_change_is_pending_the_high_watermark_waits_for_the_maximal_isr() {
         let mut expanding = leader(&[1, 2], 10);
-        expanding.fetched(2, 10, 10, at(100));
-        expanding.fetched(3, 10, 10, at(100));
-        let change = expanding.expand(3, 10, |_| true, Flaws::NONE).expect("3 is in sync");
+        expanding.on_follower_fetch(2, 10, 10, at(100));
+        expanding.on_follower_fetch(3, 10, 10, at(100));
+        let change = expanding.maybe_expand_isr(3, 10, |_| true, Flaws::NONE).expect("3 is in sync");
         assert_eq!([1, 2, 3, 4].map(|id| expanding.is_in_maximal_isr(id)), [true, true, true, false]);
-        expanding.fetched(2, 12, 12, at(200));
+        expanding.on_follower_fetch(2, 12, 12, at(200));
         assert_eq!(hw(&expanding, 12, 10, 200), None, "3 may be in the ISR already");
-        assert!(expanding.stored(&change, 8));
+        assert!(expanding.on_isr_stored(&change, 8));
         assert_eq!((expanding.isr(), hw(&expanding, 12, 10, 200)), ([1, 2, 3].as_slice(), None));
-        expanding.fetched(3, 11, 12, at(200));
+        expanding.on_follower_fetch(3, 11, 12, at(200));
         assert_eq!(hw(&expanding, 12, 10, 200), Some(11));
 
         let mut shrinking = leader(&[1, 2, 3], 10);
-        shrinking.fetched(2, 12, 12, at(131));
-        let (change, late) = shrinking.shrink(12, at(131), LAG).expect("3 lags");
-        assert_eq!((change.isr.as_slice(), late.as_slice()), ([1, 2].as_slice(), [3].as_slice()));
+        shrinking.on_follower_fetch(2, 12, 12, at(131));
+        let (change, lagging) = shrinking.maybe_shrink_isr(12, at(131), LAG).expect("3 lags");
+        assert_eq!((change.isr.as_slice(), lagging.as_slice()), ([1, 2].as_slice(), [3].as_slice()));
         assert_eq!(hw(&shrinking, 12, 10, 131), None, "3 may still be in the ISR");
-        assert!(shrinking.stored(&change, 8));
+        assert!(shrinking.on_isr_stored(&change, 8));
         assert_eq!(hw(&shrinking, 12, 10, 131), Some(12), "KAFKA-13091: free to move after the shrink");
     }
 
     #[test]
     fn the_high_watermark_waits_for_a_live_follower_about_to_join() {
         let mut leader = leader(&[1, 2], 10);
-        leader.fetched(2, 10, 10, at(100));
-        leader.fetched(3, 10, 10, at(100));
-        leader.fetched(2, 12, 12, at(101));
+        leader.on_follower_fetch(2, 10, 10, at(100));
+        leader.on_follower_fetch(3, 10, 10, at(100));
+        leader.on_follower_fetch(2, 12, 12, at(101));
         assert_eq!(hw(&leader, 12, 9, 101), Some(10), "3 caught up a second ago");
         assert_eq!(hw(&leader, 12, 9, 131), Some(12), "that was too long ago");
         let dead = leader.high_watermark(12, 9, 1, (at(101), LAG), |id| id != 3, Flaws::NONE);
-        assert_eq!(dead, Some(12), "a dead broker is about to join nothing");
+        assert_eq!(dead, Some(12), "a dead broker is not about to join");
     }
 
     #[test]
-    fn the_high_watermark_stands_still_under_min_isr() {
+    fn the_high_watermark_does_not_advance_under_min_isr() {
         let leader = leader(&[1], 10);
         let moved = |min_isr, flaws| leader.high_watermark(10, 4, min_isr, (at(100), LAG), |_| true, flaws);
         assert_eq!(moved(2, Flaws::NONE), None);
@@ -433,20 +433,20 @@ mod tests {
     }
 
     #[test]
-    fn only_the_flaw_moves_the_high_watermark_past_a_replica_that_is_being_let_in() {
+    fn only_the_flaw_moves_the_high_watermark_past_a_pending_isr_member() {
         let mut leader = leader(&[1, 2], 10);
-        leader.fetched(2, 10, 10, at(100));
-        leader.fetched(3, 10, 10, at(100));
-        leader.expand(3, 10, |_| true, Flaws::NONE).expect("3 is in sync");
-        leader.fetched(2, 12, 12, at(101));
+        leader.on_follower_fetch(2, 10, 10, at(100));
+        leader.on_follower_fetch(3, 10, 10, at(100));
+        leader.maybe_expand_isr(3, 10, |_| true, Flaws::NONE).expect("3 is in sync");
+        leader.on_follower_fetch(2, 12, 12, at(101));
         let moved = |flaws| leader.high_watermark(12, 10, 1, (at(101), LAG), |_| true, flaws);
         assert_eq!(moved(Flaws::NONE), None);
         assert_eq!(moved(Flaws::NONE.with(Flaw::OptimisticIsrHw)), Some(12));
     }
 
     #[test]
-    fn a_follower_joins_only_with_all_from_before_the_epoch() {
-        // (its log end, leader's high watermark, alive, joins)
+    fn a_follower_joins_the_isr_only_after_reaching_the_epoch_start() {
+        // (follower's log end, leader's high watermark, alive, joins)
         let cases = [
             (20, 15, true, true),
             (19, 15, true, false), // KAFKA-7128: epoch 5 starts at 20
@@ -455,85 +455,89 @@ mod tests {
         ];
         for (end, high_watermark, alive, joins) in cases {
             let mut leader = leader(&[1, 2], 20);
-            leader.fetched(3, end, 25, at(100));
-            let change = leader.expand(3, high_watermark, |_| alive, Flaws::NONE);
+            leader.on_follower_fetch(3, end, 25, at(100));
+            let change = leader.maybe_expand_isr(3, high_watermark, |_| alive, Flaws::NONE);
             assert_eq!(change.map(|it| it.isr), joins.then(|| vec![1, 2, 3]), "{end} {high_watermark}");
         }
         let mut flawed = leader(&[1, 2], 20);
-        flawed.fetched(3, 19, 25, at(100));
-        assert!(flawed.expand(3, 15, |_| true, Flaws::NONE.with(Flaw::IsrJoinBeforeEpochStart)).is_some());
+        flawed.on_follower_fetch(3, 19, 25, at(100));
+        assert!(flawed.maybe_expand_isr(3, 15, |_| true, Flaws::NONE.with(Flaw::IsrJoinBeforeEpochStart)).is_some());
     }
 
     #[test]
-    fn one_isr_change_at_a_time_and_a_refused_one_stays_pending() {
+    fn a_pending_isr_change_blocks_others_until_the_next_epoch() {
         let mut leader = leader(&[1], 10);
-        leader.fetched(2, 10, 10, at(100));
-        leader.fetched(3, 10, 10, at(100));
-        let change = leader.expand(2, 10, |_| true, Flaws::NONE).unwrap();
+        leader.on_follower_fetch(2, 10, 10, at(100));
+        leader.on_follower_fetch(3, 10, 10, at(100));
+        let change = leader.maybe_expand_isr(2, 10, |_| true, Flaws::NONE).unwrap();
         assert_eq!(change.partition_epoch, 7);
-        assert_eq!(leader.expand(3, 10, |_| true, Flaws::NONE), None);
-        assert_eq!(leader.shrink(10, at(900), LAG), None);
+        assert_eq!(leader.maybe_expand_isr(3, 10, |_| true, Flaws::NONE), None);
+        assert_eq!(leader.maybe_shrink_isr(10, at(900), LAG), None);
         let next = Leader::new(1, &assignment(&[1, 3], 6), 10, at(101), Some(leader));
         assert!(!next.is_pending(&change) && next.isr() == [1, 3]);
-        assert!(!next.clone().stored(&change, 9), "an answer from an earlier epoch changes nothing");
+        assert!(!next.clone().on_isr_stored(&change, 9), "a response from an earlier epoch changes nothing");
     }
 
     #[test]
-    fn a_follower_is_put_out_when_it_has_not_caught_up_for_the_lag_time() {
-        // 2 fetches in time but is always one behind; 3 reads the end once and falls silent.
+    fn a_follower_leaves_the_isr_when_it_has_not_caught_up_within_the_lag_time() {
+        // 2 fetches regularly but is always one record behind; 3 reaches the log end once and stops fetching.
         let mut leader = leader(&[1, 2, 3], 10);
-        leader.fetched(3, 10, 10, at(110));
+        leader.on_follower_fetch(3, 10, 10, at(110));
         for second in 101..=140 {
             let end = 10 + (second as i64 - 100);
-            leader.fetched(2, end - 1, end, at(second));
+            leader.on_follower_fetch(2, end - 1, end, at(second));
         }
-        assert_eq!(leader.shrink(50, at(140), LAG), None);
-        let (change, late) = leader.shrink(50, at(141), LAG).expect("3 is late");
-        assert_eq!((change.isr, late), (vec![1, 2], vec![3]), "2 had at each fetch what was there at the one before");
+        assert_eq!(leader.maybe_shrink_isr(50, at(140), LAG), None);
+        let (change, lagging) = leader.maybe_shrink_isr(50, at(141), LAG).expect("3 lags");
+        assert_eq!(
+            (change.isr, lagging),
+            (vec![1, 2], vec![3]),
+            "each fetch of 2 reached the log end of the previous one"
+        );
     }
 
     #[test]
-    fn a_follower_that_leaves_an_idle_partition_out_keeps_up_as_long_as_it_comes_for_others() {
+    fn a_follower_that_skips_an_idle_partition_stays_caught_up_while_it_fetches_others() {
         let mut leader = leader(&[1, 2], 10);
-        leader.fetched(2, 10, 10, at(100));
-        let calm = Rc::new(Calm::default());
-        leader.leave_out_by(2, calm.clone());
-        calm.came.set(at(200));
-        assert_eq!(leader.shrink(11, at(230), LAG), None, "it had all thirty seconds ago");
-        // From here on its fetches of others say nothing of this partition.
-        assert!(leader.is_asked_by(2));
-        calm.came.set(at(300));
-        assert!(leader.shrink(11, at(231), LAG).is_some());
-        assert!(!leader.is_asked_by(7), "it is no replica");
+        leader.on_follower_fetch(2, 10, 10, at(100));
+        let idle = Rc::new(IdlePartitions::default());
+        leader.mark_idle_for_follower(2, idle.clone());
+        idle.last_fetch.set(at(200));
+        assert_eq!(leader.maybe_shrink_isr(11, at(230), LAG), None, "2 was caught up 30 s ago");
+        // From here on, fetches of other partitions do not count for this one.
+        assert!(leader.mark_active_for_follower(2));
+        idle.last_fetch.set(at(300));
+        assert!(leader.maybe_shrink_isr(11, at(231), LAG).is_some());
+        assert!(!leader.mark_active_for_follower(7), "7 is not a replica");
     }
 
     #[test]
-    fn a_follower_at_the_log_end_is_never_late() {
+    fn a_follower_at_the_log_end_never_counts_as_lagging() {
         let mut leader = leader(&[1, 2], 10);
-        leader.fetched(2, 10, 10, at(100));
-        assert_eq!(leader.shrink(10, at(9_000), LAG), None);
+        leader.on_follower_fetch(2, 10, 10, at(100));
+        assert_eq!(leader.maybe_shrink_isr(10, at(9_000), LAG), None);
     }
 
     #[test]
     fn a_reelected_leader_remembers_its_followers_and_a_new_one_does_not() {
         let mut first = leader(&[1, 2, 3], 10);
-        first.fetched(2, 10, 10, at(100));
+        first.on_follower_fetch(2, 10, 10, at(100));
         let again = Leader::new(1, &assignment(&[1, 2], 6), 10, at(200), Some(first));
-        assert_eq!((again.follower(2).unwrap().log_end, again.since(), again.epoch()), (10, 5, 6));
+        assert_eq!((again.follower(2).unwrap().log_end, again.first_epoch(), again.epoch()), (10, 5, 6));
         let anew = leader(&[1, 2], 10);
-        assert_eq!((anew.follower(2).unwrap().log_end, anew.since()), (-1, 5));
+        assert_eq!((anew.follower(2).unwrap().log_end, anew.first_epoch()), (-1, 5));
     }
 
     #[test]
-    fn the_high_watermark_does_not_wait_for_a_follower_that_the_new_epoch_left_out() {
+    fn the_high_watermark_does_not_wait_for_a_follower_outside_the_new_epochs_isr() {
         let mut first = leader(&[1, 2, 3], 10);
-        first.fetched(2, 10, 10, at(110));
-        first.fetched(3, 10, 10, at(110));
+        first.on_follower_fetch(2, 10, 10, at(110));
+        first.on_follower_fetch(3, 10, 10, at(110));
         let mut again = Leader::new(1, &assignment(&[1, 2], 6), 10, at(111), Some(first));
-        again.fetched(2, 12, 12, at(112));
+        again.on_follower_fetch(2, 12, 12, at(112));
         assert_eq!(hw(&again, 12, 10, 112), Some(12), "3 shut down, though its broker is still registered");
-        again.fetched(3, 12, 12, at(113));
-        again.fetched(2, 14, 14, at(113));
+        again.on_follower_fetch(3, 12, 12, at(113));
+        again.on_follower_fetch(2, 14, 14, at(113));
         assert_eq!(hw(&again, 14, 10, 113), Some(12), "3 has caught up in this epoch, so it is about to join");
     }
 

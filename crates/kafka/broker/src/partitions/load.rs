@@ -1,4 +1,4 @@
-//! Replicas from the disk: all of them at start, one when the controller assigns a new partition.
+//! Opens replicas on disk: all existing ones at startup, and new ones when the controller assigns them.
 
 use std::io;
 use std::rc::Rc;
@@ -10,82 +10,90 @@ use trace::{EventId, EventKind, Name, Partition};
 use uuid::Uuid;
 
 use super::replica::Replica;
-use super::table::{DELETED, Partitions};
+use super::table::{DELETED_SUFFIX, Partitions};
 use crate::Flaw;
 use crate::config::TopicSettings;
 use crate::fatal::FatalError;
 
-/// What checkpoints said of the logs in all log directories.
+/// The checkpointed offsets from all log directories.
 #[derive(Default)]
-struct Found {
+struct Checkpoints {
     starts: Offsets,
     cleaned: Offsets,
     recovery_points: Offsets,
 }
 
 impl Partitions {
-    /// Loads every log in the log directories that work.
+    /// Loads every log in the online log directories.
     ///
     /// # Errors
-    /// Of the disk, if no directory works: the broker cannot start.
+    /// If every log directory fails, so that the broker cannot start.
     pub async fn load(&self, cause: EventId) -> io::Result<()> {
-        let mut found = Found::default();
-        for place in self.directories.working() {
-            if let Err(error) = self.load_directory(place, &mut found, cause).await {
-                self.directories.survive(place, error, cause)?;
-                let lost = self.all().into_iter().filter(|replica| replica.directory == place);
-                lost.for_each(|replica| self.lose(&replica, cause));
+        let mut checkpoints = Checkpoints::default();
+        for directory_index in self.directories.online() {
+            if let Err(error) = self.load_directory(directory_index, &mut checkpoints, cause).await {
+                self.directories.try_take_offline(directory_index, error, cause)?;
+                let offline = self.all().into_iter().filter(|replica| replica.directory == directory_index);
+                offline.for_each(|replica| self.take_offline(&replica, cause));
             }
         }
-        *self.log_starts.lock().await = found.starts;
+        *self.log_starts.lock().await = checkpoints.starts;
         self.checkpoint_log_starts().await?;
-        // What is there only in the file is rewritten before it can come true by new records (KAFKA-3330).
-        if found.cleaned != self.cleaned() {
+        // Rewrite stale checkpoint entries before new records reach those offsets and make them look valid
+        // (KAFKA-3330).
+        if checkpoints.cleaned != self.first_dirty_offsets() {
             self.checkpoint_cleaned().await?;
         }
-        if found.recovery_points.keys().any(|partition| self.get(*partition).is_none()) {
+        if checkpoints.recovery_points.keys().any(|partition| self.get(*partition).is_none()) {
             self.checkpoint_recovery_points().await?;
         }
         if self.local.flaws.has(Flaw::CleanShutdownMarkerLateDelete) {
-            for place in self.directories.working() {
-                checkpoint::take_clean_shutdown(&self.local.host.disk(), self.directories.path(place)).await?;
+            for directory_index in self.directories.online() {
+                checkpoint::take_clean_shutdown(&self.local.host.disk(), self.directories.path(directory_index))
+                    .await?;
             }
         }
         Ok(())
     }
 
-    async fn load_directory(&self, place: usize, found: &mut Found, cause: EventId) -> io::Result<()> {
-        let (disk, data) = (self.local.host.disk(), self.directories.path(place));
+    async fn load_directory(
+        &self,
+        directory_index: usize,
+        checkpoints: &mut Checkpoints,
+        cause: EventId,
+    ) -> io::Result<()> {
+        let (disk, data) = (self.local.host.disk(), self.directories.path(directory_index));
         disk.create_dir_all(data)?;
         disk.sync_dir("").await?;
-        // Gone before the first log is touched: a crash while loading is no clean shutdown (KAFKA-10471).
+        // Delete the marker before touching any log, so that a crash while loading does not count as a clean shutdown
+        // (KAFKA-10471).
         let clean = match self.local.flaws.has(Flaw::CleanShutdownMarkerLateDelete) {
             true => checkpoint::is_clean_shutdown(&disk, data),
             false => checkpoint::take_clean_shutdown(&disk, data).await?,
         };
-        // A damaged checkpoint counts as none: high watermarks and recovery points then start from 0.
+        // A corrupt checkpoint counts as missing: high watermarks and recovery points then start from 0.
         let read = |file: &str| checkpoint::read_offsets(&disk, &format!("{data}/{file}")).unwrap_or_default();
         let high_watermarks = read(checkpoint::REPLICATION_OFFSET_CHECKPOINT);
         let recovery_points = read(checkpoint::RECOVERY_POINT_CHECKPOINT);
         let cleaned = read(checkpoint::CLEANER_OFFSET_CHECKPOINT);
         let starts = read(checkpoint::LOG_START_OFFSET_CHECKPOINT);
         for entry in disk.list(data)? {
-            if entry.name.ends_with(DELETED) {
+            if entry.name.ends_with(DELETED_SUFFIX) {
                 disk.delete_dir_all(&format!("{data}/{}", entry.name))?;
             }
             let Some(partition) = partition_of(&entry.name).filter(|_| entry.directory) else { continue };
             if self.get(partition).is_some() {
-                // As Kafka's: no one but a person can say which of the two is to go.
+                // As in Kafka, an operator must decide which of the two to delete.
                 FatalError::DuplicateLogDirs(partition).exit(&self.local.host, cause);
                 return Err(io::Error::other(format!("{partition} is in two log directories")));
             }
             let point = recovery_points.get(&partition).copied().unwrap_or(0);
             let high_watermark = high_watermarks.get(&partition).copied().unwrap_or(0);
-            let directory = self.log_path(partition, place);
+            let directory = self.log_path(partition, directory_index);
             let topic_id = checkpoint::read_topic_id(&disk, &directory)?.unwrap_or(Uuid::nil());
             let settings = self.view.topic_settings(partition.topic.as_str());
             let config = self.log_config(&settings);
-            // Reading a log takes its time, if the disk is slow.
+            // Reading a log takes time on a slow disk.
             disk.admit(size_of(&disk, &directory)?).await;
             let mut log = Log::open(&disk, &directory, config, clean, point, high_watermark, self.local.host.wall())
                 .map_err(io::Error::other)?;
@@ -105,20 +113,21 @@ impl Partitions {
             let loaded = self.local.host.emit(cause, loaded);
             let epochs = log.epochs().entries().iter().map(|entry| (entry.epoch, entry.start_offset)).collect();
             self.local.host.emit(loaded, EventKind::EpochsLoaded { partition, epochs });
-            let replica = self.insert(self.replica((partition, place), topic_id, settings, log));
+            let replica = self.insert(self.replica((partition, directory_index), topic_id, settings, log));
             let _ = replica.id_written.set(());
         }
-        found.starts.extend(starts);
-        found.cleaned.extend(cleaned);
-        found.recovery_points.extend(recovery_points);
+        checkpoints.starts.extend(starts);
+        checkpoints.cleaned.extend(cleaned);
+        checkpoints.recovery_points.extend(recovery_points);
         Ok(())
     }
 
-    /// The replica of a partition that this broker was assigned. One that is new is created in the directory with the fewest.
+    /// Returns the replica of an assigned partition. Creates a missing one in the log directory with the fewest
+    /// replicas.
     ///
     /// # Errors
-    /// Of the only disk that was left.
-    pub async fn ensure(
+    /// If the last online log directory fails.
+    pub async fn get_or_create(
         self: &Rc<Self>,
         partition: Partition,
         topic_id: Uuid,
@@ -129,14 +138,16 @@ impl Partitions {
         }
         let disk = self.local.host.disk();
         let replica = loop {
-            let place = self.roomiest_directory();
-            let (directory, config) = (self.log_path(partition, place), self.log_config(&settings));
+            let directory_index = self.least_loaded_directory();
+            let (directory, config) = (self.log_path(partition, directory_index), self.log_config(&settings));
             match Log::open(&disk, &directory, config, true, 0, 0, self.local.host.wall()) {
-                Ok(log) => break self.insert(self.replica((partition, place), topic_id, settings, log)),
-                Err(error) => self.directories.survive(place, io::Error::other(error), self.local.started)?,
+                Ok(log) => break self.insert(self.replica((partition, directory_index), topic_id, settings, log)),
+                Err(error) => {
+                    self.directories.try_take_offline(directory_index, io::Error::other(error), self.local.started)?
+                }
             }
         };
-        // In the background, as Kafka does: a request may create thousands of logs.
+        // Written in the background, as in Kafka, because one request may create thousands of logs.
         let (partitions, written) = (self.clone(), replica.clone());
         self.local.host.spawn("topic-id", async move {
             let _thread = partitions.background.acquire().await;
@@ -144,7 +155,7 @@ impl Partitions {
                 partitions.disk_failed(&written, partitions.local.started);
             }
         });
-        // A new log was never cleaned, whatever the checkpoint says of a deleted one of its name.
+        // The cleaner checkpoint may still have an entry for a deleted log of the same name.
         let path = format!("{}/{}", self.directories.path(replica.directory), checkpoint::CLEANER_OFFSET_CHECKPOINT);
         if checkpoint::read_offsets(&disk, &path).unwrap_or_default().contains_key(&partition) {
             self.checkpoint_cleaned().await?;
@@ -153,10 +164,11 @@ impl Partitions {
         Ok(replica)
     }
 
-    /// Writes the topic's id beside a new log, unless that is done: before any record is there, which would otherwise belong to no topic.
+    /// Writes the topic id into a new log's directory, once. Must precede the first append, or records on disk would
+    /// have no topic id.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails.
     pub(super) async fn write_topic_id(&self, replica: &Replica) -> io::Result<()> {
         let write = async || {
             let (id, directory) = (replica.topic_id.get(), self.log_path(replica.partition, replica.directory));
@@ -169,14 +181,16 @@ impl Partitions {
         replica.id_written.get_or_try_init(write).await.copied()
     }
 
-    /// The directory that works with the fewest replicas, the first of several.
-    fn roomiest_directory(&self) -> usize {
-        let working = self.directories.working();
-        if let [only] = working[..] {
+    /// The online directory with the fewest replicas; the first one on a tie.
+    fn least_loaded_directory(&self) -> usize {
+        let online = self.directories.online();
+        if let [only] = online[..] {
             return only;
         }
-        let count = |place: &usize| self.table.borrow().values().filter(|replica| replica.directory == *place).count();
-        working.into_iter().min_by_key(count).expect("a broker without a directory has ended")
+        let count = |directory_index: &usize| {
+            self.table.borrow().values().filter(|replica| replica.directory == *directory_index).count()
+        };
+        online.into_iter().min_by_key(count).expect("a running broker has an online log directory")
     }
 
     fn replica(&self, at: (Partition, usize), topic_id: Uuid, settings: Rc<TopicSettings>, log: Log) -> Replica {
@@ -192,14 +206,14 @@ impl Partitions {
     }
 }
 
-/// How many bytes of segments a directory holds.
+/// The total size in bytes of the segment files in a directory.
 fn size_of(disk: &Disk, directory: &str) -> io::Result<usize> {
     let segments = disk.list(directory)?.into_iter().filter(|entry| entry.name.ends_with(".log"));
     let lengths = segments.map(|entry| Ok(disk.open(&format!("{directory}/{}", entry.name), Open::Existing)?.len()));
     lengths.sum::<io::Result<u64>>().map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))
 }
 
-/// The partition whose log is in a directory of this name.
+/// Parses a directory name such as `orders-0`.
 fn partition_of(directory: &str) -> Option<Partition> {
     let (topic, index) = directory.rsplit_once('-')?;
     let index = index.parse().ok().filter(|index| *index >= 0)?;
@@ -211,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directories_name_their_partition() {
+    fn directory_names_are_parsed_as_partitions() {
         assert_eq!(partition_of("mail-2024-0"), Some(Partition::new("mail-2024", 0)));
         for other in ["mail", "mail-", "mail-x", "mail--1x", "-1"] {
             assert_eq!(partition_of(other), None, "{other}");

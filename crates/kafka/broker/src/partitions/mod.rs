@@ -1,35 +1,39 @@
-//! The replicas of this broker, and what happens to them.
+//! Manages this broker's replicas and their logs, like Kafka's `ReplicaManager`.
 //!
-//! [`assignment`], [`leader`], [`follower`], [`purgatory`] and [`nearest`] decide without I/O: a log's end and its high watermark come in
-//! as numbers. [`replica`] is one replica with its log, [`table`] all of them, [`directories`] where they are; [`append`], [`cut`],
-//! [`load`], [`checkpoints`], [`retention`], [`flushing`] and [`cleaner`] are what happens to their logs. [`fetcher`] follows leaders
-//! elsewhere, [`following`] knows how far it is, and [`calm`] spares it the idle partitions. [`isr`] keeps their leaders' ISRs, [`altering`]
-//! asks the controller for others.
+//! - Decisions without I/O, which take the log end and the high watermark as numbers: [`assignment`], [`leader`],
+//!   [`follower`], [`purgatory`], [`replica_selector`].
+//! - State: [`replica`] is one replica with its log, [`table`] holds all of them, [`directories`] tracks the log
+//!   directories.
+//! - Log operations: [`append`], [`truncate`], [`load`], [`checkpoints`], [`retention`], [`flushing`], [`cleaner`].
+//! - Replication: [`fetcher`] fetches from leaders, [`fetcher_state`] tracks its partitions, and [`idle`] lets it skip
+//!   idle ones.
+//! - ISR changes: [`isr`] shrinks ISRs and applies stored changes, [`alter_partition`] requests changes from the
+//!   controller.
 
-pub mod altering;
+pub mod alter_partition;
 pub mod append;
 pub mod assignment;
-pub mod calm;
 mod canary;
 pub mod checkpoints;
 pub mod cleaner;
-mod copying;
-mod cut;
 mod delete_records;
 pub mod directories;
 mod fetch_session;
 pub mod fetcher;
+pub mod fetcher_state;
 pub mod flushing;
 pub mod follower;
-pub mod following;
+pub mod idle;
 pub mod isr;
 pub mod leader;
 mod load;
-pub mod nearest;
 pub mod proposal;
 pub mod purgatory;
 pub mod replica;
+pub mod replica_selector;
 pub mod replica_state;
+mod replication_quota;
 pub mod retention;
 pub mod table;
 pub mod throttle;
+mod truncate;

@@ -1,4 +1,4 @@
-//! An ISR that a leader wants stored.
+//! An ISR change on its way from a leader to the metadata store.
 
 use std::rc::Rc;
 
@@ -9,10 +9,9 @@ use super::replica::Replica;
 
 /// An ISR change to be stored.
 pub struct Proposal {
-    /// The leader.
+    /// The leader replica.
     pub replica: Rc<Replica>,
-    /// What it wants.
     pub change: IsrChange,
-    /// Its `IsrProposed` event.
+    /// The `IsrProposed` event.
     pub event: EventId,
 }

@@ -1,6 +1,7 @@
-//! Where requests wait that cannot be answered yet: produce requests for the high watermark, fetches for data.
+//! The purgatory, where delayed requests wait: Produce for the high watermark, Fetch for data.
 //!
-//! A waiting request watches its partitions. Who changes one of them says so; the request then looks again by itself.
+//! A delayed request watches its partitions. Code that changes a partition wakes its watchers, and each then rechecks
+//! its own condition.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -16,11 +17,11 @@ struct Signal {
     cause: Cell<EventId>,
 }
 
-/// A waiting request: the partitions that it watches, sorted, and what wakes it.
+/// A delayed request's sorted partitions, and the signal that wakes it.
 type Watcher = (Rc<[Partition]>, Rc<Signal>);
 
-/// Requests that wait, in the order in which they came, about one per connection. A change looks at all of them, which takes less time than
-/// to enter a follower's fetch with each of its thousand partitions, twice a second.
+/// The delayed requests in arrival order, about one per connection. A change scans all of them. That is faster than
+/// registering a follower's fetch with each of a thousand partitions twice a second.
 #[derive(Default)]
 struct Watchers {
     next: u64,
@@ -40,21 +41,21 @@ impl Purgatory {
         self.watch_sorted(partitions.into())
     }
 
-    /// As [`Purgatory::watch`], for a reader that comes with the same partitions again and again.
+    /// Like [`Purgatory::watch`], for a fetcher that reuses its sorted list of partitions.
     pub fn watch_sorted(&self, partitions: Rc<[Partition]>) -> Watch {
         let signal = Rc::new(Signal::default());
         let mut watchers = self.watchers.borrow_mut();
         let number = watchers.next;
         watchers.next += 1;
-        let is_for_any = !partitions.is_empty();
-        if is_for_any {
+        let has_partitions = !partitions.is_empty();
+        if has_partitions {
             watchers.waiting.insert(number, (partitions, signal.clone()));
         }
         drop(watchers);
-        Watch { purgatory: self.clone(), number, is_for_any, signal }
+        Watch { purgatory: self.clone(), number, has_partitions, signal }
     }
 
-    /// Wakes all that watch `partition`.
+    /// Wakes every request that watches `partition`.
     pub fn changed(&self, partition: Partition, cause: EventId) {
         for signal in self.watchers.borrow().of(partition) {
             signal.cause.set(cause);
@@ -80,17 +81,17 @@ impl Watchers {
 pub struct Watch {
     purgatory: Purgatory,
     number: u64,
-    is_for_any: bool,
+    has_partitions: bool,
     signal: Rc<Signal>,
 }
 
 impl Watch {
-    /// Whether there is a partition that can wake it.
-    pub fn is_for_any(&self) -> bool {
-        self.is_for_any
+    /// Whether any partition can wake this watch.
+    pub fn has_partitions(&self) -> bool {
+        self.has_partitions
     }
 
-    /// Waits for the next change since the last call; returns the event behind the latest one.
+    /// Waits until a partition has changed since the last call. Returns the event of the latest change.
     pub async fn changed(&self) -> EventId {
         self.signal.notify.notified().await;
         self.signal.cause.get()
@@ -103,53 +104,53 @@ impl Drop for Watch {
     }
 }
 
-/// An acks=all produce request that is appended and waits for its followers.
+/// An acks=all produce request that is appended and waits for replication.
 #[derive(Clone, Debug)]
 pub struct DelayedProduce<K> {
     waiting: Vec<K>,
 }
 
 impl<K> DelayedProduce<K> {
-    /// The parts of a request that wait.
     pub fn new(waiting: Vec<K>) -> DelayedProduce<K> {
         DelayedProduce { waiting }
     }
 
-    /// Asks `fate` about each part still waiting, and returns those decided now with their error or `None` (no error).
-    pub fn decide(&mut self, fate: impl Fn(&K) -> Option<ErrorCode>) -> Vec<(K, ErrorCode)> {
-        let mut decided = Vec::new();
+    /// Calls `outcome` for each waiting part. Removes and returns the completed parts with their error codes (`NONE` on
+    /// success).
+    pub fn take_completed(&mut self, outcome: impl Fn(&K) -> Option<ErrorCode>) -> Vec<(K, ErrorCode)> {
+        let mut completed = Vec::new();
         for part in std::mem::take(&mut self.waiting) {
-            match fate(&part) {
-                Some(error) => decided.push((part, error)),
+            match outcome(&part) {
+                Some(error) => completed.push((part, error)),
                 None => self.waiting.push(part),
             }
         }
-        decided
+        completed
     }
 
-    /// Whether every part is decided.
+    /// Whether no part is still waiting.
     pub fn is_complete(&self) -> bool {
         self.waiting.is_empty()
     }
 
-    /// Its time is up: what still waits has timed out. Its records stay in the log; nobody knows what becomes of them.
+    /// Fails the waiting parts with `REQUEST_TIMED_OUT`. Their records stay in the log and may still be committed.
     pub fn expire(self) -> Vec<(K, ErrorCode)> {
         self.waiting.into_iter().map(|part| (part, ErrorCode::RequestTimedOut)).collect()
     }
 }
 
-/// What one look at a fetch's partitions found.
+/// A summary of one read of a fetch's partitions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Found {
+pub struct ReadSummary {
     /// Bytes of records.
     pub bytes: usize,
-    /// Whether a partition has an error, or diverges: the reader must hear of it at once.
+    /// Whether a partition has an error, a divergence or a preferred replica, which must be reported at once.
     pub urgent: bool,
 }
 
-impl Found {
-    /// Whether a fetch for at least `min_bytes` is answered with this, or may wait for more.
-    pub fn suffices(self, min_bytes: i32) -> bool {
+impl ReadSummary {
+    /// Whether a fetch for at least `min_bytes` can complete now.
+    pub fn satisfies(self, min_bytes: i32) -> bool {
         self.urgent || self.bytes >= usize::try_from(min_bytes).unwrap_or(0)
     }
 }
@@ -159,22 +160,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_produce_request_completes_when_every_partition_is_decided() {
+    fn a_produce_request_completes_when_every_partition_has_an_outcome() {
         let mut produce = DelayedProduce::new(vec![("orders", 5), ("mail", 9)]);
         let at = |high_watermark: i64| move |part: &(&str, i64)| (high_watermark >= part.1).then_some(ErrorCode::None);
-        assert_eq!(produce.decide(at(4)), []);
-        assert_eq!(produce.decide(at(7)), [(("orders", 5), ErrorCode::None)]);
-        assert_eq!(produce.decide(at(7)), [], "decided once");
+        assert_eq!(produce.take_completed(at(4)), []);
+        assert_eq!(produce.take_completed(at(7)), [(("orders", 5), ErrorCode::None)]);
+        assert_eq!(produce.take_completed(at(7)), [], "a part completes only once");
         assert!(!produce.is_complete());
-        let lost = produce.clone().decide(|_| Some(ErrorCode::NotLeaderOrFollower));
+        let lost = produce.clone().take_completed(|_| Some(ErrorCode::NotLeaderOrFollower));
         assert_eq!(lost, [(("mail", 9), ErrorCode::NotLeaderOrFollower)]);
         assert_eq!(produce.expire(), [(("mail", 9), ErrorCode::RequestTimedOut)]);
     }
 
     #[test]
-    fn a_fetch_waits_for_its_min_bytes_unless_something_is_urgent() {
-        let found = |bytes, urgent| Found { bytes, urgent };
-        for (found, min_bytes, suffices) in [
+    fn a_fetch_waits_for_min_bytes_unless_a_result_is_urgent() {
+        let found = |bytes, urgent| ReadSummary { bytes, urgent };
+        for (found, min_bytes, satisfies) in [
             (found(0, false), 1, false),
             (found(0, false), 0, true),
             (found(99, false), 100, false),
@@ -182,7 +183,7 @@ mod tests {
             (found(0, true), 100, true),
             (found(0, false), -5, true),
         ] {
-            assert_eq!(found.suffices(min_bytes), suffices, "{found:?} of {min_bytes}");
+            assert_eq!(found.satisfies(min_bytes), satisfies, "{found:?} of {min_bytes}");
         }
     }
 

@@ -1,4 +1,5 @@
-//! One replica on this broker: its log and the state it is in. Synchronous; what must wait is in [`Partitions`](super::table::Partitions).
+//! One replica on this broker: its log and its role. All methods are synchronous; those that wait are on
+//! [`Partitions`](super::table::Partitions).
 
 use std::cell::{Cell, Ref, RefCell, RefMut};
 use std::rc::{Rc, Weak};
@@ -13,29 +14,27 @@ use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
 use super::assignment::{Assignment, check_leader_epoch};
-use super::calm::Calm;
+use super::idle::IdlePartitions;
 use super::leader::{Acknowledgement, IsrChange, Leader};
 use crate::config::TopicSettings;
 use crate::util::broker_list;
 use crate::{Flaw, Flaws};
 
-/// What a replica does.
 pub(crate) enum Role {
-    /// Nothing: nothing was assigned since the start.
+    /// Not assigned since the broker started, or stopped.
     Idle,
-    /// It leads.
     Leader(Leader),
-    /// It follows this broker, or no one (-1).
+    /// Follows the broker with this id; -1 if there is no leader.
     Follower(i32),
 }
 
 pub(crate) struct State {
     pub log: Log,
     pub role: Role,
-    /// The leader epoch obeyed last, -1 before the first.
+    /// The leader epoch of the last assignment; -1 before the first.
     pub leader_epoch: i32,
-    /// How far the log counts: what a due flush has not made durable is neither replicated nor acknowledged.
-    pub counted_end: i64,
+    /// The end of the records that may be replicated and acknowledged. Behind the log end while a due flush is pending.
+    pub visible_end: i64,
     /// Whether a flush is under way.
     pub flushing: bool,
 }
@@ -46,7 +45,7 @@ impl State {
             log_start: self.log.start_offset(),
             high_watermark: self.log.high_watermark(),
             last_stable: self.log.last_stable_offset(),
-            log_end: self.counted_end,
+            log_end: self.visible_end,
             leader_epoch: self.leader_epoch,
             epoch_start,
         }
@@ -55,48 +54,44 @@ impl State {
 
 /// A replica of a partition.
 pub struct Replica {
-    /// Of which partition.
     pub partition: Partition,
-    /// In which log directory it is, by its place in `log.dirs`.
+    /// The index of the replica's log directory in `log.dirs`.
     pub(crate) directory: usize,
     pub(crate) topic_id: Cell<Uuid>,
-    /// Set once the topic's id is beside the log.
+    /// Set once the topic id is written to the log's directory.
     pub(super) id_written: OnceCell<()>,
     pub(crate) settings: RefCell<Rc<TopicSettings>>,
-    /// Whether a `min.insync.replicas` above the number of replicas counts as that number.
+    /// Whether `min.insync.replicas` is capped at the number of replicas.
     caps_min_insync: bool,
     state: RefCell<State>,
-    /// Who leaves it out until it changes.
-    left_out_by: RefCell<Vec<Weak<Calm>>>,
+    /// The fetchers that skip this replica until it changes.
+    skipped_by: RefCell<Vec<Weak<IdlePartitions>>>,
     pub(crate) flushed: Notify,
-    /// Held by who appends next as the leader.
+    /// Keeps the leader's appends in arrival order.
     pub(crate) appending: Mutex<()>,
-    /// Producers whose transactions, as their coordinator says, this partition is in, and which have written nothing here yet. A marker of the
-    /// epoch that stands here, or a later one, ends that.
+    /// Producers whose transaction the coordinator has verified for this partition, and that have not written here yet.
+    /// Maps the producer id to an epoch: a marker with that epoch or a later one removes the entry.
     pub(crate) verified: RefCell<Map<i64, i16>>,
-    /// As a follower: where the leader's log starts, as far as it was told.
-    pub(crate) leaders_start: Cell<i64>,
-    /// The event by which it became what it is.
-    pub(crate) became: Cell<EventId>,
-    /// Whether its files are gone, with the topic or with a log directory. What waited for something meanwhile finds that out here: the
-    /// topic may even exist again, with another replica.
+    /// On a follower: the leader's log start offset in the last Fetch response.
+    pub(crate) leader_log_start: Cell<i64>,
+    /// The event of the last role change.
+    pub(crate) role_event: Cell<EventId>,
+    /// Whether the replica's files are gone, by deletion or with a failed log directory. Tasks check this after an
+    /// await, since the topic may even have been recreated with a new replica.
     pub(crate) deleted: Cell<bool>,
 }
 
-/// Offsets of a replica at one moment.
+/// A snapshot of a replica's offsets.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Offsets {
-    /// Log start offset.
     pub log_start: i64,
-    /// High watermark.
     pub high_watermark: i64,
-    /// Last stable offset: below it the fate of every transaction is decided.
+    /// The last stable offset: every transaction below it is committed or aborted.
     pub last_stable: i64,
-    /// Log end offset, as far as it counts.
+    /// The visible log end offset, without records that wait for a due flush.
     pub log_end: i64,
-    /// The leader epoch.
     pub leader_epoch: i32,
-    /// Where the leader's epoch began.
+    /// The offset at which the current leader epoch began.
     pub epoch_start: i64,
 }
 
@@ -108,8 +103,8 @@ impl Replica {
         caps_min_insync: bool,
         log: Log,
     ) -> Replica {
-        let counted_end = log.end_offset();
-        let state = State { log, role: Role::Idle, leader_epoch: -1, counted_end, flushing: false };
+        let visible_end = log.end_offset();
+        let state = State { log, role: Role::Idle, leader_epoch: -1, visible_end, flushing: false };
         Replica {
             partition,
             directory,
@@ -118,12 +113,12 @@ impl Replica {
             settings: RefCell::new(settings),
             caps_min_insync,
             state: RefCell::new(state),
-            left_out_by: RefCell::default(),
+            skipped_by: RefCell::default(),
             flushed: Notify::new(),
             appending: Mutex::new(()),
             verified: RefCell::default(),
-            leaders_start: Cell::new(0),
-            became: Cell::new(EventId::ROOT),
+            leader_log_start: Cell::new(0),
+            role_event: Cell::new(EventId::ROOT),
             deleted: Cell::new(false),
         }
     }
@@ -132,72 +127,72 @@ impl Replica {
         self.state.borrow()
     }
 
-    /// The state, for what may change what others read here: those who leave this replica out are named it.
-    pub(crate) fn change(&self) -> RefMut<'_, State> {
-        let readers = &mut *self.left_out_by.borrow_mut();
-        readers.drain(..).filter_map(|reader| reader.upgrade()).for_each(|reader| reader.ends_for(self.partition));
+    /// Borrows the state for a change that fetchers may see, and notifies the fetchers that skip this replica as idle.
+    pub(crate) fn state_mut(&self) -> RefMut<'_, State> {
+        let readers = &mut *self.skipped_by.borrow_mut();
+        readers.drain(..).filter_map(|reader| reader.upgrade()).for_each(|reader| reader.mark_changed(self.partition));
         self.state.borrow_mut()
     }
 
-    /// The state, for work of which no reader sees anything, such as flushing.
-    pub(crate) fn work(&self) -> RefMut<'_, State> {
+    /// Borrows the state for a change that no fetcher can see, such as flushing.
+    pub(crate) fn state_mut_quietly(&self) -> RefMut<'_, State> {
         self.state.borrow_mut()
     }
 
-    /// The reader has all that is here, and leaves this replica out until something changes.
-    pub(crate) fn leave_out(&self, reader: &Rc<Calm>) {
-        let mut readers = self.left_out_by.borrow_mut();
+    /// Registers a caught-up fetcher, which skips this replica until it changes.
+    pub(crate) fn mark_idle(&self, reader: &Rc<IdlePartitions>) {
+        let mut readers = self.skipped_by.borrow_mut();
         readers.retain(|known| known.strong_count() > 0 && !std::ptr::eq(known.as_ptr(), Rc::as_ptr(reader)));
         readers.push(Rc::downgrade(reader));
     }
 
-    /// As [`Replica::leave_out`], for a follower in sync: its leader counts on each of its fetches.
-    pub(crate) fn leave_out_by(&self, follower: i32, reader: &Rc<Calm>) {
-        if let Role::Leader(leader) = &mut self.work().role {
-            leader.leave_out_by(follower, reader.clone());
+    /// Like [`Replica::mark_idle`], for an in-sync follower. The leader then counts each of its fetches as caught up.
+    pub(crate) fn mark_idle_for_follower(&self, follower: i32, reader: &Rc<IdlePartitions>) {
+        if let Role::Leader(leader) = &mut self.state_mut_quietly().role {
+            leader.mark_idle_for_follower(follower, reader.clone());
         }
-        self.leave_out(reader);
+        self.mark_idle(reader);
     }
 
-    /// The leader epoch obeyed last, -1 before the first.
+    /// The leader epoch of the last assignment; -1 before the first.
     pub fn leader_epoch(&self) -> i32 {
         self.state.borrow().leader_epoch
     }
 
-    /// Whether it leads, as it believes.
+    /// Whether the replica has the leader role. The controller may already have replaced it.
     pub fn leads(&self) -> bool {
         matches!(self.state.borrow().role, Role::Leader(_))
     }
 
-    /// Whether it still follows `leader` in `leader_epoch`.
+    /// Whether the replica still follows `leader` in `leader_epoch`.
     pub fn follows(&self, leader: i32, leader_epoch: i32) -> bool {
         let state = self.state.borrow();
         state.leader_epoch == leader_epoch && matches!(state.role, Role::Follower(id) if id == leader)
     }
 
-    /// A leader's offsets, if the leader epoch asked for (-1: any) is its own.
+    /// The offsets, if this replica is the leader in `requested_epoch` (-1 for any epoch).
     ///
     /// # Errors
     /// `FENCED_LEADER_EPOCH`, `UNKNOWN_LEADER_EPOCH`, `NOT_LEADER_OR_FOLLOWER`.
-    pub fn as_leader(&self, asked_epoch: i32) -> Result<Offsets, ErrorCode> {
+    pub fn leader_offsets(&self, requested_epoch: i32) -> Result<Offsets, ErrorCode> {
         let state = self.state.borrow();
-        check_leader_epoch(asked_epoch, state.leader_epoch)?;
+        check_leader_epoch(requested_epoch, state.leader_epoch)?;
         let Role::Leader(leader) = &state.role else { return Err(ErrorCode::NotLeaderOrFollower) };
         Ok(state.offsets(leader.epoch_start()))
     }
 
-    /// A leader's or a follower's offsets, for a consumer that may read from either (KIP-392).
+    /// The offsets of a leader or a follower, for a consumer that may read from either (KIP-392).
     ///
     /// # Errors
-    /// As [`Replica::as_leader`].
-    pub fn as_source(&self, asked_epoch: i32) -> Result<Offsets, ErrorCode> {
+    /// As [`Replica::leader_offsets`].
+    pub fn readable_offsets(&self, requested_epoch: i32) -> Result<Offsets, ErrorCode> {
         if self.leads() {
-            return self.as_leader(asked_epoch);
+            return self.leader_offsets(requested_epoch);
         }
         let state = self.state.borrow();
-        check_leader_epoch(asked_epoch, state.leader_epoch)?;
+        check_leader_epoch(requested_epoch, state.leader_epoch)?;
         let Role::Follower(0..) = state.role else { return Err(ErrorCode::NotLeaderOrFollower) };
-        // Where the epoch began matters to those alone who ask a leader for the end.
+        // `epoch_start` is only used by ListOffsets on a leader.
         Ok(state.offsets(state.log.start_offset()))
     }
 
@@ -211,18 +206,18 @@ impl Replica {
         self.state.borrow().log.latest_epoch()
     }
 
-    /// A broker asks for records. Returns whether it is one of this leader's followers.
-    pub fn is_asked_by(&self, id: i32) -> bool {
-        let Role::Leader(leader) = &mut self.work().role else { return false };
-        leader.is_asked_by(id)
+    /// Records that broker `id` fetches this partition. Returns whether it is one of this leader's followers.
+    pub fn mark_active_for_follower(&self, id: i32) -> bool {
+        let Role::Leader(leader) = &mut self.state_mut_quietly().role else { return false };
+        leader.mark_active_for_follower(id)
     }
 
     /// Whether a broker is in the ISR, as this leader knows it.
-    pub fn has_in_sync(&self, id: i32) -> bool {
+    pub fn is_in_isr(&self, id: i32) -> bool {
         matches!(&self.state.borrow().role, Role::Leader(leader) if leader.isr().contains(&id))
     }
 
-    /// Whole batches from an offset on, below `bound`.
+    /// Reads whole batches from `from` up to `bound`, exclusive.
     ///
     /// # Errors
     /// `OFFSET_OUT_OF_RANGE` if the log does not hold the offset, `KAFKA_STORAGE_ERROR`.
@@ -240,7 +235,7 @@ impl Replica {
         self.state.borrow().log.aborted_transactions(from, to)
     }
 
-    /// The first record with this timestamp or a later one: its offset and timestamp.
+    /// The offset and timestamp of the first record at or after `timestamp`.
     ///
     /// # Errors
     /// `KAFKA_STORAGE_ERROR`.
@@ -248,7 +243,7 @@ impl Replica {
         self.state.borrow().log.offset_for_timestamp(timestamp).map_err(|error| error.code())
     }
 
-    /// The record with the greatest timestamp, the first of several: its offset and timestamp.
+    /// The offset and timestamp of the first record with the largest timestamp.
     ///
     /// # Errors
     /// `KAFKA_STORAGE_ERROR`.
@@ -261,106 +256,104 @@ impl Replica {
         self.state.borrow().log.epochs().epoch_of(offset).unwrap_or(-1)
     }
 
-    /// Size of its log, in bytes.
+    /// The size of the log in bytes.
     pub fn size(&self) -> u64 {
         self.state.borrow().log.size()
     }
 
-    /// Log start offset.
     pub fn log_start(&self) -> i64 {
         self.state.borrow().log.start_offset()
     }
 
-    /// Log end offset.
     pub fn log_end(&self) -> i64 {
         self.state.borrow().log.end_offset()
     }
 
-    /// High watermark.
     pub fn high_watermark(&self) -> i64 {
         self.state.borrow().log.high_watermark()
     }
 
-    /// How an acks=all request stands that was appended in the leadership that began with epoch `since`: its last
-    /// record must be below `required`. None while it waits.
-    pub fn fate(&self, required: i64, since: i32) -> Option<ErrorCode> {
+    /// The outcome of an acks=all request that needs the high watermark to reach `required`; `None` while it must wait.
+    /// `first_epoch` identifies the leadership in which it was appended.
+    pub fn ack_outcome(&self, required: i64, first_epoch: i32) -> Option<ErrorCode> {
         let state = self.state.borrow();
         let Role::Leader(leader) = &state.role else { return Some(ErrorCode::NotLeaderOrFollower) };
-        // It may have followed in between, and lead again without these records.
-        if leader.since() != since {
+        // The replica may have been a follower in between, and truncated these records.
+        if leader.first_epoch() != first_epoch {
             return Some(ErrorCode::NotLeaderOrFollower);
         }
-        match leader.acknowledgement(required, state.log.high_watermark(), self.isr_for_acks(leader)) {
+        match leader.acknowledgement(required, state.log.high_watermark(), self.min_isr_for_acks(leader)) {
             Acknowledgement::Waiting => None,
             Acknowledgement::Replicated => Some(ErrorCode::None),
             Acknowledgement::NotEnoughReplicas => Some(ErrorCode::NotEnoughReplicasAfterAppend),
         }
     }
 
-    /// Whether the leader epoch is another one now, and the log still has what `epoch` wrote below `end`.
+    /// Whether the leader epoch has changed, but the log still has the records that `epoch` wrote below `end`.
     pub fn still_holds(&self, end: i64, epoch: i32) -> bool {
         let known = self.epoch_end(epoch);
         self.leader_epoch() != epoch && known.epoch == epoch && known.end_offset >= end
     }
 
-    /// How large the ISR must be for the high watermark to move.
+    /// The ISR size that the high watermark needs to advance.
     fn min_isr(&self, leader: &Leader) -> usize {
         self.settings.borrow().min_isr(leader.replicas().len())
     }
 
-    /// How large the ISR must be for a write with acks=all.
-    pub(crate) fn isr_for_acks(&self, leader: &Leader) -> usize {
+    /// The ISR size that an acks=all write needs.
+    pub(crate) fn min_isr_for_acks(&self, leader: &Leader) -> usize {
         if self.caps_min_insync { self.min_isr(leader) } else { self.settings.borrow().required_isr() }
     }
 
-    /// Leads from here on; returns the event.
-    pub(crate) fn lead(
+    /// Returns the `BecameLeader` event.
+    pub(crate) fn become_leader(
         &self,
         host: &Host,
         local: i32,
-        by: &Assignment,
+        assignment: &Assignment,
         flaws: Flaws,
         cause: EventId,
     ) -> std::io::Result<EventId> {
-        let mut state = self.change();
+        let mut state = self.state_mut();
         let log_end = state.log.end_offset();
-        // At once, not at the first append: otherwise an epoch without records is unknown later (KAFKA-7415).
+        // Cache the epoch now, not at the first append, or an epoch without records would be unknown later
+        // (KAFKA-7415).
         if !flaws.has(Flaw::EpochNotCachedOnElection) {
-            state.log.start_epoch(by.leader_epoch).map_err(std::io::Error::other)?;
+            state.log.start_epoch(assignment.leader_epoch).map_err(std::io::Error::other)?;
         }
         let before = match std::mem::replace(&mut state.role, Role::Idle) {
             Role::Leader(leader) => Some(leader),
             Role::Idle | Role::Follower(_) => None,
         };
         if before.is_none() && !state.flushing {
-            state.counted_end = log_end;
+            state.visible_end = log_end;
         }
-        state.role = Role::Leader(Leader::new(local, by, log_end, host.now(), before));
-        state.leader_epoch = by.leader_epoch;
+        state.role = Role::Leader(Leader::new(local, assignment, log_end, host.now(), before));
+        state.leader_epoch = assignment.leader_epoch;
         let became = EventKind::BecameLeader {
             partition: self.partition,
-            leader_epoch: by.leader_epoch,
+            leader_epoch: assignment.leader_epoch,
             log_end,
-            isr: broker_list(&by.isr),
-            partition_epoch: by.partition_epoch,
+            isr: broker_list(&assignment.isr),
+            partition_epoch: assignment.partition_epoch,
         };
-        self.became.set(host.emit(cause, became));
-        Ok(self.became.get())
+        self.role_event.set(host.emit(cause, became));
+        Ok(self.role_event.get())
     }
 
-    /// Follows `leader` from here on; returns the event.
-    pub(crate) fn follow(&self, host: &Host, leader: i32, leader_epoch: i32, cause: EventId) -> EventId {
-        let mut state = self.change();
+    /// Returns the `BecameFollower` event.
+    pub(crate) fn become_follower(&self, host: &Host, leader: i32, leader_epoch: i32, cause: EventId) -> EventId {
+        let mut state = self.state_mut();
         state.role = Role::Follower(leader);
         state.leader_epoch = leader_epoch;
         let log_end = state.log.end_offset();
         let became = EventKind::BecameFollower { partition: self.partition, leader_epoch, leader, log_end };
-        self.became.set(host.emit(cause, became));
-        self.became.get()
+        self.role_event.set(host.emit(cause, became));
+        self.role_event.get()
     }
 
-    /// Moves a leader's high watermark if its replicas allow it; returns the event.
-    pub(crate) fn advance(
+    /// Advances a leader's high watermark if its followers' progress allows. Returns the event if it moved.
+    pub(crate) fn advance_high_watermark(
         &self,
         host: &Host,
         lag_max: Duration,
@@ -368,28 +361,35 @@ impl Replica {
         flaws: Flaws,
         cause: EventId,
     ) -> Option<EventId> {
-        let mut state = self.change();
+        let mut state = self.state_mut();
         let Role::Leader(leader) = &state.role else { return None };
         let (current, leader_epoch) = (state.log.high_watermark(), leader.epoch());
         let timing = (host.now(), lag_max);
-        let to = leader.high_watermark(state.counted_end, current, self.min_isr(leader), timing, alive, flaws)?;
+        let to = leader.high_watermark(state.visible_end, current, self.min_isr(leader), timing, alive, flaws)?;
         let moved = EventKind::HighWatermarkMoved { partition: self.partition, to, leader_epoch, leading: true };
         state.log.set_high_watermark(to).then(|| host.emit(cause, moved))
     }
 
-    /// Moves a leader's high watermark to its log end, whatever its replicas have; returns the event. Only the canary does.
-    pub(crate) fn advance_alone(&self, host: &Host, cause: EventId) -> Option<EventId> {
-        let mut state = self.change();
-        let (to, leader_epoch) = (state.counted_end, state.leader_epoch);
+    /// Moves a leader's high watermark to its log end, regardless of its followers, and returns the event. Used only by
+    /// the canary flaw.
+    pub(crate) fn force_high_watermark(&self, host: &Host, cause: EventId) -> Option<EventId> {
+        let mut state = self.state_mut();
+        let (to, leader_epoch) = (state.visible_end, state.leader_epoch);
         let moved = EventKind::HighWatermarkMoved { partition: self.partition, to, leader_epoch, leading: true };
         let leads = matches!(state.role, Role::Leader(_));
         (leads && state.log.set_high_watermark(to)).then(|| host.emit(cause, moved))
     }
 
-    /// Takes over the leader's high watermark, as far as the own log counts; never backwards. Returns the event.
-    pub(crate) fn learn_high_watermark(&self, host: &Host, leaders: i64, cause: EventId) -> Option<EventId> {
-        let mut state = self.change();
-        let to = leaders.min(state.counted_end);
+    /// Advances a follower's high watermark to the leader's, capped at the visible log end. Returns the event if it
+    /// moved.
+    pub(crate) fn update_follower_high_watermark(
+        &self,
+        host: &Host,
+        leader_high_watermark: i64,
+        cause: EventId,
+    ) -> Option<EventId> {
+        let mut state = self.state_mut();
+        let to = leader_high_watermark.min(state.visible_end);
         if to <= state.log.high_watermark() || !state.log.set_high_watermark(to) {
             return None;
         }
@@ -397,71 +397,78 @@ impl Replica {
         Some(host.emit(cause, EventKind::HighWatermarkMoved { partition, to, leader_epoch, leading: false }))
     }
 
-    /// A follower names its log's start. Returns whether that is news.
-    pub(crate) fn follower_starts_at(&self, follower: i32, log_start: i64) -> bool {
-        match &mut self.work().role {
-            Role::Leader(leader) => leader.starts_at(follower, log_start),
+    /// Records a follower's log start offset. Returns whether it changed.
+    pub(crate) fn update_follower_log_start(&self, follower: i32, log_start: i64) -> bool {
+        match &mut self.state_mut_quietly().role {
+            Role::Leader(leader) => leader.update_follower_log_start(follower, log_start),
             Role::Idle | Role::Follower(_) => false,
         }
     }
 
-    /// A follower names its broker's epoch.
-    pub(crate) fn follower_registered(&self, follower: i32, broker_epoch: i64) {
-        if let Role::Leader(leader) = &mut self.work().role {
-            leader.registered(follower, broker_epoch);
+    /// Records the broker epoch from a follower's fetch.
+    pub(crate) fn update_follower_broker_epoch(&self, follower: i32, broker_epoch: i64) {
+        if let Role::Leader(leader) = &mut self.state_mut_quietly().role {
+            leader.update_follower_broker_epoch(follower, broker_epoch);
         }
     }
 
-    /// A follower has all before `offset`. Returns whether that is news, none if it is no replica or this one no leader.
-    pub(crate) fn follower_fetched(&self, follower: i32, offset: i64, now: Time) -> Option<bool> {
-        let mut state = self.work();
-        let leader_end = state.counted_end;
+    /// Records a follower's fetch at `offset`. Returns whether its log end moved, or `None` if it is not a replica or
+    /// this replica is not the leader.
+    pub(crate) fn on_follower_fetch(&self, follower: i32, offset: i64, now: Time) -> Option<bool> {
+        let mut state = self.state_mut_quietly();
+        let leader_end = state.visible_end;
         let Role::Leader(leader) = &mut state.role else { return None };
-        leader.fetched(follower, offset, leader_end, now)
+        leader.on_follower_fetch(follower, offset, leader_end, now)
     }
 
-    /// An ISR change that lets `follower` in, if it is time.
-    pub(crate) fn expand(&self, follower: i32, alive: impl Fn(i32) -> bool, flaws: Flaws) -> Option<IsrChange> {
-        let mut state = self.work();
+    /// Proposes to add `follower` to the ISR, if it has caught up.
+    pub(crate) fn maybe_expand_isr(
+        &self,
+        follower: i32,
+        alive: impl Fn(i32) -> bool,
+        flaws: Flaws,
+    ) -> Option<IsrChange> {
+        let mut state = self.state_mut_quietly();
         let high_watermark = state.log.high_watermark();
         let Role::Leader(leader) = &mut state.role else { return None };
-        leader.expand(follower, high_watermark, alive, flaws)
+        leader.maybe_expand_isr(follower, high_watermark, alive, flaws)
     }
 
-    /// An ISR change that puts out who lags, and who that is.
-    pub(crate) fn shrink(&self, now: Time, lag_max: Duration) -> Option<(IsrChange, Vec<i32>)> {
-        let mut state = self.work();
-        let leader_end = state.counted_end;
+    /// Proposes to remove lagging followers from the ISR. Returns the change and their ids.
+    pub(crate) fn maybe_shrink_isr(&self, now: Time, lag_max: Duration) -> Option<(IsrChange, Vec<i32>)> {
+        let mut state = self.state_mut_quietly();
+        let leader_end = state.visible_end;
         let Role::Leader(leader) = &mut state.role else { return None };
-        leader.shrink(leader_end, now, lag_max)
+        leader.maybe_shrink_isr(leader_end, now, lag_max)
     }
 
-    /// The ISR change was refused, and another may be proposed. Returns whether it was still awaited.
-    pub(crate) fn isr_withdrawn(&self, change: &IsrChange) -> bool {
-        match &mut self.work().role {
+    /// Drops a rejected ISR change, so that another may be proposed. Returns whether it was still pending.
+    pub(crate) fn withdraw_isr_change(&self, change: &IsrChange) -> bool {
+        match &mut self.state_mut_quietly().role {
             Role::Leader(leader) => leader.withdraw(change),
             Role::Idle | Role::Follower(_) => false,
         }
     }
 
-    /// Whether the leader still waits for this ISR change.
-    pub(crate) fn awaits(&self, change: &IsrChange) -> bool {
+    /// Whether this ISR change is still pending.
+    pub(crate) fn is_isr_change_pending(&self, change: &IsrChange) -> bool {
         matches!(&self.state.borrow().role, Role::Leader(leader) if leader.is_pending(change))
     }
 
-    /// The ISR change was stored. Returns whether it was still awaited.
-    pub(crate) fn isr_stored(&self, change: &IsrChange, partition_epoch: i32) -> bool {
-        let mut state = self.change();
+    /// Applies a stored ISR change. Returns whether it was still pending.
+    pub(crate) fn on_isr_stored(&self, change: &IsrChange, partition_epoch: i32) -> bool {
+        let mut state = self.state_mut();
         match &mut state.role {
-            Role::Leader(leader) => leader.stored(change, partition_epoch),
+            Role::Leader(leader) => leader.on_isr_stored(change, partition_epoch),
             Role::Idle | Role::Follower(_) => false,
         }
     }
 
-    /// The metadata has this ISR. Returns whether that is news to this replica as the leader of that epoch.
-    pub(crate) fn isr_told(&self, by: &Assignment, now: Time) -> bool {
-        match &mut self.change().role {
-            Role::Leader(leader) => leader.told(by, now),
+    /// Applies an ISR from the metadata. Returns whether this replica leads in that epoch and the ISR is newer than its
+    /// own.
+    pub(crate) fn on_metadata_isr(&self, assignment: &Assignment, now: Time) -> bool {
+        match &mut self.state_mut().role {
+            Role::Leader(leader) => leader.on_metadata_isr(assignment, now),
             Role::Idle | Role::Follower(_) => false,
         }
     }

@@ -1,4 +1,4 @@
-//! Retention: whole segments that are too old or too many go, and producers that were silent too long are forgotten (KIP-854).
+//! Deletes segments by time and size retention, and expires inactive producer ids (KIP-854).
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -9,10 +9,10 @@ use super::replica::{Replica, Role};
 use super::table::Partitions;
 use crate::config::milliseconds;
 
-/// When a broker looks at its logs for the first time (`log.initial.task.delay.ms`).
+/// The delay before the first check of the logs (`log.initial.task.delay.ms`).
 pub(super) const INITIAL_DELAY: Duration = Duration::from_secs(30);
 
-/// Looks at every log each `log.retention.check.interval.ms`.
+/// Applies retention to every log each `log.retention.check.interval.ms`.
 pub async fn run_retention(partitions: Rc<Partitions>) {
     let (host, interval) = (&partitions.local.host, partitions.local.settings.log_retention_check_interval_ms);
     host.sleep(INITIAL_DELAY).await;
@@ -24,29 +24,29 @@ pub async fn run_retention(partitions: Rc<Partitions>) {
     }
 }
 
-/// Forgets silent producers each `producer.id.expiration.check.interval.ms`.
+/// Expires inactive producer ids each `producer.id.expiration.check.interval.ms`.
 pub async fn run_producer_expiration(partitions: Rc<Partitions>) {
     let interval = milliseconds(partitions.local.settings.producer_id_expiration_check_interval_ms);
     loop {
         partitions.local.host.sleep(interval).await;
         let now = partitions.local.host.wall();
         for replica in partitions.all() {
-            replica.change().log.expire_producers(now);
+            replica.state_mut().log.expire_producers(now);
         }
     }
 }
 
-/// Deletes whole segments: all of whose records are older than `retention.ms`, and the oldest while the log stays above
-/// `retention.bytes`. The log itself keeps what is not below the high watermark (KAFKA-5634).
+/// Deletes the segments whose records are all older than `retention.ms`, and the oldest segments while the log stays
+/// above `retention.bytes`. The log never deletes records at or above the high watermark (KAFKA-5634).
 pub(super) async fn enforce(partitions: &Partitions, replica: &Rc<Replica>) {
-    let is_over = || replica.deleted.get() || partitions.is_closing();
-    if is_over() {
+    let is_stopped = || replica.deleted.get() || partitions.is_closing();
+    if is_stopped() {
         return;
     }
-    let (cause, expired) = (replica.became.get(), first_unexpired(partitions, replica));
-    let first_kept = expired.max(first_used(replica));
+    let (cause, expired) = (replica.role_event.get(), first_unexpired(partitions, replica));
+    let first_kept = expired.max(first_needed(replica));
     let is_flushed = {
-        let log = &mut replica.change().log;
+        let log = &mut replica.state_mut().log;
         // Kafka keeps the active segment until it expires, even if all its records were deleted.
         if expired == log.end_offset() && log.seal().is_err() {
             return partitions.disk_failed(replica, cause);
@@ -56,31 +56,31 @@ pub(super) async fn enforce(partitions: &Partitions, replica: &Rc<Replica>) {
         }
         !log.flush_due(partitions.local.host.wall())
     };
-    // Only what is flushed may go: it can take long until the next record.
-    if (!is_flushed && partitions.flush(replica, cause).await.is_err()) || is_over() {
+    // Only flushed segments may be deleted, and the next append that would flush them may be far off.
+    if (!is_flushed && partitions.flush(replica, cause).await.is_err()) || is_stopped() {
         return;
     }
     let deleted = {
-        let log = &mut replica.change().log;
+        let log = &mut replica.state_mut().log;
         let before = (log.start_offset(), log.segment_count());
         log.delete_segments_before(first_kept).map(|to| (to, to > before.0, log.segment_count() < before.1))
     };
-    let Ok((to, has_moved, has_doomed_files)) = deleted else { return partitions.disk_failed(replica, cause) };
+    let Ok((to, has_moved, has_deleted_segments)) = deleted else { return partitions.disk_failed(replica, cause) };
     if has_moved {
         partitions.local.host.emit(cause, EventKind::LogStartMoved { partition: replica.partition, to });
     }
-    if has_doomed_files {
-        // Files go once the new start is durable. A failure has been dealt with.
+    if has_deleted_segments {
+        // The files are removed once the new log start is durable. `flush` handles a failure itself.
         let _ = partitions.flush(replica, cause).await;
     }
 }
 
-/// The offset below which a replica needs no segment. What the leader has deleted its followers delete too: otherwise it would be back after
-/// an election.
-fn first_used(replica: &Replica) -> i64 {
+/// The offset below which a replica needs no segment. Followers delete what their leader has deleted, or it would
+/// reappear after an election.
+fn first_needed(replica: &Replica) -> i64 {
     let state = replica.state();
     match state.role {
-        Role::Follower(_) => state.log.offset_for_start(replica.leaders_start.get()).min(state.log.high_watermark()),
+        Role::Follower(_) => state.log.offset_for_start(replica.leader_log_start.get()).min(state.log.high_watermark()),
         _ => state.log.start_offset(),
     }
 }

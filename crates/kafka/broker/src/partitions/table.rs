@@ -1,4 +1,4 @@
-//! All replicas of this broker: how they are found, what they become, and how they go.
+//! The table of this broker's replicas: lookup, role changes, stopping and deletion.
 
 use std::cell::{Cell, RefCell};
 use std::io;
@@ -22,156 +22,157 @@ use super::throttle::Throttles;
 use crate::Flaw;
 use crate::config::TopicSettings;
 use crate::fatal::FatalError;
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::metadata::view::View;
 
-/// The replicas of a broker.
+/// The replicas of a broker, like Kafka's `ReplicaManager`.
 pub struct Partitions {
-    /// The broker.
-    pub local: Rc<Local>,
-    /// What it knows of the cluster.
+    pub local: Rc<LocalNode>,
+    /// The broker's copy of the cluster metadata.
     pub view: Rc<View>,
     pub(super) canary: Canary,
-    /// What was copied of logs whose copying an operator limits.
-    pub(super) copied: Throttles,
-    /// Where their logs are.
+    /// The replication rates of throttled replicas.
+    pub(super) throttles: Throttles,
     pub directories: Rc<Directories>,
-    /// Partitions whose replicas here were in a directory that failed.
-    lost: RefCell<Set<Partition>>,
+    /// Partitions whose local replica was in a failed log directory.
+    offline: RefCell<Set<Partition>>,
     pub(super) table: RefCell<Map<Partition, Rc<Replica>>>,
     pub(super) names: RefCell<Map<String, Name>>,
-    /// For what no request waits for.
+    /// Limits concurrent background work (`background.threads`).
     pub(super) background: Semaphore,
-    /// Produce requests that wait for a high watermark.
-    pub produced: Purgatory,
-    /// Followers' fetches that wait for a log end.
-    pub replicated: Purgatory,
-    /// Consumers' fetches that wait for a high watermark.
-    pub consumed: Purgatory,
-    /// DeleteRecords requests that wait for the log starts of followers.
-    pub trimmed: Purgatory,
+    /// Produce requests that wait for the high watermark to advance.
+    pub produce_purgatory: Purgatory,
+    /// Follower fetches that wait for the log end to advance.
+    pub follower_fetch_purgatory: Purgatory,
+    /// Consumer fetches that wait for the high watermark to advance.
+    pub consumer_fetch_purgatory: Purgatory,
+    /// DeleteRecords requests that wait for the followers' log starts to advance.
+    pub delete_records_purgatory: Purgatory,
     isr_changes: mpsc::UnboundedSender<Proposal>,
-    pub(super) answers: RefCell<Map<i32, EventId>>,
+    pub(super) last_responses: RefCell<Map<i32, EventId>>,
     pub(super) high_watermarks: Mutex<()>,
     pub(super) recovery_points: Mutex<()>,
     pub(super) cleaner_offsets: Mutex<()>,
-    /// What the checkpoint of log starts holds.
+    /// The contents of the log start offset checkpoint.
     pub(super) log_starts: Mutex<Offsets>,
-    pub(super) cleaner_runs: Cell<bool>,
+    pub(super) cleaner_started: Cell<bool>,
     pub(super) closing: Cell<bool>,
-    /// Directories of deleted replicas, under names that are no partition's, by the log directory that they are in.
-    doomed: RefCell<Map<usize, Vec<String>>>,
-    sweeping: Mutex<()>,
+    /// The renamed directories of deleted replicas, by log directory index.
+    pending_deletes: RefCell<Map<usize, Vec<String>>>,
+    deleting: Mutex<()>,
 }
 
 /// Kafka's default of `background.threads`.
 const BACKGROUND_THREADS: usize = 10;
 
-/// How the name of a directory ends that is to be deleted.
-pub(super) const DELETED: &str = ".deleted";
+/// The suffix of a directory that is about to be deleted.
+pub(super) const DELETED_SUFFIX: &str = ".deleted";
 
 impl Partitions {
-    /// No replica yet; ISR changes that leaders want go to the receiver.
-    pub fn new(local: Rc<Local>, data: String, view: Rc<View>) -> (Rc<Partitions>, mpsc::UnboundedReceiver<Proposal>) {
+    /// Creates an empty table, and the receiver of the ISR changes that its leaders propose.
+    pub fn new(
+        local: Rc<LocalNode>,
+        data: String,
+        view: Rc<View>,
+    ) -> (Rc<Partitions>, mpsc::UnboundedReceiver<Proposal>) {
         let (isr_changes, proposals) = mpsc::unbounded_channel();
         let paths = directories::paths(&data, local.settings.log_dirs.len());
         let partitions = Partitions {
-            copied: Throttles::default(),
+            throttles: Throttles::default(),
             canary: Canary::new(&local.host, local.flaws),
             directories: Rc::new(Directories::new(local.host.clone(), paths)),
-            lost: RefCell::default(),
+            offline: RefCell::default(),
             local,
             view,
             table: RefCell::default(),
             names: RefCell::default(),
             background: Semaphore::new(BACKGROUND_THREADS),
-            produced: Purgatory::default(),
-            replicated: Purgatory::default(),
-            consumed: Purgatory::default(),
-            trimmed: Purgatory::default(),
+            produce_purgatory: Purgatory::default(),
+            follower_fetch_purgatory: Purgatory::default(),
+            consumer_fetch_purgatory: Purgatory::default(),
+            delete_records_purgatory: Purgatory::default(),
             isr_changes,
-            answers: RefCell::default(),
+            last_responses: RefCell::default(),
             high_watermarks: Mutex::new(()),
             recovery_points: Mutex::new(()),
             cleaner_offsets: Mutex::new(()),
             log_starts: Mutex::default(),
-            cleaner_runs: Cell::new(false),
+            cleaner_started: Cell::new(false),
             closing: Cell::new(false),
-            doomed: RefCell::default(),
-            sweeping: Mutex::new(()),
+            pending_deletes: RefCell::default(),
+            deleting: Mutex::new(()),
         };
         (Rc::new(partitions), proposals)
     }
 
-    /// The replica of a partition, by a name that may be anything.
+    /// Looks up a replica by a topic name from a request, without interning the name.
     pub fn find(&self, topic: &str, index: i32) -> Option<Rc<Replica>> {
         let topic = *self.names.borrow().get(topic)?;
         self.get(Partition { topic, index })
     }
 
-    /// The replica of a partition.
     pub fn get(&self, partition: Partition) -> Option<Rc<Replica>> {
         self.table.borrow().get(&partition).cloned()
     }
 
-    /// All replicas.
     pub fn all(&self) -> Vec<Rc<Replica>> {
         self.table.borrow().values().cloned().collect()
     }
 
-    /// The replica of a partition, or what to answer.
+    /// Looks up a replica, or returns the error code for the response.
     ///
     /// # Errors
-    /// `KAFKA_STORAGE_ERROR` if its log directory has failed, `NOT_LEADER_OR_FOLLOWER` if the partition is elsewhere,
-    /// `UNKNOWN_TOPIC_OR_PARTITION` if no one knows it.
+    /// `KAFKA_STORAGE_ERROR` if its log directory has failed, `NOT_LEADER_OR_FOLLOWER` if the partition is on other
+    /// brokers, `UNKNOWN_TOPIC_OR_PARTITION` if it is not in the metadata.
     pub fn find_or_error(&self, topic: &str, index: i32) -> Result<Rc<Replica>, ErrorCode> {
         self.find(topic, index).ok_or_else(|| match self.view.cache().partition(topic, index) {
-            Some(_) if self.is_lost(topic, index) => ErrorCode::KafkaStorageError,
+            Some(_) if self.is_offline(topic, index) => ErrorCode::KafkaStorageError,
             Some(_) => ErrorCode::NotLeaderOrFollower,
             None => ErrorCode::UnknownTopicOrPartition,
         })
     }
 
-    /// Ends the broker, whose last log directory has failed.
+    /// Exits because the last log directory has failed.
     pub fn halt(&self, cause: EventId) {
         FatalError::LogDirsFailed.exit(&self.local.host, cause);
     }
 
-    /// The disk failed under a replica: its log directory is given up, and the broker ends if that was the only one.
+    /// Takes the replica's log directory offline, or exits if it was the last one.
     pub fn disk_failed(&self, replica: &Replica, cause: EventId) {
         self.directories.fail(replica.directory, cause);
     }
 
-    /// Takes a replica off the table whose log directory has failed. Its files may be found by the next start.
-    pub fn lose(&self, replica: &Replica, cause: EventId) {
+    /// Removes a replica whose log directory has failed. The next start may find its files again.
+    pub fn take_offline(&self, replica: &Replica, cause: EventId) {
         let partition = replica.partition;
         let event = self.local.host.emit(cause, EventKind::ReplicaStopped { partition, deleted: false });
-        replica.change().role = Role::Idle;
+        replica.state_mut().role = Role::Idle;
         replica.deleted.set(true);
         self.table.borrow_mut().remove(&partition);
-        self.lost.borrow_mut().insert(partition);
+        self.offline.borrow_mut().insert(partition);
         self.wake(partition, event);
     }
 
-    /// Whether the replica of a partition was in a log directory that has failed.
-    pub fn is_lost(&self, topic: &str, index: i32) -> bool {
-        let is_it = |lost: &Partition| lost.index == index && lost.topic.as_str() == topic;
-        self.lost.borrow().iter().any(is_it)
+    /// Whether the partition's replica was in a failed log directory.
+    pub fn is_offline(&self, topic: &str, index: i32) -> bool {
+        let matches = |offline: &Partition| offline.index == index && offline.topic.as_str() == topic;
+        self.offline.borrow().iter().any(matches)
     }
 
-    /// Whether a replica that this broker is to have cannot be had: it is not new, and can only be in a log directory that has failed.
-    pub fn lacks(&self, partition: Partition, is_new: bool) -> bool {
+    /// Returns whether an assigned replica is offline. Marks it offline if it is missing and not new while a log
+    /// directory has failed, since it can only be in that directory.
+    pub fn detect_offline(&self, partition: Partition, is_new: bool) -> bool {
         if self.get(partition).is_some() || self.directories.failed().is_empty() {
             return false;
         }
         if !is_new {
-            self.lost.borrow_mut().insert(partition);
+            self.offline.borrow_mut().insert(partition);
         }
-        self.lost.borrow().contains(&partition)
+        self.offline.borrow().contains(&partition)
     }
 
-    /// Whether the logs are being closed. What would be appended now might come after their last flush, and the marker of a clean
-    /// shutdown says that nothing did.
+    /// Whether the logs are being closed. Appends must then be rejected: they could follow the last flush, and the
+    /// clean shutdown marker promises that none did.
     pub fn is_closing(&self) -> bool {
         self.closing.get()
     }
@@ -180,9 +181,9 @@ impl Partitions {
         self.view.cache().joins_isrs(broker) || self.local.flaws.has(Flaw::FencedJoinsIsr)
     }
 
-    /// Lets a replica obey other settings from now on.
+    /// Applies new topic settings to a replica and its log.
     pub fn configure(&self, replica: &Replica, settings: Rc<TopicSettings>) {
-        replica.change().log.set_config(self.log_config(&settings));
+        replica.state_mut().log.set_config(self.log_config(&settings));
         replica.settings.replace(settings);
     }
 
@@ -195,7 +196,7 @@ impl Partitions {
             index_interval_bytes: bytes(topic.index_interval_bytes),
             max_message_bytes: bytes(topic.max_message_bytes),
             flush_messages: interval(topic.flush_messages),
-            // By time logs are flushed in the background alone.
+            // Only the background flusher flushes by time.
             flush_ms: u64::MAX,
             producer_id_expiration_ms: self.local.settings.producer_id_expiration_ms,
             compression: topic.compression(),
@@ -203,7 +204,7 @@ impl Partitions {
             min_cleanable_dirty_permille: (topic.min_cleanable_dirty_ratio * 1000.0).round() as u64,
             min_compaction_lag_ms: topic.min_compaction_lag_ms,
             max_compaction_lag_ms: topic.max_compaction_lag_ms,
-            timestamp_type: match topic.stamps_at_append() {
+            timestamp_type: match topic.uses_log_append_time() {
                 true => TimestampType::LogAppendTime,
                 false => TimestampType::CreateTime,
             },
@@ -219,29 +220,30 @@ impl Partitions {
         }
     }
 
-    /// Moves a leader's high watermark if it can, and wakes who waits for it.
-    pub fn advance(&self, replica: &Replica, cause: EventId) -> Option<EventId> {
+    /// Advances a leader's high watermark if possible, and wakes the requests that wait for it.
+    pub fn advance_high_watermark(&self, replica: &Replica, cause: EventId) -> Option<EventId> {
         let (lag_max, alive) = (self.local.settings.replica_lag_time_max(), |id| self.is_alive(id));
-        let moved = replica.advance(&self.local.host, lag_max, alive, self.local.flaws, cause)?;
-        self.produced.changed(replica.partition, moved);
-        self.consumed.changed(replica.partition, moved);
+        let moved = replica.advance_high_watermark(&self.local.host, lag_max, alive, self.local.flaws, cause)?;
+        self.produce_purgatory.changed(replica.partition, moved);
+        self.consumer_fetch_purgatory.changed(replica.partition, moved);
         Some(moved)
     }
 
-    /// A follower's fetch shows that it has all before `offset`: it may join the ISR, and the high watermark may move.
-    pub fn follower_fetched(&self, replica: &Rc<Replica>, follower: i32, offset: i64, cause: EventId) {
-        let Some(moved) = replica.follower_fetched(follower, offset, self.local.host.now()) else { return };
-        if let Some(change) = replica.expand(follower, |id| self.is_alive(id), self.local.flaws) {
+    /// Records a follower's fetch at `offset`, which may expand the ISR and advance the high watermark.
+    pub fn on_follower_fetch(&self, replica: &Rc<Replica>, follower: i32, offset: i64, cause: EventId) {
+        let Some(moved) = replica.on_follower_fetch(follower, offset, self.local.host.now()) else { return };
+        if let Some(change) = replica.maybe_expand_isr(follower, |id| self.is_alive(id), self.local.flaws) {
             self.propose(replica, change, cause);
         }
         if moved {
-            self.advance(replica, cause);
+            self.advance_high_watermark(replica, cause);
         }
     }
 
-    /// A follower was sent an answer: what a leader that puts it out of the ISR has waited on since.
-    pub fn follower_answered(&self, follower: i32, sent: EventId) {
-        self.answers.borrow_mut().insert(follower, sent);
+    /// Records the last response sent to a follower. That event becomes the cause if the follower is later removed from
+    /// an ISR.
+    pub fn on_follower_response_sent(&self, follower: i32, sent: EventId) {
+        self.last_responses.borrow_mut().insert(follower, sent);
     }
 
     pub(super) fn propose(&self, replica: &Rc<Replica>, change: IsrChange, cause: EventId) {
@@ -252,83 +254,96 @@ impl Partitions {
             partition_epoch: change.partition_epoch,
         };
         let event = self.local.host.emit(cause, proposed);
-        // Without its receiver the broker is ending.
+        // The receiver is dropped only when the broker shuts down.
         let _ = self.isr_changes.send(Proposal { replica: replica.clone(), change, event });
     }
 
     /// Makes the replica a leader.
-    pub fn become_leader(&self, replica: &Rc<Replica>, by: &Assignment, cause: EventId) -> Result<(), ErrorCode> {
-        let event = replica.lead(&self.local.host, self.local.id, by, self.local.flaws, cause).map_err(|_| {
-            self.disk_failed(replica, cause);
-            ErrorCode::KafkaStorageError
-        })?;
-        self.advance(replica, event);
+    pub fn become_leader(
+        &self,
+        replica: &Rc<Replica>,
+        assignment: &Assignment,
+        cause: EventId,
+    ) -> Result<(), ErrorCode> {
+        let event = replica
+            .become_leader(&self.local.host, self.local.id, assignment, self.local.flaws, cause)
+            .map_err(|_| {
+                self.disk_failed(replica, cause);
+                ErrorCode::KafkaStorageError
+            })?;
+        self.advance_high_watermark(replica, event);
         self.wake(replica.partition, event);
         Ok(())
     }
 
     /// Makes the replica a follower; returns the event.
-    pub fn become_follower(&self, replica: &Replica, by: &Assignment, cause: EventId) -> EventId {
-        let event = replica.follow(&self.local.host, by.leader, by.leader_epoch, cause);
+    pub fn become_follower(&self, replica: &Replica, assignment: &Assignment, cause: EventId) -> EventId {
+        let event = replica.become_follower(&self.local.host, assignment.leader, assignment.leader_epoch, cause);
         self.wake(replica.partition, event);
         event
     }
 
     fn wake(&self, partition: Partition, cause: EventId) {
-        for purgatory in [&self.produced, &self.replicated, &self.consumed, &self.trimmed] {
+        for purgatory in [
+            &self.produce_purgatory,
+            &self.follower_fetch_purgatory,
+            &self.consumer_fetch_purgatory,
+            &self.delete_records_purgatory,
+        ] {
             purgatory.changed(partition, cause);
         }
     }
 
-    /// Takes a replica off the table, and off the disk if asked: its files go with [`Partitions::sweep`].
+    /// Stops a replica. With `delete`, also removes it from the table and renames its directory for
+    /// [`Partitions::delete_stopped_logs`].
     pub fn stop(&self, partition: Partition, delete: bool, cause: EventId) -> Result<(), ErrorCode> {
         let Some(replica) = self.get(partition) else { return Ok(()) };
         let event = self.local.host.emit(cause, EventKind::ReplicaStopped { partition, deleted: delete });
         let epoch = replica.leader_epoch();
-        replica.change().role = Role::Idle;
+        replica.state_mut().role = Role::Idle;
         if delete {
             self.table.borrow_mut().remove(&partition);
             replica.deleted.set(true);
-            let doomed = format!("{}/{}{DELETED}", self.directories.path(replica.directory), event.0);
-            if self.local.host.disk().rename(&self.log_path(partition, replica.directory), &doomed).is_err() {
+            let renamed = format!("{}/{}{DELETED_SUFFIX}", self.directories.path(replica.directory), event.0);
+            if self.local.host.disk().rename(&self.log_path(partition, replica.directory), &renamed).is_err() {
                 self.disk_failed(&replica, event);
                 return Err(ErrorCode::KafkaStorageError);
             }
-            self.doomed.borrow_mut().entry(replica.directory).or_default().push(doomed);
+            self.pending_deletes.borrow_mut().entry(replica.directory).or_default().push(renamed);
         }
         assert_eq!(replica.leader_epoch(), epoch, "a stopped replica keeps its epoch");
         self.wake(partition, event);
         Ok(())
     }
 
-    /// Deletes the files of stopped replicas, once no power loss can bring these back under their names: a topic created again would
-    /// find them there.
+    /// Deletes the files of stopped replicas. Syncs their renames first, or a power loss could restore them under their
+    /// old names for a recreated topic to find.
     ///
     /// # Errors
-    /// Of the disk.
-    pub async fn sweep(&self) -> io::Result<()> {
-        // Who asks again is not answered before the first is done.
-        let _one_at_a_time = self.sweeping.lock().await;
-        let doomed = self.doomed.take();
-        if doomed.is_empty() {
+    /// If the last online log directory fails.
+    pub async fn delete_stopped_logs(&self) -> io::Result<()> {
+        // A retried request must not complete before the first deletion has.
+        let _one_at_a_time = self.deleting.lock().await;
+        let pending_deletes = self.pending_deletes.take();
+        if pending_deletes.is_empty() {
             return Ok(());
         }
         let disk = self.local.host.disk();
-        for (place, doomed) in doomed {
+        for (index, pending_deletes) in pending_deletes {
             let deleted = async {
-                disk.sync_dir(self.directories.path(place)).await?;
-                doomed.iter().try_for_each(|directory| disk.delete_dir_all(directory))
+                disk.sync_dir(self.directories.path(index)).await?;
+                pending_deletes.iter().try_for_each(|directory| disk.delete_dir_all(directory))
             };
             if let Err(error) = deleted.await {
-                self.directories.survive(place, error, self.local.started)?;
+                self.directories.try_take_offline(index, error, self.local.started)?;
             }
         }
-        // Nor may a new log inherit what was flushed of the old one.
+        // A new log must not inherit the old one's checkpoints either.
         self.checkpoint_log_starts().await?;
         self.checkpoint_recovery_points().await
     }
 
-    /// Where a partition's log is in a log directory.
+    /// The path of a partition's log in a log directory.
     pub(super) fn log_path(&self, partition: Partition, directory: usize) -> String {
         format!("{}/{}-{}", self.directories.path(directory), partition.topic, partition.index)
     }

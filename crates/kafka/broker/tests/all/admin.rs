@@ -1,4 +1,4 @@
-//! What administrators ask: the cluster described, topics that grow, settings that change while all runs.
+//! Tests of the admin APIs: describing the cluster, creating topics and partitions, and changing settings at runtime.
 
 use wire::kafka::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use wire::kafka::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
@@ -13,10 +13,10 @@ use crate::support::*;
 
 impl Cluster {
     async fn controller(&self) -> i32 {
-        self.metadata(1, &[]).await.expect("broker 1 answers").controller_id.0
+        self.metadata(1, &[]).await.expect("broker 1 responds").controller_id.0
     }
 
-    async fn grow(&self, at: i32, count: i32, assignments: Option<Vec<Vec<i32>>>) -> ErrorCode {
+    async fn create_partitions(&self, at: i32, count: i32, assignments: Option<Vec<Vec<i32>>>) -> ErrorCode {
         let assignments = assignments.map(|all| {
             let one = |ids: Vec<i32>| {
                 CreatePartitionsAssignment::default().with_broker_ids(ids.into_iter().map(BrokerId).collect())
@@ -34,9 +34,9 @@ impl Cluster {
         }
     }
 
-    /// Leaders of all partitions of the topic, as broker `at` tells them.
+    /// The leaders of all partitions of the topic, according to broker `at`.
     async fn leaders(&self, at: i32) -> Vec<i32> {
-        let mut metadata = self.metadata(at, &[TOPIC]).await.expect("it answers");
+        let mut metadata = self.metadata(at, &[TOPIC]).await.expect("the broker responds");
         let mut partitions = metadata.topics.remove(0).partitions;
         partitions.sort_by_key(|it| it.partition_index);
         partitions.iter().map(|it| it.leader_id.0).collect()
@@ -79,9 +79,9 @@ impl Cluster {
 
     /// A topic's setting and its source.
     async fn setting(&self, at: i32, name: &str) -> (String, i8) {
-        let all = self.describe_configs(at, 2, TOPIC).await.expect("it is described");
+        let all = self.describe_configs(at, 2, TOPIC).await.expect("DescribeConfigs succeeds");
         let found = all.into_iter().find(|it| it.name.as_str() == name).expect("there is such a setting");
-        (found.value.expect("it has a value").to_string(), found.config_source)
+        (found.value.expect("the setting has a value").to_string(), found.config_source)
     }
 
     async fn set(&self, at: i32, name: &str, value: Option<&str>, validate_only: bool) -> ErrorCode {
@@ -111,14 +111,14 @@ fn the_cluster_is_described_by_any_broker() {
             let Some(Response::DescribeCluster(response)) =
                 cluster.call(id, 1, DescribeClusterRequest::default()).await
             else {
-                panic!("no answer")
+                panic!("no response")
             };
             let ids: Vec<i32> = response.brokers.iter().map(|it| it.broker_id.0).collect();
             assert_eq!((ids, response.controller_id.0, response.cluster_id.len()), (vec![1, 2, 3], controller, 22));
         }
         let controllers = DescribeClusterRequest::default().with_endpoint_type(2);
         let Some(Response::DescribeCluster(refused)) = cluster.call(1, 1, controllers).await else {
-            panic!("no answer")
+            panic!("no response")
         };
         assert_eq!(refused.error_code, ErrorCode::MismatchedEndpointType.code());
     });
@@ -130,22 +130,24 @@ fn a_topic_grows_and_its_new_partitions_can_be_written() {
         let mut cluster = Cluster::start(world, 3, &[]).await;
         cluster.create_topic(2, 3, &[]).await;
         let controller = cluster.controller().await;
-        assert_eq!(cluster.grow(controller, 6, None).await, ErrorCode::None);
+        assert_eq!(cluster.create_partitions(controller, 6, None).await, ErrorCode::None);
         let leaders = cluster.leaders(controller).await;
         assert_eq!(leaders.len(), 6);
         for id in 1..=3 {
-            cluster.until("every broker knows", async |cluster| cluster.leaders(id).await == leaders).await;
+            cluster
+                .until("every broker knows the new leaders", async |cluster| cluster.leaders(id).await == leaders)
+                .await;
             assert!(leaders.contains(&id), "leaders are spread: {leaders:?}");
         }
         for (index, leader) in leaders.iter().enumerate() {
             assert_eq!(cluster.produce_to(*leader, index as i32).await, ErrorCode::None);
         }
-        // Whoever becomes the controller next knows them too.
+        // The next controller must know the new partitions too.
         let killed = cluster.world.kill(name(controller), ROOT);
-        let witness = others(controller)[0];
+        let observer = others(controller)[0];
         cluster
-            .until("all partitions are led without it", async |cluster| {
-                let leaders = cluster.leaders(witness).await;
+            .until("all partitions have another leader", async |cluster| {
+                let leaders = cluster.leaders(observer).await;
                 leaders.len() == 6 && leaders.iter().all(|id| *id > 0 && *id != controller)
             })
             .await;
@@ -154,11 +156,11 @@ fn a_topic_grows_and_its_new_partitions_can_be_written() {
 }
 
 #[test]
-fn a_topic_does_not_shrink_and_grows_by_the_controller_only() {
+fn create_partitions_rejects_invalid_requests_and_brokers_other_than_the_controller() {
     simulate(82, async |world| {
         let mut cluster = Cluster::start(world, 2, &[]).await;
         let controller = cluster.controller().await;
-        assert_eq!(cluster.grow(controller, 2, None).await, ErrorCode::UnknownTopicOrPartition);
+        assert_eq!(cluster.create_partitions(controller, 2, None).await, ErrorCode::UnknownTopicOrPartition);
         cluster.create_topic(2, 1, &[]).await;
         let other = 3 - controller;
         for (at, count, assignments, expected) in [
@@ -170,21 +172,25 @@ fn a_topic_does_not_shrink_and_grows_by_the_controller_only() {
             (controller, 3, Some(vec![vec![1, 2]]), ErrorCode::InvalidReplicaAssignment),
             (controller, 3, Some(vec![vec![9]]), ErrorCode::InvalidReplicaAssignment),
         ] {
-            assert_eq!(cluster.grow(at, count, assignments.clone()).await, expected, "{count} {assignments:?}");
+            assert_eq!(
+                cluster.create_partitions(at, count, assignments.clone()).await,
+                expected,
+                "{count} {assignments:?}"
+            );
         }
         assert_eq!(cluster.leaders(controller).await.len(), 2);
-        assert_eq!(cluster.grow(controller, 3, Some(vec![vec![other]])).await, ErrorCode::None);
+        assert_eq!(cluster.create_partitions(controller, 3, Some(vec![vec![other]])).await, ErrorCode::None);
         assert_eq!(cluster.leaders(controller).await[2], other);
     });
 }
 
 #[test]
-fn settings_are_described_with_where_they_come_from() {
+fn settings_are_described_with_their_sources() {
     simulate(83, async |world| {
         let mut cluster = Cluster::start(world, 1, &[("log.retention.hours", "2")]).await;
         cluster.create_topic(1, 1, &[("segment.bytes", "4096")]).await;
         assert_eq!(cluster.setting(1, "segment.bytes").await, ("4096".to_owned(), 1));
-        // Kafka names no source of `log.retention.ms` in other units.
+        // Kafka does not report a source of `log.retention.ms` that is set in other units.
         assert_eq!(cluster.setting(1, "retention.ms").await, ("7200000".to_owned(), 5));
         assert_eq!(cluster.setting(1, "cleanup.policy").await, ("delete".to_owned(), 5));
         let own = cluster.describe_configs(1, 4, "1").await.unwrap();
@@ -196,7 +202,7 @@ fn settings_are_described_with_where_they_come_from() {
 }
 
 #[test]
-fn a_changed_setting_is_obeyed_by_every_broker_without_a_restart() {
+fn a_changed_setting_takes_effect_on_every_broker_without_a_restart() {
     simulate(84, async |world| {
         let mut cluster = Cluster::start(world, 3, &[]).await;
         cluster.create_topic(3, 1, &[]).await;
@@ -204,12 +210,16 @@ fn a_changed_setting_is_obeyed_by_every_broker_without_a_restart() {
         assert_eq!(cluster.set(1, "max.message.bytes", Some("no"), false).await, ErrorCode::InvalidConfig);
         assert_eq!(cluster.set(1, "max.message.bytes", Some("10"), true).await, ErrorCode::None);
         for (index, leader) in leaders.iter().enumerate() {
-            assert_eq!(cluster.produce_to(*leader, index as i32).await, ErrorCode::None, "it was only checked");
+            assert_eq!(
+                cluster.produce_to(*leader, index as i32).await,
+                ErrorCode::None,
+                "validate_only changes nothing"
+            );
         }
         assert_eq!(cluster.set(2, "max.message.bytes", Some("10"), false).await, ErrorCode::None);
         for (index, leader) in leaders.iter().enumerate() {
             cluster
-                .until("the leader obeys", async |cluster| {
+                .until("the leader applies the new limit", async |cluster| {
                     cluster.produce_to(*leader, index as i32).await == ErrorCode::MessageTooLarge
                 })
                 .await;
@@ -218,7 +228,7 @@ fn a_changed_setting_is_obeyed_by_every_broker_without_a_restart() {
         assert_eq!(cluster.set(3, "max.message.bytes", None, false).await, ErrorCode::None);
         for (index, leader) in leaders.iter().enumerate() {
             cluster
-                .until("the leader obeys again", async |cluster| {
+                .until("the leader applies the default again", async |cluster| {
                     cluster.produce_to(*leader, index as i32).await == ErrorCode::None
                 })
                 .await;
@@ -227,7 +237,7 @@ fn a_changed_setting_is_obeyed_by_every_broker_without_a_restart() {
 }
 
 #[test]
-fn a_smaller_min_insync_replicas_lets_writes_pass() {
+fn lowering_min_insync_replicas_allows_writes_again() {
     const SETTINGS: &[(&str, &str)] = &[("replica.lag.time.max.ms", "3000"), ("zookeeper.session.timeout.ms", "6000")];
     simulate(85, async |world| {
         let mut cluster = Cluster::start(world, 2, SETTINGS).await;
@@ -243,7 +253,7 @@ fn a_smaller_min_insync_replicas_lets_writes_pass() {
 }
 
 #[test]
-fn who_creates_a_topic_that_exists_is_told_that_and_nothing_else() {
+fn topic_already_exists_takes_precedence_over_other_errors() {
     simulate(87, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
@@ -257,7 +267,7 @@ fn who_creates_a_topic_that_exists_is_told_that_and_nothing_else() {
                 let Some(Response::CreateTopics(response)) =
                     cluster.call(1, 7, request.with_validate_only(validate_only)).await
                 else {
-                    panic!("no answer")
+                    panic!("no response")
                 };
                 assert_eq!(ErrorCode::from_code(response.topics[0].error_code), ErrorCode::TopicAlreadyExists);
             }
@@ -266,14 +276,14 @@ fn who_creates_a_topic_that_exists_is_told_that_and_nothing_else() {
 }
 
 #[test]
-fn who_creates_a_topic_is_told_its_settings() {
+fn create_topics_returns_the_new_topics_settings() {
     simulate(88, async |world| {
         let cluster = Cluster::start(world, 1, &[]).await;
         let config = CreatableTopicConfig::default().with_name(text("retention.ms")).with_value(Some(text("1000")));
         let topic = CreatableTopic::default().with_name(topic_name(TOPIC)).with_num_partitions(1);
         let topic = topic.with_replication_factor(1).with_configs(vec![config]);
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000);
-        let Some(Response::CreateTopics(response)) = cluster.call(1, 7, request).await else { panic!("no answer") };
+        let Some(Response::CreateTopics(response)) = cluster.call(1, 7, request).await else { panic!("no response") };
         let settings = response.topics[0].configs.as_ref().expect("settings");
         let of = |name: &str| {
             let found = settings.iter().find(|it| it.name.as_str() == name).expect("a setting");
@@ -285,17 +295,17 @@ fn who_creates_a_topic_is_told_its_settings() {
 }
 
 #[test]
-fn a_topic_that_is_asked_for_a_thousand_times_is_described_once() {
+fn a_topic_listed_a_thousand_times_is_described_once() {
     simulate(89, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
-        let metadata = cluster.metadata(1, &[TOPIC; 1000]).await.expect("an answer");
+        let metadata = cluster.metadata(1, &[TOPIC; 1000]).await.expect("a response");
         assert_eq!(metadata.topics.len(), 1);
     });
 }
 
 #[test]
-fn one_request_cannot_create_more_partitions_than_a_broker_bears() {
+fn topics_beyond_a_requests_partition_limit_are_rejected() {
     simulate(86, async |world| {
         let cluster = Cluster::start(world, 1, &[]).await;
         let topic = |name: &str, partitions| {
@@ -307,7 +317,7 @@ fn one_request_cannot_create_more_partitions_than_a_broker_bears() {
         let topics = vec![topic("a", 6_000), topic("b", 6_000), topic("c", i32::MAX), topic("d", 4_000)];
         let request =
             CreateTopicsRequest::default().with_topics(topics).with_validate_only(true).with_timeout_ms(10_000);
-        let Some(Response::CreateTopics(response)) = cluster.call(1, 7, request).await else { panic!("no answer") };
+        let Some(Response::CreateTopics(response)) = cluster.call(1, 7, request).await else { panic!("no response") };
         let errors: Vec<_> = response.topics.iter().map(|it| ErrorCode::from_code(it.error_code)).collect();
         let (created, refused) = (ErrorCode::None, ErrorCode::PolicyViolation);
         assert_eq!(errors, [created, refused, refused, created]);
@@ -315,17 +325,17 @@ fn one_request_cannot_create_more_partitions_than_a_broker_bears() {
 }
 
 #[test]
-fn a_topic_whose_name_differs_in_dots_and_underscores_alone_is_refused() {
+fn a_topic_name_that_differs_only_in_dots_and_underscores_is_rejected() {
     simulate(116, async |world| {
         let cluster = Cluster::start(world, 1, &[]).await;
-        let mut answers = Vec::new();
+        let mut errors = Vec::new();
         for name in ["a.b", "a_b", "a-b"] {
             let topic = CreatableTopic::default().with_name(topic_name(name)).with_num_partitions(1);
             let request = CreateTopicsRequest::default().with_topics(vec![topic.with_replication_factor(1)]);
-            let answer = cluster.call(1, 7, request.with_timeout_ms(10_000)).await;
-            let Some(Response::CreateTopics(response)) = answer else { panic!("no answer") };
-            answers.push(ErrorCode::from_code(response.topics[0].error_code));
+            let reply = cluster.call(1, 7, request.with_timeout_ms(10_000)).await;
+            let Some(Response::CreateTopics(response)) = reply else { panic!("no response") };
+            errors.push(ErrorCode::from_code(response.topics[0].error_code));
         }
-        assert_eq!(answers, [ErrorCode::None, ErrorCode::InvalidTopic, ErrorCode::None]);
+        assert_eq!(errors, [ErrorCode::None, ErrorCode::InvalidTopic, ErrorCode::None]);
     });
 }

@@ -1,4 +1,5 @@
-//! Random crashes and cuts, one broker at a time: nothing acked by all in-sync replicas is lost, and logs agree.
+//! Tests with random crashes, pauses and network partitions, one broker at a time: no acks=all write is lost, and the
+//! logs agree.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -11,7 +12,7 @@ use crate::support::*;
 
 const SETTINGS: &[(&str, &str)] = &[("zookeeper.session.timeout.ms", "6000"), ("replica.lag.time.max.ms", "6000")];
 
-/// Writes one value after the other to whoever leads; returns the acked ones.
+/// Produces one value after another, trying each broker until one accepts. Returns the acknowledged values.
 async fn write(cluster: &Cluster, done: &Cell<bool>) -> BTreeSet<String> {
     let mut acked = BTreeSet::new();
     let mut to = 1;
@@ -31,8 +32,8 @@ async fn write(cluster: &Cluster, done: &Cell<bool>) -> BTreeSet<String> {
     acked
 }
 
-/// Hurts one broker at a time for a simulated minute.
-async fn hurt(world: World, seed: u64) {
+/// Injects faults into one broker at a time for about a simulated minute.
+async fn inject_faults(world: World, seed: u64) {
     let mut entropy = world.entropy(&format!("chaos-{seed}"));
     let all = [1, 2, 3].map(name);
     for _ in 0..6 {
@@ -52,9 +53,9 @@ async fn hurt(world: World, seed: u64) {
                 world.sleep(length).await;
                 world.resume(name(id), fault);
             }
-            way => {
+            variant => {
                 let mut peers: Vec<Name> = all.iter().copied().filter(|other| *other != name(id)).collect();
-                if way == 2 {
+                if variant == 2 {
                     peers.push(Name::new("zk-1"));
                 }
                 world.cut(fault, &links(id, &peers));
@@ -65,14 +66,14 @@ async fn hurt(world: World, seed: u64) {
     }
 }
 
-fn run(seed: u64) {
+fn assert_no_loss(seed: u64) {
     simulate(seed, async move |world| {
         let mut cluster = Cluster::start(world, 3, SETTINGS).await;
         cluster.create_topic(1, 3, &[("min.insync.replicas", "2")]).await;
         let done = Rc::new(Cell::new(false));
         let (world, over) = (cluster.world.clone(), done.clone());
         let chaos = async move {
-            hurt(world.clone(), seed).await;
+            inject_faults(world.clone(), seed).await;
             world.sleep(20 * SECOND).await;
             over.set(true);
         };
@@ -103,5 +104,5 @@ fn run(seed: u64) {
 #[test]
 fn nothing_acked_is_lost_while_one_broker_at_a_time_fails() {
     let seeds: u64 = std::env::var("SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(6);
-    (100..100 + seeds).for_each(run);
+    (100..100 + seeds).for_each(assert_no_loss);
 }

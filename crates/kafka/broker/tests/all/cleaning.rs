@@ -1,4 +1,4 @@
-//! The log cleaner in a running broker.
+//! Tests of the log cleaner in a running broker.
 
 use host::sim::{Keep, World};
 use log::checkpoint;
@@ -11,12 +11,12 @@ use wire::kafka::{ErrorCode, Response};
 use crate::support::*;
 
 const SETTINGS: &[(&str, &str)] = &[("log.cleaner.backoff.ms", "1000"), ("zookeeper.session.timeout.ms", "6000")];
-/// A few batches a segment, cleaned whenever there is a sealed one.
+/// Segments of a few batches, cleaned as soon as one is rolled.
 const COMPACTED: &[(&str, &str)] =
     &[("cleanup.policy", "compact"), ("segment.bytes", "300"), ("min.cleanable.dirty.ratio", "0.01")];
 
 /// A cluster with a topic that holds forty versions of two keys.
-async fn written(
+async fn start_with_records(
     world: World,
     brokers: i32,
     settings: &'static [(&'static str, &'static str)],
@@ -35,7 +35,7 @@ async fn written(
     (cluster, leader)
 }
 
-/// How far a broker has told that its log is cleaned, and how many records that took away.
+/// The offset up to which a broker has cleaned its log, and the number of removed records, from its events.
 fn cleaned(cluster: &mut Cluster, id: i32) -> (i64, u32) {
     let all = cluster.kinds(name(id)).into_iter().filter_map(|kind| match kind {
         EventKind::LogCleaned { upto, removed, .. } => Some((upto, removed)),
@@ -44,13 +44,13 @@ fn cleaned(cluster: &mut Cluster, id: i32) -> (i64, u32) {
     all.fold((0, 0), |(end, sum), (upto, removed)| (end.max(upto), sum + removed))
 }
 
-/// How far the log is clean by the broker's checkpoint.
+/// The offset in the broker's cleaner checkpoint.
 fn checkpointed(cluster: &Cluster, id: i32) -> Option<i64> {
     let bytes = cluster.world.disk(name(id)).read("data/cleaner-offset-checkpoint").ok()?;
-    checkpoint::decode_offsets(&bytes).expect("a sound checkpoint").get(&orders()).copied()
+    checkpoint::decode_offsets(&bytes).expect("a valid checkpoint").get(&orders()).copied()
 }
 
-/// All that the leader's log holds. A fetch ends with a segment, and may find nothing but an emptied batch.
+/// Reads the leader's whole log. A fetch stops at a segment's end, and may return only an emptied batch.
 async fn read_all(cluster: &Cluster, leader: i32) -> Vec<(i64, String)> {
     let (mut records, mut from): (Vec<(i64, String)>, i64) = (Vec::new(), 0);
     while from < 40 {
@@ -66,7 +66,7 @@ async fn read_all(cluster: &Cluster, leader: i32) -> Vec<(i64, String)> {
 #[test]
 fn every_replica_keeps_each_keys_latest_record_and_checkpoints_how_far_it_is_clean() {
     simulate(60, async |world| {
-        let (mut cluster, leader) = written(world, 3, SETTINGS, COMPACTED).await;
+        let (mut cluster, leader) = start_with_records(world, 3, SETTINGS, COMPACTED).await;
         cluster.world.sleep(5 * SECOND).await;
         for id in 1..=3 {
             let (upto, removed) = cleaned(&mut cluster, id);
@@ -80,9 +80,9 @@ fn every_replica_keeps_each_keys_latest_record_and_checkpoints_how_far_it_is_cle
 }
 
 #[test]
-fn what_is_clean_is_not_cleaned_again_after_a_restart() {
+fn a_cleaned_log_is_not_cleaned_again_after_a_restart() {
     simulate(61, async |world| {
-        let (mut cluster, _) = written(world, 1, SETTINGS, COMPACTED).await;
+        let (mut cluster, _) = start_with_records(world, 1, SETTINGS, COMPACTED).await;
         cluster.world.sleep(5 * SECOND).await;
         let before = cleaned(&mut cluster, 1);
         let stopped = cluster.world.power_loss(name(1), ROOT, Keep::All);
@@ -95,13 +95,13 @@ fn what_is_clean_is_not_cleaned_again_after_a_restart() {
 }
 
 #[test]
-fn a_topic_that_begins_anew_was_never_cleaned() {
+fn a_recreated_topic_has_no_cleaner_checkpoint() {
     simulate(62, async |world| {
-        let (mut cluster, _) = written(world, 1, SETTINGS, COMPACTED).await;
+        let (mut cluster, _) = start_with_records(world, 1, SETTINGS, COMPACTED).await;
         cluster.world.sleep(5 * SECOND).await;
         assert!(checkpointed(&cluster, 1).is_some());
         let request = DeleteTopicsRequest::default().with_topic_names(vec![topic_name(TOPIC)]).with_timeout_ms(20_000);
-        let Some(Response::DeleteTopics(_)) = cluster.call(1, 5, request).await else { panic!("no answer") };
+        let Some(Response::DeleteTopics(_)) = cluster.call(1, 5, request).await else { panic!("no response") };
         cluster.world.sleep(5 * SECOND).await;
         cluster.create_topic(1, 1, COMPACTED).await;
         assert_eq!(checkpointed(&cluster, 1), None);
@@ -113,7 +113,7 @@ fn only_compacted_logs_are_cleaned_and_only_if_the_cleaner_is_enabled() {
     const DISABLED: &[(&str, &str)] = &[("log.cleaner.enable", "false"), ("log.cleaner.backoff.ms", "1000")];
     for (settings, topic) in [(DISABLED, COMPACTED), (SETTINGS, &[("segment.bytes", "300")])] {
         simulate(63, async move |world| {
-            let (mut cluster, leader) = written(world, 1, settings, topic).await;
+            let (mut cluster, leader) = start_with_records(world, 1, settings, topic).await;
             cluster.world.sleep(5 * SECOND).await;
             assert_eq!((cleaned(&mut cluster, 1), checkpointed(&cluster, 1)), ((0, 0), None));
             assert_eq!(read_all(&cluster, leader).await.len(), 40);
@@ -122,9 +122,9 @@ fn only_compacted_logs_are_cleaned_and_only_if_the_cleaner_is_enabled() {
 }
 
 #[test]
-fn a_compacted_topic_names_each_record_without_a_key() {
+fn a_compacted_topic_reports_each_record_without_a_key() {
     simulate(63, async |world| {
-        let (cluster, leader) = written(world, 1, SETTINGS, COMPACTED).await;
+        let (cluster, leader) = start_with_records(world, 1, SETTINGS, COMPACTED).await;
         let mut batch = BatchBuilder::default();
         for key in [None, Some(&b"key"[..]), None] {
             batch.append(1_700_000_000_000, key, Some(b"value"), &[]);
@@ -132,7 +132,7 @@ fn a_compacted_topic_names_each_record_without_a_key() {
         let partition = PartitionProduceData::default().with_records(Some(batch.build(0, -1)));
         let topic = TopicProduceData::default().with_name(topic_name(TOPIC)).with_partition_data(vec![partition]);
         let request = ProduceRequest::default().with_acks(-1).with_timeout_ms(1_000).with_topic_data(vec![topic]);
-        let Some(Response::Produce(response)) = cluster.call(leader, 9, request).await else { panic!("no answer") };
+        let Some(Response::Produce(response)) = cluster.call(leader, 9, request).await else { panic!("no response") };
         let refused = &response.responses[0].partition_responses[0];
         assert_eq!(ErrorCode::from_code(refused.error_code), ErrorCode::InvalidRecord);
         assert_eq!(refused.record_errors.iter().map(|record| record.batch_index).collect::<Vec<_>>(), [0, 2]);

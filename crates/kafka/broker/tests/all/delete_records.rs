@@ -1,4 +1,4 @@
-//! Records that a request deletes (KIP-107).
+//! Tests of DeleteRecords (KIP-107).
 
 use wire::kafka::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use wire::kafka::messages::*;
@@ -9,12 +9,12 @@ use crate::support::*;
 const EARLIEST: i64 = -2;
 const FAST: &[(&str, &str)] = &[("zookeeper.session.timeout.ms", "6000"), ("replica.lag.time.max.ms", "5000")];
 
-/// Asks a broker to delete what is below `offset`; returns the low watermark.
+/// Deletes the records below `offset`. Returns the low watermark.
 async fn delete(cluster: &Cluster, to: i32, offset: i64) -> Result<i64, ErrorCode> {
-    let asked = DeleteRecordsPartition::default().with_offset(offset);
-    let asked = DeleteRecordsTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![asked]);
-    let request = DeleteRecordsRequest::default().with_topics(vec![asked]).with_timeout_ms(10_000);
-    let Some(Response::DeleteRecords(response)) = cluster.call(to, 2, request).await else { panic!("no answer") };
+    let requested = DeleteRecordsPartition::default().with_offset(offset);
+    let requested = DeleteRecordsTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![requested]);
+    let request = DeleteRecordsRequest::default().with_topics(vec![requested]).with_timeout_ms(10_000);
+    let Some(Response::DeleteRecords(response)) = cluster.call(to, 2, request).await else { panic!("no response") };
     let partition = &response.topics[0].partitions[0];
     match ErrorCode::from_code(partition.error_code) {
         ErrorCode::None => Ok(partition.low_watermark),
@@ -32,17 +32,17 @@ fn deleted_records_are_gone_on_every_replica_and_after_a_restart() {
         assert_eq!(delete(&cluster, leader, 5).await, Err(ErrorCode::OffsetOutOfRange));
         assert_eq!(delete(&cluster, others(leader)[0], 2).await, Err(ErrorCode::NotLeaderOrFollower));
         assert_eq!(delete(&cluster, leader, 2).await, Ok(2), "inside a batch");
-        assert_eq!(delete(&cluster, leader, 1).await, Ok(2), "what is gone stays gone");
+        assert_eq!(delete(&cluster, leader, 1).await, Ok(2), "the log start never moves back");
         assert_eq!(cluster.list_offset(leader, EARLIEST, 5).await, Ok(2));
         assert_eq!(cluster.fetch(leader, 1).await, Err(ErrorCode::OffsetOutOfRange));
-        // By then the checkpoint is written.
+        // Wait for the log start checkpoint.
         cluster.world.sleep(61 * SECOND).await;
         cluster.world.kill(name(leader), ROOT);
         let (next, _) = cluster.await_partition(others(leader)[0], None, &others(leader)).await;
-        assert_eq!(cluster.list_offset(next, EARLIEST, 5).await, Ok(2), "its follower leads");
+        assert_eq!(cluster.list_offset(next, EARLIEST, 5).await, Ok(2), "the new leader has the same log start");
         cluster.world.start(name(leader), ROOT);
         cluster.await_partition(next, Some(next), &[1, 2, 3]).await;
-        assert_eq!(delete(&cluster, next, -1).await, Ok(4), "-1 is all that is committed");
+        assert_eq!(delete(&cluster, next, -1).await, Ok(4), "-1 means the high watermark");
         assert_eq!(cluster.produce(next, -1, &["e"]).await, Ok(4));
     });
 }
@@ -55,25 +55,25 @@ fn a_new_replica_copies_a_log_that_starts_inside_a_batch() {
         let (leader, _) = cluster.await_partition(1, None, &[1, 2, 3]).await;
         assert_eq!(cluster.produce(leader, -1, &["a", "b", "c", "d"]).await, Ok(0));
         assert_eq!(delete(&cluster, leader, 3).await, Ok(3));
-        let [emptied, witness] = others(leader);
+        let [emptied, observer] = others(leader);
         cluster.world.kill(name(emptied), ROOT);
         cluster.world.replace_disk(name(emptied));
-        cluster.await_partition(leader, Some(leader), &sorted([leader, witness])).await;
+        cluster.await_partition(leader, Some(leader), &sorted([leader, observer])).await;
         cluster.world.start(name(emptied), ROOT);
         cluster.await_partition(leader, Some(leader), &[1, 2, 3]).await;
         assert_eq!(cluster.produce(leader, -1, &["e"]).await, Ok(4));
-        cluster.world.kill(name(witness), ROOT);
+        cluster.world.kill(name(observer), ROOT);
         cluster.await_partition(leader, Some(leader), &sorted([leader, emptied])).await;
         cluster.world.kill(name(leader), ROOT);
         cluster.await_partition(emptied, Some(emptied), &[emptied]).await;
         assert_eq!(cluster.list_offset(emptied, EARLIEST, 5).await, Ok(3));
-        let (records, _) = cluster.fetch(emptied, 3).await.expect("it leads");
+        let (records, _) = cluster.fetch(emptied, 3).await.expect("the broker leads");
         assert_eq!(records.last(), Some(&(4, "e".to_owned())));
     });
 }
 
 #[test]
-fn a_compacted_topic_deletes_no_records_on_request() {
+fn a_compacted_topic_rejects_delete_records() {
     simulate(112, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[("cleanup.policy", "compact")]).await;
@@ -86,12 +86,14 @@ fn sorted(mut ids: [i32; 2]) -> [i32; 2] {
     ids
 }
 
-/// How many bytes a broker keeps of the topic's partition.
+/// The size in bytes of the partition's log on a broker.
 async fn size(cluster: &Cluster, broker: i32) -> i64 {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let Some(Response::DescribeLogDirs(response)) = cluster.call(broker, 2, request).await else { panic!("no answer") };
+    let Some(Response::DescribeLogDirs(response)) = cluster.call(broker, 2, request).await else {
+        panic!("no response")
+    };
     let mut topics = response.results.iter().flat_map(|directory| &directory.topics);
-    topics.find(|topic| topic.name.as_str() == TOPIC).expect("it has a replica").partitions[0].partition_size
+    topics.find(|topic| topic.name.as_str() == TOPIC).expect("the broker has a replica").partitions[0].partition_size
 }
 
 #[test]

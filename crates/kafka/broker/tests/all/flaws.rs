@@ -1,4 +1,5 @@
-//! Each flaw loses or diverges with it on, and does not with it off: the catalogue's scenarios, step by step.
+//! Tests that each flaw loses data or diverges when it is on, and not when it is off. They follow the catalogue's
+//! scenarios step by step.
 
 use broker::{Flaw, Flaws};
 use host::sim::Keep;
@@ -8,12 +9,12 @@ use wire::kafka::{Api, ErrorCode, Response};
 
 use crate::support::*;
 
-/// KIP-101: returns what the last leader has of two acked records.
+/// KIP-101: returns how many of two acknowledged records the last leader has.
 fn after_two_failovers(flaws: Flaws) -> usize {
     simulate(20, async move |world| {
-        let (mut cluster, [old, next, last]) = with_witness(world, flaws).await;
+        let (mut cluster, [old, next, last]) = start_with_separate_controller(world, flaws).await;
         assert_eq!(cluster.produce(old, -1, &["acked"]).await, Ok(1));
-        // Before the followers learn the high watermark; and `last` will follow `next`, but not hear from it.
+        // Crash before the followers learn the high watermark. `last` will follow `next`, but cannot reach it.
         let crash = cluster.world.power_loss(name(old), ROOT, Keep::All);
         let cut = fault(&cluster, "last - next");
         cluster.world.cut(cut, &links(last, &[name(next)]));
@@ -39,14 +40,14 @@ fn truncating_to_the_high_watermark_loses_an_acked_record() {
     assert_eq!(after_two_failovers(Flaws::NONE.with(Flaw::HwTruncationLoss)), 1);
 }
 
-/// KIP-279: returns whether the returning leader of the second epoch agrees with the leader of the third.
+/// KIP-279: returns whether the second epoch's leader, after it returns, has the same log as the third epoch's leader.
 fn agreement_after_fast_failovers(flaws: Flaws) -> bool {
     simulate(21, async move |world| {
-        let (mut cluster, [a, b, c]) = with_witness(world, flaws).await;
+        let (mut cluster, [a, b, c]) = start_with_separate_controller(world, flaws).await;
         let cut = fault(&cluster, "b");
         cluster.world.cut(cut, &links(b, &[name(a), name(c)]));
         assert_eq!(cluster.produce(a, 1, &["by a"]).await, Ok(1));
-        cluster.until("c has it", async |cluster| log_of(cluster, c).len() == 2).await;
+        cluster.until("c has a's record", async |cluster| log_of(cluster, c).len() == 2).await;
         cluster.world.power_loss(name(a), cut, Keep::All);
         let leads = |kind: &EventKind| matches!(kind, EventKind::BecameLeader { .. });
         cluster.until("b leads", async |cluster| cluster.kinds(name(b)).iter().any(leads)).await;
@@ -58,7 +59,7 @@ fn agreement_after_fast_failovers(flaws: Flaws) -> bool {
         assert_eq!((by_b, by_c), (Ok(1), Ok(2)));
         cluster.world.start(name(b), lost);
         cluster
-            .until("b has by c", async |cluster| log_of(cluster, b).last().is_some_and(|(base, _)| *base == 2))
+            .until("b has c's record", async |cluster| log_of(cluster, b).last().is_some_and(|(base, _)| *base == 2))
             .await;
         log_of(&mut cluster, b) == log_of(&mut cluster, c)
     })
@@ -70,19 +71,24 @@ fn an_epoch_end_without_its_epoch_lets_logs_diverge() {
     assert!(!agreement_after_fast_failovers(Flaws::NONE.with(Flaw::FastFailoverDivergence)));
 }
 
-/// A leader that the controller cannot reach puts a dead follower out of the ISR, which the controller did before.
-/// Returns whether its write was (refused, stored).
+/// A leader that the controller cannot reach removes a dead follower from the ISR, after the controller already has.
+/// Returns whether the leader's write was (refused, stored).
 fn write_over_the_controller(flaws: Flaws) -> (bool, bool) {
     simulate(22, async move |world| {
-        let (mut cluster, [leader, _, dead]) = with_witness(world, flaws).await;
-        let controller = (1..=4).find(|id| cluster.kinds(name(*id)).iter().any(is_election)).expect("one is elected");
+        let (mut cluster, [leader, _, dead]) = start_with_separate_controller(world, flaws).await;
+        let controller =
+            (1..=4).find(|id| cluster.kinds(name(*id)).iter().any(is_election)).expect("a controller is elected");
         let cut = fault(&cluster, "controller - leader");
         cluster.world.cut(cut, &links(leader, &[name(controller)]));
         cluster.world.power_loss(name(dead), cut, Keep::All);
-        // A follower at the log's end is never late.
+        // A follower at the log end never counts as lagging.
         assert_eq!(cluster.produce(leader, 1, &["second"]).await, Ok(1));
         let decided = |kind: &EventKind| matches!(kind, EventKind::LeadershipDecided { leader_epoch: 1, .. });
-        cluster.until("decided", async |cluster| cluster.kinds(name(controller)).iter().any(decided)).await;
+        cluster
+            .until("the controller changes the ISR", async |cluster| {
+                cluster.kinds(name(controller)).iter().any(decided)
+            })
+            .await;
         cluster.world.sleep(40 * SECOND).await;
         let kinds = cluster.kinds(name(leader));
         let refused = kinds.iter().any(|kind| matches!(kind, EventKind::IsrRefused { leader_epoch: 0, .. }));
@@ -101,19 +107,21 @@ fn a_blind_isr_write_overrules_the_controller() {
     assert_eq!(write_over_the_controller(Flaws::NONE.with(Flaw::IsrBlindWrite)), (false, true));
 }
 
-/// A broker is back within its session, not registered anew yet, and gets what was meant for its former incarnation.
-/// Returns its answer.
-fn answer_to_a_request_for_the_former_incarnation(flaws: Flaws) -> i16 {
+/// A broker restarts within its session timeout, is not registered again yet, and gets a control request for its
+/// previous incarnation. Returns the response's error code.
+fn error_for_a_request_to_the_previous_incarnation(flaws: Flaws) -> i16 {
     simulate(23, async move |world| {
-        let (mut cluster, [bounced, ..]) = with_witness(world, flaws).await;
+        let (mut cluster, [bounced, ..]) = start_with_separate_controller(world, flaws).await;
         let epoch = |kind: &EventKind| match kind {
             EventKind::BrokerRegistered { broker_epoch, .. } => Some(*broker_epoch),
             _ => None,
         };
-        let former = cluster.kinds(name(bounced)).iter().find_map(epoch).expect("it was registered");
+        let former = cluster.kinds(name(bounced)).iter().find_map(epoch).expect("the broker was registered");
         let crash = cluster.world.power_loss(name(bounced), ROOT, Keep::All);
         cluster.world.start(name(bounced), crash);
-        cluster.until("it serves", async |cluster| cluster.metadata(bounced, &[]).await.is_some()).await;
+        cluster
+            .until("the broker serves requests", async |cluster| cluster.metadata(bounced, &[]).await.is_some())
+            .await;
         let request = UpdateMetadataRequest { controller_epoch: 1, broker_epoch: former, ..Default::default() };
         match cluster.call(bounced, Api::UpdateMetadata.range().maximum, request).await {
             Some(Response::UpdateMetadata(response)) => response.error_code,
@@ -123,9 +131,9 @@ fn answer_to_a_request_for_the_former_incarnation(flaws: Flaws) -> i16 {
 }
 
 #[test]
-fn a_broker_that_is_not_registered_yet_does_not_obey_what_it_was_told_before() {
+fn a_restarted_broker_rejects_control_requests_for_its_previous_incarnation() {
     let stale = ErrorCode::StaleBrokerEpoch.code();
-    assert_eq!(answer_to_a_request_for_the_former_incarnation(Flaws::NONE), stale);
+    assert_eq!(error_for_a_request_to_the_previous_incarnation(Flaws::NONE), stale);
     let flawed = Flaws::NONE.with(Flaw::BouncedBrokerControlRequest);
-    assert_eq!(answer_to_a_request_for_the_former_incarnation(flawed), ErrorCode::None.code());
+    assert_eq!(error_for_a_request_to_the_previous_incarnation(flawed), ErrorCode::None.code());
 }

@@ -1,5 +1,5 @@
-//! Consumer groups, by raw requests: members come, go and are rebalanced, and offsets survive what happens to brokers. One file
-//! however long, since all of it speaks through the same few requests.
+//! Tests of consumer groups with raw requests: members join, leave and rebalance, and offsets survive broker failures.
+//! All tests share the request helpers in this file.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::support::*;
 const GROUP: &str = "mail";
 const OFFSETS: &str = "__consumer_offsets";
 
-/// One partition, so that its leader coordinates every group; quick timers.
+/// One offsets partition, so that its leader coordinates every group, and short timeouts.
 const SETTINGS: &[(&str, &str)] = &[
     ("offsets.topic.num.partitions", "1"),
     ("group.initial.rebalance.delay.ms", "500"),
@@ -28,7 +28,7 @@ const SETTINGS: &[(&str, &str)] = &[
     ("min.insync.replicas", "2"),
 ];
 
-const ALONE: &[(&str, &str)] = &[
+const SINGLE_BROKER: &[(&str, &str)] = &[
     ("offsets.topic.num.partitions", "1"),
     ("offsets.topic.replication.factor", "1"),
     ("group.initial.rebalance.delay.ms", "500"),
@@ -47,7 +47,7 @@ fn group_id() -> GroupId {
     GroupId(text(GROUP))
 }
 
-/// What a JoinGroup was answered.
+/// A summary of a JoinGroup response.
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Joined {
     member: String,
@@ -66,13 +66,13 @@ impl Cluster {
         error(found.error_code).map(|()| found.node_id.0)
     }
 
-    /// Who coordinates the group, once it does so.
+    /// Waits until the group's coordinator has loaded, and returns its id.
     async fn coordinator(&mut self, at: i32) -> i32 {
         let mut id = 0;
         self.until("a coordinator", async |cluster| match cluster.find_coordinator(at).await {
             Ok(found) => {
                 id = found;
-                cluster.beat(found, "nobody", 1).await == Err(ErrorCode::UnknownMemberId)
+                cluster.heartbeat(found, "nobody", 1).await == Err(ErrorCode::UnknownMemberId)
             }
             Err(_) => false,
         })
@@ -101,25 +101,31 @@ impl Cluster {
         Ok(Joined { member, generation: response.generation_id, leads, members })
     }
 
-    /// A new member: it is given an id and comes again with it.
+    /// Joins as a new member, which first gets an id and then rejoins with it.
     async fn join_new(&self, at: i32) -> Joined {
         let (refusal, id) = self.join(at, "", None).await.expect_err("a new member must know its id first");
         assert_eq!(refusal, ErrorCode::MemberIdRequired);
-        self.join(at, &id, None).await.expect("it joins")
+        self.join(at, &id, None).await.expect("the member joins")
     }
 
-    /// The leader gives everything to the first of these members.
-    async fn sync(&self, at: i32, who: &Joined, instance: Option<&str>, owners: &[&str]) -> Result<Bytes, ErrorCode> {
+    /// Sends SyncGroup. The leader assigns every partition to the first of `owners`.
+    async fn sync(
+        &self,
+        at: i32,
+        joined: &Joined,
+        instance: Option<&str>,
+        owners: &[&str],
+    ) -> Result<Bytes, ErrorCode> {
         let owned = b"\0\0\0\0\0\x01\0\x06orders\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
         let nothing = b"\0\0\0\0\0\0\xff\xff\xff\xff";
-        let assignment = |(place, id): (usize, &&str)| {
-            let assignment = if place == 0 { Bytes::from_static(owned) } else { Bytes::from_static(nothing) };
+        let assignment = |(index, id): (usize, &&str)| {
+            let assignment = if index == 0 { Bytes::from_static(owned) } else { Bytes::from_static(nothing) };
             SyncGroupRequestAssignment::default().with_member_id(text(id)).with_assignment(assignment)
         };
         let request = SyncGroupRequest::default()
             .with_group_id(group_id())
-            .with_generation_id(who.generation)
-            .with_member_id(text(&who.member))
+            .with_generation_id(joined.generation)
+            .with_member_id(text(&joined.member))
             .with_group_instance_id(instance.map(text))
             .with_protocol_type(Some(text("consumer")))
             .with_protocol_name(Some(text("range")))
@@ -130,7 +136,7 @@ impl Cluster {
         }
     }
 
-    async fn beat(&self, at: i32, member: &str, generation: i32) -> Result<(), ErrorCode> {
+    async fn heartbeat(&self, at: i32, member: &str, generation: i32) -> Result<(), ErrorCode> {
         let request = HeartbeatRequest::default()
             .with_group_id(group_id())
             .with_generation_id(generation)
@@ -183,13 +189,13 @@ impl Cluster {
     /// The group's state and how many members it has.
     async fn describe(&self, at: i32) -> (String, usize) {
         let request = DescribeGroupsRequest::default().with_groups(vec![group_id()]);
-        let Some(Response::DescribeGroups(response)) = self.call(at, 5, request).await else { panic!("no answer") };
+        let Some(Response::DescribeGroups(response)) = self.call(at, 5, request).await else { panic!("no response") };
         (response.groups[0].group_state.to_string(), response.groups[0].members.len())
     }
 
     async fn listed(&self, at: i32, states: &[&str]) -> Vec<String> {
         let request = ListGroupsRequest::default().with_states_filter(states.iter().map(|it| text(it)).collect());
-        let Some(Response::ListGroups(response)) = self.call(at, 5, request).await else { panic!("no answer") };
+        let Some(Response::ListGroups(response)) = self.call(at, 5, request).await else { panic!("no response") };
         response.groups.iter().map(|group| group.group_id.to_string()).collect()
     }
 
@@ -215,24 +221,24 @@ impl Cluster {
     }
 }
 
-/// One broker, the topic, and a stable group of one member.
-async fn alone(world: host::sim::World, flaws: Flaws) -> (Cluster, Joined) {
-    let mut cluster = Cluster::start_with(world, 1, ALONE, flaws).await;
+/// Starts one broker with the topic and a stable group of one member.
+async fn start_with_one_member(world: host::sim::World, flaws: Flaws) -> (Cluster, Joined) {
+    let mut cluster = Cluster::start_with(world, 1, SINGLE_BROKER, flaws).await;
     cluster.create_topic(1, 1, &[]).await;
     cluster.coordinator(1).await;
     let member = cluster.join_new(1).await;
-    cluster.sync(1, &member, None, &[&member.member]).await.expect("it is assigned");
+    cluster.sync(1, &member, None, &[&member.member]).await.expect("the member gets its assignment");
     (cluster, member)
 }
 
 #[test]
-fn a_member_joins_syncs_beats_commits_and_leaves() {
+fn a_member_joins_syncs_heartbeats_commits_and_leaves() {
     simulate(21, |world| async move {
-        let (mut cluster, member) = alone(world, Flaws::NONE).await;
+        let (mut cluster, member) = start_with_one_member(world, Flaws::NONE).await;
         assert_eq!((member.generation, member.leads, member.members), (1, true, 1));
         let id = member.member.as_str();
-        assert_eq!(cluster.beat(1, id, 1).await, Ok(()));
-        assert_eq!(cluster.beat(1, id, 0).await, Err(ErrorCode::IllegalGeneration));
+        assert_eq!(cluster.heartbeat(1, id, 1).await, Ok(()));
+        assert_eq!(cluster.heartbeat(1, id, 0).await, Err(ErrorCode::IllegalGeneration));
         assert_eq!(cluster.committed(1).await, Ok(-1));
         assert_eq!(cluster.commit(1, 5, id, 1).await, Ok(()));
         assert_eq!(cluster.commit(1, 6, id, 0).await, Err(ErrorCode::IllegalGeneration));
@@ -246,7 +252,11 @@ fn a_member_joins_syncs_beats_commits_and_leaves() {
         assert_eq!(cluster.leave(1, id).await, Ok(()));
         assert_eq!(cluster.describe(1).await, ("Empty".to_owned(), 0));
         assert_eq!(cluster.delete_offset(1).await, Ok(()));
-        assert_eq!(cluster.delete_group(1).await, Err(ErrorCode::GroupIdNotFound), "without offsets it died");
+        assert_eq!(
+            cluster.delete_group(1).await,
+            Err(ErrorCode::GroupIdNotFound),
+            "an empty group without offsets is removed"
+        );
         let kinds = cluster.kinds(name(1));
         let orders = Partition::new(TOPIC, 0);
         let assigned = |kind: &EventKind| matches!(kind, EventKind::MemberAssigned { generation: 1, partitions, .. } if **partitions == [orders]);
@@ -275,15 +285,15 @@ fn the_offsets_topic_is_internal_compacted_and_replicated_as_set() {
 }
 
 #[test]
-fn two_members_are_rebalanced_when_the_second_comes() {
+fn a_group_rebalances_when_a_second_member_joins_and_when_it_times_out() {
     simulate(24, |world| async move {
-        let (cluster, first) = alone(world, Flaws::NONE).await;
+        let (cluster, first) = start_with_one_member(world, Flaws::NONE).await;
         let id = first.member.as_str();
         let again = async {
-            while cluster.beat(1, id, 1).await == Ok(()) {
+            while cluster.heartbeat(1, id, 1).await == Ok(()) {
                 cluster.client.sleep(Duration::from_millis(100)).await;
             }
-            cluster.join(1, id, None).await.expect("it joins again")
+            cluster.join(1, id, None).await.expect("the member rejoins")
         };
         let (second, first) = join(cluster.join_new(1), again).await;
         assert_eq!((first.generation, first.leads, first.members), (2, true, 2));
@@ -291,31 +301,31 @@ fn two_members_are_rebalanced_when_the_second_comes() {
         let owners = [second.member.as_str(), id];
         let synced = join(cluster.sync(1, &second, None, &[]), cluster.sync(1, &first, None, &owners)).await;
         let (of_second, of_first) = (synced.0.unwrap(), synced.1.unwrap());
-        assert!(of_second.len() > of_first.len(), "the leader gave all to the second");
-        // The second falls silent: its session ends, and the first is asked to join again.
-        let mut asked = Ok(());
+        assert!(of_second.len() > of_first.len(), "the leader assigned everything to the second");
+        // The second member stops sending heartbeats. Its session expires, and the first must rejoin.
+        let mut result = Ok(());
         for _ in 0..12 {
             cluster.world.sleep(SECOND).await;
-            asked = cluster.beat(1, id, 2).await;
-            if asked.is_err() {
+            result = cluster.heartbeat(1, id, 2).await;
+            if result.is_err() {
                 break;
             }
         }
-        assert_eq!(asked, Err(ErrorCode::RebalanceInProgress));
+        assert_eq!(result, Err(ErrorCode::RebalanceInProgress));
         let alone = cluster.join(1, id, None).await.unwrap();
         assert_eq!((alone.generation, alone.members), (3, 1));
     });
 }
 
-/// Stops the coordinator and finds the next one, from a broker that lives.
+/// Kills the coordinator, and finds its successor through a live broker.
 async fn fail_over(cluster: &mut Cluster, coordinator: i32) -> i32 {
     cluster.world.kill(name(coordinator), ROOT);
-    let witness = others(coordinator)[0];
+    let observer = others(coordinator)[0];
     let mut next = coordinator;
     cluster
         .until("another coordinator", async |cluster| {
-            next = cluster.find_coordinator(witness).await.unwrap_or(coordinator);
-            next != coordinator && cluster.beat(next, "nobody", 1).await == Err(ErrorCode::UnknownMemberId)
+            next = cluster.find_coordinator(observer).await.unwrap_or(coordinator);
+            next != coordinator && cluster.heartbeat(next, "nobody", 1).await == Err(ErrorCode::UnknownMemberId)
         })
         .await;
     next
@@ -335,7 +345,7 @@ fn commits_and_members_survive_their_coordinator() {
         assert_eq!(cluster.committed(others(coordinator)[0]).await, Err(ErrorCode::NotCoordinator));
         let next = fail_over(&mut cluster, coordinator).await;
         assert_eq!(cluster.committed(next).await, Ok(42));
-        assert_eq!(cluster.beat(next, id, 1).await, Ok(()), "its session goes on");
+        assert_eq!(cluster.heartbeat(next, id, 1).await, Ok(()), "the member's session continues");
         assert_eq!(cluster.sync(next, &member, None, &[]).await, Ok(assignment));
         assert_eq!(cluster.commit(next, 43, id, 1).await, Ok(()));
         let loaded = |kind: &EventKind| matches!(kind, EventKind::CoordinatorLoaded { groups: 1, offsets: 1, .. });
@@ -358,7 +368,8 @@ fn a_commit_without_enough_replicas_is_refused_and_not_served() {
     });
 }
 
-/// A static member that comes back in a stable group, and what it owns afterwards at the next coordinator.
+/// A static member rejoins a stable group, then the coordinator fails over. Returns the result of the member's
+/// SyncGroup at the new coordinator.
 async fn static_rejoin(world: host::sim::World, flaws: Flaws) -> Result<(), ErrorCode> {
     let mut cluster = Cluster::start_with(world, 3, SETTINGS, flaws).await;
     cluster.create_topic(1, 3, &[]).await;
@@ -376,21 +387,21 @@ async fn static_rejoin(world: host::sim::World, flaws: Flaws) -> Result<(), Erro
 }
 
 #[test]
-fn a_static_member_comes_back_without_a_rebalance_and_the_next_coordinator_knows() {
+fn a_static_member_rejoins_without_a_rebalance_and_survives_a_failover() {
     assert_eq!(simulate(27, |world| static_rejoin(world, Flaws::NONE)), Ok(()));
     let unwritten = Flaws::NONE.with(Flaw::StaticRejoinNotPersisted);
     let fenced = simulate(27, move |world| static_rejoin(world, unwritten));
     assert_eq!(fenced, Err(ErrorCode::FencedInstanceId));
 }
 
-/// Whether the offset of a member that beats for two minutes is still there, and whether it is after it left for two more.
+/// Returns the committed offset after two minutes of heartbeats, and again 70 seconds after the member has left.
 async fn expiry(world: host::sim::World, flaws: Flaws) -> (i64, i64) {
-    let (cluster, member) = alone(world, flaws).await;
+    let (cluster, member) = start_with_one_member(world, flaws).await;
     let id = member.member.as_str();
     assert_eq!(cluster.commit(1, 5, id, 1).await, Ok(()));
     for _ in 0..24 {
         cluster.world.sleep(5 * SECOND).await;
-        assert_eq!(cluster.beat(1, id, 1).await, Ok(()));
+        assert_eq!(cluster.heartbeat(1, id, 1).await, Ok(()));
     }
     let live = cluster.committed(1).await.unwrap();
     assert_eq!(cluster.leave(1, id).await, Ok(()));
@@ -402,21 +413,21 @@ async fn expiry(world: host::sim::World, flaws: Flaws) -> (i64, i64) {
 }
 
 #[test]
-fn offsets_expire_when_their_group_has_been_empty_for_long_but_for_a_flaw() {
+fn offsets_of_a_live_group_expire_only_with_the_flaw() {
     assert_eq!(simulate(28, |world| expiry(world, Flaws::NONE)), (5, -1));
     let flaws = Flaws::NONE.with(Flaw::OffsetsExpireWhileLive);
     assert_eq!(simulate(28, move |world| expiry(world, flaws)), (-1, -1));
 }
 
 #[test]
-fn what_was_deleted_does_not_come_back_with_a_restart() {
+fn a_deleted_group_stays_deleted_after_a_restart() {
     simulate(29, |world| async move {
-        let (mut cluster, member) = alone(world, Flaws::NONE).await;
+        let (mut cluster, member) = start_with_one_member(world, Flaws::NONE).await;
         let id = member.member.as_str();
         assert_eq!(cluster.commit(1, 5, id, 1).await, Ok(()));
         assert_eq!(cluster.leave(1, id).await, Ok(()));
         assert_eq!(cluster.delete_group(1).await, Ok(()));
-        assert_eq!(cluster.commit(1, 9, "", -1).await, Ok(()), "a group that uses Kafka for offsets alone");
+        assert_eq!(cluster.commit(1, 9, "", -1).await, Ok(()), "a group that uses Kafka only for offsets");
         cluster.world.kill(name(1), ROOT);
         cluster.world.sleep(SECOND).await;
         cluster.world.start(name(1), ROOT);
@@ -456,34 +467,35 @@ fn the_last_commit_survives_the_cleaning_of_the_offsets_topic() {
     });
 }
 
-/// What the first coordinator serves when it coordinates again, and others committed meanwhile.
-async fn return_of_the_coordinator(world: host::sim::World, flaws: Flaws) -> i64 {
+/// Returns the offset that the first coordinator serves when it is the coordinator again, after another one accepted a
+/// commit.
+async fn offset_after_reelection(world: host::sim::World, flaws: Flaws) -> i64 {
     let mut cluster = Cluster::start_with(world, 3, SETTINGS, flaws).await;
     cluster.create_topic(1, 3, &[]).await;
     let first = cluster.coordinator(1).await;
     assert_eq!(cluster.commit(first, 10, "", -1).await, Ok(()));
-    // Cut off from the others it loses its leadership, but not its memory.
+    // The isolated broker loses its leadership but keeps its cached offsets.
     let mut peers: Vec<trace::Name> = others(first).map(name).into();
     peers.push("zk-1".into());
     let cut = links(first, &peers);
     let fault_began = fault(&cluster, name(first).as_str());
     cluster.world.cut(fault_began, &cut);
-    let witness = others(first)[0];
+    let observer = others(first)[0];
     let mut second = first;
     cluster
         .until("another coordinator", async |cluster| {
-            second = cluster.find_coordinator(witness).await.unwrap_or(first);
+            second = cluster.find_coordinator(observer).await.unwrap_or(first);
             second != first && cluster.commit(second, 20, "", -1).await == Ok(())
         })
         .await;
     cluster.world.heal(fault_began);
     cluster
         .until("the first is back in the ISR", async |cluster| {
-            let metadata = cluster.metadata(witness, &[OFFSETS]).await;
+            let metadata = cluster.metadata(observer, &[OFFSETS]).await;
             metadata.is_some_and(|it| it.topics[0].partitions[0].isr_nodes.len() == 3)
         })
         .await;
-    // Both others go; the first is the only one left to lead.
+    // Kill both other brokers, so that the first must lead.
     for id in others(first) {
         cluster.world.kill(name(id), ROOT);
     }
@@ -501,23 +513,23 @@ async fn return_of_the_coordinator(world: host::sim::World, flaws: Flaws) -> i64
 }
 
 #[test]
-fn a_coordinator_that_returns_serves_what_others_committed_meanwhile_but_for_a_flaw() {
-    assert_eq!(simulate(30, |world| return_of_the_coordinator(world, Flaws::NONE)), 20);
+fn a_reelected_coordinator_serves_stale_offsets_only_with_the_flaw() {
+    assert_eq!(simulate(30, |world| offset_after_reelection(world, Flaws::NONE)), 20);
     let stale = Flaws::NONE.with(Flaw::LoadStaleCache);
-    assert_eq!(simulate(30, move |world| return_of_the_coordinator(world, stale)), 10);
+    assert_eq!(simulate(30, move |world| offset_after_reelection(world, stale)), 10);
 }
 
-/// A member's life at one version of each API, as far as the version goes.
-async fn life_at(cluster: &Cluster, version: i16) {
+/// Takes a member through its lifecycle, with each API at `version` or the nearest supported one.
+async fn assert_member_lifecycle(cluster: &Cluster, version: i16) {
     use wire::kafka::messages::offset_fetch_request::OffsetFetchRequestTopic;
-    let at_most = |most: i16| version.min(most);
+    let capped = |max: i16| version.min(max);
     let id = GroupId(text(&format!("group-{version}")));
     let find = FindCoordinatorRequest::default();
-    let find = match at_most(4) {
+    let find = match capped(4) {
         4 => find.with_coordinator_keys(vec![id.0.clone()]),
         _ => find.with_key(id.0.clone()),
     };
-    assert!(matches!(cluster.call(1, at_most(4), find).await, Some(Response::FindCoordinator(_))));
+    assert!(matches!(cluster.call(1, capped(4), find).await, Some(Response::FindCoordinator(_))));
     let protocol = JoinGroupRequestProtocol::default().with_name(text("p"));
     let join = |member: StrBytes| {
         JoinGroupRequest::default()
@@ -528,13 +540,13 @@ async fn life_at(cluster: &Cluster, version: i16) {
             .with_protocol_type(text("other"))
             .with_protocols(vec![protocol.clone()])
     };
-    let Some(Response::JoinGroup(mut joined)) = cluster.call(1, at_most(9), join(text(""))).await else {
-        panic!("no answer to JoinGroup {version}")
+    let Some(Response::JoinGroup(mut joined)) = cluster.call(1, capped(9), join(text(""))).await else {
+        panic!("no response to JoinGroup {version}")
     };
     if version >= 4 {
         assert_eq!(error(joined.error_code), Err(ErrorCode::MemberIdRequired));
-        let Some(Response::JoinGroup(again)) = cluster.call(1, at_most(9), join(joined.member_id)).await else {
-            panic!("no answer to JoinGroup {version}")
+        let Some(Response::JoinGroup(again)) = cluster.call(1, capped(9), join(joined.member_id)).await else {
+            panic!("no response to JoinGroup {version}")
         };
         joined = again;
     }
@@ -553,12 +565,14 @@ async fn life_at(cluster: &Cluster, version: i16) {
     } else {
         sync
     };
-    let Some(Response::SyncGroup(synced)) = cluster.call(1, at_most(5), sync).await else { panic!("no answer") };
+    let Some(Response::SyncGroup(synced)) = cluster.call(1, capped(5), sync).await else { panic!("no response") };
     assert_eq!((error(synced.error_code), &synced.assignment[..]), (Ok(()), &b"all"[..]), "version {version}");
-    let beat =
+    let heartbeat =
         HeartbeatRequest::default().with_group_id(id.clone()).with_generation_id(1).with_member_id(member.clone());
-    let Some(Response::Heartbeat(heard)) = cluster.call(1, at_most(4), beat).await else { panic!("no answer") };
-    assert_eq!(error(heard.error_code), Ok(()));
+    let Some(Response::Heartbeat(response)) = cluster.call(1, capped(4), heartbeat).await else {
+        panic!("no response")
+    };
+    assert_eq!(error(response.error_code), Ok(()));
 
     let partition = OffsetCommitRequestPartition::default().with_committed_offset(i64::from(version));
     let topic = OffsetCommitRequestTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![partition]);
@@ -568,7 +582,7 @@ async fn life_at(cluster: &Cluster, version: i16) {
         .with_generation_id_or_member_epoch(1)
         .with_topics(vec![topic]);
     let Some(Response::OffsetCommit(done)) = cluster.call(1, version.clamp(2, 9), commit).await else {
-        panic!("no answer")
+        panic!("no response")
     };
     assert_eq!(error(done.topics[0].partitions[0].error_code), Ok(()), "version {version}");
     let fetch = OffsetFetchRequest::default();
@@ -579,7 +593,7 @@ async fn life_at(cluster: &Cluster, version: i16) {
         fetch.with_group_id(id.clone()).with_topics(Some(vec![topic]))
     };
     let Some(Response::OffsetFetch(fetched)) = cluster.call(1, version.clamp(1, 9), fetch).await else {
-        panic!("no answer to OffsetFetch {version}")
+        panic!("no response to OffsetFetch {version}")
     };
     let offset = match version {
         8.. => fetched.groups[0].topics[0].partitions[0].committed_offset,
@@ -588,41 +602,41 @@ async fn life_at(cluster: &Cluster, version: i16) {
     assert_eq!(offset, i64::from(version));
 
     let describe = DescribeGroupsRequest::default().with_groups(vec![id.clone()]);
-    let Some(Response::DescribeGroups(described)) = cluster.call(1, at_most(5), describe).await else {
-        panic!("no answer")
+    let Some(Response::DescribeGroups(described)) = cluster.call(1, capped(5), describe).await else {
+        panic!("no response")
     };
     assert_eq!(&described.groups[0].members[0].member_assignment[..], b"all");
-    let listed = cluster.call(1, at_most(5), ListGroupsRequest::default()).await;
-    let Some(Response::ListGroups(listed)) = listed else { panic!("no answer") };
+    let listed = cluster.call(1, capped(5), ListGroupsRequest::default()).await;
+    let Some(Response::ListGroups(listed)) = listed else { panic!("no response") };
     assert!(listed.groups.iter().any(|group| group.group_id == id));
     let leave = LeaveGroupRequest::default().with_group_id(id.clone());
-    let leave = match at_most(5) {
+    let leave = match capped(5) {
         3.. => leave.with_members(vec![MemberIdentity::default().with_member_id(member)]),
         _ => leave.with_member_id(member),
     };
-    let Some(Response::LeaveGroup(left)) = cluster.call(1, at_most(5), leave).await else { panic!("no answer") };
+    let Some(Response::LeaveGroup(left)) = cluster.call(1, capped(5), leave).await else { panic!("no response") };
     assert_eq!(error(left.error_code), Ok(()));
     let delete = DeleteGroupsRequest::default().with_groups_names(vec![id]);
-    let Some(Response::DeleteGroups(deleted)) = cluster.call(1, at_most(2), delete).await else { panic!("no answer") };
+    let Some(Response::DeleteGroups(deleted)) = cluster.call(1, capped(2), delete).await else { panic!("no response") };
     assert_eq!(error(deleted.results[0].error_code), Ok(()));
 }
 
 #[test]
-fn every_version_of_every_api_carries_a_member_through_its_life() {
+fn a_members_lifecycle_works_at_every_api_version() {
     simulate(31, |world| async move {
-        let mut cluster = Cluster::start(world, 1, ALONE).await;
+        let mut cluster = Cluster::start(world, 1, SINGLE_BROKER).await;
         cluster.create_topic(1, 1, &[]).await;
         cluster.coordinator(1).await;
         for version in 0..=9 {
-            life_at(&cluster, version).await;
+            assert_member_lifecycle(&cluster, version).await;
         }
     });
 }
 
 #[test]
-fn offsets_go_with_their_topic_and_clients_cannot_write_where_they_are_kept() {
+fn offsets_are_deleted_with_their_topic_and_clients_cannot_produce_to_the_offsets_topic() {
     simulate(32, |world| async move {
-        let mut cluster = Cluster::start(world, 1, ALONE).await;
+        let mut cluster = Cluster::start(world, 1, SINGLE_BROKER).await;
         cluster.create_topic(1, 1, &[]).await;
         cluster.coordinator(1).await;
         assert_eq!(cluster.commit(1, 5, "", -1).await, Ok(()));
@@ -636,14 +650,14 @@ fn offsets_go_with_their_topic_and_clients_cannot_write_where_they_are_kept() {
             .with_name(topic_name(OFFSETS))
             .with_partition_data(vec![partition]);
         let request = ProduceRequest::default().with_acks(-1).with_topic_data(vec![topic]);
-        let Some(Response::Produce(response)) = cluster.call(1, 9, request).await else { panic!("no answer") };
+        let Some(Response::Produce(response)) = cluster.call(1, 9, request).await else { panic!("no response") };
         let refused = error(response.responses[0].partition_responses[0].error_code);
         assert_eq!(refused, Err(ErrorCode::InvalidTopic));
     });
 }
 
 #[test]
-fn groups_live_in_the_partitions_that_there_are_whatever_the_settings_say_by_now() {
+fn groups_map_to_the_offsets_topics_actual_partition_count_not_the_configured_one() {
     const FIFTY: &[(&str, &str)] = &[("offsets.topic.num.partitions", "50"), ("offsets.topic.replication.factor", "1")];
     simulate(33, |world| async move {
         let mut cluster = Cluster::start(world, 1, FIFTY).await;
@@ -653,7 +667,7 @@ fn groups_live_in_the_partitions_that_there_are_whatever_the_settings_say_by_now
         assert!(cluster.call(1, 7, request).await.is_some());
         cluster.world.kill(name(1), ROOT);
         cluster.world.start(name(1), ROOT);
-        // Of 50 partitions it would be in the last.
+        // With 50 partitions the group would map to the last one.
         assert_eq!(cluster.coordinator(1).await, 1);
     });
 }

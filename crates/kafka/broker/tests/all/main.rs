@@ -1,4 +1,4 @@
-//! Brokers, ZooKeeper and a client in the simulator; and a broker on the real host.
+//! Integration tests: brokers, ZooKeeper and a client in the simulator, and one broker on the real host.
 
 extern crate odradek_broker as broker;
 extern crate wire as odradek_wire;

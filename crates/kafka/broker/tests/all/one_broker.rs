@@ -1,4 +1,4 @@
-//! One broker and one ZooKeeper.
+//! Tests with one broker and one ZooKeeper server.
 
 use trace::EventKind;
 use wire::kafka::messages::{ApiVersionsRequest, InitProducerIdRequest};
@@ -21,9 +21,10 @@ fn a_topic_is_created_written_and_read() {
         assert_eq!(cluster.list_offset(1, -1, 7).await, Ok(3));
         assert_eq!(cluster.list_offset(1, -2, 1).await, Ok(0));
         let kinds = cluster.kinds("broker-1");
-        for wanted in ["BrokerRegistered", "ControllerElected", "PartitionCreated", "LeadershipDecided", "BecameLeader"]
+        for expected in
+            ["BrokerRegistered", "ControllerElected", "PartitionCreated", "LeadershipDecided", "BecameLeader"]
         {
-            assert!(kinds.iter().any(|kind| format!("{kind:?}").starts_with(wanted)), "{wanted}");
+            assert!(kinds.iter().any(|kind| format!("{kind:?}").starts_with(expected)), "{expected}");
         }
         let acked = kinds.iter().filter(|kind| matches!(kind, EventKind::ProduceAcked { .. })).count();
         let served = kinds.iter().filter(|kind| matches!(kind, EventKind::Served { .. })).count();
@@ -32,27 +33,27 @@ fn a_topic_is_created_written_and_read() {
 }
 
 #[test]
-fn a_fetch_session_tells_only_what_is_new() {
+fn an_incremental_fetch_returns_only_changed_partitions() {
     simulate(9, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
-        let ask = async |id, epoch, whole: bool| {
+        let fetch = async |id, epoch, whole: bool| {
             let mut request = fetch_request(0, 0).with_session_id(id).with_session_epoch(epoch);
             request.topics.retain(|_| whole);
-            let Some(Response::Fetch(response)) = cluster.call(1, 11, request).await else { panic!("no answer") };
-            let told = response.responses.iter().flat_map(|topic| &topic.partitions);
-            let told: Vec<_> = told.map(|it| values(it.records.clone().unwrap_or_default()).len()).collect();
-            (ErrorCode::from_code(response.error_code), response.session_id, told)
+            let Some(Response::Fetch(response)) = cluster.call(1, 11, request).await else { panic!("no response") };
+            let counts = response.responses.iter().flat_map(|topic| &topic.partitions);
+            let counts: Vec<_> = counts.map(|it| values(it.records.clone().unwrap_or_default()).len()).collect();
+            (ErrorCode::from_code(response.error_code), response.session_id, counts)
         };
-        let (error, id, told) = ask(0, 0, true).await;
-        assert_eq!((error, told), (ErrorCode::None, vec![0]));
-        assert!(id > 0, "it begins a session");
-        assert_eq!(ask(id, 1, false).await, (ErrorCode::None, id, Vec::new()));
+        let (error, id, counts) = fetch(0, 0, true).await;
+        assert_eq!((error, counts), (ErrorCode::None, vec![0]));
+        assert!(id > 0, "a full fetch opens a session");
+        assert_eq!(fetch(id, 1, false).await, (ErrorCode::None, id, Vec::new()));
         cluster.produce(1, -1, &["a", "b"]).await.unwrap();
-        assert_eq!(ask(id, 2, false).await, (ErrorCode::None, id, vec![2]));
-        assert_eq!(ask(id, 9, false).await, (ErrorCode::InvalidFetchSessionEpoch, 0, Vec::new()));
-        assert_eq!(ask(id, -1, true).await, (ErrorCode::None, 0, vec![2]), "it ends the session");
-        assert_eq!(ask(id, 3, false).await, (ErrorCode::FetchSessionIdNotFound, 0, Vec::new()));
+        assert_eq!(fetch(id, 2, false).await, (ErrorCode::None, id, vec![2]));
+        assert_eq!(fetch(id, 9, false).await, (ErrorCode::InvalidFetchSessionEpoch, 0, Vec::new()));
+        assert_eq!(fetch(id, -1, true).await, (ErrorCode::None, 0, vec![2]), "epoch -1 closes the session");
+        assert_eq!(fetch(id, 3, false).await, (ErrorCode::FetchSessionIdNotFound, 0, Vec::new()));
     });
 }
 
@@ -68,8 +69,8 @@ fn offsets_are_found_by_time() {
             builder.append(time + 10, None, Some(b"second"), &[]);
             cluster.produce_batch(1, -1, builder.build(0, -1), 1_000).await.unwrap();
         }
-        for (asked, found) in [(0, 0), (1_000, 0), (1_001, 1), (1_011, 2), (3_011, -1), (-3, 3)] {
-            assert_eq!(cluster.list_offset(1, asked, 7).await, Ok(found), "{asked}");
+        for (timestamp, found) in [(0, 0), (1_000, 0), (1_001, 1), (1_011, 2), (3_011, -1), (-3, 3)] {
+            assert_eq!(cluster.list_offset(1, timestamp, 7).await, Ok(found), "{timestamp}");
         }
     });
 }
@@ -106,7 +107,7 @@ fn is_decision(kind: &EventKind) -> bool {
 }
 
 #[test]
-fn a_topic_is_created_when_a_client_asks_for_it() {
+fn a_metadata_request_auto_creates_a_missing_topic() {
     simulate(3, async |world| {
         let mut cluster = Cluster::start(world, 1, &[("num.partitions", "3")]).await;
         let first = cluster.metadata(1, &[TOPIC]).await.unwrap();
@@ -129,7 +130,7 @@ fn records_and_high_watermark_survive_a_crash() {
         let crash = cluster.world.kill("broker-1", ROOT);
         cluster.world.sleep(SECOND).await;
         cluster.world.start("broker-1", crash);
-        // The old registration lives until its session expires; then the broker leads again.
+        // The old registration lasts until its session expires. Then the broker leads again.
         cluster
             .until("the partition is led again", async |cluster| {
                 cluster.fetch(1, 0).await.is_ok_and(|(all, _)| all.len() == 3)
@@ -149,13 +150,13 @@ fn an_idempotent_batch_sent_twice_is_stored_once() {
     simulate(5, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
-        let ask = || async {
+        let init_producer_id = || async {
             match cluster.call(1, 4, InitProducerIdRequest::default().with_transactional_id(None)).await {
                 Some(Response::InitProducerId(response)) => response.producer_id.0,
                 other => panic!("{other:?}"),
             }
         };
-        let (first, second) = (ask().await, ask().await);
+        let (first, second) = (init_producer_id().await, init_producer_id().await);
         assert_eq!((first, second), (0, 1));
         let mut builder = wire::batch::BatchBuilder::default();
         builder.producer(second, 0, 0).append(0, None, Some(b"once"), &[]);
@@ -167,12 +168,12 @@ fn an_idempotent_batch_sent_twice_is_stored_once() {
 }
 
 #[test]
-fn a_fetch_waits_for_data_and_not_longer_than_asked() {
+fn a_fetch_waits_for_data_up_to_max_wait_ms() {
     simulate(6, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
         let begun = cluster.world.now_ns();
-        let Some(Response::Fetch(_)) = cluster.call(1, 11, fetch_request(0, 700)).await else { panic!("no answer") };
+        let Some(Response::Fetch(_)) = cluster.call(1, 11, fetch_request(0, 700)).await else { panic!("no response") };
         let waited = cluster.world.now_ns() - begun;
         assert!((700_000_000..800_000_000).contains(&waited), "{waited}");
         let fetch = cluster.call(1, 11, fetch_request(0, 5_000));
@@ -182,14 +183,14 @@ fn a_fetch_waits_for_data_and_not_longer_than_asked() {
         };
         let begun = cluster.world.now_ns();
         let (fetched, _) = join(fetch, produce).await;
-        let Some(Response::Fetch(response)) = fetched else { panic!("no answer") };
+        let Some(Response::Fetch(response)) = fetched else { panic!("no response") };
         assert_eq!(response.responses[0].partitions[0].high_watermark, 1);
         assert!(cluster.world.now_ns() - begun < 2 * SECOND);
     });
 }
 
 #[test]
-fn nonsense_closes_the_connection_and_leaves_the_broker_alive() {
+fn a_malformed_frame_closes_the_connection_and_leaves_the_broker_alive() {
     simulate(7, async |world| {
         let cluster = Cluster::start(world, 1, &[]).await;
         for frame in
@@ -209,8 +210,8 @@ fn a_large_request_without_records_closes_its_connection_before_it_is_decoded() 
     simulate(19, async |world| {
         let cluster = Cluster::start(world, 1, &[]).await;
         let mut connection =
-            cluster.client.connect(address(1), broker::kafka_framing(), ROOT).await.expect("it listens");
-        // DescribeGroups, version 0: so many groups without a name would take gigabytes.
+            cluster.client.connect(address(1), broker::kafka_framing(), ROOT).await.expect("the broker listens");
+        // DescribeGroups version 0 with millions of empty group ids, which would take gigabytes to handle.
         let mut frame = vec![0; 9 << 20];
         let length = frame.len() as u32 - 4;
         frame[..4].copy_from_slice(&length.to_be_bytes());
@@ -218,8 +219,8 @@ fn a_large_request_without_records_closes_its_connection_before_it_is_decoded() 
         let groups = (frame.len() as u32 - 18) / 2;
         (frame[12], frame[13]) = (0xff, 0xff); // no client id
         frame[14..18].copy_from_slice(&groups.to_be_bytes());
-        connection.sender.send(ROOT, frame.into()).await.expect("it is sent");
-        assert!(connection.receiver.next().await.is_err(), "there is no answer");
-        assert!(cluster.metadata(1, &[]).await.is_some(), "others are served");
+        connection.sender.send(ROOT, frame.into()).await.expect("the frame is sent");
+        assert!(connection.receiver.next().await.is_err(), "there is no response");
+        assert!(cluster.metadata(1, &[]).await.is_some(), "other connections are served");
     });
 }

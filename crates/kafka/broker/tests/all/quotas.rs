@@ -1,4 +1,4 @@
-//! What clients may send and fetch (KIP-13, KIP-546).
+//! Tests of client quotas (KIP-13, KIP-546).
 
 use std::time::Duration;
 
@@ -9,33 +9,33 @@ use wire::kafka::{ErrorCode, Response};
 
 use crate::support::*;
 
-/// Lets all clients without a quota of their own produce or fetch so many bytes a second.
-async fn limit(cluster: &Cluster, to: i32, name: &'static str, rate: Option<f64>) -> ErrorCode {
+/// Sets or removes the default client quota `name`, in bytes per second.
+async fn set_quota(cluster: &Cluster, to: i32, name: &'static str, rate: Option<f64>) -> ErrorCode {
     let entity = EntityData::default().with_entity_type(text("client-id")).with_entity_name(None);
     let changed = OpData::default().with_key(text(name)).with_value(rate.unwrap_or(0.0)).with_remove(rate.is_none());
     let entry = EntryData::default().with_entity(vec![entity]).with_ops(vec![changed]);
     let request = AlterClientQuotasRequest::default().with_entries(vec![entry]);
-    let Some(Response::AlterClientQuotas(response)) = cluster.call(to, 1, request).await else { panic!("no answer") };
+    let Some(Response::AlterClientQuotas(response)) = cluster.call(to, 1, request).await else { panic!("no response") };
     ErrorCode::from_code(response.entries[0].error_code)
 }
 
-async fn described(cluster: &Cluster, to: i32) -> Vec<(String, f64)> {
+async fn describe_quotas(cluster: &Cluster, to: i32) -> Vec<(String, f64)> {
     let Some(Response::DescribeClientQuotas(response)) =
         cluster.call(to, 1, DescribeClientQuotasRequest::default()).await
     else {
-        panic!("no answer");
+        panic!("no response");
     };
     let all = response.entries.expect("quotas").into_iter().flat_map(|entry| entry.values);
     all.map(|value| (value.key.to_string(), value.value)).collect()
 }
 
-/// Produces so many bytes; returns how long the producer is asked to wait.
+/// Produces a record of `bytes` bytes. Returns the throttle time.
 async fn produce(cluster: &Cluster, to: i32, bytes: usize) -> Duration {
     let records = batch(&[&"x".repeat(bytes)]);
     let partition = PartitionProduceData::default().with_index(0).with_records(Some(records));
     let topic = TopicProduceData::default().with_name(topic_name(TOPIC)).with_partition_data(vec![partition]);
     let request = ProduceRequest::default().with_acks(1).with_timeout_ms(1_000).with_topic_data(vec![topic]);
-    let Some(Response::Produce(response)) = cluster.call(to, 9, request).await else { panic!("no answer") };
+    let Some(Response::Produce(response)) = cluster.call(to, 9, request).await else { panic!("no response") };
     assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
     Duration::from_millis(response.throttle_time_ms as u64)
 }
@@ -48,40 +48,42 @@ fn a_quota_holds_on_every_broker_and_after_a_restart() {
         let (leader, _) = cluster.await_partition(1, None, &[1, 2, 3]).await;
         let other = others(leader)[0];
         assert_eq!(produce(&cluster, leader, 20_000).await, Duration::ZERO);
-        assert_eq!(limit(&cluster, other, "speed", Some(1.0)).await, ErrorCode::InvalidRequest);
-        assert_eq!(limit(&cluster, other, "producer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
+        assert_eq!(set_quota(&cluster, other, "speed", Some(1.0)).await, ErrorCode::InvalidRequest);
+        assert_eq!(set_quota(&cluster, other, "producer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
         let quota = [("producer_byte_rate".to_owned(), 1_000.0)];
-        cluster.until("its leader knows", async |cluster| described(cluster, leader).await == quota).await;
+        cluster
+            .until("the leader knows the quota", async |cluster| describe_quotas(cluster, leader).await == quota)
+            .await;
         assert!((10..12).contains(&produce(&cluster, leader, 20_000).await.as_secs()), "20 s at this rate, less 10 s");
         cluster.world.kill(name(leader), ROOT);
         cluster.await_partition(other, Some(other), &others(leader)).await;
         cluster.world.start(name(leader), ROOT);
         cluster.await_partition(other, Some(other), &[1, 2, 3]).await;
-        assert_eq!(described(&cluster, leader).await, quota);
-        assert_eq!(limit(&cluster, leader, "producer_byte_rate", None).await, ErrorCode::None);
-        cluster.until("it is lifted", async |cluster| described(cluster, other).await.is_empty()).await;
+        assert_eq!(describe_quotas(&cluster, leader).await, quota);
+        assert_eq!(set_quota(&cluster, leader, "producer_byte_rate", None).await, ErrorCode::None);
+        cluster.until("the quota is removed", async |cluster| describe_quotas(cluster, other).await.is_empty()).await;
         assert_eq!(produce(&cluster, other, 90_000).await, Duration::ZERO);
     });
 }
 
 #[test]
-fn a_consumer_over_its_quota_gets_nothing_and_asks_again() {
+fn a_consumer_over_its_quota_gets_no_records_until_its_rate_drops() {
     simulate(121, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
         for _ in 0..3 {
             produce(&cluster, 1, 6_000).await;
         }
-        assert_eq!(limit(&cluster, 1, "consumer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
+        assert_eq!(set_quota(&cluster, 1, "consumer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
         let fetch = async |cluster: &Cluster| {
             let Some(Response::Fetch(response)) = cluster.call(1, 12, fetch_request(0, 100)).await else {
-                panic!("no answer");
+                panic!("no response");
             };
             let records = response.responses.first().map_or(0, |it| it.partitions[0].records.as_ref().unwrap().len());
             (records, response.throttle_time_ms)
         };
         let (records, wait) = fetch(&cluster).await;
-        assert!((6_000..10_000).contains(&records) && wait == 0, "what fits into ten seconds: {records}, {wait} ms");
+        assert!((6_000..10_000).contains(&records) && wait == 0, "at most ten seconds of quota: {records}, {wait} ms");
         let (records, wait) = fetch(&cluster).await;
         assert!(records == 0 && wait > 1_000, "{records}, {wait} ms");
         cluster.world.sleep(15 * SECOND).await;

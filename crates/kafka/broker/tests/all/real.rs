@@ -1,4 +1,4 @@
-//! The same broker and ensemble on real sockets and files, asked by a plain TCP client.
+//! Tests the broker and ZooKeeper on real sockets and files, with a plain TCP client.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)]
 
@@ -40,7 +40,7 @@ fn start(
     NodeThread::start(options, boot).unwrap()
 }
 
-fn ask(address: SocketAddr, version: i16, request: impl Into<Request>) -> Option<Response> {
+fn call(address: SocketAddr, version: i16, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
     let api = request.api();
     let frame = encode_request(&RequestHeader::new(api, version, 7, None), &request).unwrap();
@@ -49,10 +49,10 @@ fn ask(address: SocketAddr, version: i16, request: impl Into<Request>) -> Option
     stream.write_all(&frame).ok()?;
     let mut prefix = [0; 4];
     stream.read_exact(&mut prefix).ok()?;
-    let mut answer = prefix.to_vec();
-    answer.resize(4 + u32::from_be_bytes(prefix) as usize, 0);
-    stream.read_exact(&mut answer[4..]).ok()?;
-    let (correlation, response) = decode_response(api.key(), version, answer.into()).unwrap();
+    let mut buffer = prefix.to_vec();
+    buffer.resize(4 + u32::from_be_bytes(prefix) as usize, 0);
+    stream.read_exact(&mut buffer[4..]).ok()?;
+    let (correlation, response) = decode_response(api.key(), version, buffer.into()).unwrap();
     assert_eq!(correlation, 7);
     Some(response)
 }
@@ -77,7 +77,7 @@ fn the_same_broker_serves_real_sockets() {
             id: 1,
             rack: None,
             port: 9092,
-            // What a client is told is where it can really connect to.
+            // The advertised address must be one that clients can really connect to.
             advertised: Address::new("127.0.0.1", port),
             zookeeper: vec![Address::new("zk-1", 2181)],
             controllers: BTreeMap::new(),
@@ -91,14 +91,14 @@ fn the_same_broker_serves_real_sockets() {
     let begun = std::time::Instant::now();
     let known = loop {
         assert!(begun.elapsed() < Duration::from_secs(60), "the broker does not come up");
-        match ask(socket(port), 12, MetadataRequest::default().with_topics(Some(Vec::new()))) {
+        match call(socket(port), 12, MetadataRequest::default().with_topics(Some(Vec::new()))) {
             Some(Response::Metadata(response)) if !response.brokers.is_empty() => break response,
             _ => std::thread::sleep(Duration::from_millis(50)),
         }
     };
     assert_eq!((known.controller_id.0, known.brokers[0].port), (1, i32::from(port)));
-    let Some(Response::ApiVersions(versions)) = ask(socket(port), 3, ApiVersionsRequest::default()) else {
-        panic!("no answer to ApiVersions")
+    let Some(Response::ApiVersions(versions)) = call(socket(port), 3, ApiVersionsRequest::default()) else {
+        panic!("no response to ApiVersions")
     };
     assert!(versions.error_code == 0 && versions.api_keys.iter().any(|api| api.api_key == 0));
     for node in [broker, ensemble] {

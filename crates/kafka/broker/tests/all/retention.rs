@@ -1,4 +1,4 @@
-//! What topics keep, and what becomes of a broker whose files go while it writes to them.
+//! Tests of retention, and of deletions and slow disks during writes.
 
 use std::time::Duration;
 
@@ -15,29 +15,37 @@ const EARLIEST: i64 = -2;
 const OFTEN: &[(&str, &str)] = &[("log.retention.check.interval.ms", "1000")];
 
 #[test]
-fn records_that_are_too_old_go_even_if_nobody_writes_any_more() {
-    ["1", "9223372036854775807"].into_iter().for_each(expired_records_go);
+fn expired_records_are_deleted_without_further_writes() {
+    ["1", "9223372036854775807"].into_iter().for_each(assert_expired_records_are_deleted);
 }
 
-fn expired_records_go(flush_messages: &'static str) {
+fn assert_expired_records_are_deleted(flush_messages: &'static str) {
     simulate(90, async move |world| {
         let mut cluster = Cluster::start(world, 1, OFTEN).await;
-        // The records are of 2023.
+        // The records have timestamps in 2023.
         cluster.create_topic(1, 1, &[("retention.ms", "20000"), ("flush.messages", flush_messages)]).await;
         assert_eq!(cluster.produce(1, -1, &["a", "b"]).await, Ok(0));
-        cluster.until("all is gone", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(2)).await;
+        cluster
+            .until("all records are deleted", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(2))
+            .await;
         let seconds = cluster.world.now_ns() / 1_000_000_000;
         assert!((30..35).contains(&seconds), "log.initial.task.delay.ms is 30 s, and it took {seconds} s");
         assert_eq!(cluster.produce(1, -1, &["c"]).await, Ok(2));
-        cluster.until("that too", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(3)).await;
+        cluster
+            .until("the new record is deleted too", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(3))
+            .await;
         cluster.world.kill(name(1), ROOT);
         cluster.world.start(name(1), ROOT);
-        cluster.until("it starts there", async |cluster| cluster.list_offset(1, EARLIEST, 5).await == Ok(3)).await;
+        cluster
+            .until("the log start survives the restart", async |cluster| {
+                cluster.list_offset(1, EARLIEST, 5).await == Ok(3)
+            })
+            .await;
     });
 }
 
 #[test]
-fn a_log_loses_its_oldest_segments_and_stays_as_large_as_its_topic_wants() {
+fn the_oldest_segments_are_deleted_down_to_retention_bytes() {
     simulate(91, async |world| {
         let mut cluster = Cluster::start(world, 1, OFTEN).await;
         let settings = [("retention.ms", "-1"), ("retention.bytes", "3000"), ("segment.bytes", "1000")];
@@ -45,7 +53,7 @@ fn a_log_loses_its_oldest_segments_and_stays_as_large_as_its_topic_wants() {
         for n in 0..80 {
             assert_eq!(cluster.produce(1, -1, &["a value of some length"]).await, Ok(n));
         }
-        cluster.until("segments go", async |cluster| cluster.list_offset(1, EARLIEST, 5).await > Ok(0)).await;
+        cluster.until("segments are deleted", async |cluster| cluster.list_offset(1, EARLIEST, 5).await > Ok(0)).await;
         cluster.world.sleep(5 * SECOND).await;
         let (start, size) =
             (cluster.list_offset(1, EARLIEST, 5).await.unwrap(), batch(&["a value of some length"]).len());
@@ -65,12 +73,12 @@ fn a_topic_may_be_deleted_while_its_log_is_flushed() {
             cluster.client.sleep(Duration::from_millis(500)).await;
             let topic = DeleteTopicState::default().with_name(Some(topic_name(TOPIC)));
             let request = DeleteTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-            cluster.call(1, 6, request).await.expect("an answer")
+            cluster.call(1, 6, request).await.expect("a response")
         };
         let (produced, _) = join(cluster.produce(1, -1, &["a"]), delete).await;
         assert!(produced.is_err(), "{produced:?}");
         cluster.world.sleep(10 * SECOND).await;
-        assert!(cluster.world.is_up(name(1)), "an fsync that finds no directory says nothing about the disk");
+        assert!(cluster.world.is_up(name(1)), "an fsync that finds no directory is not a disk failure");
     });
 }
 
@@ -82,16 +90,16 @@ fn a_deleted_topic_does_not_come_back_with_a_power_loss() {
         assert_eq!(cluster.produce(1, -1, &["old"]).await, Ok(0));
         let topic = DeleteTopicState::default().with_name(Some(topic_name(TOPIC)));
         let request = DeleteTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
-        cluster.call(1, 6, request).await.expect("an answer");
-        // The ensemble forgets it, but nothing else has synced the data directory yet.
+        cluster.call(1, 6, request).await.expect("a response");
+        // ZooKeeper has dropped the topic, but nothing else has synced the data directory yet.
         cluster.world.sleep(SECOND / 2).await;
         cluster.world.power_loss(name(1), ROOT, Keep::None);
         cluster.world.start(name(1), ROOT);
         let controls =
             async |cluster: &mut Cluster| cluster.metadata(1, &[]).await.is_some_and(|it| it.controller_id.0 == 1);
-        cluster.until("it is back", controls).await;
+        cluster.until("the broker is the controller again", controls).await;
         cluster.create_topic(1, 1, &[]).await;
-        cluster.until("it is written", async |cluster| cluster.produce(1, -1, &["new"]).await == Ok(0)).await;
+        cluster.until("the record is written", async |cluster| cluster.produce(1, -1, &["new"]).await == Ok(0)).await;
         assert_eq!(cluster.fetch(1, 0).await, Ok((vec![(0, "new".to_owned())], 1)));
     });
 }
@@ -108,33 +116,39 @@ fn a_returning_replica_keeps_nothing_that_its_leader_has_deleted() {
         let [one, two] = others(old).map(name);
         cluster.world.cut(cut, &links(old, &[one, two, Name::new("zk-1")]));
         for n in 0..8 {
-            let mut doomed = BatchBuilder::default();
-            doomed.append(i64::MAX / 4, None, Some(b"never committed, never old"), &[]);
-            assert_eq!(cluster.produce_batch(old, 1, doomed.build(0, -1), 1_000).await, Ok(n));
+            let mut uncommitted = BatchBuilder::default();
+            uncommitted.append(i64::MAX / 4, None, Some(b"never committed, never old"), &[]);
+            assert_eq!(cluster.produce_batch(old, 1, uncommitted.build(0, -1), 1_000).await, Ok(n));
         }
-        let witness = others(old)[0];
-        let (new, _) = cluster.await_partition(witness, None, &others(old)).await;
-        // The records are of 2023.
+        let observer = others(old)[0];
+        let (new, _) = cluster.await_partition(observer, None, &others(old)).await;
+        // These records have timestamps in 2023, so they expire at once.
         assert_eq!(cluster.produce(new, -1, &["a", "b", "c", "d"]).await, Ok(0));
-        cluster.until("they are gone", async |cluster| cluster.list_offset(new, EARLIEST, 5).await == Ok(4)).await;
+        cluster
+            .until("the records are deleted", async |cluster| cluster.list_offset(new, EARLIEST, 5).await == Ok(4))
+            .await;
         cluster.world.heal(cut);
-        cluster.await_partition(witness, Some(new), &[1, 2, 3]).await;
+        cluster.await_partition(observer, Some(new), &[1, 2, 3]).await;
         let starts_there = |kind: &EventKind| matches!(kind, EventKind::LogStartMoved { to: 4, .. });
-        cluster.until("it starts there", async |cluster| cluster.kinds(name(old)).iter().any(starts_there)).await;
-        assert_eq!(cluster.fetch(old, 0).await, Err(ErrorCode::OffsetOutOfRange), "whatever it had there");
+        cluster
+            .until("the old leader's log starts at 4", async |cluster| {
+                cluster.kinds(name(old)).iter().any(starts_there)
+            })
+            .await;
+        assert_eq!(cluster.fetch(old, 0).await, Err(ErrorCode::OffsetOutOfRange), "its uncommitted records are gone");
     });
 }
 
 #[test]
-fn what_waits_for_a_stalled_disk_is_written_in_the_order_in_which_it_came() {
+fn appends_that_wait_for_a_stalled_disk_keep_their_order() {
     simulate(95, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[]).await;
         let stall = fault(&cluster, "disk");
         cluster.world.disk_fault(stall, name(1), DiskFault::Stalled);
-        let one = async |place: i64| {
-            cluster.client.sleep(Duration::from_millis(20 * place as u64)).await;
-            assert_eq!(cluster.produce(1, 1, &["value"]).await, Ok(place));
+        let one = async |index: i64| {
+            cluster.client.sleep(Duration::from_millis(20 * index as u64)).await;
+            assert_eq!(cluster.produce(1, 1, &["value"]).await, Ok(index));
         };
         let four = async |first: i64| {
             join(join(one(first), one(first + 1)), join(one(first + 2), one(first + 3))).await;
@@ -148,11 +162,11 @@ fn what_waits_for_a_stalled_disk_is_written_in_the_order_in_which_it_came() {
 }
 
 #[test]
-fn nobody_waits_for_the_flush_of_a_segment_that_was_rolled() {
+fn produce_does_not_wait_for_the_flush_of_a_rolled_segment() {
     simulate(96, async |world| {
         let mut cluster = Cluster::start(world, 1, &[]).await;
         cluster.create_topic(1, 1, &[("segment.bytes", "1000")]).await;
-        // The first record waits until the topic's id is beside the log.
+        // The first append waits until the topic id is written.
         assert_eq!(cluster.produce(1, 1, &["a value of some length"]).await, Ok(0));
         let slow = DiskFault::Slow { sync: Latency { p50_ns: 2 * SECOND, p99_ns: 2 * SECOND }, bandwidth: None };
         cluster.world.disk_fault(EventId(1), name(1), slow);

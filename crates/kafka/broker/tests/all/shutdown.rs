@@ -1,4 +1,4 @@
-//! A broker that ends well.
+//! Tests of controlled shutdown.
 
 use std::rc::Rc;
 
@@ -10,14 +10,14 @@ use crate::support::*;
 const SETTINGS: &[(&str, &str)] = &[("zookeeper.session.timeout.ms", "6000")];
 
 #[test]
-fn a_broker_that_is_asked_to_stop_hands_over_and_needs_no_recovery() {
+fn a_controlled_shutdown_moves_leaderships_and_skips_recovery() {
     simulate(30, async |world| {
         let stop = Rc::new(Notify::new());
-        let asked = stop.clone();
+        let stop_signal = stop.clone();
         let boot = move |host| {
-            let asked = asked.clone();
+            let stop_signal = stop_signal.clone();
             let stop = async move {
-                asked.notified().await;
+                stop_signal.notified().await;
                 ROOT
             };
             broker::run_broker_until(host, broker_config(4, SETTINGS, broker::Flaws::NONE), stop)
@@ -36,10 +36,10 @@ fn a_broker_that_is_asked_to_stop_hands_over_and_needs_no_recovery() {
         cluster.produce(4, -1, &["a"]).await.unwrap();
 
         stop.notify_one();
-        cluster.until("it has ended", async |cluster| !cluster.world.is_up("broker-4")).await;
+        cluster.until("broker 4 has exited", async |cluster| !cluster.world.is_up("broker-4")).await;
         let closed = |kind: &EventKind| matches!(kind, EventKind::SessionEnded { expired: false, .. });
         cluster
-            .until("its session is closed, not left to expire", async |cluster| {
+            .until("the session is closed, not left to expire", async |cluster| {
                 cluster.kinds("zk-1").iter().any(closed)
             })
             .await;

@@ -1,21 +1,21 @@
-//! The crate's shape: metadata, partitions, coordinator and apis know of each other in one direction only, and none of them takes the
-//! whole broker.
+//! Tests of the crate's structure: no modules import each other in a cycle, and no part imports the whole broker.
 
-#![allow(clippy::disallowed_methods, reason = "it reads the sources")]
+#![allow(clippy::disallowed_methods, reason = "the tests read the sources")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// Every file below `directory`, by its module path, such as `partitions::table`.
+/// Reads every file below `directory`, keyed by module path, such as `partitions::table`. Skips `mod.rs`, `lib.rs` and
+/// `tests.rs`.
 fn modules(directory: &Path, path: &str, found: &mut BTreeMap<String, String>) {
-    for entry in std::fs::read_dir(directory).expect("the sources are there") {
+    for entry in std::fs::read_dir(directory).expect("the source folder is readable") {
         let entry = entry.expect("a readable folder").path();
-        let stem = entry.file_stem().and_then(|stem| stem.to_str()).expect("a plain name").to_owned();
+        let stem = entry.file_stem().and_then(|stem| stem.to_str()).expect("a UTF-8 file name").to_owned();
         let name = if path.is_empty() { stem.clone() } else { format!("{path}::{stem}") };
         if entry.is_dir() {
             modules(&entry, &name, found);
         } else if !matches!(stem.as_str(), "mod" | "lib" | "tests") {
-            found.insert(name, std::fs::read_to_string(&entry).expect("a text"));
+            found.insert(name, std::fs::read_to_string(&entry).expect("a UTF-8 source file"));
         }
     }
 }
@@ -114,7 +114,7 @@ fn a_cycle_is_found_through_every_form_of_use() {
 }
 
 #[test]
-fn only_the_top_assembles_a_broker() {
+fn no_module_imports_the_whole_broker() {
     for (name, text) in sources().iter().filter(|(name, _)| *name != "broker") {
         assert!(!text.contains("crate::broker::"), "{name} imports the whole broker");
     }

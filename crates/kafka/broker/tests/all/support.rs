@@ -1,4 +1,4 @@
-//! Clusters in a simulated world, and a client that speaks in single requests.
+//! Test helpers: a cluster in a simulated world, and a client that sends single requests.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -70,7 +70,7 @@ pub fn address(id: i32) -> Address {
 }
 
 impl Cluster {
-    /// One ZooKeeper and `brokers` brokers, started, once all of them are known to the first.
+    /// Starts one ZooKeeper server and `brokers` brokers, and waits until each broker knows all of them.
     pub async fn start(world: World, brokers: i32, settings: &'static [(&'static str, &'static str)]) -> Cluster {
         Cluster::start_with(world, brokers, settings, Flaws::NONE).await
     }
@@ -109,8 +109,8 @@ impl Cluster {
         cluster
     }
 
-    /// Tries every 100 ms for a simulated minute.
-    pub async fn until(&mut self, what: &str, mut condition: impl AsyncFnMut(&mut Cluster) -> bool) {
+    /// Checks `condition` every 100 ms, and panics after 600 attempts.
+    pub async fn until(&mut self, description: &str, mut condition: impl AsyncFnMut(&mut Cluster) -> bool) {
         for _ in 0..600 {
             if condition(self).await {
                 return;
@@ -118,10 +118,10 @@ impl Cluster {
             self.world.sleep(SECOND / 10).await;
         }
         self.dump();
-        panic!("not within a minute: {what}");
+        panic!("timed out waiting for: {description}");
     }
 
-    /// Prints what happened, but for frames of the wire.
+    /// Prints all events except network frames and ZooKeeper's internal traffic.
     pub fn dump(&mut self) {
         self.collect();
         let frame = |kind: &EventKind| {
@@ -136,7 +136,7 @@ impl Cluster {
         }
     }
 
-    /// Takes over the events recorded since the last call.
+    /// Appends the newly recorded events to `events`, and returns all.
     pub fn collect(&mut self) -> &[Event] {
         let mut new = Vec::new();
         self.world.take_events(&mut new);
@@ -167,9 +167,9 @@ impl Cluster {
         }
     }
 
-    /// Creates a topic by the controller, with all partitions on all brokers unless told otherwise.
+    /// Creates the topic through the controller.
     pub async fn create_topic(&mut self, partitions: i32, replication: i16, settings: &[(&str, &str)]) {
-        let metadata = self.metadata(1, &[]).await.expect("broker 1 answers");
+        let metadata = self.metadata(1, &[]).await.expect("broker 1 responds");
         let config = |(name, value): &(&str, &str)| {
             CreatableTopicConfig::default().with_name(text(name)).with_value(Some(text(value)))
         };
@@ -180,14 +180,14 @@ impl Cluster {
             .with_configs(settings.iter().map(config).collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
         let Some(Response::CreateTopics(response)) = self.call(metadata.controller_id.0, 7, request).await else {
-            panic!("no answer to CreateTopics")
+            panic!("no response to CreateTopics")
         };
         assert_eq!(response.topics[0].error_code, 0, "{:?}", response.topics[0].error_message);
     }
 
     /// Creates a topic with one partition on these brokers.
     pub async fn create_topic_on(&mut self, replicas: &[i32]) {
-        let metadata = self.metadata(1, &[]).await.expect("broker 1 answers");
+        let metadata = self.metadata(1, &[]).await.expect("broker 1 responds");
         let assignment = CreatableReplicaAssignment::default()
             .with_partition_index(0)
             .with_broker_ids(replicas.iter().map(|id| BrokerId(*id)).collect());
@@ -198,12 +198,12 @@ impl Cluster {
             .with_assignments(vec![assignment]);
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);
         let Some(Response::CreateTopics(response)) = self.call(metadata.controller_id.0, 7, request).await else {
-            panic!("no answer to CreateTopics")
+            panic!("no response to CreateTopics")
         };
         assert_eq!(response.topics[0].error_code, 0, "{:?}", response.topics[0].error_message);
     }
 
-    /// (leader, leader epoch, ISR sorted) of partition 0, as broker `to` tells it.
+    /// The leader, leader epoch and sorted ISR of partition 0, according to broker `to`.
     pub async fn partition(&self, to: i32) -> Option<(i32, i32, Vec<i32>)> {
         let metadata = self.metadata(to, &[TOPIC]).await?;
         let partition = metadata.topics.first()?.partitions.first()?;
@@ -212,7 +212,7 @@ impl Cluster {
         Some((partition.leader_id.0, partition.leader_epoch, isr))
     }
 
-    /// Waits until broker `to` tells this leader (None: any) and ISR.
+    /// Waits until broker `to` reports this leader (`None` for any) and ISR. Returns the leader and its epoch.
     pub async fn await_partition(&mut self, to: i32, leader: Option<i32>, isr: &[i32]) -> (i32, i32) {
         let mut found = (0, 0);
         self.until("leader and ISR", async |cluster| match cluster.partition(to).await {
@@ -226,7 +226,7 @@ impl Cluster {
         found
     }
 
-    /// Produces one batch to partition 0; the base offset or the error.
+    /// Produces one batch to partition 0. Returns its base offset.
     pub async fn produce(&self, to: i32, acks: i16, values: &[&str]) -> Result<i64, ErrorCode> {
         self.produce_batch(to, acks, batch(values), 30_000).await
     }
@@ -275,7 +275,7 @@ impl Cluster {
         }
     }
 
-    /// ListOffsets of partition 0.
+    /// Sends ListOffsets for partition 0.
     pub async fn list_offset(&self, to: i32, timestamp: i64, version: i16) -> Result<i64, ErrorCode> {
         let partition = ListOffsetsPartition::default().with_partition_index(0).with_timestamp(timestamp);
         let topic = ListOffsetsTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![partition]);
@@ -292,7 +292,7 @@ impl Cluster {
         }
     }
 
-    /// Kinds of the events so far on one node.
+    /// The kinds of all events so far on one node.
     pub fn kinds(&mut self, node: impl Into<Name>) -> Vec<EventKind> {
         let node = node.into();
         self.collect();
@@ -347,7 +347,7 @@ pub fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-/// Runs two futures at once.
+/// Runs two futures concurrently.
 pub async fn join<A: Future, B: Future>(a: A, b: B) -> (A::Output, B::Output) {
     let (mut a, mut b) = (Box::pin(a), Box::pin(b));
     let (mut first, mut second) = (None, None);
@@ -365,7 +365,7 @@ pub async fn join<A: Future, B: Future>(a: A, b: B) -> (A::Output, B::Output) {
         if first.is_some() && second.is_some() { std::task::Poll::Ready(()) } else { std::task::Poll::Pending }
     })
     .await;
-    (first.expect("done"), second.expect("done"))
+    (first.expect("the future has finished"), second.expect("the future has finished"))
 }
 
 pub fn others(id: i32) -> [i32; 2] {
@@ -376,7 +376,7 @@ pub fn others(id: i32) -> [i32; 2] {
     }
 }
 
-/// Both directions between a broker and these nodes.
+/// The links in both directions between a broker and `peers`.
 pub fn links(id: i32, peers: &[Name]) -> Vec<(Name, Name)> {
     peers.iter().flat_map(|peer| [(name(id), *peer), (*peer, name(id))]).collect()
 }
@@ -386,7 +386,7 @@ pub fn fault(cluster: &Cluster, target: &str) -> trace::EventId {
     cluster.world.emit(ROOT, EventKind::FaultBegan { fault, kind, target })
 }
 
-/// (base offset, CRC) of all that a replica has, truncations applied.
+/// The (base offset, CRC) of each batch in a replica's log, reconstructed from its events.
 pub fn log_of(cluster: &mut Cluster, id: i32) -> Vec<(i64, u32)> {
     let mut log: Vec<(i64, u32)> = Vec::new();
     for kind in cluster.kinds(name(id)) {
@@ -401,7 +401,7 @@ pub fn log_of(cluster: &mut Cluster, id: i32) -> Vec<(i64, u32)> {
     log
 }
 
-/// Waits until all three replicas have the same batches, `records` of them.
+/// Waits until all three replicas have the same `records` batches.
 pub async fn assert_equal_logs(cluster: &mut Cluster, records: usize) {
     cluster
         .until("equal logs", async |cluster| {
@@ -411,23 +411,24 @@ pub async fn assert_equal_logs(cluster: &mut Cluster, records: usize) {
         .await;
 }
 
-/// Sessions expire long before followers lag.
-/// In the version that most flaws were found in.
+/// Sessions expire long before followers count as lagging. Version 2.6 is the one in which most flaws were found.
 const QUICK_SESSIONS: &[(&str, &str)] = &[
     ("zookeeper.session.timeout.ms", "6000"),
     ("replica.lag.time.max.ms", "20000"),
     ("inter.broker.protocol.version", "2.6"),
 ];
 
-/// Four brokers, and a topic on all but the controller: its three replicas in order of preference.
-pub async fn with_witness(world: World, flaws: Flaws) -> (Cluster, [i32; 3]) {
+/// Starts four brokers, with the topic on all except the controller. Returns the three replicas in order of preference.
+pub async fn start_with_separate_controller(world: World, flaws: Flaws) -> (Cluster, [i32; 3]) {
     let mut cluster = Cluster::start_with(world, 4, QUICK_SESSIONS, flaws).await;
     let controller = cluster.metadata(1, &[]).await.unwrap().controller_id.0;
     let replicas: Vec<i32> = (1..=4).filter(|id| *id != controller).collect();
     cluster.create_topic_on(&replicas).await;
     cluster.await_partition(controller, Some(replicas[0]), &replicas).await;
-    // The cluster settles: every follower has fetched.
-    cluster.until("it is written", async |cluster| cluster.produce(replicas[0], -1, &["first"]).await == Ok(0)).await;
+    // Wait until every follower has fetched.
+    cluster
+        .until("the record is written", async |cluster| cluster.produce(replicas[0], -1, &["first"]).await == Ok(0))
+        .await;
     cluster.world.sleep(2 * SECOND).await;
     (cluster, replicas.try_into().expect("three of four"))
 }

@@ -1,4 +1,4 @@
-//! Three brokers and one ZooKeeper: replication, failover, and what comes after.
+//! Tests of replication, failover and recovery, with three brokers and one ZooKeeper server.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use crate::support::*;
 
 const SETTINGS: &[(&str, &str)] = &[("zookeeper.session.timeout.ms", "6000"), ("replica.lag.time.max.ms", "10000")];
 
-/// Three brokers and a topic with one partition on all of them; the leader too.
-async fn started(world: World, settings: &[(&str, &str)]) -> (Cluster, i32) {
+/// Starts three brokers with one partition on all of them. Also returns the leader.
+async fn start_with_topic(world: World, settings: &[(&str, &str)]) -> (Cluster, i32) {
     let mut cluster = Cluster::start(world, 3, SETTINGS).await;
     cluster.create_topic(1, 3, settings).await;
     let (leader, _) = cluster.await_partition(1, None, &[1, 2, 3]).await;
@@ -23,16 +23,16 @@ async fn started(world: World, settings: &[(&str, &str)]) -> (Cluster, i32) {
 #[test]
 fn an_acked_batch_is_on_every_replica() {
     simulate(10, async |world| {
-        let (mut cluster, leader) = started(world, &[]).await;
-        for (place, value) in ["a", "b", "c"].into_iter().enumerate() {
-            assert_eq!(cluster.produce(leader, -1, &[value]).await, Ok(place as i64));
+        let (mut cluster, leader) = start_with_topic(world, &[]).await;
+        for (index, value) in ["a", "b", "c"].into_iter().enumerate() {
+            assert_eq!(cluster.produce(leader, -1, &[value]).await, Ok(index as i64));
             let logs = [1, 2, 3].map(|id| log_of(&mut cluster, id));
-            assert!(logs.iter().all(|log| log.len() == place + 1), "{logs:?}");
+            assert!(logs.iter().all(|log| log.len() == index + 1), "{logs:?}");
         }
         let wrong = others(leader)[0];
         assert_eq!(cluster.produce(wrong, -1, &["d"]).await, Err(ErrorCode::NotLeaderOrFollower));
         let (read, high_watermark) = cluster.fetch(wrong, 0).await.expect("followers serve consumers too (KIP-392)");
-        assert_eq!(read.len() as i64, high_watermark, "as far as they know what is committed");
+        assert_eq!(read.len() as i64, high_watermark, "a follower serves up to its high watermark");
         cluster.world.sleep(SECOND).await;
         for id in others(leader) {
             let learned =
@@ -45,17 +45,17 @@ fn an_acked_batch_is_on_every_replica() {
 #[test]
 fn a_crashed_leader_is_replaced_truncated_and_readmitted() {
     simulate(11, async |world| {
-        let (mut cluster, old) = started(world, &[]).await;
+        let (mut cluster, old) = start_with_topic(world, &[]).await;
         cluster.produce(old, -1, &["committed"]).await.unwrap();
-        // What only the leader gets is acked with acks=1, and lost.
+        // A record that only the leader has is acknowledged with acks=1, and then lost.
         let cut = fault(&cluster, "followers");
         let peers = others(old).map(name);
         cluster.world.cut(cut, &links(old, &peers));
         assert_eq!(cluster.produce(old, 1, &["doomed"]).await, Ok(1));
         let crash = cluster.world.power_loss(name(old), cut, Keep::All);
         cluster.world.heal(cut);
-        let witness = others(old)[0];
-        let (new, epoch) = cluster.await_partition(witness, None, &others(old)).await;
+        let observer = others(old)[0];
+        let (new, epoch) = cluster.await_partition(observer, None, &others(old)).await;
         assert!(new != old && epoch > 0);
         assert_eq!(cluster.produce(new, -1, &["kept"]).await, Ok(1));
         // ListOffsets returns the epoch of the record, not that of the leader.
@@ -64,7 +64,7 @@ fn a_crashed_leader_is_replaced_truncated_and_readmitted() {
         assert!(cluster.kinds(name(new)).iter().any(in_epoch_0));
 
         cluster.world.start(name(old), crash);
-        cluster.await_partition(witness, Some(new), &[1, 2, 3]).await;
+        cluster.await_partition(observer, Some(new), &[1, 2, 3]).await;
         let truncated = |kind: &EventKind| matches!(kind, EventKind::Truncated { to: 1, from: 2, .. });
         assert!(cluster.kinds(name(old)).iter().any(truncated));
         assert_eq!(cluster.produce(new, -1, &["all"]).await, Ok(2));
@@ -78,14 +78,14 @@ fn a_crashed_leader_is_replaced_truncated_and_readmitted() {
 #[test]
 fn a_silent_follower_leaves_the_isr_and_returns() {
     simulate(12, async |world| {
-        let (mut cluster, leader) = started(world, &[("min.insync.replicas", "3")]).await;
+        let (mut cluster, leader) = start_with_topic(world, &[("min.insync.replicas", "3")]).await;
         let [mut slow, mut other] = others(leader);
         // The leader must reach the controller to change its ISR.
         if cluster.metadata(1, &[]).await.unwrap().controller_id.0 == slow {
             (slow, other) = (other, slow);
         }
         let cut = fault(&cluster, "follower");
-        // Its session goes on: this is the leader's business, not the controller's.
+        // The follower keeps its ZooKeeper session, so the leader must shrink the ISR, not the controller.
         cluster.world.cut(cut, &links(slow, &[name(leader)]));
         let timed_out = cluster.produce_batch(leader, -1, batch(&["a"]), 1_000).await;
         assert_eq!(timed_out, Err(ErrorCode::RequestTimedOut));
@@ -96,32 +96,36 @@ fn a_silent_follower_leaves_the_isr_and_returns() {
         assert_eq!(
             cluster.fetch(leader, 1).await,
             Ok((vec![], 0)),
-            "beyond the high watermark is nothing, and no error"
+            "a fetch above the high watermark is empty, not an error"
         );
-        assert_eq!(cluster.fetch(leader, 0).await.unwrap().1, 0, "the high watermark stands still under min.insync");
+        assert_eq!(
+            cluster.fetch(leader, 0).await.unwrap().1,
+            0,
+            "the high watermark does not advance under min.insync.replicas"
+        );
         cluster.world.heal(cut);
         cluster.await_partition(other, Some(leader), &[1, 2, 3]).await;
         assert_eq!(cluster.produce(leader, -1, &["c"]).await, Ok(1));
         let kinds = cluster.kinds(name(leader));
-        for wanted in ["IsrProposed", "IsrChanged"] {
-            let count = kinds.iter().filter(|kind| format!("{kind:?}").starts_with(wanted)).count();
-            assert_eq!(count, 2, "{wanted}: out and in");
+        for expected in ["IsrProposed", "IsrChanged"] {
+            let count = kinds.iter().filter(|kind| format!("{kind:?}").starts_with(expected)).count();
+            assert_eq!(count, 2, "{expected}: one shrink and one expansion");
         }
         assert_equal_logs(&mut cluster, 2).await;
     });
 }
 
 #[test]
-fn a_leader_cut_off_from_everybody_acks_nothing_and_loses_what_it_took() {
+fn an_isolated_leader_commits_nothing_and_truncates_when_it_returns() {
     simulate(13, async |world| {
-        let (mut cluster, old) = started(world, &[("min.insync.replicas", "2")]).await;
+        let (mut cluster, old) = start_with_topic(world, &[("min.insync.replicas", "2")]).await;
         cluster.produce(old, -1, &["a"]).await.unwrap();
         let cut = fault(&cluster, "leader");
         let [one, two] = others(old).map(name);
         cluster.world.cut(cut, &links(old, &[one, two, Name::new("zk-1")]));
         let (new, _) = cluster.await_partition(others(old)[0], None, &others(old)).await;
         assert_ne!(new, old);
-        // It still believes that it leads.
+        // The old leader does not know that it was replaced.
         assert_eq!(cluster.produce(old, 1, &["zombie"]).await, Ok(1));
         let stale = cluster.produce_batch(old, -1, batch(&["never"]), 2_000).await;
         assert_eq!(stale, Err(ErrorCode::RequestTimedOut));
@@ -135,21 +139,21 @@ fn a_leader_cut_off_from_everybody_acks_nothing_and_loses_what_it_took() {
 }
 
 #[test]
-fn another_broker_becomes_the_controller_when_it_dies() {
+fn another_broker_takes_over_when_the_controller_dies() {
     simulate(14, async |world| {
-        let (mut cluster, leader) = started(world, &[]).await;
+        let (mut cluster, leader) = start_with_topic(world, &[]).await;
         let controller = cluster.metadata(1, &[]).await.unwrap().controller_id.0;
         let crash = cluster.world.kill(name(controller), ROOT);
-        let witness = others(controller)[0];
+        let observer = others(controller)[0];
         cluster
             .until("another controller", async |cluster| {
-                let metadata = cluster.metadata(witness, &[]).await.unwrap();
+                let metadata = cluster.metadata(observer, &[]).await.unwrap();
                 metadata.controller_id.0 != controller && metadata.brokers.len() == 2
             })
             .await;
-        cluster.await_partition(witness, None, &others(controller)).await;
+        cluster.await_partition(observer, None, &others(controller)).await;
         cluster.world.start(name(controller), crash);
-        cluster.await_partition(witness, None, &[1, 2, 3]).await;
+        cluster.await_partition(observer, None, &[1, 2, 3]).await;
         cluster.collect();
         let epochs: Vec<i32> = cluster
             .events
@@ -160,16 +164,16 @@ fn another_broker_becomes_the_controller_when_it_dies() {
             })
             .collect();
         assert_eq!(epochs, [1, 2]);
-        let (leader_now, _) = cluster.await_partition(witness, None, &[1, 2, 3]).await;
+        let (leader_now, _) = cluster.await_partition(observer, None, &[1, 2, 3]).await;
         assert!(leader == controller || leader_now == leader, "only the controller's own partitions moved");
     });
 }
 
 #[test]
-fn with_a_flush_a_message_nothing_acked_is_lost_when_all_machines_lose_power() {
+fn with_flush_messages_1_nothing_acked_is_lost_when_all_machines_lose_power() {
     simulate(15, async |world| {
         let settings = [("flush.messages", "1"), ("min.insync.replicas", "2")];
-        let (mut cluster, leader) = started(world, &settings).await;
+        let (mut cluster, leader) = start_with_topic(world, &settings).await;
         for value in ["a", "b", "c", "d"] {
             cluster.produce(leader, -1, &[value]).await.unwrap();
         }
@@ -200,12 +204,12 @@ fn with_a_flush_a_message_nothing_acked_is_lost_when_all_machines_lose_power() {
 #[test]
 fn a_deleted_topic_is_gone_from_metadata_and_disks() {
     simulate(16, async |world| {
-        let (mut cluster, leader) = started(world, &[]).await;
+        let (mut cluster, leader) = start_with_topic(world, &[]).await;
         cluster.produce(leader, -1, &["a"]).await.unwrap();
         let controller = cluster.metadata(1, &[]).await.unwrap().controller_id.0;
         let request = DeleteTopicsRequest::default().with_topic_names(vec![topic_name(TOPIC)]).with_timeout_ms(20_000);
         let Some(Response::DeleteTopics(response)) = cluster.call(controller, 5, request).await else {
-            panic!("no answer")
+            panic!("no response")
         };
         assert_eq!(response.responses[0].error_code, 0);
         cluster
@@ -225,25 +229,27 @@ fn a_deleted_topic_is_gone_from_metadata_and_disks() {
 #[test]
 fn a_new_leader_hides_its_lagging_high_watermark() {
     simulate(18, async |world| {
-        let (mut cluster, [old, new, other]) = with_witness(world, Flaws::NONE).await;
+        let (mut cluster, [old, new, other]) = start_with_separate_controller(world, Flaws::NONE).await;
         assert_eq!(cluster.produce(old, -1, &["acked"]).await, Ok(1));
         assert_eq!(cluster.list_offset(old, -1, 7).await, Ok(2));
         cluster.world.power_loss(name(old), ROOT, Keep::All);
         let cut = fault(&cluster, "new - other");
         cluster.world.cut(cut, &links(new, &[name(other)]));
         cluster
-            .until("the new leader has no offset to tell", async |cluster| {
+            .until("the new leader responds with OFFSET_NOT_AVAILABLE", async |cluster| {
                 cluster.list_offset(new, -1, 7).await == Err(ErrorCode::OffsetNotAvailable)
             })
             .await;
         assert_eq!(
             cluster.list_offset(new, -1, 4).await,
             Err(ErrorCode::LeaderNotAvailable),
-            "in the words of version 4"
+            "version 4 has no OFFSET_NOT_AVAILABLE"
         );
         assert_eq!(cluster.list_offset(new, -2, 7).await, Ok(0));
         cluster.world.heal(cut);
-        cluster.until("it has", async |cluster| cluster.list_offset(new, -1, 7).await == Ok(2)).await;
+        cluster
+            .until("the latest offset is available", async |cluster| cluster.list_offset(new, -1, 7).await == Ok(2))
+            .await;
     });
 }
 
@@ -251,7 +257,7 @@ fn a_new_leader_hides_its_lagging_high_watermark() {
 fn the_same_seed_gives_the_same_run() {
     let run = || {
         simulate(17, async |world| {
-            let (mut cluster, leader) = started(world, &[]).await;
+            let (mut cluster, leader) = start_with_topic(world, &[]).await;
             cluster.produce(leader, -1, &["a"]).await.unwrap();
             cluster.world.kill(name(leader), ROOT);
             let (new, _) = cluster.await_partition(others(leader)[0], None, &others(leader)).await;
@@ -274,25 +280,27 @@ fn a_consumer_is_sent_to_the_in_sync_follower_in_its_rack_and_served_there() {
         let (leader, _) = cluster.await_partition(1, None, &[1, 2, 3]).await;
         let [near, _] = others(leader);
         assert_eq!(cluster.produce(leader, -1, &["a"]).await, Ok(0));
-        let ask = async |to: i32, from: i64, rack: String, wait: i32| {
+        let fetch = async |to: i32, from: i64, rack: String, wait: i32| {
             let request = fetch_request(from, wait).with_rack_id(text(&rack));
-            let Some(Response::Fetch(mut response)) = cluster.call(to, 11, request).await else { panic!("no answer") };
+            let Some(Response::Fetch(mut response)) = cluster.call(to, 11, request).await else {
+                panic!("no response")
+            };
             let data = response.responses.remove(0).partitions.remove(0);
             assert_eq!(data.error_code, 0);
             (data.preferred_read_replica.0, values(data.records.unwrap_or_default()).len())
         };
-        assert_eq!(ask(leader, 0, format!("rack-{near}"), 0).await, (near, 0));
-        assert_eq!(ask(leader, 0, format!("rack-{leader}"), 0).await, (-1, 1));
-        assert_eq!(ask(leader, 0, "elsewhere".to_owned(), 0).await, (-1, 1));
+        assert_eq!(fetch(leader, 0, format!("rack-{near}"), 0).await, (near, 0));
+        assert_eq!(fetch(leader, 0, format!("rack-{leader}"), 0).await, (-1, 1));
+        assert_eq!(fetch(leader, 0, "elsewhere".to_owned(), 0).await, (-1, 1));
         // The follower learns of the next record's commit while the consumer waits there.
         let next = async {
             cluster.client.sleep(Duration::from_millis(300)).await;
             cluster.produce(leader, -1, &["b"]).await
         };
-        let (read, produced) = join(ask(near, 1, format!("rack-{near}"), 5_000), next).await;
+        let (read, produced) = join(fetch(near, 1, format!("rack-{near}"), 5_000), next).await;
         assert_eq!((read, produced), ((-1, 1), Ok(1)));
         let ahead = cluster.call(near, 11, fetch_request(9, 0)).await;
-        let Some(Response::Fetch(ahead)) = ahead else { panic!("no answer") };
+        let Some(Response::Fetch(ahead)) = ahead else { panic!("no response") };
         assert_eq!(ErrorCode::from_code(ahead.responses[0].partitions[0].error_code), ErrorCode::OffsetOutOfRange);
     });
 }

@@ -1,4 +1,5 @@
-//! Transactions, by raw requests: what a reader of committed records gets while coordinators die.
+//! Tests of transactions with raw requests: the records that a `read_committed` consumer gets, also when coordinators
+//! fail.
 
 use trace::EventKind;
 use wire::batch::{BatchBuilder, EndTransactionMarker, MarkerKind, batches, records};
@@ -10,7 +11,7 @@ use crate::support::*;
 
 const ID: &str = "payments";
 
-/// One partition, so that its leader coordinates every transaction; quick timers.
+/// One transaction state partition, so that its leader coordinates every transaction, and short timeouts.
 const SETTINGS: &[(&str, &str)] = &[
     ("transaction.state.log.num.partitions", "1"),
     ("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"),
@@ -31,7 +32,7 @@ fn id() -> TransactionalId {
 }
 
 impl Cluster {
-    async fn find_transactions(&self, at: i32) -> Result<i32, ErrorCode> {
+    async fn find_transaction_coordinator(&self, at: i32) -> Result<i32, ErrorCode> {
         let request = FindCoordinatorRequest::default().with_key_type(1).with_coordinator_keys(vec![text(ID)]);
         let Some(Response::FindCoordinator(response)) = self.call(at, 4, request).await else {
             return Err(ErrorCode::NetworkException);
@@ -39,7 +40,7 @@ impl Cluster {
         result(response.coordinators[0].error_code, response.coordinators[0].node_id.0)
     }
 
-    async fn begin(&self, at: i32, timeout_ms: i32) -> Result<Producer, ErrorCode> {
+    async fn init_producer_id(&self, at: i32, timeout_ms: i32) -> Result<Producer, ErrorCode> {
         let request = InitProducerIdRequest::default()
             .with_transactional_id(Some(id()))
             .with_transaction_timeout_ms(timeout_ms)
@@ -51,12 +52,12 @@ impl Cluster {
         result(response.error_code, (response.producer_id.0, response.producer_epoch))
     }
 
-    /// Waits for a coordinator that lets a producer begin.
+    /// Retries InitProducerId until it succeeds. Returns the coordinator and the producer.
     async fn producer(&mut self, at: i32, timeout_ms: i32) -> (i32, Producer) {
         let mut begun = (0, (0, 0));
         self.until("a producer may begin", async |cluster| {
-            let Ok(coordinator) = cluster.find_transactions(at).await else { return false };
-            let Ok(producer) = cluster.begin(coordinator, timeout_ms).await else { return false };
+            let Ok(coordinator) = cluster.find_transaction_coordinator(at).await else { return false };
+            let Ok(producer) = cluster.init_producer_id(coordinator, timeout_ms).await else { return false };
             begun = (coordinator, producer);
             true
         })
@@ -64,7 +65,7 @@ impl Cluster {
         begun
     }
 
-    /// Takes partition 0 into the transaction and writes a record there.
+    /// Adds partition 0 to the transaction and writes a record to it.
     async fn write(&self, coordinator: i32, leader: i32, (producer, epoch): Producer, sequence: i32, value: &str) {
         let topic = AddPartitionsToTxnTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![0]);
         let request = AddPartitionsToTxnRequest::default()
@@ -73,14 +74,16 @@ impl Cluster {
             .with_v3_and_below_producer_epoch(epoch)
             .with_v3_and_below_topics(vec![topic]);
         let Some(Response::AddPartitionsToTxn(added)) = self.call(coordinator, 3, request).await else {
-            panic!("no answer")
+            panic!("no response")
         };
         let partition = &added.results_by_topic_v3_and_below[0].results_by_partition[0];
         assert_eq!(result(partition.partition_error_code, ()), Ok(()));
         let mut batch = BatchBuilder::default();
         batch.producer(producer, epoch, sequence).transactional();
         batch.append(1_700_000_000_000, None, Some(value.as_bytes()), &[]);
-        self.produce_in_transaction(leader, -1, Some(id()), batch.build(0, -1), 30_000).await.expect("it is written");
+        self.produce_in_transaction(leader, -1, Some(id()), batch.build(0, -1), 30_000)
+            .await
+            .expect("the record is written");
     }
 
     async fn end(&self, at: i32, (producer, epoch): Producer, commit: bool) -> Result<(), ErrorCode> {
@@ -95,7 +98,7 @@ impl Cluster {
         result(response.error_code, ())
     }
 
-    /// What a reader of committed records gets of partition 0; none if the broker does not lead it.
+    /// The values that a `read_committed` consumer gets from partition 0; `None` if the fetch fails.
     async fn read_committed(&self, at: i32) -> Option<Vec<String>> {
         let Some(Response::Fetch(response)) = self.call(at, 11, fetch_request(0, 0).with_isolation_level(1)).await
         else {
@@ -111,8 +114,11 @@ impl Cluster {
             if batch.header.is_control() {
                 let marker = EndTransactionMarker::from_record(&records[0]).unwrap().expect("a marker");
                 if marker.kind == MarkerKind::Abort {
-                    let place = aborted.iter().position(|it| it.producer_id == producer).expect("it was announced");
-                    aborted.remove(place);
+                    let index = aborted
+                        .iter()
+                        .position(|it| it.producer_id == producer)
+                        .expect("the response lists the aborted transaction");
+                    aborted.remove(index);
                 }
             } else if !aborted.iter().any(|it| it.producer_id == producer && it.first_offset <= base) {
                 let text = |record: wire::batch::Record| String::from_utf8(record.value.unwrap().to_vec()).unwrap();
@@ -122,11 +128,11 @@ impl Cluster {
         Some(found)
     }
 
-    /// Waits until a reader gets this from whichever broker leads.
-    async fn await_committed(&mut self, at: i32, wanted: &[&str]) {
-        self.until("what is committed", async |cluster| {
+    /// Waits until a `read_committed` consumer gets exactly `expected` from the current leader.
+    async fn await_committed(&mut self, at: i32, expected: &[&str]) {
+        self.until("the committed records", async |cluster| {
             let Some((leader, ..)) = cluster.partition(at).await else { return false };
-            cluster.read_committed(leader).await.is_some_and(|found| found == wanted)
+            cluster.read_committed(leader).await.is_some_and(|found| found == expected)
         })
         .await;
     }
@@ -140,40 +146,42 @@ async fn start(world: host::sim::World) -> (Cluster, i32) {
 }
 
 #[test]
-fn records_count_from_their_commit_on_and_aborted_ones_never() {
+fn read_committed_returns_records_after_their_commit_and_never_aborted_ones() {
     simulate(120, async |world| {
         let (mut cluster, leader) = start(world).await;
         let (coordinator, producer) = cluster.producer(1, 60_000).await;
         cluster.write(coordinator, leader, producer, 0, "a").await;
         assert_eq!(cluster.read_committed(leader).await, Some(vec![]));
-        assert_eq!(cluster.list_offset(leader, -1, 5).await, Ok(1), "others see it");
+        assert_eq!(cluster.list_offset(leader, -1, 5).await, Ok(1), "read_uncommitted sees the record");
         assert_eq!(cluster.end(coordinator, producer, true).await, Ok(()));
         cluster.await_committed(1, &["a"]).await;
         cluster.write(coordinator, leader, producer, 1, "never").await;
         assert_eq!(cluster.end(coordinator, producer, false).await, Ok(()));
-        cluster.until("it has ended", async |it| it.begin(coordinator, 60_000).await.is_ok()).await;
+        cluster
+            .until("the transaction has ended", async |it| it.init_producer_id(coordinator, 60_000).await.is_ok())
+            .await;
         assert_eq!(cluster.end(coordinator, producer, true).await, Err(ErrorCode::ProducerFenced));
         cluster.await_committed(1, &["a"]).await;
         assert!(
-            markers_at_once(&cluster.kinds(name(leader))) >= 2,
-            "what a marker says is known before anyone reads it"
+            assert_markers_are_traced_at_once(&cluster.kinds(name(leader))) >= 2,
+            "the commit and the abort each have a marker"
         );
     });
 }
 
-/// How many markers a leader appended.
+/// Returns how many markers a leader appended.
 ///
 /// # Panics
-/// If something happened between one and what it says.
-fn markers_at_once(kinds: &[EventKind]) -> usize {
+/// If a marker's `Appended` event is not directly followed by `TransactionMarked`.
+fn assert_markers_are_traced_at_once(kinds: &[EventKind]) -> usize {
     let is_marker =
         |kind: &EventKind| matches!(kind, EventKind::Appended { leading: true, producer_id: 0.., sequence: -1, .. });
-    let said = kinds.windows(2).filter(|pair| is_marker(&pair[0]));
-    said.inspect(|pair| assert!(matches!(pair[1], EventKind::TransactionMarked { .. }), "{:?}", pair[1])).count()
+    let markers = kinds.windows(2).filter(|pair| is_marker(&pair[0]));
+    markers.inspect(|pair| assert!(matches!(pair[1], EventKind::TransactionMarked { .. }), "{:?}", pair[1])).count()
 }
 
 #[test]
-fn an_offset_that_an_open_transaction_may_change_is_told_only_to_those_who_do_not_mind() {
+fn require_stable_refuses_an_offset_that_an_open_transaction_may_change() {
     use wire::kafka::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
     use wire::kafka::messages::txn_offset_commit_request::{
         TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
@@ -216,21 +224,21 @@ fn an_offset_that_an_open_transaction_may_change_is_told_only_to_those_who_do_no
         let fetch = async |cluster: &Cluster, stable: bool| {
             let topic =
                 OffsetFetchRequestTopics::default().with_name(topic_name(TOPIC)).with_partition_indexes(vec![0]);
-            let asked = OffsetFetchRequestGroup::default().with_group_id(group()).with_topics(Some(vec![topic]));
-            let request = OffsetFetchRequest::default().with_groups(vec![asked]).with_require_stable(stable);
-            let Some(Response::OffsetFetch(found)) = cluster.call(at, 8, request).await else { panic!("no answer") };
+            let requested = OffsetFetchRequestGroup::default().with_group_id(group()).with_topics(Some(vec![topic]));
+            let request = OffsetFetchRequest::default().with_groups(vec![requested]).with_require_stable(stable);
+            let Some(Response::OffsetFetch(found)) = cluster.call(at, 8, request).await else { panic!("no response") };
             let partition = &found.groups[0].topics[0].partitions[0];
             result(partition.error_code, partition.committed_offset)
         };
         assert_eq!(fetch(&cluster, false).await, Ok(-1));
         assert_eq!(fetch(&cluster, true).await, Err(ErrorCode::UnstableOffsetCommit));
         assert_eq!(cluster.end(coordinator, producer, true).await, Ok(()));
-        cluster.until("it counts", async |cluster| fetch(cluster, true).await == Ok(40)).await;
+        cluster.until("the offset is committed", async |cluster| fetch(cluster, true).await == Ok(40)).await;
     });
 }
 
 #[test]
-fn what_a_coordinator_decided_its_successor_finishes() {
+fn the_next_coordinator_completes_a_decided_commit() {
     for seed in 121..125 {
         simulate(seed, async |world| {
             let (mut cluster, leader) = start(world).await;
@@ -244,25 +252,29 @@ fn what_a_coordinator_decided_its_successor_finishes() {
 }
 
 #[test]
-fn the_next_coordinator_aborts_what_a_lost_producer_left_open() {
+fn the_next_coordinator_aborts_an_abandoned_transaction() {
     simulate(126, async |world| {
         let (mut cluster, leader) = start(world).await;
         let (coordinator, producer) = cluster.producer(1, 10_000).await;
         cluster.write(coordinator, leader, producer, 0, "of no one").await;
-        let [witness, _] = others(coordinator);
+        let [observer, _] = others(coordinator);
         cluster.world.kill(name(coordinator), ROOT);
         cluster
-            .until("another leader", async |it| it.partition(witness).await.is_some_and(|it| it.0 != coordinator))
+            .until("another leader", async |it| it.partition(observer).await.is_some_and(|it| it.0 != coordinator))
             .await;
-        let (leader, ..) = cluster.partition(witness).await.expect("just seen");
+        let (leader, ..) = cluster.partition(observer).await.expect("just seen");
         cluster.until("a plain record", async |it| it.produce(leader, -1, &["behind it"]).await.is_ok()).await;
-        assert_eq!(cluster.read_committed(leader).await, Some(vec![]), "the open transaction holds it back");
-        cluster.await_committed(witness, &["behind it"]).await;
+        assert_eq!(
+            cluster.read_committed(leader).await,
+            Some(vec![]),
+            "the open transaction holds back the last stable offset"
+        );
+        cluster.await_committed(observer, &["behind it"]).await;
     });
 }
 
 #[test]
-fn a_transactional_id_that_no_one_uses_is_forgotten() {
+fn an_unused_transactional_id_expires() {
     simulate(127, async |world| {
         const SOON: &[(&str, &str)] = &[
             ("transaction.state.log.num.partitions", "1"),
@@ -271,10 +283,14 @@ fn a_transactional_id_that_no_one_uses_is_forgotten() {
         ];
         let mut cluster = Cluster::start(world, 3, SOON).await;
         let (coordinator, first) = cluster.producer(1, 60_000).await;
-        assert_eq!(cluster.begin(coordinator, 60_000).await, Ok((first.0, 1)), "the same id, which fences the first");
+        assert_eq!(
+            cluster.init_producer_id(coordinator, 60_000).await,
+            Ok((first.0, 1)),
+            "the same id, which fences the first"
+        );
         let forgotten =
-            async |it: &mut Cluster| it.begin(coordinator, 60_000).await.is_ok_and(|next| next.0 != first.0);
+            async |it: &mut Cluster| it.init_producer_id(coordinator, 60_000).await.is_ok_and(|next| next.0 != first.0);
         cluster.world.sleep(7 * SECOND).await;
-        assert!(forgotten(&mut cluster).await, "another id, as if it had never been there");
+        assert!(forgotten(&mut cluster).await, "an expired transactional id gets a new producer id");
     });
 }

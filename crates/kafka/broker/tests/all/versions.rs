@@ -1,5 +1,5 @@
-//! Every API at every version that is advertised: it is answered, and the answer fits the version. (A response with a field
-//! that its version lacks cannot be encoded; the server then closes the connection, which these tests do not forgive.)
+//! Tests that every advertised version of every API gets a response. A response with a field that its version lacks
+//! cannot be encoded; the server then closes the connection, which fails these tests.
 
 use wire::kafka::messages::alter_configs_request as alter;
 use wire::kafka::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
@@ -35,28 +35,28 @@ const SETTINGS: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn every_request_with_every_field_set_is_answered_at_every_version() {
+fn every_request_with_every_field_set_gets_a_response_at_every_version() {
     simulate(70, async |world| {
-        let mut cluster = prepared(world).await;
-        // Brokers' own requests come last: what they say of leaders would be obeyed.
+        let mut cluster = start_prepared(world).await;
+        // Control requests come last, because the broker would apply the leaders in them.
         let (control, others): (Vec<_>, Vec<_>) =
             samples::all_versions().partition(|(api, _)| matches!(api.key(), 4..=7));
-        // Only KRaft's controllers answer these; a broker closes the connection, as Kafka's does.
+        // Only KRaft controllers handle these. A broker closes the connection, as in Kafka.
         let of_controllers = |api: Api| matches!(api.key(), 52..=55 | 59 | 62 | 63 | 67 | 73);
         for (api, version) in others.into_iter().chain(control).filter(|(api, _)| !of_controllers(*api)) {
-            cluster.answered(version, samples::request(api, version)).await;
+            cluster.assert_responds(version, samples::request(api, version)).await;
         }
     });
 }
 
 #[test]
-fn what_clients_ask_is_answered_at_every_version() {
+fn typical_client_requests_get_a_response_at_every_version() {
     simulate(71, async |world| {
-        let mut cluster = prepared(world).await;
+        let mut cluster = start_prepared(world).await;
         for range in versions::table() {
             for version in range.versions() {
                 for request in requests(&mut cluster, range.api, version).await {
-                    cluster.answered(version, request).await;
+                    cluster.assert_responds(version, request).await;
                 }
             }
         }
@@ -66,14 +66,14 @@ fn what_clients_ask_is_answered_at_every_version() {
 #[test]
 fn later_versions_fetch_topics_by_their_ids() {
     simulate(73, async |world| {
-        let cluster = prepared(world).await;
+        let cluster = start_prepared(world).await;
         let known = cluster.metadata(1, &[TOPIC]).await.unwrap().topics[0].topic_id;
         for version in 13..=Api::Fetch.range().maximum {
             for (id, error) in [(known, ErrorCode::None), (uuid::Uuid::from_u128(7), ErrorCode::UnknownTopicId)] {
                 let mut request = fetch(version, TOPIC, 0);
                 request.topics[0].topic_id = id;
                 let Some(Response::Fetch(response)) = cluster.call(1, version, request).await else {
-                    panic!("no answer");
+                    panic!("no response");
                 };
                 let partition = &response.responses[0].partitions[0];
                 assert_eq!((response.responses[0].topic_id, partition.error_code), (id, error.code()), "{version}");
@@ -84,17 +84,17 @@ fn later_versions_fetch_topics_by_their_ids() {
 }
 
 #[test]
-fn a_group_lives_and_ends_at_every_version() {
+fn a_groups_lifecycle_works_at_every_version() {
     simulate(72, async |world| {
-        let mut cluster = prepared(world).await;
+        let mut cluster = start_prepared(world).await;
         for version in Api::JoinGroup.range().versions() {
-            live_and_end(&mut cluster, version).await;
+            assert_group_lifecycle(&mut cluster, version).await;
         }
     });
 }
 
-/// A cluster of one, with four partitions of `orders`, some records, and a coordinator.
-async fn prepared(world: host::sim::World) -> Cluster {
+/// Starts one broker with four partitions of `orders`, some records and a group coordinator.
+async fn start_prepared(world: host::sim::World) -> Cluster {
     let mut cluster = Cluster::start(world, 1, SETTINGS).await;
     cluster.create_topic(4, 1, &[]).await;
     cluster.produce(1, -1, &["a", "b"]).await.unwrap();
@@ -111,15 +111,15 @@ async fn prepared(world: host::sim::World) -> Cluster {
 }
 
 impl Cluster {
-    async fn answered(&mut self, version: i16, request: impl Into<Request>) -> Response {
+    async fn assert_responds(&mut self, version: i16, request: impl Into<Request>) -> Response {
         let request = request.into();
-        let asked = format!("{:?} version {version}: {request:?}", request.api());
-        let answer = self.call(1, version, request).await;
-        answer.unwrap_or_else(|| panic!("no answer to {asked}"))
+        let description = format!("{:?} version {version}: {request:?}", request.api());
+        let reply = self.call(1, version, request).await;
+        reply.unwrap_or_else(|| panic!("no response to {description}"))
     }
 }
 
-/// Requests of an API that find something, and some that do not.
+/// Sample requests of an API, some that succeed and some that fail.
 async fn requests(cluster: &mut Cluster, api: Api, version: i16) -> Vec<Request> {
     match api {
         Api::Produce => vec![produce(TOPIC, 1).into(), produce(TOPIC, -1).into(), produce("missing", 1).into()],
@@ -149,10 +149,10 @@ async fn requests(cluster: &mut Cluster, api: Api, version: i16) -> Vec<Request>
             .into(),
         Api::ElectLeaders => [None, Some(TOPIC), Some("missing")]
             .map(|name| {
-                let asked = name.map(|name| {
+                let requested = name.map(|name| {
                     vec![TopicPartitions::default().with_topic(topic_name(name)).with_partitions(vec![0, 99])]
                 });
-                ElectLeadersRequest::default().with_topic_partitions(asked).with_timeout_ms(10_000).into()
+                ElectLeadersRequest::default().with_topic_partitions(requested).with_timeout_ms(10_000).into()
             })
             .into(),
         Api::AlterPartitionReassignments => {
@@ -167,9 +167,10 @@ async fn requests(cluster: &mut Cluster, api: Api, version: i16) -> Vec<Request>
         }
         Api::DeleteRecords => [(TOPIC, 0), (TOPIC, 99), ("missing", 0)]
             .map(|(name, offset)| {
-                let asked = DeleteRecordsPartition::default().with_offset(offset);
-                let asked = DeleteRecordsTopic::default().with_name(topic_name(name)).with_partitions(vec![asked]);
-                DeleteRecordsRequest::default().with_topics(vec![asked]).with_timeout_ms(10_000).into()
+                let requested = DeleteRecordsPartition::default().with_offset(offset);
+                let requested =
+                    DeleteRecordsTopic::default().with_name(topic_name(name)).with_partitions(vec![requested]);
+                DeleteRecordsRequest::default().with_topics(vec![requested]).with_timeout_ms(10_000).into()
             })
             .into(),
         Api::ListPartitionReassignments => vec![ListPartitionReassignmentsRequest::default().with_topics(None).into()],
@@ -200,7 +201,7 @@ async fn requests(cluster: &mut Cluster, api: Api, version: i16) -> Vec<Request>
         Api::DescribeLogDirs => vec![DescribeLogDirsRequest::default().with_topics(None).into()],
         Api::DescribeCluster => vec![DescribeClusterRequest::default().into()],
         Api::ApiVersions => vec![ApiVersionsRequest::default().into()],
-        // Of groups another test speaks; of brokers' own requests the samples.
+        // Another test covers the group APIs, and the samples cover the control requests.
         _ => Vec::new(),
     }
 }
@@ -213,12 +214,15 @@ fn produce(topic: &str, acks: i16) -> ProduceRequest {
 
 fn fetch(version: i16, topic: &str, from: i64) -> FetchRequest {
     let partition = FetchPartition::default().with_fetch_offset(from).with_partition_max_bytes(1 << 20);
-    let asked = FetchTopic::default().with_partitions(vec![partition]);
-    let asked =
-        if version < 13 { asked.with_topic(topic_name(topic)) } else { asked.with_topic_id(uuid::Uuid::from_u128(7)) };
+    let requested = FetchTopic::default().with_partitions(vec![partition]);
+    let requested = if version < 13 {
+        requested.with_topic(topic_name(topic))
+    } else {
+        requested.with_topic_id(uuid::Uuid::from_u128(7))
+    };
     let request = FetchRequest::default().with_replica_id(BrokerId(-1)).with_min_bytes(1).with_max_bytes(1 << 20);
-    let request = request.with_topics(vec![asked]);
-    // A client that would like a session.
+    let request = request.with_topics(vec![requested]);
+    // Request a fetch session.
     if version >= 7 { request.with_session_id(0).with_session_epoch(0) } else { request }
 }
 
@@ -235,7 +239,7 @@ async fn metadata(cluster: &mut Cluster, version: i16) -> Vec<Request> {
     let mut requests = vec![
         of(Some(Vec::new())),
         of(Some(vec![named(TOPIC), named(&created), named("a/b")])),
-        // By now it exists.
+        // The previous request has auto-created the topic.
         of(Some(vec![named(&created)])),
     ];
     if version >= 1 {
@@ -248,7 +252,7 @@ async fn metadata(cluster: &mut Cluster, version: i16) -> Vec<Request> {
         let id = cluster.metadata(1, &[TOPIC]).await.unwrap().topics[0].topic_id;
         let by_id = |id| MetadataRequestTopic::default().with_name(None).with_topic_id(id);
         requests.push(of(Some(vec![by_id(id)])));
-        // Version 11 and before cannot say that a topic has no name.
+        // Before version 12 a response cannot have a null topic name.
         if version >= 12 {
             requests.push(of(Some(vec![by_id(uuid::Uuid::from_u128(7))])));
         }
@@ -291,7 +295,9 @@ async fn delete_topics(cluster: &mut Cluster, version: i16) -> Vec<Request> {
     for name in [format!("gone-{version}"), format!("gone-by-id-{version}")] {
         let topic = CreatableTopic::default().with_name(topic_name(&name)).with_num_partitions(1);
         let topic = topic.with_replication_factor(1);
-        cluster.answered(7, CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000)).await;
+        cluster
+            .assert_responds(7, CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(10_000))
+            .await;
     }
     let of = || DeleteTopicsRequest::default().with_timeout_ms(10_000);
     if version < 6 {
@@ -320,8 +326,9 @@ fn describe_configs() -> Vec<Request> {
         .into()
 }
 
-/// A group with one member that commits, is looked at, and leaves, all at versions up to this.
-async fn live_and_end(cluster: &mut Cluster, version: i16) {
+/// Takes a group of one member through join, commit, describe, leave and deletion, at `version` or the nearest
+/// supported one.
+async fn assert_group_lifecycle(cluster: &mut Cluster, version: i16) {
     let group = GroupId(text(&format!("group-{version}")));
     let at = |api: Api| version.clamp(api.range().served_minimum, api.range().maximum);
     let (member, generation) = join(cluster, version, &group).await;
@@ -333,13 +340,15 @@ async fn live_and_end(cluster: &mut Cluster, version: i16) {
         sync.with_protocol_type(Some(text("consumer"))).with_protocol_name(Some(text("range")))
     };
     let sync = if at(Api::SyncGroup) >= 5 { named(sync) } else { sync };
-    let Response::SyncGroup(synced) = cluster.answered(at(Api::SyncGroup), sync).await else { panic!("not synced") };
+    let Response::SyncGroup(synced) = cluster.assert_responds(at(Api::SyncGroup), sync).await else {
+        panic!("not synced")
+    };
     assert_eq!(synced.error_code, 0);
-    let beat = HeartbeatRequest::default()
+    let heartbeat = HeartbeatRequest::default()
         .with_group_id(group.clone())
         .with_generation_id(generation)
         .with_member_id(member.clone());
-    cluster.answered(at(Api::Heartbeat), beat).await;
+    cluster.assert_responds(at(Api::Heartbeat), heartbeat).await;
     let partition = OffsetCommitRequestPartition::default().with_committed_offset(1);
     let topic = OffsetCommitRequestTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![partition]);
     let commit = OffsetCommitRequest::default()
@@ -347,24 +356,24 @@ async fn live_and_end(cluster: &mut Cluster, version: i16) {
         .with_generation_id_or_member_epoch(generation)
         .with_member_id(member.clone())
         .with_topics(vec![topic]);
-    let Response::OffsetCommit(committed) = cluster.answered(at(Api::OffsetCommit), commit).await else {
+    let Response::OffsetCommit(committed) = cluster.assert_responds(at(Api::OffsetCommit), commit).await else {
         panic!("not committed")
     };
     assert_eq!(committed.topics[0].partitions[0].error_code, 0);
-    look(cluster, version, &group).await;
+    assert_group_queries_respond(cluster, version, &group).await;
     let leave = LeaveGroupRequest::default().with_group_id(group.clone());
     let leave = if at(Api::LeaveGroup) >= 3 {
         leave.with_members(vec![MemberIdentity::default().with_member_id(member)])
     } else {
         leave.with_member_id(member)
     };
-    cluster.answered(at(Api::LeaveGroup), leave).await;
+    cluster.assert_responds(at(Api::LeaveGroup), leave).await;
     let partition = OffsetDeleteRequestPartition::default();
     let topic = OffsetDeleteRequestTopic::default().with_name(topic_name(TOPIC)).with_partitions(vec![partition]);
     let forget = OffsetDeleteRequest::default().with_group_id(group.clone()).with_topics(vec![topic]);
-    cluster.answered(at(Api::OffsetDelete), forget).await;
+    cluster.assert_responds(at(Api::OffsetDelete), forget).await;
     let delete = DeleteGroupsRequest::default().with_groups_names(vec![group, GroupId(text("nobody"))]);
-    cluster.answered(at(Api::DeleteGroups), delete).await;
+    cluster.assert_responds(at(Api::DeleteGroups), delete).await;
 }
 
 async fn join(cluster: &mut Cluster, version: i16, group: &GroupId) -> (wire::kafka::StrBytes, i32) {
@@ -375,33 +384,35 @@ async fn join(cluster: &mut Cluster, version: i16, group: &GroupId) -> (wire::ka
         .with_protocol_type(text("consumer"))
         .with_protocols(vec![protocol]);
     let join = if version >= 1 { join.with_rebalance_timeout_ms(10_000) } else { join };
-    let Response::JoinGroup(mut joined) = cluster.answered(version, join.clone()).await else { panic!("not joined") };
+    let Response::JoinGroup(mut joined) = cluster.assert_responds(version, join.clone()).await else {
+        panic!("not joined")
+    };
     if version >= 4 {
         let again = join.with_member_id(joined.member_id.clone());
-        let Response::JoinGroup(response) = cluster.answered(version, again).await else { panic!("not joined") };
+        let Response::JoinGroup(response) = cluster.assert_responds(version, again).await else { panic!("not joined") };
         joined = response;
     }
     assert_eq!((joined.error_code, joined.members.len()), (0, 1), "version {version}");
     (joined.member_id, joined.generation_id)
 }
 
-async fn look(cluster: &mut Cluster, version: i16, group: &GroupId) {
-    let nobody = || GroupId(text("nobody"));
+async fn assert_group_queries_respond(cluster: &mut Cluster, version: i16, group: &GroupId) {
+    let unknown_group = || GroupId(text("nobody"));
     let at = |api: Api| version.clamp(api.range().served_minimum, api.range().maximum);
     if at(Api::OffsetFetch) >= 8 {
         let of = |group: GroupId, topics| OffsetFetchRequestGroup::default().with_group_id(group).with_topics(topics);
         let topic = OffsetFetchRequestTopics::default().with_name(topic_name(TOPIC)).with_partition_indexes(vec![0, 1]);
-        let groups = vec![of(group.clone(), Some(vec![topic])), of(group.clone(), None), of(nobody(), None)];
-        cluster.answered(at(Api::OffsetFetch), OffsetFetchRequest::default().with_groups(groups)).await;
+        let groups = vec![of(group.clone(), Some(vec![topic])), of(group.clone(), None), of(unknown_group(), None)];
+        cluster.assert_responds(at(Api::OffsetFetch), OffsetFetchRequest::default().with_groups(groups)).await;
     } else {
         let topic = OffsetFetchRequestTopic::default().with_name(topic_name(TOPIC)).with_partition_indexes(vec![0, 1]);
         let request = OffsetFetchRequest::default().with_group_id(group.clone());
-        cluster.answered(at(Api::OffsetFetch), request.clone().with_topics(Some(vec![topic]))).await;
+        cluster.assert_responds(at(Api::OffsetFetch), request.clone().with_topics(Some(vec![topic]))).await;
         if at(Api::OffsetFetch) >= 2 {
-            cluster.answered(at(Api::OffsetFetch), request.with_topics(None)).await;
+            cluster.assert_responds(at(Api::OffsetFetch), request.with_topics(None)).await;
         }
     }
-    let describe = DescribeGroupsRequest::default().with_groups(vec![group.clone(), nobody()]);
-    cluster.answered(at(Api::DescribeGroups), describe).await;
-    cluster.answered(at(Api::ListGroups), ListGroupsRequest::default()).await;
+    let describe = DescribeGroupsRequest::default().with_groups(vec![group.clone(), unknown_group()]);
+    cluster.assert_responds(at(Api::DescribeGroups), describe).await;
+    cluster.assert_responds(at(Api::ListGroups), ListGroupsRequest::default()).await;
 }

@@ -10,7 +10,7 @@ use super::table::Groups;
 use crate::Flaw;
 use crate::config::milliseconds;
 use crate::coordinator::internal_topic::{self, Target};
-use crate::partitions::append::Written;
+use crate::partitions::append::AppendInfo;
 use crate::util::OFFSETS_TOPIC;
 
 /// Appends a batch to a partition of `__consumer_offsets` (`offsets.commit.required.acks`, `offsets.commit.timeout.ms`).
@@ -20,7 +20,7 @@ async fn append(
     batch: Bytes,
     acks: i16,
     cause: EventId,
-) -> Result<(Written, EventId), ErrorCode> {
+) -> Result<(AppendInfo, EventId), ErrorCode> {
     let patience = milliseconds(groups.local.settings.offsets_commit_timeout_ms);
     let to = Target { topic: OFFSETS_TOPIC, index, acks, patience, decided_in: None };
     internal_topic::append(&groups.partitions, to, batch, cause).await

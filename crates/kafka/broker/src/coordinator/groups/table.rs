@@ -13,7 +13,7 @@ use super::classic::Group;
 use super::offsets::Committed;
 use super::turn::{JoinAnswer, Rules, SyncAnswer, Ticket};
 use crate::coordinator::internal_topic::partition_for;
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::partitions::table::Partitions;
 use crate::util::OFFSETS_TOPIC;
 
@@ -37,7 +37,7 @@ pub(super) type Waiting<T> = RefCell<Map<Ticket, oneshot::Sender<(T, EventId)>>>
 /// A broker's group coordinator.
 pub struct Groups {
     /// The broker.
-    pub local: Rc<Local>,
+    pub local: Rc<LocalNode>,
     /// Its replicas, those of `__consumer_offsets` among them.
     pub partitions: Rc<Partitions>,
     pub(super) rules: Rules,

@@ -17,7 +17,7 @@ use super::transaction::{Phase, Transaction};
 use crate::config::milliseconds;
 use crate::coordinator::groups::Groups;
 use crate::coordinator::internal_topic::{self, Target, partition_count, partition_for};
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::partitions::table::Partitions;
 use crate::rpc::Rpc;
 use crate::util::TRANSACTIONS_TOPIC;
@@ -46,7 +46,7 @@ pub(super) struct Shard {
 /// A broker's transaction coordinator.
 pub struct Transactions {
     /// The broker.
-    pub local: Rc<Local>,
+    pub local: Rc<LocalNode>,
     /// Its replicas, those of `__transaction_state` among them.
     pub partitions: Rc<Partitions>,
     /// The groups whose offsets are committed within transactions.

@@ -33,7 +33,7 @@ pub async fn verify(
     admission: Admission,
     cause: EventId,
 ) -> Result<EventId, ErrorCode> {
-    let must_ask = admission == Admission::Join || all.partitions.asks_coordinators();
+    let must_ask = admission == Admission::Join || all.partitions.verifies_transactions();
     if !must_ask || replica.has_open_transaction(producer) {
         return Ok(cause);
     }
@@ -92,7 +92,7 @@ async fn ask(
         .with_topics(vec![topic]);
     let request = AddPartitionsToTxnRequest::default().with_transactions(vec![transaction]).into();
     let (version, patience) = (Api::AddPartitionsToTxn.range().maximum, all.local.settings.request_timeout_ms);
-    let answer = peer.lock().await.call_at(cause, &request, version, milliseconds(patience)).await;
+    let answer = peer.lock().await.call_at_version(cause, &request, version, milliseconds(patience)).await;
     let Ok(answer) = answer else {
         all.forget_peer(leader);
         return Err(ErrorCode::NetworkException);

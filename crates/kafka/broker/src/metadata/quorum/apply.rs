@@ -21,7 +21,7 @@ use crate::util::TOPIC_RESOURCE;
 /// Applies what is committed, for as long as the broker runs.
 pub async fn run_applier(member: Rc<Member>) {
     let (mut image, mut applied, mut begun) = (Image::default(), 0, false);
-    let loaded: Set<Partition> = member.duties.partitions.all().iter().map(|replica| replica.partition).collect();
+    let loaded: Set<Partition> = member.applier.partitions.all().iter().map(|replica| replica.partition).collect();
     // A snapshot on the disk may be old: as in Kafka, nothing is applied before a leader has confirmed some of the log.
     while !member.journal.has_committed_since_start() {
         member.journal.changed().await;
@@ -45,18 +45,18 @@ pub async fn run_applier(member: Rc<Member>) {
             begun = true;
             remove_strays(&member, &image, cause);
             if member.local.flaws.has(Flaw::StrayOfRecreatedTopic) {
-                let is_there = |partition: &Partition| member.duties.partitions.get(*partition).is_some();
+                let is_there = |partition: &Partition| member.applier.partitions.get(*partition).is_some();
                 changed.retain(|partition, _| !loaded.contains(partition) || is_there(partition));
             }
         }
         // Before a partition of the same name is created again.
-        if member.duties.partitions.sweep().await.is_err() {
-            member.duties.partitions.halt(cause);
+        if member.applier.partitions.delete_stopped_logs().await.is_err() {
+            member.applier.partitions.halt(cause);
         }
         for (partition, topic) in std::mem::take(&mut changed) {
             assign(&member, &image, partition, topic, cause).await;
         }
-        start_cleaner(&member.duties.partitions);
+        start_cleaner(&member.applier.partitions);
         member.journal.compact(&image, applied).await;
         if applied - 1 > member.applied.replace(applied - 1) {
             member.view.announce(cause);
@@ -77,23 +77,23 @@ fn take(member: &Member, image: &Image, subject: Subject, changed: &mut Map<Part
             for partition in &partitions {
                 changed.remove(partition);
                 // A broker that starts reads of old deletions, while its disk has the next topic of that name.
-                let replica = member.duties.partitions.get(*partition);
+                let replica = member.applier.partitions.get(*partition);
                 if let Some(replica) = replica.filter(|replica| replica.topic_id.get() == topic) {
                     // A failing disk has ended the broker already.
-                    let _ = member.duties.stop(&replica, true, cause);
+                    let _ = member.applier.stop_replica(&replica, true, cause);
                 }
             }
-            member.duties.forget(partitions, cause);
+            member.applier.on_partitions_deleted(partitions, cause);
         }
         Subject::Settings(TOPIC_RESOURCE, topic) => {
             let own = image.own_settings(Owner::Topic(&topic));
             let parsed = member.view.parse(&own);
             member.view.set_own_settings(&topic, own);
-            member.duties.configure(&topic, parsed, cause);
+            member.applier.apply_topic_settings(&topic, parsed, cause);
         }
         Subject::Settings(..) => {
             for of in [Owner::Brokers, Owner::Broker(member.local.id)] {
-                member.duties.inherit(of, image.own_settings(of), cause);
+                member.applier.apply_broker_settings(of, image.own_settings(of), cause);
             }
         }
         Subject::Quotas => member.view.set_quotas(image.quotas.clone()),
@@ -110,11 +110,11 @@ fn take(member: &Member, image: &Image, subject: Subject, changed: &mut Map<Part
 
 /// Replicas on the disk of topics that were deleted while the broker was away.
 fn remove_strays(member: &Member, image: &Image, cause: EventId) {
-    for replica in member.duties.partitions.all() {
+    for replica in member.applier.partitions.all() {
         let topic = replica.topic_id.get();
         let stored = image.partition(topic, replica.partition.index);
         if stored.is_none_or(|stored| !stored.placement.replicas.contains(&member.local.id)) {
-            let _ = member.duties.stop(&replica, true, cause);
+            let _ = member.applier.stop_replica(&replica, true, cause);
         }
     }
 }
@@ -126,18 +126,18 @@ async fn assign(member: &Member, image: &Image, partition: Partition, topic: Uui
     let Some(stored) = image.partition(topic, partition.index) else { return };
     let this = member.local.id;
     let is_registered = || image.brokers.get(&this).is_some_and(|it| it.incarnation == member.incarnation);
-    let partitions = &member.duties.partitions;
+    let partitions = &member.applier.partitions;
     if !stored.placement.replicas.contains(&this) {
         // It was moved to other brokers. A failing disk has ended the broker already.
         let moved = partitions.get(partition).filter(|replica| replica.topic_id.get() == topic);
-        let _ = moved.map(|replica| member.duties.stop(&replica, true, cause));
+        let _ = moved.map(|replica| member.applier.stop_replica(&replica, true, cause));
         return;
     }
     if stored.leader == this && !is_registered() {
         return;
     }
     // What was there before this broker served is not new to it.
-    let is_lost = partitions.lacks(partition, member.ready.get() && stored.partition_epoch == 0);
+    let is_lost = partitions.detect_offline(partition, member.ready.get() && stored.partition_epoch == 0);
     if is_lost != stored.lost.contains(&this) {
         member.correct_whereabouts(topic, partition.index, is_lost);
     }
@@ -145,7 +145,7 @@ async fn assign(member: &Member, image: &Image, partition: Partition, topic: Uui
         return;
     }
     let settings = member.view.topic_settings(partition.topic.as_str());
-    let Ok(replica) = partitions.ensure(partition, topic, settings).await else { return partitions.halt(cause) };
+    let Ok(replica) = partitions.get_or_create(partition, topic, settings).await else { return partitions.halt(cause) };
     let by = Assignment {
         controller_epoch: member.journal.ask(quorum::Replica::epoch),
         leader: stored.leader,
@@ -155,7 +155,7 @@ async fn assign(member: &Member, image: &Image, partition: Partition, topic: Uui
         replicas: stored.placement.replicas.clone(),
     };
     // Without a new leader epoch only the ISR may be another.
-    if member.duties.assign(&replica, topic, &by, cause) == Err(ErrorCode::StaleControllerEpoch) {
-        partitions.isr_told(&replica, &by, cause);
+    if member.applier.apply_assignment(&replica, topic, &by, cause) == Err(ErrorCode::StaleControllerEpoch) {
+        partitions.on_metadata_isr(&replica, &by, cause);
     }
 }

@@ -15,14 +15,14 @@ use crate::config::milliseconds;
 /// Gives up what was in a directory that fails, and names to the controller what is lost and what was found.
 pub async fn run_directory_reports(member: Rc<Member>) {
     let (local, way) = (&member.local, Way::new(member.journal.clone(), "directories"));
-    let directories = &member.duties.partitions.directories;
+    let directories = &member.applier.partitions.directories;
     let (pause, timeout) = (
         milliseconds(local.settings.broker_heartbeat_interval_ms),
         milliseconds(local.settings.controller_socket_timeout_ms),
     );
     let mut cause = local.started;
     loop {
-        for (replica, failure) in member.duties.give_up_lost() {
+        for (replica, failure) in member.applier.stop_offline_replicas() {
             let partition = (replica.topic_id.get(), replica.partition.index);
             member.whereabouts.borrow_mut().insert(partition, true);
             cause = failure;
@@ -50,6 +50,6 @@ impl Member {
     /// A replica is lost, or is back, while the metadata log says otherwise.
     pub(super) fn correct_whereabouts(&self, topic: Uuid, index: i32, lost: bool) {
         self.whereabouts.borrow_mut().insert((topic, index), lost);
-        self.duties.partitions.directories.changed.notify_one();
+        self.applier.partitions.directories.changed.notify_one();
     }
 }

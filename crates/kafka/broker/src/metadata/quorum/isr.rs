@@ -9,9 +9,9 @@ use wire::kafka::{Api, Response};
 use super::member::Member;
 use super::way::Way;
 use crate::config::milliseconds;
-use crate::partitions::altering;
+use crate::partitions::alter_partition;
 use crate::partitions::proposal::Proposal;
-use crate::util::FOR_EVER;
+use crate::util::FOREVER;
 
 /// Before a change is asked for again.
 const RETRY: Duration = Duration::from_millis(50);
@@ -26,17 +26,18 @@ pub async fn run_isr_writer(member: Rc<Member>, mut proposals: mpsc::UnboundedRe
             while let Ok(next) = proposals.try_recv() {
                 waiting.push(next);
             }
-            waiting.retain(|it| it.replica.awaits(&it.change));
+            waiting.retain(|it| it.replica.is_isr_change_pending(&it.change));
             let Some(cause) = waiting.iter().map(|it| it.event).max() else { break };
             let version = Api::AlterPartition.range().maximum;
-            let request = altering::request(local.id, local.epoch.get(), &waiting, version).into();
+            let request = alter_partition::build_request(local.id, local.epoch.get(), &waiting, version).into();
             let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
-            let answer = way.ask(cause, &request, version, timeout, FOR_EVER).await;
+            let answer = way.ask(cause, &request, version, timeout, FOREVER).await;
             if let Some(answer) = answer
                 && let Response::AlterPartition(response) = answer.response
                 && response.error_code == 0
             {
-                waiting = altering::settle(&member.duties.partitions, waiting, &response, answer.cause);
+                waiting =
+                    alter_partition::handle_response(&member.applier.partitions, waiting, &response, answer.cause);
             }
             if waiting.is_empty() {
                 break;

@@ -17,14 +17,14 @@ use super::journal::Journal;
 use super::stopped;
 use super::way::Way;
 use super::whereabouts::Whereabouts;
+use crate::applier::MetadataApplier;
 use crate::config::milliseconds;
-use crate::duties::Duties;
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::metadata::quotas::{Changes, Entity, Quotas};
 use crate::metadata::reassignment::Placement;
 use crate::metadata::store::{Assigned, Edit, NewTopic, Outcomes, Own, Owner, Store, StoreError};
 use crate::metadata::view::View;
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 use crate::util::topic_name;
 
 /// How long a broker keeps what it passes on for a client, and tries again: a request that the client has given up can still take effect.
@@ -33,11 +33,11 @@ const FORWARDING: Duration = Duration::from_secs(60);
 /// A broker's part in the cluster.
 pub struct Member {
     /// The broker.
-    pub local: Rc<Local>,
+    pub local: Rc<LocalNode>,
     /// What it knows of the cluster.
     pub view: Rc<View>,
     /// What the metadata makes it do.
-    pub duties: Rc<Duties>,
+    pub applier: Rc<MetadataApplier>,
     /// Its copy of the metadata log.
     pub journal: Rc<Journal>,
     /// This process.
@@ -63,11 +63,11 @@ pub struct Member {
 
 impl Member {
     /// It takes part in nothing yet.
-    pub fn new(duties: Rc<Duties>, journal: Rc<Journal>) -> Member {
+    pub fn new(applier: Rc<MetadataApplier>, journal: Rc<Journal>) -> Member {
         Member {
-            local: duties.local.clone(),
-            view: duties.view.clone(),
-            incarnation: duties.local.new_id("incarnation"),
+            local: applier.local.clone(),
+            view: applier.view.clone(),
+            incarnation: applier.local.new_id("incarnation"),
             previous_epoch: stopped::read(&journal.host.disk()),
             applied: Cell::new(-1),
             caught_up: Cell::new(false),
@@ -77,7 +77,7 @@ impl Member {
             whereabouts: RefCell::default(),
             news: Notify::new(),
             forwarding: Way::new(journal.clone(), "forwarding"),
-            duties,
+            applier,
             journal,
         }
     }
@@ -173,7 +173,7 @@ impl Store for Member {
         Box::pin(async { unreachable!("the controller knows the reassignments") })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, _cause: EventId) -> Later<'a, Result<Own, Refused>> {
+    fn settings<'a>(&'a self, of: Owner<'a>, _cause: EventId) -> Later<'a, Result<Own, ApiError>> {
         Box::pin(async move {
             match of {
                 Owner::Topic(topic) if self.view.cache().topic(topic).is_none() => {
@@ -192,11 +192,11 @@ impl Store for Member {
         _edit: Edit<'a>,
         _only_check: bool,
         _cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>> {
+    ) -> Later<'a, Result<EventId, ApiError>> {
         Box::pin(async { unreachable!("the controller changes settings") })
     }
 
-    fn quotas(&self, _cause: EventId) -> Later<'_, Result<Quotas, Refused>> {
+    fn quotas(&self, _cause: EventId) -> Later<'_, Result<Quotas, ApiError>> {
         Box::pin(async { Ok(self.view.quotas().clone()) })
     }
 
@@ -205,7 +205,7 @@ impl Store for Member {
         _of: &'a Entity,
         _changes: &'a Changes,
         _cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>> {
+    ) -> Later<'a, Result<EventId, ApiError>> {
         Box::pin(async { unreachable!("the controller changes quotas") })
     }
 

@@ -13,7 +13,7 @@ use super::stopped;
 use super::way::Way;
 use crate::config::milliseconds;
 use crate::fatal::FatalError;
-use crate::util::FOR_EVER;
+use crate::util::FOREVER;
 
 /// Until the broker has caught up with the metadata log.
 const CATCHING_UP: Duration = Duration::from_millis(10);
@@ -71,7 +71,7 @@ async fn register(member: &Member, way: &Way, previous_epoch: i64) {
     let timeout = milliseconds(local.settings.broker_session_timeout_ms / 2);
     let mut cause = local.started;
     loop {
-        let answer = way.ask(cause, &request, Api::BrokerRegistration.range().maximum, timeout, FOR_EVER).await;
+        let answer = way.ask(cause, &request, Api::BrokerRegistration.range().maximum, timeout, FOREVER).await;
         if let Some(answer) = answer
             && let Response::BrokerRegistration(response) = &answer.response
         {

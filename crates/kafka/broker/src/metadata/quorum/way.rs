@@ -9,7 +9,7 @@ use trace::EventId;
 use wire::kafka::{ErrorCode, Request, Response};
 
 use super::journal::Journal;
-use crate::rpc::{Answer, Rpc};
+use crate::rpc::{Rpc, RpcResponse};
 
 /// Before a request that no active controller answered is sent again.
 const RETRY: Duration = Duration::from_millis(100);
@@ -36,7 +36,7 @@ impl Way {
         version: i16,
         timeout: Duration,
         patience: Duration,
-    ) -> Option<Answer> {
+    ) -> Option<RpcResponse> {
         let host = &self.journal.host;
         let deadline = host.now() + patience;
         let mut connection = self.connection.lock().await;
@@ -48,7 +48,7 @@ impl Way {
                     Some((known, rpc)) if known == address => rpc,
                     _ => Rpc::new(host.clone(), self.client_id.clone(), address),
                 };
-                match rpc.call_at(cause, request, version, timeout.min(left)).await {
+                match rpc.call_at_version(cause, request, version, timeout.min(left)).await {
                     Ok(answer) if !is_refused(&answer.response) => {
                         *connection = Some((address, rpc));
                         return Some(answer);

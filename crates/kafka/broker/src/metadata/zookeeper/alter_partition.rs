@@ -9,7 +9,7 @@ use wire::kafka::Response;
 
 use super::shared::ZooKeeper;
 use crate::config::milliseconds;
-use crate::partitions::altering;
+use crate::partitions::alter_partition;
 use crate::partitions::proposal::Proposal;
 use crate::rpc::Rpc;
 
@@ -30,7 +30,7 @@ pub(super) async fn ask_controller(zookeeper: &ZooKeeper, mut proposals: mpsc::U
             while let Ok(next) = proposals.try_recv() {
                 waiting.push(next);
             }
-            waiting.retain(|it| it.replica.awaits(&it.change));
+            waiting.retain(|it| it.replica.is_isr_change_pending(&it.change));
             let Some(cause) = waiting.iter().map(|it| it.event).max() else { break };
             let controller = zookeeper.view.cache().controller_address();
             if let Some(address) = controller {
@@ -42,13 +42,18 @@ pub(super) async fn ask_controller(zookeeper: &ZooKeeper, mut proposals: mpsc::U
                     }
                 };
                 let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
-                let request = altering::request(local.id, zookeeper.broker_epoch.get(), &waiting, VERSION);
-                let answer = rpc.call_at(cause, &request.into(), VERSION, timeout).await;
+                let request = alter_partition::build_request(local.id, zookeeper.broker_epoch.get(), &waiting, VERSION);
+                let answer = rpc.call_at_version(cause, &request.into(), VERSION, timeout).await;
                 if let Ok(answer) = answer
                     && let Response::AlterPartition(response) = answer.response
                     && response.error_code == 0
                 {
-                    waiting = altering::settle(&zookeeper.duties.partitions, waiting, &response, answer.cause);
+                    waiting = alter_partition::handle_response(
+                        &zookeeper.applier.partitions,
+                        waiting,
+                        &response,
+                        answer.cause,
+                    );
                 }
             }
             if waiting.is_empty() {

@@ -15,8 +15,8 @@ const RETRY: Duration = Duration::from_millis(100);
 pub async fn run_directory_notifier(zookeeper: Rc<ZooKeeper>) {
     let path = format!("{}/log_dir_event_", znodes::LOG_DIR_EVENTS);
     loop {
-        zookeeper.duties.partitions.directories.changed.notified().await;
-        let Some((_, cause)) = zookeeper.duties.give_up_lost().pop() else { continue };
+        zookeeper.applier.partitions.directories.changed.notified().await;
+        let Some((_, cause)) = zookeeper.applier.stop_offline_replicas().pop() else { continue };
         let event = LogDirEvent { version: 1, broker: zookeeper.local.id, event: 1 };
         // Sent twice does no harm: a lost answer is answered by another try.
         let create = || zookeeper.client.create(cause, &path, event.encode(), CreateMode::PersistentSequential);

@@ -55,12 +55,12 @@ pub async fn run_isr_writer(
     mut proposals: mpsc::UnboundedReceiver<Proposal>,
     unannounced: Rc<RefCell<Unannounced>>,
 ) {
-    if zookeeper.local.settings.asks_controller_for_isr() {
+    if zookeeper.local.settings.uses_alter_partition() {
         return alter_partition::ask_controller(&zookeeper, proposals).await;
     }
     while let Some(proposal) = proposals.recv().await {
         let Some((partition_epoch, cause)) = store(&zookeeper, &proposal).await else { continue };
-        if let Some(event) = zookeeper.duties.partitions.isr_stored(&proposal, partition_epoch, cause) {
+        if let Some(event) = zookeeper.applier.partitions.on_isr_stored(&proposal, partition_epoch, cause) {
             unannounced.borrow_mut().changed(proposal.replica.partition, zookeeper.local.host.now(), event);
         }
     }
@@ -80,7 +80,7 @@ async fn store(zookeeper: &ZooKeeper, proposal: &Proposal) -> Option<(i32, Event
     let blind = zookeeper.local.flaws.has(Flaw::IsrBlindWrite);
     let expected = if blind { -1 } else { change.partition_epoch };
     zookeeper.local.host.dawdle("broker/isr-stored-late", Duration::from_secs(1), *event).await;
-    while replica.awaits(change) {
+    while replica.is_isr_change_pending(change) {
         match zookeeper.client.set_data(*event, &path, wanted.encode(), expected).await {
             Ok(reply) => return Some((reply.value.version, reply.cause)),
             Err(ZkError::ConnectionLoss | ZkError::SessionExpired) => {

@@ -12,7 +12,7 @@ use super::shared::ZooKeeper;
 use super::znodes;
 use crate::metadata::quotas::{self, CLIENT_ID, Changes, Entity, IP, Limits, Quotas, USER};
 use crate::metadata::store::{Own, Owner};
-use crate::request::Refused;
+use crate::request::ApiError;
 
 /// What Kafka's `Sanitizer` leaves as it is in the name of a node.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_').remove(b'~');
@@ -48,7 +48,7 @@ fn path(entity: &Entity) -> Vec<String> {
 ///
 /// # Errors
 /// If ZooKeeper does not answer.
-pub async fn read(zookeeper: &ZooKeeper, cause: EventId) -> Result<Quotas, Refused> {
+pub async fn read(zookeeper: &ZooKeeper, cause: EventId) -> Result<Quotas, ApiError> {
     let mut found = Quotas::new();
     for (kind, folder) in FOLDERS {
         for name in children(zookeeper, folder, cause).await? {
@@ -69,7 +69,7 @@ pub async fn read(zookeeper: &ZooKeeper, cause: EventId) -> Result<Quotas, Refus
     Ok(found)
 }
 
-async fn children(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<Vec<String>, Refused> {
+async fn children(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<Vec<String>, ApiError> {
     match zookeeper.client.get_children(cause, path, false).await {
         Ok(reply) => Ok(reply.value.0),
         Err(ZkError::NoNode) => Ok(Vec::new()),
@@ -77,7 +77,7 @@ async fn children(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<V
     }
 }
 
-async fn limits(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<Limits, Refused> {
+async fn limits(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<Limits, ApiError> {
     Ok(parse(&stored(zookeeper, path, cause).await?.0))
 }
 
@@ -89,7 +89,12 @@ fn parse(own: &Own) -> Limits {
 ///
 /// # Errors
 /// If ZooKeeper does not answer.
-pub async fn change(zookeeper: &ZooKeeper, of: &Entity, changes: &Changes, cause: EventId) -> Result<EventId, Refused> {
+pub async fn change(
+    zookeeper: &ZooKeeper,
+    of: &Entity,
+    changes: &Changes,
+    cause: EventId,
+) -> Result<EventId, ApiError> {
     let mut nodes = path(of);
     let own = nodes.pop().expect("an entity names someone");
     for parent in nodes {
@@ -116,7 +121,7 @@ pub async fn change(zookeeper: &ZooKeeper, of: &Entity, changes: &Changes, cause
 }
 
 /// Creates a node, unless it is there.
-async fn create(zookeeper: &ZooKeeper, path: &str, data: Bytes, cause: EventId) -> Result<(), Refused> {
+async fn create(zookeeper: &ZooKeeper, path: &str, data: Bytes, cause: EventId) -> Result<(), ApiError> {
     match zookeeper.client.create(cause, path, data, CreateMode::Persistent).await {
         Ok(_) | Err(ZkError::NodeExists) => Ok(()),
         Err(error) => Err(unreachable_zookeeper(error)),

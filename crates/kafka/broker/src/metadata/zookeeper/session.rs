@@ -86,7 +86,7 @@ pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
             }
             ClientEvent::Connected { .. } | ClientEvent::Disconnected { .. } => {}
             ClientEvent::SessionExpired { cause, .. } => {
-                zookeeper.duties.transactions.clings.set(zookeeper.local.flaws.has(Flaw::PartialBecomeFollower));
+                zookeeper.applier.transactions.clings.set(zookeeper.local.flaws.has(Flaw::PartialBecomeFollower));
                 zookeeper.queue(Event::SessionExpired { cause });
             }
             ClientEvent::Watch { path, cause, .. } => match path.as_str() {

@@ -16,12 +16,12 @@ use zookeeper::{CreateMode, ZkError};
 use super::controller::event::Event;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, TopicConfig};
-use crate::config::known::catalogue;
+use crate::config::definitions::catalogue;
 use crate::config::milliseconds;
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::metadata::store::{Edit, Own, Owner};
 use crate::metadata::view::View;
-use crate::request::Refused;
+use crate::request::ApiError;
 use crate::rpc::Rpc;
 use crate::util::check_topic_name;
 
@@ -29,7 +29,7 @@ use crate::util::check_topic_name;
 ///
 /// # Errors
 /// If there is no such topic, or ZooKeeper does not answer.
-pub async fn read(zookeeper: &ZooKeeper, of: Owner<'_>, cause: EventId) -> Result<Own, Refused> {
+pub async fn read(zookeeper: &ZooKeeper, of: Owner<'_>, cause: EventId) -> Result<Own, ApiError> {
     check(zookeeper, of)?;
     let (own, _, cause) = stored(zookeeper, &znodes::config(of), cause).await?;
     apply(zookeeper, of, &own, cause);
@@ -46,7 +46,7 @@ pub async fn change(
     edit: Edit<'_>,
     only_check: bool,
     cause: EventId,
-) -> Result<EventId, Refused> {
+) -> Result<EventId, ApiError> {
     check(zookeeper, of)?;
     let path = znodes::config(of);
     loop {
@@ -73,7 +73,7 @@ pub(super) async fn write(
     own: &Own,
     version: Option<i32>,
     cause: EventId,
-) -> Result<Option<EventId>, Refused> {
+) -> Result<Option<EventId>, ApiError> {
     let data = TopicConfig { version: 1, config: own.clone() }.encode();
     let written = match version {
         Some(version) => zookeeper.client.set_data(cause, path, data, version).await.map(|it| it.cause),
@@ -87,16 +87,16 @@ pub(super) async fn write(
 }
 
 /// A broker that keeps its metadata in ZooKeeper names the topic first if a value of its settings is wrong.
-fn in_zookeepers_words(of: Owner<'_>, refused: Refused) -> Refused {
+fn in_zookeepers_words(of: Owner<'_>, refused: ApiError) -> ApiError {
     let Owner::Topic(topic) = of else { return refused };
     if !refused.message.starts_with("Invalid value") {
         return refused;
     }
     let resource = format!("ConfigResource(type=TOPIC, name='{topic}')");
-    Refused { message: format!("Invalid config value for resource {resource}: {}", refused.message), ..refused }
+    ApiError { message: format!("Invalid config value for resource {resource}: {}", refused.message), ..refused }
 }
 
-fn check(zookeeper: &ZooKeeper, of: Owner<'_>) -> Result<(), Refused> {
+fn check(zookeeper: &ZooKeeper, of: Owner<'_>) -> Result<(), ApiError> {
     match of {
         Owner::Topic(topic) => {
             check_topic_name(topic)?;
@@ -113,7 +113,7 @@ pub(super) async fn stored(
     zookeeper: &ZooKeeper,
     path: &str,
     cause: EventId,
-) -> Result<(Own, Option<i32>, EventId), Refused> {
+) -> Result<(Own, Option<i32>, EventId), ApiError> {
     match zookeeper.client.get_data(cause, path, false).await {
         Ok(reply) => {
             let (data, stat) = reply.value;
@@ -125,15 +125,15 @@ pub(super) async fn stored(
     }
 }
 
-pub(super) fn unreachable_zookeeper(error: ZkError) -> Refused {
-    Refused::new(ErrorCode::UnknownServerError, format!("ZooKeeper: {error:?}"))
+pub(super) fn unreachable_zookeeper(error: ZkError) -> ApiError {
+    ApiError::new(ErrorCode::UnknownServerError, format!("ZooKeeper: {error:?}"))
 }
 
 /// Uses these settings from now on.
 fn apply(zookeeper: &ZooKeeper, of: Owner<'_>, own: &Own, cause: EventId) {
-    let Owner::Topic(topic) = of else { return zookeeper.duties.inherit(of, own.clone(), cause) };
+    let Owner::Topic(topic) = of else { return zookeeper.applier.apply_broker_settings(of, own.clone(), cause) };
     zookeeper.view.set_own_settings(topic, own.clone());
-    if zookeeper.duties.configure(topic, zookeeper.view.parse(own), cause) {
+    if zookeeper.applier.apply_topic_settings(topic, zookeeper.view.parse(own), cause) {
         zookeeper.queue(Event::SettingsChanged { topic: Name::new(topic), cause });
     }
 }
@@ -162,7 +162,7 @@ pub(super) fn announce(zookeeper: &ZooKeeper, request: Request, cause: EventId) 
 }
 
 /// Asks one broker, until it answers or is gone: a broker that starts again reads all settings by itself.
-async fn send(local: Rc<Local>, view: Rc<View>, id: i32, request: Rc<Request>, cause: EventId) {
+async fn send(local: Rc<LocalNode>, view: Rc<View>, id: i32, request: Rc<Request>, cause: EventId) {
     const RETRY: Duration = Duration::from_millis(500);
     let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
     loop {

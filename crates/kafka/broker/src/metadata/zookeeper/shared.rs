@@ -13,18 +13,18 @@ use zookeeper::{Client, Reply, ZkError};
 use super::control::fence::ControlFence;
 use super::controller::event::Event;
 use super::znodes::{self, Content, TopicConfig};
-use crate::duties::Duties;
-use crate::local::Local;
+use crate::applier::MetadataApplier;
+use crate::local::LocalNode;
 use crate::metadata::view::View;
 
 /// A broker's way to the metadata in ZooKeeper.
 pub struct ZooKeeper {
     /// The broker.
-    pub local: Rc<Local>,
+    pub local: Rc<LocalNode>,
     /// What the broker knows of the cluster.
     pub view: Rc<View>,
     /// What the metadata makes the broker do.
-    pub duties: Rc<Duties>,
+    pub applier: Rc<MetadataApplier>,
     /// The client, with the broker's session.
     pub client: Client,
     /// Which control requests are carried out.
@@ -42,12 +42,12 @@ pub struct ZooKeeper {
 
 impl ZooKeeper {
     /// The broker's way to ZooKeeper, over this client; events for its controller go to the receiver.
-    pub fn new(client: Client, duties: Rc<Duties>) -> (Rc<ZooKeeper>, mpsc::UnboundedReceiver<Event>) {
+    pub fn new(client: Client, applier: Rc<MetadataApplier>) -> (Rc<ZooKeeper>, mpsc::UnboundedReceiver<Event>) {
         let (events, queue) = mpsc::unbounded_channel();
         let zookeeper = ZooKeeper {
-            local: duties.local.clone(),
-            view: duties.view.clone(),
-            duties,
+            local: applier.local.clone(),
+            view: applier.view.clone(),
+            applier,
             client,
             fence: RefCell::default(),
             broker_epoch: Cell::new(-1),

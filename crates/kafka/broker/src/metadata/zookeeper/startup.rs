@@ -41,7 +41,7 @@ impl ZooKeeper {
             if topic == OFFSETS_TOPIC {
                 self.count_offsets_partitions(cause).await;
             } else if topic == TRANSACTIONS_TOPIC {
-                self.duties.transactions.topic_existed.set(true);
+                self.applier.transactions.topic_existed.set(true);
             }
         }
     }
@@ -50,7 +50,7 @@ impl ZooKeeper {
         let path = znodes::topic(OFFSETS_TOPIC);
         let stored = self.persistently(|| self.client.get_data(cause, &path, false)).await;
         if let Some(topic) = stored.ok().and_then(|reply| TopicAssignment::decode(&reply.value.0)) {
-            self.duties.groups.found_partitions(topic.partitions.len() as i32);
+            self.applier.groups.found_partitions(topic.partitions.len() as i32);
         }
     }
 }

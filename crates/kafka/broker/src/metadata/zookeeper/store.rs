@@ -14,7 +14,7 @@ use super::{control, producer_ids, quotas, settings, topics};
 use crate::metadata::quotas::{Changes, Entity, Quotas};
 use crate::metadata::reassignment::Placement;
 use crate::metadata::store::{Assigned, Edit, NewTopic, Outcomes, Own, Owner, Store, StoreError};
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 
 impl ZooKeeper {
     /// Puts an event in the queue of this broker's controller, which answers it.
@@ -72,7 +72,7 @@ impl Store for ZooKeeper {
         self.order(|answer| Event::ListMoves { answer, cause })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, Refused>> {
+    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, ApiError>> {
         Box::pin(settings::read(self, of, cause))
     }
 
@@ -82,11 +82,11 @@ impl Store for ZooKeeper {
         edit: Edit<'a>,
         only_check: bool,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>> {
+    ) -> Later<'a, Result<EventId, ApiError>> {
         Box::pin(settings::change(self, of, edit, only_check, cause))
     }
 
-    fn quotas(&self, cause: EventId) -> Later<'_, Result<Quotas, Refused>> {
+    fn quotas(&self, cause: EventId) -> Later<'_, Result<Quotas, ApiError>> {
         Box::pin(quotas::read(self, cause))
     }
 
@@ -95,7 +95,7 @@ impl Store for ZooKeeper {
         of: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>> {
+    ) -> Later<'a, Result<EventId, ApiError>> {
         Box::pin(quotas::change(self, of, changes, cause))
     }
 

@@ -17,7 +17,7 @@ use crate::Flaw;
 use crate::metadata::election::WantedIsr;
 use crate::metadata::quorum::image::Stored;
 use crate::metadata::quorum::whereabouts;
-use crate::partitions::altering::wanted_isr;
+use crate::partitions::alter_partition::requested_isr;
 use crate::request::{Context, Reply};
 
 /// Handles a broker's request; none for any other.
@@ -87,7 +87,7 @@ async fn alter_partition(controller: &Controller, context: Context, request: &Al
                     topic: topic.topic_id,
                     index: asked.partition_index,
                     leader_epoch: asked.leader_epoch,
-                    isr: wanted_isr(asked),
+                    isr: requested_isr(asked),
                     partition_epoch: asked.partition_epoch,
                 };
                 let current = any_epoch || asked.new_isr_with_epochs.iter().all(|member| is_current(it, member));

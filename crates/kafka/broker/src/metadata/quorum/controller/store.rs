@@ -12,11 +12,11 @@ use wire::metadata::MetadataRecord;
 
 use super::active::Controller;
 use super::decisions::{Decisions, keeps_min_isr};
-use crate::config::known::catalogue;
+use crate::config::definitions::catalogue;
 use crate::metadata::quotas::{Changes, Entity, Quotas};
 use crate::metadata::reassignment::Placement;
 use crate::metadata::store::{Assigned, Edit, NewTopic, Outcomes, Own, Owner, Store, StoreError};
-use crate::request::{Context, Refused, Reply};
+use crate::request::{ApiError, Context, Reply};
 
 /// The store, on the node whose controller it is.
 pub struct ActiveStore(pub Rc<Controller>);
@@ -82,7 +82,7 @@ impl Store for ActiveStore {
         Box::pin(async move { Ok(self.0.decide(cause, |it, _| Ok((Vec::new(), it.image.moves().collect())))?.0) })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, Refused>> {
+    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, ApiError>> {
         Box::pin(async move { self.own(of, cause) })
     }
 
@@ -92,7 +92,7 @@ impl Store for ActiveStore {
         edit: Edit<'a>,
         only_check: bool,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>> {
+    ) -> Later<'a, Result<EventId, ApiError>> {
         Box::pin(async move {
             let before = self.own(of, cause)?;
             let mut own = before.clone();
@@ -105,12 +105,12 @@ impl Store for ActiveStore {
                 return Ok(cause);
             }
             let stored = self.0.carry_out(cause, |it, _| Ok((it.configure(of, &own), ()))).await;
-            stored.map(|(_, event)| event).map_err(|error| Refused::new(error, "not stored"))
+            stored.map(|(_, event)| event).map_err(|error| ApiError::new(error, "not stored"))
         })
     }
 
     /// Brokers know them from the metadata log.
-    fn quotas(&self, _cause: EventId) -> Later<'_, Result<Quotas, Refused>> {
+    fn quotas(&self, _cause: EventId) -> Later<'_, Result<Quotas, ApiError>> {
         Box::pin(async { Err(ErrorCode::InvalidRequest.into()) })
     }
 
@@ -119,10 +119,10 @@ impl Store for ActiveStore {
         of: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, Refused>> {
+    ) -> Later<'a, Result<EventId, ApiError>> {
         Box::pin(async move {
             let stored = self.0.carry_out(cause, |it, _| Ok((it.limit(of, changes), ()))).await;
-            stored.map(|(_, event)| event).map_err(|error| Refused::new(error, "not stored"))
+            stored.map(|(_, event)| event).map_err(|error| ApiError::new(error, "not stored"))
         })
     }
 
@@ -142,7 +142,7 @@ impl ActiveStore {
         &self,
         asked: impl Iterator<Item = (Partition, T)>,
         cause: EventId,
-        decide: impl Fn(&mut Decisions, (Uuid, i32), T) -> Result<Vec<MetadataRecord>, Refused>,
+        decide: impl Fn(&mut Decisions, (Uuid, i32), T) -> Result<Vec<MetadataRecord>, ApiError>,
     ) -> Result<(Outcomes, EventId), ErrorCode> {
         let all = |it: &mut Decisions, _| {
             let (mut records, mut outcomes) = (Vec::new(), Vec::new());
@@ -158,7 +158,7 @@ impl ActiveStore {
     }
 
     /// Settings as they were decided last.
-    fn own(&self, of: Owner<'_>, cause: EventId) -> Result<Own, Refused> {
+    fn own(&self, of: Owner<'_>, cause: EventId) -> Result<Own, ApiError> {
         let read = self.0.decide(cause, |it, _| {
             let unknown = match of {
                 Owner::Topic(topic) if !it.image.ids.contains_key(topic) => Some(topic),
@@ -166,9 +166,9 @@ impl ActiveStore {
             };
             Ok((Vec::new(), unknown.map_or_else(|| Ok(it.image.own_settings(of)), Err)))
         });
-        let (own, _) = read.map_err(|error| Refused::new(error, "this controller is not active"))?;
+        let (own, _) = read.map_err(|error| ApiError::new(error, "this controller is not active"))?;
         let refused =
-            |topic| Refused::new(ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist."));
+            |topic| ApiError::new(ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist."));
         own.map_err(refused)
     }
 }

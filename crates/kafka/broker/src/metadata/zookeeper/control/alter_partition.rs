@@ -8,7 +8,7 @@ use wire::kafka::{BrokerId, ErrorCode};
 use crate::metadata::election::WantedIsr;
 use crate::metadata::zookeeper::controller::event::{AlteredIsr, Event};
 use crate::metadata::zookeeper::shared::ZooKeeper;
-use crate::partitions::altering::wanted_isr;
+use crate::partitions::alter_partition::requested_isr;
 use crate::request::{Context, Reply};
 
 /// Puts the wishes in the controller's queue and waits for what came of them.
@@ -21,7 +21,7 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: AlterParti
                 topic: topic.topic_id,
                 index: partition.partition_index,
                 leader_epoch: partition.leader_epoch,
-                isr: wanted_isr(partition),
+                isr: requested_isr(partition),
                 partition_epoch: partition.partition_epoch,
             })
         })

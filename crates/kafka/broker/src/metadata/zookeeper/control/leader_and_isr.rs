@@ -26,7 +26,7 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &LeaderAnd
     for topic in &request.topic_states {
         zookeeper.load_topic_settings(topic.topic_name.as_str(), context.cause).await;
     }
-    let duties = &zookeeper.duties;
+    let applier = &zookeeper.applier;
     let admitted =
         admit(zookeeper, context, Api::LeaderAndIsr.key(), request.controller_epoch, request.broker_epoch).await;
     let event = match admitted {
@@ -41,7 +41,7 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &LeaderAnd
         }
     }
     let replicas = create_new(zookeeper, request, event).await;
-    start_cleaner(&duties.partitions);
+    start_cleaner(&applier.partitions);
     if zookeeper.fence.borrow().controller_epoch() > request.controller_epoch {
         let error_code = ErrorCode::StaleControllerEpoch.code();
         return LeaderAndIsrResponse { error_code, ..Default::default() };
@@ -50,8 +50,8 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &LeaderAnd
         let errors = topic.partition_states.iter().map(|state| {
             let replica = replicas.get(&(topic.topic_name.as_str(), state.partition_index));
             let applied = match replica {
-                Some(replica) => duties.assign(replica, topic.topic_id, &assignment(state), event),
-                None if duties.partitions.is_lost(topic.topic_name.as_str(), state.partition_index) => {
+                Some(replica) => applier.apply_assignment(replica, topic.topic_id, &assignment(state), event),
+                None if applier.partitions.is_offline(topic.topic_name.as_str(), state.partition_index) => {
                     Err(ErrorCode::KafkaStorageError)
                 }
                 None => Err(ErrorCode::UnknownTopicOrPartition),
@@ -80,15 +80,15 @@ async fn create_new<'a>(
                 continue;
             }
             let partition = Partition { topic: Name::new(name), index: state.partition_index };
-            if zookeeper.duties.partitions.lacks(partition, state.is_new) {
+            if zookeeper.applier.partitions.detect_offline(partition, state.is_new) {
                 continue;
             }
             let settings = zookeeper.view.topic_settings(name);
-            match zookeeper.duties.partitions.ensure(partition, topic.topic_id, settings).await {
+            match zookeeper.applier.partitions.get_or_create(partition, topic.topic_id, settings).await {
                 Ok(replica) => {
                     replicas.insert((name, state.partition_index), replica);
                 }
-                Err(_) => zookeeper.duties.partitions.halt(cause),
+                Err(_) => zookeeper.applier.partitions.halt(cause),
             }
         }
     }

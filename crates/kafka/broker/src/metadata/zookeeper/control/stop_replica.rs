@@ -27,8 +27,8 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &StopRepli
             });
         }
     }
-    if zookeeper.duties.partitions.sweep().await.is_err() {
-        zookeeper.duties.partitions.halt(event);
+    if zookeeper.applier.partitions.delete_stopped_logs().await.is_err() {
+        zookeeper.applier.partitions.halt(event);
     }
     StopReplicaResponse { error_code: 0, partition_errors }
 }
@@ -39,15 +39,15 @@ fn stop(
     state: &StopReplicaPartitionState,
     cause: EventId,
 ) -> Result<(), ErrorCode> {
-    let partitions = &zookeeper.duties.partitions;
+    let partitions = &zookeeper.applier.partitions;
     let Some(replica) = partitions.find(topic, state.partition_index) else {
         // Its files are still there: the controller waits until they can be deleted.
-        let is_lost = partitions.is_lost(topic, state.partition_index);
+        let is_lost = partitions.is_offline(topic, state.partition_index);
         return if is_lost { Err(ErrorCode::KafkaStorageError) } else { Ok(()) };
     };
     // Negative epochs come with deletions and from controllers that know none: they pass.
     if state.leader_epoch >= 0 && state.leader_epoch < replica.leader_epoch() {
         return Err(ErrorCode::FencedLeaderEpoch);
     }
-    zookeeper.duties.stop(&replica, state.delete_partition, cause)
+    zookeeper.applier.stop_replica(&replica, state.delete_partition, cause)
 }

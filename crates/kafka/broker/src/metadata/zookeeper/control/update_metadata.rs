@@ -24,7 +24,7 @@ pub async fn handle(
         Err(error) => UpdateMetadataResponse { error_code: error.code() },
         Ok(event) => {
             let gone = update(&mut zookeeper.view.cache_mut(), request);
-            zookeeper.duties.forget(gone, event);
+            zookeeper.applier.on_partitions_deleted(gone, event);
             zookeeper.view.announce(event);
             UpdateMetadataResponse { error_code: 0 }
         }

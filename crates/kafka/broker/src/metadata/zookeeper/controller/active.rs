@@ -69,7 +69,7 @@ impl Active {
             self.store.delete(cause, &format!("{}/{name}", znodes::ISR_CHANGES)).await?;
         }
         // The others have no second directory to go on with.
-        if self.zookeeper.duties.partitions.directories.are_several() {
+        if self.zookeeper.applier.partitions.directories.has_multiple() {
             self.directories_failed(cause).await?;
         }
         self.deletions_changed(cause).await

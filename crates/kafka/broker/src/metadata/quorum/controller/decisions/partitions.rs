@@ -13,7 +13,7 @@ use crate::metadata::quorum::image::{NO_LEADER, Stored};
 use crate::metadata::quorum::whereabouts::Whereabouts;
 use crate::metadata::reassignment::{self, Placement};
 use crate::metadata::store::Owner;
-use crate::request::Refused;
+use crate::request::ApiError;
 
 /// Why a partition is decided about.
 #[derive(Clone, Copy, Debug, Default)]
@@ -33,7 +33,7 @@ impl Decisions {
         let changed = self.image.own_settings(Owner::Brokers);
         let parse =
             |settings: &Settings| TopicSettings::parse(settings, &own).unwrap_or_else(|_| settings.topic_defaults());
-        if changed.is_empty() { parse(&self.settings) } else { parse(&self.settings.under(&changed)) }
+        if changed.is_empty() { parse(&self.settings) } else { parse(&self.settings.with_overrides(&changed)) }
     }
 
     /// Decides about one partition whose ISR is to be `isr`.
@@ -177,8 +177,8 @@ impl Decisions {
     ///
     /// # Errors
     /// `UNKNOWN_TOPIC_OR_PARTITION`, `INVALID_REPLICA_ASSIGNMENT`, `NO_REASSIGNMENT_IN_PROGRESS`.
-    pub fn reassign(&mut self, (topic, index): (Uuid, i32), target: Option<&[i32]>) -> Result<Records, Refused> {
-        let unknown = || Refused::new(ErrorCode::UnknownTopicOrPartition, "there is no such partition");
+    pub fn reassign(&mut self, (topic, index): (Uuid, i32), target: Option<&[i32]>) -> Result<Records, ApiError> {
+        let unknown = || ApiError::new(ErrorCode::UnknownTopicOrPartition, "there is no such partition");
         let stored = self.image.partition(topic, index).ok_or_else(unknown)?;
         let is_known = |id| self.image.brokers.contains_key(&id);
         let wanted = reassignment::ordered(&stored.placement, target, is_known)?;
@@ -187,7 +187,7 @@ impl Decisions {
         let mut records = Records::new();
         if isr.is_empty() && !stored.isr.is_empty() {
             let message = "only replicas that would go are in sync";
-            return Err(Refused::new(ErrorCode::InvalidReplicaAssignment, message));
+            return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
         }
         self.decide_place((topic, index), (wanted, isr), Occasion::default(), &mut records);
         Ok(records)

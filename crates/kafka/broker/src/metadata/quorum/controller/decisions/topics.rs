@@ -9,7 +9,7 @@ use crate::Flaw;
 use crate::metadata::quorum::image::{quota, setting};
 use crate::metadata::quotas::{Changes, Entity};
 use crate::metadata::store::{Assigned, NewTopic, Own, Owner};
-use crate::request::Refused;
+use crate::request::ApiError;
 
 /// How many producer ids a broker gets at once.
 const BLOCK: i64 = 1_000;
@@ -22,7 +22,7 @@ const MIN_ISR: &str = "min.insync.replicas";
 ///
 /// # Errors
 /// `INVALID_CONFIG`, in Kafka's words.
-pub fn keeps_min_isr(of: Owner<'_>, before: &Own, own: &Own) -> Result<(), Refused> {
+pub fn keeps_min_isr(of: Owner<'_>, before: &Own, own: &Own) -> Result<(), ApiError> {
     let why = match of {
         Owner::Broker(_) if own.get(MIN_ISR) != before.get(MIN_ISR) => {
             "Broker-level min.insync.replicas cannot be altered while ELR is enabled."
@@ -32,7 +32,7 @@ pub fn keeps_min_isr(of: Owner<'_>, before: &Own, own: &Own) -> Result<(), Refus
         }
         _ => return Ok(()),
     };
-    Err(Refused::new(ErrorCode::InvalidConfig, why))
+    Err(ApiError::new(ErrorCode::InvalidConfig, why))
 }
 
 impl Decisions {

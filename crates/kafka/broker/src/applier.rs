@@ -1,6 +1,5 @@
-//! What the metadata makes this broker do for partitions: lead them, follow their leaders, stop; and coordinate groups.
-//!
-//! Whichever store the metadata comes from, its changes are carried out here.
+//! Applies metadata changes from ZooKeeper or KRaft to this broker: makes replicas leaders or followers, stops them,
+//! and loads or unloads the coordinators' state.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -14,37 +13,35 @@ use crate::config::TopicSettings;
 use crate::coordinator::groups::{Groups, loading, timers};
 use crate::coordinator::internal_topic::partition_count;
 use crate::coordinator::transactions::{self, Transactions};
-use crate::local::Local;
+use crate::local::LocalNode;
 use crate::metadata::store::{Own, Owner};
 use crate::metadata::view::View;
 use crate::partitions::assignment::{Assignment, Transition, transition};
 use crate::partitions::cleaner::start_cleaner;
 use crate::partitions::fetcher::Fetchers;
-use crate::partitions::following::Stage;
+use crate::partitions::fetcher_state::Stage;
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
 use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
-/// The broker's duties.
-pub struct Duties {
-    /// The broker.
-    pub local: Rc<Local>,
-    /// What it knows of the cluster.
+/// Applies metadata changes to the broker's replicas, fetchers and coordinators.
+pub struct MetadataApplier {
+    pub local: Rc<LocalNode>,
+    /// The broker's copy of the cluster metadata.
     pub view: Rc<View>,
-    /// Its replicas.
     pub partitions: Rc<Partitions>,
-    /// The groups it coordinates.
+    /// The group coordinator.
     pub groups: Rc<Groups>,
-    /// The transactions it coordinates.
+    /// The transaction coordinator.
     pub transactions: Rc<Transactions>,
     fetchers: Fetchers,
     stopping: Cell<bool>,
 }
 
-impl Duties {
-    /// None yet.
-    pub fn new(partitions: Rc<Partitions>, groups: Rc<Groups>) -> Duties {
-        Duties {
+impl MetadataApplier {
+    /// Also creates the transaction coordinator and the replica fetchers.
+    pub fn new(partitions: Rc<Partitions>, groups: Rc<Groups>) -> MetadataApplier {
+        MetadataApplier {
             transactions: Rc::new(Transactions::new(partitions.clone(), groups.clone())),
             local: partitions.local.clone(),
             view: partitions.view.clone(),
@@ -66,43 +63,43 @@ impl Duties {
         }
     }
 
-    /// The broker is about to end: it begins to follow no one.
+    /// Starts no new fetching from now on, because the broker is shutting down.
     pub fn stop_following(&self) {
         self.stopping.set(true);
     }
 
-    /// Leads or follows from here on, if the assignment is newer than what the replica knows.
+    /// Makes the replica a leader or a follower, if the assignment has a newer leader epoch.
     ///
     /// # Errors
-    /// `INCONSISTENT_TOPIC_ID` for a topic that was created again, or what [`transition`] says.
-    pub fn assign(
+    /// `INCONSISTENT_TOPIC_ID` if the topic was recreated, or an error of [`transition`].
+    pub fn apply_assignment(
         &self,
         replica: &Rc<Replica>,
         topic_id: Uuid,
-        by: &Assignment,
+        assignment: &Assignment,
         cause: EventId,
     ) -> Result<(), ErrorCode> {
         let known = replica.topic_id.get();
         if !known.is_nil() && !topic_id.is_nil() && known != topic_id {
             return Err(ErrorCode::InconsistentTopicId);
         }
-        let next = transition(self.local.id, replica.leader_epoch(), by)?;
-        let same_leader = replica.follows(by.leader, replica.leader_epoch());
+        let next = transition(self.local.id, replica.leader_epoch(), assignment)?;
+        let same_leader = replica.follows(assignment.leader, replica.leader_epoch());
         self.fetchers.remove(replica.partition);
         match next {
             Transition::Lead => {
-                self.partitions.become_leader(replica, by, cause)?;
+                self.partitions.become_leader(replica, assignment, cause)?;
                 match replica.partition.topic.as_str() {
-                    OFFSETS_TOPIC => loading::elected(&self.groups, replica, replica.became.get()),
+                    OFFSETS_TOPIC => loading::elected(&self.groups, replica, replica.role_event.get()),
                     TRANSACTIONS_TOPIC => {
-                        transactions::loading::elected(&self.transactions, replica, replica.became.get())
+                        transactions::loading::elected(&self.transactions, replica, replica.role_event.get())
                     }
                     _ => {}
                 }
             }
             Transition::Follow(leader) => {
-                let event = self.partitions.become_follower(replica, by, cause);
-                self.resign(replica.partition, by.leader_epoch, event);
+                let event = self.partitions.become_follower(replica, assignment, cause);
+                self.resign(replica.partition, assignment.leader_epoch, event);
                 let address = self.view.cache().address(leader);
                 if let Some(address) = address
                     && !self.stopping.get()
@@ -115,7 +112,7 @@ impl Duties {
         Ok(())
     }
 
-    /// Coordinates no more what a partition holds.
+    /// Resigns as the coordinator for a partition of an internal topic.
     fn resign(&self, partition: Partition, leader_epoch: i32, cause: EventId) {
         match partition.topic.as_str() {
             OFFSETS_TOPIC => loading::resigned(&self.groups, partition.index, leader_epoch, cause),
@@ -124,54 +121,54 @@ impl Duties {
         }
     }
 
-    /// Gives a partition up, and deletes its files if so asked.
+    /// Stops a replica and, with `delete`, deletes its files.
     ///
     /// # Errors
     /// `KAFKA_STORAGE_ERROR`.
-    pub fn stop(&self, replica: &Rc<Replica>, delete: bool, cause: EventId) -> Result<(), ErrorCode> {
+    pub fn stop_replica(&self, replica: &Rc<Replica>, delete: bool, cause: EventId) -> Result<(), ErrorCode> {
         self.fetchers.remove(replica.partition);
         self.resign(replica.partition, replica.leader_epoch(), cause);
         self.partitions.stop(replica.partition, delete, cause)
     }
 
-    /// Gives up the replicas whose log directories have failed, and returns each with the event that came upon that.
-    pub fn give_up_lost(&self) -> Vec<(Rc<Replica>, EventId)> {
-        let mut given_up = Vec::new();
-        for (place, cause) in self.partitions.directories.failed() {
-            for replica in self.partitions.all().into_iter().filter(|replica| replica.directory == place) {
+    /// Stops the replicas in failed log directories. Returns each with the event of its directory's failure.
+    pub fn stop_offline_replicas(&self) -> Vec<(Rc<Replica>, EventId)> {
+        let mut stopped = Vec::new();
+        for (directory, cause) in self.partitions.directories.failed() {
+            for replica in self.partitions.all().into_iter().filter(|replica| replica.directory == directory) {
                 self.fetchers.remove(replica.partition);
                 self.resign(replica.partition, replica.leader_epoch(), cause);
-                self.partitions.lose(&replica, cause);
-                given_up.push((replica, cause));
+                self.partitions.take_offline(&replica, cause);
+                stopped.push((replica, cause));
             }
         }
-        given_up
+        stopped
     }
 
-    /// Partitions are gone because their topics are being deleted.
-    pub fn forget(&self, gone: Set<Partition>, cause: EventId) {
-        // A topic of the same name may come with other settings.
-        gone.iter().for_each(|partition| self.view.forget_topic_settings(partition.topic.as_str()));
-        if !gone.is_empty() {
-            let forget = timers::forget_partitions(self.groups.clone(), gone.into_iter().collect(), cause);
+    /// Drops the topic settings and committed offsets of partitions whose topics are being deleted.
+    pub fn on_partitions_deleted(&self, deleted: Set<Partition>, cause: EventId) {
+        // A topic recreated under the same name may have other settings.
+        deleted.iter().for_each(|partition| self.view.forget_topic_settings(partition.topic.as_str()));
+        if !deleted.is_empty() {
+            let forget = timers::forget_partitions(self.groups.clone(), deleted.into_iter().collect(), cause);
             self.local.host.spawn("group-forget", forget);
         }
     }
 
-    /// Settings were changed for all brokers, or for this one: topics inherit others from now on.
-    pub fn inherit(&self, of: Owner<'_>, own: Own, cause: EventId) {
-        if !self.view.change_settings(of, own) {
+    /// Applies dynamic settings of this broker or of all brokers, and updates the replicas that inherit them.
+    pub fn apply_broker_settings(&self, owner: Owner<'_>, overrides: Own, cause: EventId) {
+        if !self.view.change_settings(owner, overrides) {
             return;
         }
         for replica in self.partitions.all() {
             self.partitions.configure(&replica, self.view.topic_settings(replica.partition.topic.as_str()));
-            self.partitions.advance(&replica, cause);
+            self.partitions.advance_high_watermark(&replica, cause);
         }
         start_cleaner(&self.partitions);
     }
 
-    /// From now on the topic's replicas here have these settings. Returns false if they had them before.
-    pub fn configure(&self, topic: &str, settings: TopicSettings, cause: EventId) -> bool {
+    /// Applies a topic's settings to its local replicas. Returns false if they are unchanged.
+    pub fn apply_topic_settings(&self, topic: &str, settings: TopicSettings, cause: EventId) -> bool {
         if *self.view.topic_settings(topic) == settings {
             return false;
         }
@@ -179,8 +176,8 @@ impl Duties {
         self.view.set_topic_settings(topic, settings.clone());
         for replica in self.partitions.all().into_iter().filter(|it| it.partition.topic.as_str() == topic) {
             self.partitions.configure(&replica, settings.clone());
-            // A smaller min.insync.replicas may be all that acks=all waited for.
-            self.partitions.advance(&replica, cause);
+            // A lower `min.insync.replicas` may complete waiting acks=all requests.
+            self.partitions.advance_high_watermark(&replica, cause);
         }
         start_cleaner(&self.partitions);
         true

@@ -1,8 +1,8 @@
-//! Every setting that Kafka 3.6.1 and 4.3.2 have: its type, its default and its range, as Kafka's own definitions (`KafkaConfig`, `LogConfig`)
-//! print them. A cluster with ZooKeeper has those of 3.6.1, one with controllers those of 4.3.2.
+//! The type, default and valid range of every setting in Kafka 3.6.1 and 4.3.2, as printed by Kafka's own definitions
+//! (`KafkaConfig`, `LogConfig`). A ZooKeeper cluster has the settings of 3.6.1, a KRaft cluster those of 4.3.2.
 //!
-//! Brokers here work by those among them that [`Settings`](super::Settings) and [`TopicSettings`](super::TopicSettings) have. The others
-//! change nothing here; they are checked, stored and described.
+//! Only those in [`Settings`](super::Settings) and [`TopicSettings`](super::TopicSettings) take effect. The others are
+//! validated, stored and described.
 
 use std::sync::LazyLock;
 
@@ -10,96 +10,92 @@ use sorted::Map;
 
 use super::ConfigError;
 
-/// A line each: scope, name, type, default (`-` for none), whether it can change while a broker runs (`internal`: it cannot, and brokers do
-/// not show it), and what its value must be.
-const WITH_ZOOKEEPER: &str = include_str!("kafka-3.6.1.tsv");
-const WITH_QUORUM: &str = include_str!("kafka-4.3.2.tsv");
+/// One line per setting: scope, name, type, default (`-` for none), whether it is dynamic (`internal`: static and
+/// hidden from clients), and valid range.
+const ZOOKEEPER_TSV: &str = include_str!("kafka-3.6.1.tsv");
+const KRAFT_TSV: &str = include_str!("kafka-4.3.2.tsv");
 
-/// What a setting's value is.
+/// The type of a setting's value, like Kafka's `ConfigDef.Type`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Kind {
+pub enum ConfigType {
     /// `true` or `false`.
     Boolean,
-    /// Text.
+    /// A string.
     Text,
-    /// A whole number of 32 bits.
+    /// A 32-bit integer.
     Int,
-    /// One of 16 bits.
+    /// A 16-bit integer.
     Short,
-    /// One of 64 bits.
+    /// A 64-bit integer.
     Long,
-    /// A number with a fraction.
+    /// A floating-point number.
     Double,
-    /// Texts with commas between.
+    /// Comma-separated strings.
     List,
     /// The name of a Java class.
     Class,
-    /// A secret text.
+    /// A string that DescribeConfigs does not reveal.
     Password,
 }
 
-/// A setting of Kafka's.
+/// The definition of one setting, like Kafka's `ConfigDef.ConfigKey`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Known {
-    /// Its name.
+pub struct ConfigKey {
     pub name: &'static str,
-    /// What its value is.
-    pub kind: Kind,
-    /// Its default, if it has one.
+    pub kind: ConfigType,
     pub default: Option<&'static str>,
-    /// Whether it can change while a broker runs.
+    /// Whether the setting can change while a broker runs.
     pub is_dynamic: bool,
-    /// Whether brokers keep it to themselves.
+    /// Whether DescribeConfigs omits the setting.
     pub is_internal: bool,
     range: &'static str,
 }
 
-type Table = Map<&'static str, Known>;
+type Table = Map<&'static str, ConfigKey>;
 
 /// The settings that one release of Kafka has.
 #[derive(Debug)]
 pub struct Catalogue {
-    /// Whether that release has controllers.
+    /// Whether the release uses KRaft.
     pub has_quorum: bool,
-    /// Those of topics.
     pub topics: Table,
-    /// Those of brokers.
     pub brokers: Table,
 }
 
-static OLD: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::read(false, WITH_ZOOKEEPER));
-static NEW: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::read(true, WITH_QUORUM));
+static ZOOKEEPER_CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::read(false, ZOOKEEPER_TSV));
+static KRAFT_CATALOGUE: LazyLock<Catalogue> = LazyLock::new(|| Catalogue::read(true, KRAFT_TSV));
 
-/// The settings of the Kafka that such a cluster is.
+/// The settings of a KRaft cluster if `has_quorum`, or else of a ZooKeeper cluster.
 pub fn catalogue(has_quorum: bool) -> &'static Catalogue {
-    if has_quorum { &NEW } else { &OLD }
+    if has_quorum { &KRAFT_CATALOGUE } else { &ZOOKEEPER_CATALOGUE }
 }
 
-/// A setting of topics that any of the releases has.
-pub fn of_any_topic(name: &str) -> Option<&'static Known> {
-    OLD.topics.get(name).or_else(|| NEW.topics.get(name))
+/// Looks up a topic setting in both releases.
+pub fn find_topic_key(name: &str) -> Option<&'static ConfigKey> {
+    ZOOKEEPER_CATALOGUE.topics.get(name).or_else(|| KRAFT_CATALOGUE.topics.get(name))
 }
 
-/// Whether a setting cannot be the same for all brokers (`DynamicBrokerConfig.PerBrokerConfigs` in Kafka).
-pub fn is_each_brokers_own(name: &str) -> bool {
-    let own = ["listeners", "advertised.listeners", "listener.security.protocol.map", "principal.builder.class"];
-    own.contains(&name) || name.starts_with("ssl.") || name.starts_with("sasl.")
+/// Whether a setting can only be set per broker, not cluster-wide (`DynamicBrokerConfig.PerBrokerConfigs` in Kafka).
+pub fn is_per_broker(name: &str) -> bool {
+    let per_broker = ["listeners", "advertised.listeners", "listener.security.protocol.map", "principal.builder.class"];
+    per_broker.contains(&name) || name.starts_with("ssl.") || name.starts_with("sasl.")
 }
 
-/// Whether this is a listener: `PLAINTEXT://host:9092`.
+/// Whether `text` has the form of a listener, such as `PLAINTEXT://host:9092`.
 pub fn is_listener(text: &str) -> bool {
     let port = text.split_once("://").and_then(|(name, address)| Some((name, address.rsplit_once(':')?.1)));
     port.is_some_and(|(name, port)| !name.is_empty() && port.parse::<u16>().is_ok())
 }
 
 impl Catalogue {
-    /// Names of settings as this release writes them into errors: Scala's set, or Java's.
-    pub fn set_of(&self, name: &str) -> String {
+    /// Formats a set of one name as this release does in error messages: as a Java set or a Scala set.
+    pub fn format_set(&self, name: &str) -> String {
         if self.has_quorum { format!("[{name}]") } else { format!("Set({name})") }
     }
 
-    /// Whether brokers show a setting of theirs. One that another release has means nothing to this one.
-    pub fn shows(&self, name: &str) -> bool {
+    /// Whether DescribeConfigs lists a broker setting. Internal settings are omitted, and so are those that only the
+    /// other release has.
+    pub fn is_visible(&self, name: &str) -> bool {
         match self.brokers.get(name) {
             Some(known) => !known.is_internal,
             None => !catalogue(!self.has_quorum).brokers.contains_key(name),
@@ -114,13 +110,15 @@ impl Catalogue {
 fn read(all: &'static str, scope: &str) -> Table {
     let lines = all.lines().map(|line| line.split('\t').collect::<Vec<_>>());
     let known = |fields: Vec<&'static str>| {
-        let [_, name, kind, default, dynamic, range] = fields[..] else { panic!("{fields:?} is no setting") };
+        let [_, name, kind, default, dynamic, range] = fields[..] else {
+            panic!("malformed setting definition: {fields:?}")
+        };
         let default = Some(default).filter(|default| *default != "-");
         (
             name,
-            Known {
+            ConfigKey {
                 name,
-                kind: Kind::read(kind),
+                kind: ConfigType::read(kind),
                 default,
                 is_dynamic: dynamic == "dynamic",
                 is_internal: dynamic == "internal",
@@ -131,57 +129,57 @@ fn read(all: &'static str, scope: &str) -> Table {
     lines.filter(|fields| fields.first() == Some(&scope)).map(known).collect()
 }
 
-impl Kind {
-    fn read(name: &str) -> Kind {
+impl ConfigType {
+    fn read(name: &str) -> ConfigType {
         match name {
-            "boolean" => Kind::Boolean,
-            "int" => Kind::Int,
-            "short" => Kind::Short,
-            "long" => Kind::Long,
-            "double" => Kind::Double,
-            "list" => Kind::List,
-            "class" => Kind::Class,
-            "password" => Kind::Password,
-            _ => Kind::Text,
+            "boolean" => ConfigType::Boolean,
+            "int" => ConfigType::Int,
+            "short" => ConfigType::Short,
+            "long" => ConfigType::Long,
+            "double" => ConfigType::Double,
+            "list" => ConfigType::List,
+            "class" => ConfigType::Class,
+            "password" => ConfigType::Password,
+            _ => ConfigType::Text,
         }
     }
 
-    /// Whether such a value can be written like this, and how it is written.
-    fn takes(self, text: &str) -> (bool, &'static str) {
+    /// Whether `text` parses as this type, and a description of the type for error messages.
+    fn check_syntax(self, text: &str) -> (bool, &'static str) {
         match self {
-            Kind::Boolean => (["true", "false"].iter().any(|it| text.eq_ignore_ascii_case(it)), "true or false"),
-            Kind::Short => (text.parse::<i16>().is_ok(), "a whole number up to 32767"),
-            Kind::Int => (text.parse::<i32>().is_ok(), "a whole number up to 2147483647"),
-            Kind::Long => (text.parse::<i64>().is_ok(), "a whole number"),
-            Kind::Double => (text.parse::<f64>().is_ok(), "a number"),
-            Kind::List | Kind::Text | Kind::Class | Kind::Password => (true, ""),
+            ConfigType::Boolean => (["true", "false"].iter().any(|it| text.eq_ignore_ascii_case(it)), "true or false"),
+            ConfigType::Short => (text.parse::<i16>().is_ok(), "a whole number up to 32767"),
+            ConfigType::Int => (text.parse::<i32>().is_ok(), "a whole number up to 2147483647"),
+            ConfigType::Long => (text.parse::<i64>().is_ok(), "a whole number"),
+            ConfigType::Double => (text.parse::<f64>().is_ok(), "a number"),
+            ConfigType::List | ConfigType::Text | ConfigType::Class | ConfigType::Password => (true, ""),
         }
     }
 
-    /// Kafka's code for it.
+    /// The type's code in DescribeConfigs.
     pub fn code(self) -> i8 {
         match self {
-            Kind::Boolean => 1,
-            Kind::Text => 2,
-            Kind::Int => 3,
-            Kind::Short => 4,
-            Kind::Long => 5,
-            Kind::Double => 6,
-            Kind::List => 7,
-            Kind::Class => 8,
-            Kind::Password => 9,
+            ConfigType::Boolean => 1,
+            ConfigType::Text => 2,
+            ConfigType::Int => 3,
+            ConfigType::Short => 4,
+            ConfigType::Long => 5,
+            ConfigType::Double => 6,
+            ConfigType::List => 7,
+            ConfigType::Class => 8,
+            ConfigType::Password => 9,
         }
     }
 }
 
-impl Known {
-    /// Whether Kafka takes this value.
+impl ConfigKey {
+    /// Validates a value as Kafka does.
     ///
     /// # Errors
-    /// If it does not.
+    /// If the value has the wrong type or is out of range.
     pub fn check(&self, value: &str) -> Result<(), ConfigError> {
         let text = value.trim();
-        let (fits, wanted) = self.kind.takes(text);
+        let (fits, wanted) = self.kind.check_syntax(text);
         let wanted = if fits { self.range } else { wanted };
         match fits && self.is_in_range(text) {
             true => Ok(()),
@@ -189,16 +187,16 @@ impl Known {
         }
     }
 
-    /// Why Kafka does not take this value, in its own words.
-    pub fn refusal(&self, value: &str) -> String {
+    /// Kafka's error message for an invalid value.
+    pub fn error_message(&self, value: &str) -> String {
         let text = value.trim();
         let mut shown = value.to_owned();
-        if let (Kind::Double, Ok(number)) = (self.kind, text.parse::<f64>()) {
+        if let (ConfigType::Double, Ok(number)) = (self.kind, text.parse::<f64>()) {
             shown = format!("{number:?}");
         }
         let why = match (self.kind, self.range.split_once(' ')) {
-            (Kind::Boolean, _) => "Expected value to be either true or false".to_owned(),
-            (kind, _) if !kind.takes(text).0 => {
+            (ConfigType::Boolean, _) => "Expected value to be either true or false".to_owned(),
+            (kind, _) if !kind.check_syntax(text).0 => {
                 format!("Not a number of type {}", format!("{kind:?}").to_uppercase())
             }
             (_, Some(("at", _))) => format!("Value must be {}", self.range),
@@ -223,8 +221,8 @@ impl Known {
 
     fn is_in_range(&self, text: &str) -> bool {
         let number = text.parse().unwrap_or(f64::NAN);
-        if let Some(least) = self.range.strip_prefix("at least ") {
-            return number >= least.parse().unwrap_or(f64::MIN);
+        if let Some(minimum) = self.range.strip_prefix("at least ") {
+            return number >= minimum.parse().unwrap_or(f64::MIN);
         }
         if let Some((from, to)) = self.range.strip_prefix("from ").and_then(|range| range.split_once(" to ")) {
             return number >= from.parse().unwrap_or(f64::MIN) && number <= to.parse().unwrap_or(f64::MAX);
@@ -232,7 +230,7 @@ impl Known {
         let items = || text.split(',').map(str::trim).filter(|item| !item.is_empty());
         if let Some(choices) = self.range.strip_prefix("one of ") {
             let is_choice = |item: &str| choices.split(", ").any(|choice| choice == item);
-            return if self.kind == Kind::List { items().all(is_choice) } else { is_choice(text) };
+            return if self.kind == ConfigType::List { items().all(is_choice) } else { is_choice(text) };
         }
         let is_replica = |item: &str| {
             let numbers = item.split_once(':');
@@ -247,9 +245,9 @@ mod tests {
     use super::super::{Settings, TopicSettings};
     use super::*;
 
-    /// What Apache Kafka 3.6.1 answered to IncrementalAlterConfigs.
+    /// The expected results are Apache Kafka 3.6.1's responses to IncrementalAlterConfigs.
     #[test]
-    fn values_are_judged_as_kafka_judges_them() {
+    fn values_are_accepted_and_rejected_as_in_kafka() {
         let accepted = "compression.type=gzip leader.replication.throttled.replicas=* cleanup.policy= retention.bytes=-7 \
             follower.replication.throttled.replicas=0:1 unclean.leader.election.enable=TRUE min.insync.replicas=4 \
             cleanup.policy=compact,delete segment.bytes=14 message.timestamp.type=LogAppendTime retention.ms=-1";
@@ -273,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_reads_as_kafkas() {
+    fn an_invalid_value_gets_kafkas_error_message() {
         for (name, value, why) in [
             ("retention.ms", "abc", "Not a number of type LONG"),
             ("segment.bytes", "3000000000", "Not a number of type INT"),
@@ -282,14 +280,14 @@ mod tests {
             ("cleanup.policy", "keep", "String must be one of: compact, delete"),
             ("unclean.leader.election.enable", "maybe", "Expected value to be either true or false"),
         ] {
-            let refusal = catalogue(false).topics[name].refusal(value);
+            let error_message = catalogue(false).topics[name].error_message(value);
             let shown = if value == "2" { "2.0" } else { value };
-            assert_eq!(refusal, format!("Invalid value {shown} for configuration {name}: {why}"));
+            assert_eq!(error_message, format!("Invalid value {shown} for configuration {name}: {why}"));
         }
     }
 
     #[test]
-    fn every_setting_that_changes_something_here_is_one_of_kafkas_with_its_default() {
+    fn every_applied_setting_exists_in_kafka_with_the_same_default() {
         let differing = |names: &[&str], known: &Table, get: &dyn Fn(&str) -> Option<String>| -> Vec<String> {
             let differs = |name: &&&str| get(name).as_deref() != known[**name].default;
             names.iter().filter(differs).map(|name| (*name).to_owned()).collect()
@@ -299,7 +297,7 @@ mod tests {
             differing(TopicSettings::NAMES, &catalogue(false).topics, &|name| topics.get(name)),
             Vec::<String>::new()
         );
-        // Brokers name the version that they behave as without its release of the protocol.
+        // The default of `inter.broker.protocol.version` here omits the protocol revision that Kafka appends.
         let is_feature = |name: &&str| *name == "eligible.leader.replicas.version";
         let names: Vec<&str> = Settings::NAMES.iter().copied().filter(|name| !is_feature(name)).collect();
         let of_brokers = differing(&names, &catalogue(false).brokers, &|name| brokers.get(name));

@@ -1,14 +1,15 @@
-//! Which replica a consumer reads from best (KIP-392).
+//! Selects a consumer's preferred read replica (KIP-392).
 
 use std::cmp::Reverse;
 
 use super::replica::{Replica, Role};
 use super::table::Partitions;
 
-/// The `replica.selector.class` that looks at racks; with any other all consumers read from leaders.
+/// The rack-aware `replica.selector.class`. With any other value, consumers read from leaders.
 const RACK_AWARE: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
-/// The in-sync follower in the reader's rack that has most, if it has `offset` and the leader is in another rack.
+/// The in-sync follower in the consumer's rack that has `offset` and the highest log end. `None` if there is none, or
+/// if the leader is in that rack.
 pub fn preferred_read_replica(partitions: &Partitions, replica: &Replica, rack: &str, offset: i64) -> Option<i32> {
     let leader_is_near = partitions.local.rack.as_deref() == Some(rack);
     if rack.is_empty() || leader_is_near || partitions.local.settings.replica_selector_class != RACK_AWARE {

@@ -1,4 +1,4 @@
-//! What DescribeConfigs says of one setting: its value, where it comes from, and what it would be otherwise.
+//! Builds the DescribeConfigs entry of one setting: its value, its source and its synonyms.
 
 use std::collections::BTreeMap;
 
@@ -7,30 +7,30 @@ use wire::kafka::messages::describe_configs_response::{DescribeConfigsResourceRe
 
 use super::topics::Topics;
 use crate::config::TopicSettings;
-use crate::config::known::{Catalogue, Kind, Known};
+use crate::config::definitions::{Catalogue, ConfigKey, ConfigType};
 use crate::metadata::store::Own;
 use crate::metadata::view::View;
 
-/// Where a value comes from, by Kafka's codes.
-const TOPICS_OWN: i8 = 1;
-const THIS_BROKERS: i8 = 2;
-const ALL_BROKERS: i8 = 3;
-const BROKERS_FILE: i8 = 4;
-const DEFAULT: i8 = 5;
-const LOGGERS: i8 = 6;
+/// The codes of Kafka's `ConfigSource`.
+const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+const DYNAMIC_BROKER_CONFIG: i8 = 2;
+const DYNAMIC_DEFAULT_BROKER_CONFIG: i8 = 3;
+const STATIC_BROKER_CONFIG: i8 = 4;
+const DEFAULT_CONFIG: i8 = 5;
+const DYNAMIC_BROKER_LOGGER_CONFIG: i8 = 6;
 
-/// How much is said of each setting.
+/// The optional fields to include in each entry.
 #[derive(Clone, Copy, Debug)]
 pub struct Detail {
-    /// Whether the values that were overridden are named too.
+    /// Whether to list the overridden values too.
     pub synonyms: bool,
-    /// Whether the type of the value is named (from version 3 on).
+    /// Whether to include the value's type (version 3 and later).
     pub types: bool,
 }
 
-/// The broker setting that a topic's setting inherits from (`ServerTopicConfigSynonyms` in Kafka). Those that are missing here have the same
-/// name with `log.` before it.
-const INHERITED: &[(&str, &str)] = &[
+/// The broker setting from which each topic setting inherits (`ServerTopicConfigSynonyms` in Kafka). Any other inherits
+/// from its own name with the prefix `log.`.
+const TOPIC_SYNONYMS: &[(&str, &str)] = &[
     ("min.insync.replicas", "min.insync.replicas"),
     ("unclean.leader.election.enable", "unclean.leader.election.enable"),
     ("compression.type", "compression.type"),
@@ -51,112 +51,127 @@ const INHERITED: &[(&str, &str)] = &[
     ("max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"),
 ];
 
-/// Broker settings that say the same in other units, the first that is set counting (`brokerConfigSynonyms` in Kafka).
-const SAME: &[&[&str]] = &[
+/// Groups of equivalent broker settings in different units. The first one that is set wins (`brokerConfigSynonyms` in
+/// Kafka).
+const BROKER_SYNONYMS: &[&[&str]] = &[
     &["log.roll.ms", "log.roll.hours"],
     &["log.roll.jitter.ms", "log.roll.jitter.hours"],
     &["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
     &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
 ];
 
-/// One value that a setting has or would have: under which name, and from where.
+/// A setting's name, value and source code at one level of the override chain.
 type Source = (String, String, i8);
 
-/// What a broker was started with, and what was changed since.
-pub struct Brokers<'a> {
-    /// What the broker knows.
+/// A broker's static and dynamic settings.
+pub struct BrokerSettings<'a> {
+    /// Holds the dynamic settings.
     pub view: &'a View,
-    /// What it was started with.
+    /// The static settings.
     pub configured: &'a BTreeMap<String, String>,
-    /// The settings that there are.
     pub catalogue: &'static Catalogue,
 }
 
-impl Brokers<'_> {
-    /// Those of this broker.
-    pub fn of(topics: &Topics) -> Brokers<'_> {
-        Brokers { view: &topics.view, configured: &topics.local.configured, catalogue: topics.catalogue() }
+impl BrokerSettings<'_> {
+    pub fn of(topics: &Topics) -> BrokerSettings<'_> {
+        BrokerSettings { view: &topics.view, configured: &topics.local.configured, catalogue: topics.catalogue() }
     }
 
     /// Describes a topic's setting.
-    pub fn of_topic(&self, own: &Own, known: &Known, detail: Detail) -> DescribeConfigsResourceResult {
+    pub fn describe_topic_setting(
+        &self,
+        overrides: &Own,
+        known: &ConfigKey,
+        detail: Detail,
+    ) -> DescribeConfigsResourceResult {
         let same_name = format!("log.{}", known.name);
-        let inherited = INHERITED.iter().find(|(topics, _)| *topics == known.name);
+        let inherited = TOPIC_SYNONYMS.iter().find(|(topics, _)| *topics == known.name);
         let mut sources = self.sources(inherited.map_or(same_name.as_str(), |(_, brokers)| brokers));
         let typed =
-            if TopicSettings::NAMES.contains(&known.name) { self.view.parse(own).get(known.name) } else { None };
-        let set = own.get(known.name).cloned();
+            if TopicSettings::NAMES.contains(&known.name) { self.view.parse(overrides).get(known.name) } else { None };
+        let set = overrides.get(known.name).cloned();
         let value = typed.or_else(|| set.clone()).or_else(|| sources.first().map(|(_, value, _)| value.clone()));
         let value = value.or(known.default.map(str::to_owned));
         if let Some(value) = value.clone().filter(|_| set.is_some()) {
-            sources.insert(0, (known.name.to_owned(), value, TOPICS_OWN));
+            sources.insert(0, (known.name.to_owned(), value, DYNAMIC_TOPIC_CONFIG));
         }
         result(known.name, value, sources, known.kind, false, detail)
     }
 
     /// Describes a broker's setting.
-    pub fn of_broker(&self, name: &str, detail: Detail) -> DescribeConfigsResourceResult {
+    pub fn describe_broker_setting(&self, name: &str, detail: Detail) -> DescribeConfigsResourceResult {
         let known = self.catalogue.brokers.get(name);
         let sources = self.sources(name);
         let value = sources.first().map(|(_, value, _)| value.clone());
         let is_fixed = known.is_some_and(|known| !known.is_dynamic);
-        result(name, value, sources, known.map_or(Kind::Text, |known| known.kind), is_fixed, detail)
+        result(name, value, sources, known.map_or(ConfigType::Text, |known| known.kind), is_fixed, detail)
     }
 
-    /// The settings that were changed for all brokers.
-    pub fn changed_for_all(&self, detail: Detail) -> Vec<DescribeConfigsResourceResult> {
+    /// Describes the dynamic cluster-wide defaults.
+    pub fn describe_cluster_defaults(&self, detail: Detail) -> Vec<DescribeConfigsResourceResult> {
         let changed = self.view.changed_settings();
         let one = |(name, value): (&String, &String)| {
-            let kind = self.catalogue.brokers.get(name.as_str()).map_or(Kind::Text, |known| known.kind);
-            let sources = vec![(name.clone(), value.clone(), ALL_BROKERS)];
+            let kind = self.catalogue.brokers.get(name.as_str()).map_or(ConfigType::Text, |known| known.kind);
+            let sources = vec![(name.clone(), value.clone(), DYNAMIC_DEFAULT_BROKER_CONFIG)];
             result(name, Some(value.clone()), sources, kind, false, detail)
         };
         changed.0.iter().map(one).collect()
     }
 
-    /// All names that a broker has a setting of.
+    /// The names of all visible broker settings, sorted.
     pub fn names(&self) -> Vec<String> {
         let changed = self.view.changed_settings();
         let set = self.configured.keys().chain(changed.0.keys()).chain(changed.1.keys()).cloned();
         let mut names: Vec<String> = self.catalogue.brokers.keys().map(|name| (*name).to_owned()).chain(set).collect();
-        names.retain(|name| self.catalogue.shows(name));
+        names.retain(|name| self.catalogue.is_visible(name));
         names.sort_unstable();
         names.dedup();
         names
     }
 
-    /// Values that a broker's setting has or would have, the one that counts first. Those of the same setting in other units come in
-    /// between, but never before its own first one.
+    /// A broker setting's values in order of precedence. Includes equivalent settings in other units, but none before
+    /// the setting's own first value.
     fn sources(&self, name: &str) -> Vec<Source> {
-        let names = SAME.iter().find(|same| same.contains(&name)).map_or(vec![name], |same| same.to_vec());
+        let names = BROKER_SYNONYMS.iter().find(|same| same.contains(&name)).map_or(vec![name], |same| same.to_vec());
         let changed = self.view.changed_settings();
-        let set = [(&changed.1, THIS_BROKERS), (&changed.0, ALL_BROKERS), (self.configured, BROKERS_FILE)];
+        let set = [
+            (&changed.1, DYNAMIC_BROKER_CONFIG),
+            (&changed.0, DYNAMIC_DEFAULT_BROKER_CONFIG),
+            (self.configured, STATIC_BROKER_CONFIG),
+        ];
         let set = set.into_iter().flat_map(|(values, source)| {
             names.iter().filter_map(move |name| Some(((*name).to_owned(), values.get(*name)?.clone(), source)))
         });
         let default = |name: &&str| {
             let value = self.catalogue.brokers.get(name)?.default?;
-            Some(((*name).to_owned(), value.to_owned(), DEFAULT))
+            Some(((*name).to_owned(), value.to_owned(), DEFAULT_CONFIG))
         };
         set.chain(names.iter().filter_map(default)).skip_while(|(of, ..)| of != name).collect()
     }
 }
 
-/// A logger's level, as it would be described if it were a setting. Kafka names no synonyms of loggers.
+/// Describes a logger's level as a setting. Kafka lists no synonyms for loggers.
 pub fn logger(name: &str, level: &str, detail: Detail) -> DescribeConfigsResourceResult {
     let detail = Detail { synonyms: false, ..detail };
-    result(name, Some(level.to_owned()), vec![(name.to_owned(), level.to_owned(), LOGGERS)], Kind::Text, false, detail)
+    result(
+        name,
+        Some(level.to_owned()),
+        vec![(name.to_owned(), level.to_owned(), DYNAMIC_BROKER_LOGGER_CONFIG)],
+        ConfigType::Text,
+        false,
+        detail,
+    )
 }
 
 fn result(
     name: &str,
     value: Option<String>,
     sources: Vec<Source>,
-    kind: Kind,
+    kind: ConfigType,
     read_only: bool,
     detail: Detail,
 ) -> DescribeConfigsResourceResult {
-    let is_sensitive = kind == Kind::Password;
+    let is_sensitive = kind == ConfigType::Password;
     let text = |text: String| StrBytes::from_string(text);
     let shown = |value: String| if is_sensitive { None } else { Some(text(value)) };
     let described = DescribeConfigsResourceResult::default()
@@ -164,7 +179,7 @@ fn result(
         .with_value(value.and_then(shown))
         .with_is_sensitive(is_sensitive)
         .with_read_only(read_only)
-        .with_config_source(sources.first().map_or(DEFAULT, |(_, _, source)| *source));
+        .with_config_source(sources.first().map_or(DEFAULT_CONFIG, |(_, _, source)| *source));
     let described = if detail.types { described.with_config_type(kind.code()) } else { described };
     if !detail.synonyms {
         return described;
@@ -181,7 +196,7 @@ mod tests {
 
     use super::*;
     use crate::config::Settings;
-    use crate::config::known::catalogue;
+    use crate::config::definitions::catalogue;
     use crate::metadata::store::Owner;
 
     const ALL: Detail = Detail { synonyms: true, types: true };
@@ -195,43 +210,48 @@ mod tests {
     }
 
     #[test]
-    fn a_topics_own_value_comes_before_the_brokers_and_the_default() {
+    fn a_topic_override_precedes_the_broker_setting_and_the_default() {
         let configured = map(&[("log.retention.hours", "2")]);
         let view = View::new(Rc::new(Settings::parse(&configured).unwrap()));
-        let brokers = Brokers { view: &view, configured: &configured, catalogue: catalogue(false) };
-        let describe = |own: &Own, name: &str| brokers.of_topic(own, &catalogue(false).topics[name], ALL);
+        let brokers = BrokerSettings { view: &view, configured: &configured, catalogue: catalogue(false) };
+        let describe = |overrides: &Own, name: &str| {
+            brokers.describe_topic_setting(overrides, &catalogue(false).topics[name], ALL)
+        };
         let inherited = describe(&map(&[]), "retention.ms");
-        // Kafka names no source in other units.
-        assert_eq!((inherited.value.as_deref(), inherited.config_source), (Some("7200000"), DEFAULT));
-        let own = describe(&map(&[("retention.ms", "1000")]), "retention.ms");
-        assert_eq!((own.value.as_deref(), own.config_source, own.config_type), (Some("1000"), TOPICS_OWN, 5));
-        assert_eq!(sources(&own), [("retention.ms", "1000", TOPICS_OWN)]);
+        // Kafka does not report a source that is set in other units.
+        assert_eq!((inherited.value.as_deref(), inherited.config_source), (Some("7200000"), DEFAULT_CONFIG));
+        let overrides = describe(&map(&[("retention.ms", "1000")]), "retention.ms");
+        assert_eq!(
+            (overrides.value.as_deref(), overrides.config_source, overrides.config_type),
+            (Some("1000"), DYNAMIC_TOPIC_CONFIG, 5)
+        );
+        assert_eq!(sources(&overrides), [("retention.ms", "1000", DYNAMIC_TOPIC_CONFIG)]);
         let default = describe(&map(&[]), "compression.type");
-        assert_eq!(sources(&default), [("compression.type", "producer", DEFAULT)]);
+        assert_eq!(sources(&default), [("compression.type", "producer", DEFAULT_CONFIG)]);
     }
 
     #[test]
-    fn what_was_changed_while_a_broker_ran_comes_before_what_it_was_started_with() {
+    fn dynamic_settings_precede_static_ones() {
         let configured = map(&[("log.retention.ms", "5")]);
         let view = View::new(Rc::new(Settings::parse(&configured).unwrap()));
         view.change_settings(Owner::Brokers, map(&[("log.retention.ms", "6")]));
         view.change_settings(Owner::Broker(1), map(&[("log.retention.ms", "7")]));
-        let brokers = Brokers { view: &view, configured: &configured, catalogue: catalogue(false) };
-        let described = brokers.of_broker("log.retention.ms", ALL);
+        let brokers = BrokerSettings { view: &view, configured: &configured, catalogue: catalogue(false) };
+        let described = brokers.describe_broker_setting("log.retention.ms", ALL);
         let values: Vec<&str> = sources(&described).into_iter().map(|(_, value, _)| value).collect();
         assert_eq!((values, described.read_only), (vec!["7", "6", "5", "168"], false));
-        let topic = brokers.of_topic(&map(&[]), &catalogue(false).topics["retention.ms"], ALL);
-        assert_eq!((topic.value.as_deref(), topic.config_source), (Some("7"), THIS_BROKERS));
-        assert_eq!(brokers.changed_for_all(ALL).len(), 1);
+        let topic = brokers.describe_topic_setting(&map(&[]), &catalogue(false).topics["retention.ms"], ALL);
+        assert_eq!((topic.value.as_deref(), topic.config_source), (Some("7"), DYNAMIC_BROKER_CONFIG));
+        assert_eq!(brokers.describe_cluster_defaults(ALL).len(), 1);
     }
 
     #[test]
-    fn what_has_no_value_is_null_and_what_is_fixed_is_read_only() {
+    fn an_unset_setting_is_null_and_a_static_one_is_read_only() {
         let (view, none) = (View::new(Rc::new(Settings::default())), map(&[]));
-        let brokers = Brokers { view: &view, configured: &none, catalogue: catalogue(false) };
-        let described = brokers.of_broker("log.retention.ms", ALL);
+        let brokers = BrokerSettings { view: &view, configured: &none, catalogue: catalogue(false) };
+        let described = brokers.describe_broker_setting("log.retention.ms", ALL);
         assert_eq!((described.value, described.synonyms.len()), (None, 0));
-        let fixed = brokers.of_broker("broker.id.generation.enable", ALL);
+        let fixed = brokers.describe_broker_setting("broker.id.generation.enable", ALL);
         assert_eq!((fixed.value.as_deref(), fixed.config_type, fixed.read_only), (Some("true"), 1, true));
     }
 }
