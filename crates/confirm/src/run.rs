@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use host::real::{Outside, RealWorld};
+use host::real::{ExternalFaults, RealWorld};
 use host::sim::Keep;
 use host::{Address, Host, LocalBoxFuture};
 use scenario::Plan;
@@ -109,7 +109,7 @@ struct FaultTargets {
     network: Network,
 }
 
-impl Outside for FaultTargets {
+impl ExternalFaults for FaultTargets {
     fn set_paused(&self, node: Name, paused: bool) {
         self.machines.signal(node.as_str(), if paused { "STOP" } else { "CONT" });
     }

@@ -37,7 +37,7 @@ fn impossible_for_kafka(kind: &FaultKind) -> Option<&'static str> {
     match kind {
         FaultKind::SlowLink { .. } => Some("links between Kafka's processes are cut, not slowed down"),
         FaultKind::ResetConnections { .. } => Some("Kafka's processes keep their connections"),
-        // `host::real::Outside` imitates these.
+        // `host::real::ExternalFaults` imitates these.
         FaultKind::PowerLoss { .. } | FaultKind::ReplaceDisk { .. } => None,
         _ => impossible(kind),
     }

@@ -34,7 +34,7 @@ pub use explain::{explain_event, format_event};
 pub use kafka::{
     BatchState, Batches, ClientPartition, ClientState, CommittedOffset, ConsumerGroup, GroupMember,
     LISTED_WHEN_TRUNCATED, MAX_LISTED, MemberState, Membership, PartitionState, QuorumMember, ReplicaRole,
-    ReplicaState, SessionState, Transaction, is_internal, partition_for,
+    ReplicaState, Roles, SessionState, Transaction, is_internal, partition_for,
 };
 pub use key_frames::KeyFrames;
 pub use obstacle::Obstacle;

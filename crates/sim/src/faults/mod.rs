@@ -13,6 +13,7 @@ use std::rc::Rc;
 
 use scenario::{Condition, Fault, FaultKind, Selector, Trigger, Until};
 use sorted::{Map, Set};
+use state::Roles;
 use trace::{EventId, EventKind, Name};
 
 use crate::judge::Judge;
@@ -197,7 +198,10 @@ impl Injector {
     fn resolve(&self, fault: &Fault, selector: &Selector, from: &[String]) -> Vec<String> {
         let mut entropy = self.0.run.world.entropy(&format!("fault/{}", fault.id));
         let mut draw = |bound: usize| entropy.below(bound as u64) as usize;
-        self.0.judge.view(|view| selector.resolve(view, &mut draw, from))
+        let nodes_of = &|group: &str| self.0.run.plan.group(group).unwrap_or_default();
+        self.0.judge.view(|view| {
+            selector.resolve(&Roles { state: view.state, nodes_of, includes_deleted: true }, &mut draw, from)
+        })
     }
 
     fn begin(&self, place: usize, fault: &Fault, cause: EventId) {

@@ -1,11 +1,11 @@
-//! Evaluates Kafka's selectors and condition functions on the folded state.
+//! Evaluates Kafka's condition functions on the folded state.
 
 use std::cell::LazyCell;
 
-use scenario::{ClusterView, Consumer, Function, Metrics, Target};
+use scenario::{Consumer, Function, Metrics, Target};
 use sorted::Set;
 use state::{ClientState, ConsumerGroup, PartitionState, ReplicaRole};
-use trace::{Name, Partition, broker_name};
+use trace::{Name, Partition};
 
 use crate::view::View;
 
@@ -126,42 +126,6 @@ impl View<'_> {
     fn blocked(&self, partition: &Partition) -> u64 {
         let producers = self.state.clients.values().filter_map(|client| client.partitions.get(partition));
         producers.map(|own| own.blocked.lasts(self.now)).max().unwrap_or(0)
-    }
-}
-
-impl ClusterView for View<'_> {
-    fn nodes(&self, group: &str) -> Vec<String> {
-        self.plan.group(group).unwrap_or_default()
-    }
-
-    fn leader(&self, topic: &str, partition: u32) -> Option<String> {
-        Some(broker_name(self.partition(topic, partition)?.leader?).to_string())
-    }
-
-    fn followers(&self, topic: &str, partition: u32) -> Vec<String> {
-        let Some(state) = self.partition(topic, partition) else { return Vec::new() };
-        let followers = state.assignment.iter().filter(|id| Some(*id) != state.leader);
-        followers.map(|id| broker_name(id).to_string()).collect()
-    }
-
-    fn controller(&self) -> Option<String> {
-        self.state.controller.map(|(name, _)| name.to_string())
-    }
-
-    fn zk_leader(&self) -> Option<String> {
-        self.state.zookeeper_leader().map(|name| name.to_string()).or_else(|| self.quorum_leader())
-    }
-
-    fn quorum_leader(&self) -> Option<String> {
-        self.state.quorum_leader().map(|name| name.to_string())
-    }
-
-    fn group_coordinator(&self, group: &str) -> Option<String> {
-        Some(self.group(group)?.coordinator.to_string())
-    }
-
-    fn transaction_coordinator(&self, transactional_id: &str) -> Option<String> {
-        self.state.transaction_coordinator(transactional_id).map(|name| name.to_string())
     }
 }
 

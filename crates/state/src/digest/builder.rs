@@ -1,5 +1,6 @@
 //! Splits a run into chapters. Each chapter starts when a fault begins, a fault ends or a phase begins.
 
+use scenario::FaultType;
 use sorted::Map;
 use trace::{Event, EventKind, Name, Phase};
 
@@ -70,7 +71,7 @@ impl DigestBuilder {
                 let (roles, detail) = self.changes.kafka.roles(*target, state);
                 let text = format!("#{number} {kind} {target}{roles}");
                 // A rolling restart's heading lists all its nodes, but they restart at different times.
-                let implies_process_changes = kind.as_str() != "rolling-restart";
+                let implies_process_changes = FaultType::parse(kind.as_str()) != Some(FaultType::RollingRestart);
                 self.start_chapter(
                     event.at,
                     Some(Heading { at: event.at, text, detail, implies_process_changes }),

@@ -17,6 +17,7 @@ mod metadata;
 mod obstacle;
 mod partition;
 mod replica;
+mod selectors;
 mod transactions;
 
 pub use batches::Batches;
@@ -26,6 +27,7 @@ pub use groups::{CommittedOffset, ConsumerGroup, GroupMember, Membership};
 pub use metadata::{MemberState, QuorumMember, SessionState};
 pub use partition::PartitionState;
 pub use replica::{BatchState, ReplicaRole, ReplicaState};
+pub use selectors::Roles;
 pub use transactions::{Transaction, partition_for};
 
 pub(crate) use causality::is_transport;
