@@ -1,5 +1,6 @@
 //! What a judge must know that events do not tell: the scenario's promises.
 
+use scenario::OracleId;
 use sorted::{Map, Set};
 use trace::Name;
 
@@ -42,13 +43,13 @@ impl Context {
 
     /// Whether `duplicate` judges this producer's records.
     pub fn forbids_duplicates(&self, producer: Name) -> bool {
-        let wanted = self.wants("duplicate");
+        let wanted = self.wants(OracleId::Duplicate.slug());
         self.clients.get(&producer).is_some_and(|facts| facts.idempotent || wanted)
     }
 
     /// Whether `redelivery` judges any group: who commits after processing may do things twice.
     pub fn forbids_redelivery(&self) -> bool {
-        let wanted = self.wants("redelivery");
+        let wanted = self.wants(OracleId::Redelivery.slug());
         let mut members = self.clients.values().filter(|facts| facts.group.is_some());
         members.any(|facts| facts.commits == Commits::BeforeProcessing || wanted)
     }
@@ -60,7 +61,7 @@ impl Context {
 
     /// Whether `out-of-order` judges this producer's records.
     pub fn forbids_reordering(&self, producer: Name) -> bool {
-        let wanted = self.wants("out-of-order");
+        let wanted = self.wants(OracleId::OutOfOrder.slug());
         self.clients.get(&producer).is_some_and(|facts| facts.keeps_order() || (facts.ordered_keys && wanted))
     }
 }

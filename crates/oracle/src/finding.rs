@@ -1,6 +1,7 @@
 //! What a judge says, and what it is shown at the end of a run.
 
 use indexmap::IndexMap;
+use scenario::OracleId;
 use serde::Serialize;
 use sorted::Set;
 use trace::{Event, EventId, EventKind, Name, Partition};
@@ -125,7 +126,7 @@ pub(crate) struct Ledger {
 
 /// Where an oracle says what it saw.
 pub(crate) struct Findings<'a> {
-    pub slug: &'static str,
+    pub oracle: OracleId,
     pub ledger: &'a mut Ledger,
     pub allow: &'a Set<String>,
     pub out: &'a mut Vec<Finding>,
@@ -196,8 +197,9 @@ impl Findings<'_> {
 
     /// Reports a violation, unless the scenario allows it or it was reported often enough.
     pub fn raise(&mut self, charge: Charge) {
-        let signature = format!("{}/{}", self.slug, charge.kind);
-        if self.allow.iter().any(|word| permits(word, self.slug, &signature)) {
+        let slug = self.oracle.slug();
+        let signature = format!("{slug}/{}", charge.kind);
+        if self.allow.iter().any(|word| permits(word, slug, &signature)) {
             self.ledger.allowed += charge.count;
             return;
         }
@@ -208,7 +210,7 @@ impl Findings<'_> {
             return;
         }
         let Charge { summary, event, at, evidence, partition, .. } = charge;
-        self.out.push(Finding { oracle: self.slug, signature, summary, event, at, evidence, partition });
+        self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, partition });
     }
 }
 

@@ -1,0 +1,291 @@
+//! Accounts for every acknowledged record from the client's side.
+//!
+//! At the end a record is readable, or something that the scenario ordered has removed it. Anything else is lost: [`Disposition::Lost`] is
+//! the default, and each other disposition needs evidence. The counts, the fates and the oracle `lost-write` all read this one decision.
+
+mod removals;
+mod transactions;
+
+use sorted::Set;
+use trace::{Event, Name, Partition};
+
+pub use transactions::AbortReason;
+
+use crate::kafka::records::{Outcome, Record, Records};
+use crate::sparse::Table;
+use crate::{Context, EndOfRun, FreshRead};
+use removals::{Expiry, Removals};
+use transactions::Transactions;
+
+/// The state of an acknowledged record at the end of the run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Disposition {
+    /// The final read returned it.
+    Readable,
+    /// Its transaction was aborted, and its producer was not told otherwise.
+    Aborted,
+    /// Retention deleted it when it was due.
+    Expired,
+    /// Compaction removed it, and the final read returned a later record of its key.
+    Compacted,
+    /// The scenario deleted its topic.
+    Deleted,
+    /// Its partition cannot be read so far, and the scenario leaves nodes outside the live core down.
+    Unavailable,
+    /// There is no log to read: a direct call, or a run without a final read.
+    Unchecked,
+    /// Lost: its partition cannot be read so far.
+    Unreadable,
+    /// Lost: its producer was told that the transaction is committed, and the log has it as aborted.
+    RolledBack,
+    /// Lost: retention deleted it before it was due.
+    ExpiredEarly,
+    /// Lost: the log does not have it.
+    #[default]
+    Lost,
+}
+
+impl Disposition {
+    /// Whether the record counts as lost.
+    pub fn is_lost(self) -> bool {
+        matches!(
+            self,
+            Disposition::Lost | Disposition::Unreadable | Disposition::RolledBack | Disposition::ExpiredEarly
+        )
+    }
+}
+
+/// The evidence for dispositions, folded from events.
+pub(crate) struct Accounting {
+    removals: Removals,
+    transactions: Transactions,
+}
+
+/// The final read of one partition.
+struct FinalRead {
+    /// The first offset that could not be read, if the read ended with an error.
+    failed_at: Option<i64>,
+    /// The highest offset of each key; only where the log was compacted.
+    latest: Table<u32, i64>,
+}
+
+impl Accounting {
+    pub fn new(context: &Context) -> Accounting {
+        Accounting { removals: Removals::new(context), transactions: Transactions::default() }
+    }
+
+    /// Folds in an event that is not traffic.
+    pub fn observe(&mut self, event: &Event) {
+        self.removals.observe(event);
+        self.transactions.observe(event);
+    }
+
+    /// How many transactions producers began, and how many they committed.
+    pub fn transaction_counts(&self) -> (u64, u64) {
+        self.transactions.counts()
+    }
+
+    /// Why the transaction of an aborted record was aborted.
+    pub fn abort_reason(&self, producer: Name, record: &Record) -> AbortReason {
+        self.transactions.abort_reason(producer, record.sent)
+    }
+
+    /// Sets the disposition of every acknowledged record. With a live core, `excused` has the partitions that provably cannot recover.
+    pub fn settle(&self, records: &mut Records, end: &EndOfRun, excused: Option<&Set<Partition>>) {
+        let reads: Table<Partition, FinalRead> =
+            end.reads.iter().map(|read| (read.partition, self.final_read(read, records))).collect();
+        let mut decided: Vec<(Name, u64, Disposition)> = Vec::new();
+        let is_plain = |record: &Record| record.disposition == Disposition::Readable && self.transactions.is_empty();
+        for (producer, sequence, record) in records.iter().filter(|(.., it)| !is_plain(it) && it.was_acked()) {
+            let partition = records.partition(record.partition);
+            let disposition = match self.aborted(producer, record) {
+                Some(disposition) => disposition,
+                None if record.disposition == Disposition::Readable => continue,
+                None if reads.is_empty() => Disposition::Unchecked,
+                None => self.missing(partition, record, reads.get(&partition), excused),
+            };
+            decided.push((producer, sequence, disposition));
+        }
+        let is_removed = |disposition| {
+            matches!(disposition, Disposition::Expired | Disposition::ExpiredEarly | Disposition::Compacted)
+        };
+        if decided.iter().any(|(.., disposition)| is_removed(*disposition)) {
+            let holders = self.offset_holders(records);
+            for (producer, sequence, disposition) in decided.iter_mut().filter(|it| is_removed(it.2)) {
+                let record = records.record(*producer, *sequence).expect("it was acknowledged");
+                if holders.get(&self.slot(records, record)).is_some_and(|it| it.id != (*producer, *sequence)) {
+                    *disposition = Disposition::Lost;
+                }
+            }
+        }
+        for (producer, sequence, disposition) in decided {
+            let record = records.senders.get_mut(&producer).and_then(|sender| sender.record_mut(sequence));
+            record.expect("it was acknowledged").disposition = disposition;
+        }
+    }
+
+    /// The disposition of a record of an aborted transaction. The log's marker decides; without one, the producer's result does.
+    fn aborted(&self, producer: Name, record: &Record) -> Option<Disposition> {
+        let has_marker = record.disposition == Disposition::Readable && self.transactions.has_markers();
+        match (record.outcome == Outcome::Aborted, self.transactions.is_committed(producer, record.sent)) {
+            (true, Some(true)) => Some(Disposition::RolledBack),
+            (true, _) => Some(Disposition::Aborted),
+            (false, Some(false)) if !has_marker => Some(Disposition::Aborted),
+            (false, _) => None,
+        }
+    }
+
+    /// The disposition of a record that the final read did not return.
+    fn missing(
+        &self,
+        partition: Partition,
+        record: &Record,
+        read: Option<&FinalRead>,
+        excused: Option<&Set<Partition>>,
+    ) -> Disposition {
+        let removals = &self.removals;
+        let has_successor = read.and_then(|read| read.latest.get(&record.key)).is_some_and(|at| *at > record.offset);
+        // With acks=0 the offset is unknown, so the record may be anywhere in the log.
+        let is_unread = read.and_then(|read| read.failed_at).is_some_and(|at| record.offset < 0 || record.offset >= at);
+        let expiry = removals.expiry(partition, record);
+        if removals.is_deleted(partition, record) {
+            Disposition::Deleted
+        } else if expiry == Some(Expiry::Due) {
+            Disposition::Expired
+        } else if has_successor && removals.is_compacted(partition, record) {
+            Disposition::Compacted
+        } else if expiry == Some(Expiry::Early) && record.offset >= 0 {
+            Disposition::ExpiredEarly
+        } else if read.is_none() && !removals.is_topic(partition) {
+            Disposition::Unchecked
+        } else if excused.is_some_and(|excused| is_unread || excused.contains(&partition)) {
+            Disposition::Unavailable
+        } else if is_unread {
+            Disposition::Unreadable
+        } else {
+            Disposition::Lost
+        }
+    }
+
+    fn final_read(&self, read: &FreshRead, records: &Records) -> FinalRead {
+        let end = read.records.last().map_or(0, |(offset, ..)| offset.saturating_add(1));
+        let mut latest = Table::default();
+        if self.removals.was_compacted(read.partition) {
+            let known =
+                read.records.iter().filter_map(|(at, producer, n)| Some((records.record(*producer, *n)?.key, *at)));
+            latest.extend(known);
+        }
+        FinalRead { failed_at: read.error.as_ref().map(|_| end), latest }
+    }
+
+    /// The record that each offset ended up with. If two were acknowledged at one offset, a leader change had dropped one of them before
+    /// retention or compaction reached it. The one that stays is the one that was read, or else has `acks=all`, or else is the later.
+    fn offset_holders(&self, records: &Records) -> Table<Slot, Holder> {
+        let mut holders: Table<Slot, Holder> = Table::default();
+        for (producer, sequence, record) in records.iter().filter(|(.., it)| it.was_acked() && it.offset >= 0) {
+            let is_read = record.disposition == Disposition::Readable;
+            let rank = (is_read, records.promises(producer).replicated, record.resolved);
+            let holder = Holder { rank, id: (producer, sequence) };
+            let known = holders.entry(self.slot(records, record)).or_insert(holder);
+            if holder.rank > known.rank {
+                *known = holder;
+            }
+        }
+        holders
+    }
+
+    fn slot(&self, records: &Records, record: &Record) -> Slot {
+        (record.partition, self.removals.generation(records.partition(record.partition), record), record.offset)
+    }
+}
+
+/// A partition's index, the generation of its topic, and an offset.
+type Slot = (u32, usize, i64);
+
+/// A record that was acknowledged at an offset.
+#[derive(Clone, Copy)]
+struct Holder {
+    rank: (bool, bool, trace::EventId),
+    id: (Name, u64),
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::kafka::story::Story;
+
+    /// One record, acknowledged at offset 0.
+    fn acked() -> Story {
+        let mut story = Story::of("lost-write");
+        story.sent(0).commit(1).acked(0, 0);
+        story
+    }
+
+    #[track_caller]
+    fn assert_lost(story: &mut Story, count: u64, signatures: &[&str]) {
+        assert_eq!(story.summary().total.lost, count);
+        story.fires(signatures);
+    }
+
+    #[test]
+    fn records_of_a_topic_that_is_created_again_without_a_deletion_are_lost() {
+        assert_lost(acked().forget_topic().read(&[]), 1, &["acked-all/after-metadata-loss"]);
+    }
+
+    #[test]
+    fn a_deletion_covers_only_the_records_before_it() {
+        let mut story = acked();
+        story.recreate().sent(1).commit(1).acked(1, 0).forget_topic().read(&[]);
+        assert_eq!(story.summary().total.deleted, 1);
+        assert_lost(&mut story, 1, &["acked-all/after-metadata-loss"]);
+    }
+
+    #[test]
+    fn records_of_a_topic_that_the_cluster_deletes_by_itself_are_lost() {
+        assert_lost(acked().delete_topic_unordered().read(&[]), 1, &["acked-all/unexplained"]);
+    }
+
+    #[test]
+    fn a_record_that_retention_deletes_before_it_is_due_is_lost() {
+        let deleted_after = |seconds| {
+            let mut story = acked();
+            story.expires_after(20).wait(seconds).log_start(1, 1).wait(60).log_start(1, 2).read(&[]);
+            story
+        };
+        assert_lost(&mut deleted_after(5), 1, &["acked-all/by-retention"]);
+        deleted_after(20).quiet();
+        assert_eq!(deleted_after(20).summary().total.expired, 1);
+    }
+
+    #[test]
+    fn retention_does_not_cover_a_record_whose_offset_went_to_another() {
+        let mut story = Story::of("lost-write");
+        story.expires().producer_acks(1).sent(0).produce(1, 1).acked(0, 0).crash(1).elect(2, &[2, 3]);
+        story.sent(1).produce(2, 1).acked(1, 0).log_start(2, 1).read(&[]);
+        assert_eq!(story.summary().total.expired, 1);
+        assert_lost(&mut story, 1, &["acked-one/after-election"]);
+    }
+
+    #[test]
+    fn compaction_of_a_topic_without_that_policy_loses_records() {
+        let mut story = Story::of("lost-write");
+        story.sent_with_key(0, 7).sent_with_key(1, 7).commit(1).commit(1).acked(0, 0).acked(1, 1);
+        assert_lost(story.clean(1, 1).read(&[(1, 1)]), 1, &["acked-all/unexplained"]);
+    }
+
+    #[test]
+    fn records_that_cannot_be_read_are_lost() {
+        assert_lost(acked().unreadable("timeout"), 1, &["acked-all/unreadable"]);
+    }
+
+    #[test]
+    fn a_missing_record_is_lost_unless_its_producer_aborted_it() {
+        let ended = |committed| {
+            let mut story = Story::of("lost-write");
+            story.begins().sent(0).commit(1).acked(0, 0).ends(committed).read(&[]);
+            story
+        };
+        assert_lost(&mut ended(true), 1, &["acked-all/unexplained"]);
+        let total = ended(false).summary().total;
+        assert_eq!((total.aborted, total.lost), (1, 0));
+    }
+}

@@ -1,0 +1,160 @@
+//! Evidence that a record was removed as the scenario ordered: by a topic's deletion, by retention or by compaction.
+
+use scenario::FaultType;
+use sorted::Map;
+use trace::{Event, EventId, EventKind, Name, Partition};
+
+use crate::kafka::deletions::Deletions;
+use crate::kafka::records::Record;
+use crate::sparse::Table;
+use crate::{Context, TopicFacts};
+
+/// Retention may delete a record this much before it is due, in nanoseconds: clocks drift, and timestamps are rounded.
+const RETENTION_TOLERANCE: u64 = 1_000_000_000;
+
+/// When retention deleted a record.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Expiry {
+    Due,
+    Early,
+}
+
+/// A partition from one creation of its topic to the next.
+#[derive(Default)]
+struct Generation {
+    created: EventId,
+    /// Whether it follows a deletion that the scenario ordered.
+    follows_deletion: bool,
+    /// By broker: each new log start offset, with its time in nanoseconds. The offsets ascend.
+    log_starts: Map<Name, Vec<(i64, u64)>>,
+    /// The first offset that compaction has not reached.
+    cleaned: i64,
+}
+
+/// Deletions, retention and compaction of all partitions.
+pub(super) struct Removals {
+    topics: Map<Name, TopicFacts>,
+    services_delete_topics: bool,
+    /// The last `delete-topic` fault of each topic.
+    ordered: Table<Name, EventId>,
+    deletions: Deletions,
+    /// The last `PartitionCreated` of each partition.
+    creations: Table<Partition, EventId>,
+    /// Oldest first; never empty.
+    generations: Table<Partition, Vec<Generation>>,
+}
+
+impl Removals {
+    pub fn new(context: &Context) -> Removals {
+        Removals {
+            topics: context.topics.clone(),
+            services_delete_topics: context.services_delete_topics,
+            ordered: Table::default(),
+            deletions: Deletions::default(),
+            creations: Table::default(),
+            generations: Table::default(),
+        }
+    }
+
+    pub fn observe(&mut self, event: &Event) {
+        match &event.kind {
+            EventKind::FaultBegan { kind, target, .. }
+                if FaultType::parse(kind.as_str()) == Some(FaultType::DeleteTopic) =>
+            {
+                // The target reads `orders` or `orders, created again after 5s`.
+                let topic = target.as_str().split(',').next().unwrap_or_default();
+                self.ordered.insert(Name::new(topic), event.id);
+            }
+            EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } => self.deletions.observe(event),
+            EventKind::PartitionCreated { partition, .. } => {
+                // A controller that dies may leave no event of the deletion, so the fault alone is enough here.
+                let (topic, before) = (partition.topic, self.creations.insert(*partition, event.id));
+                let follows_deletion = self.ordered.get(&topic).copied() > before || self.is_gone(topic, before);
+                let generation = Generation { created: event.id, follows_deletion, ..Generation::default() };
+                self.generations.entry(*partition).or_default().push(generation);
+            }
+            // The same controller may leave no event of the creation. A broker that still has the former topic may lead it as well, so a
+            // `PartitionCreated` that comes later counts too.
+            EventKind::BecameLeader { partition, .. } if !self.deletions.are_under_way(partition.topic) => {
+                let latest = self.generations.get(partition).and_then(|all| all.last()).map(|it| it.created);
+                if self.is_gone(partition.topic, latest) {
+                    let generation = Generation { created: event.id, follows_deletion: true, ..Generation::default() };
+                    self.generations.entry(*partition).or_default().push(generation);
+                }
+            }
+            EventKind::LogStartMoved { partition, to }
+            | EventKind::LogLoaded { partition, log_start: to @ 1.., .. } => {
+                let starts = self.current(*partition).log_starts.entry(event.node).or_default();
+                if starts.last().is_none_or(|(known, _)| to > known) {
+                    starts.push((*to, event.at));
+                }
+            }
+            EventKind::LogCleaned { partition, upto, .. } => {
+                let cleaned = &mut self.current(*partition).cleaned;
+                *cleaned = (*upto).max(*cleaned);
+            }
+            _ => {}
+        }
+    }
+
+    fn current(&mut self, partition: Partition) -> &mut Generation {
+        let all = self.generations.entry(partition).or_insert_with(|| vec![Generation::default()]);
+        all.last_mut().expect("a partition has a generation")
+    }
+
+    fn all(&self, partition: Partition) -> &[Generation] {
+        self.generations.get(&partition).map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether an ordered deletion of the topic is in progress, or was completed after `since`.
+    fn is_gone(&self, topic: Name, since: Option<EventId>) -> bool {
+        let is_ordered = self.services_delete_topics || self.ordered.contains_key(&topic);
+        is_ordered && (self.deletions.are_under_way(topic) || self.deletions.done(topic) > since)
+    }
+
+    /// Whether the partition belongs to a topic. A direct call names the called service in its place.
+    pub fn is_topic(&self, partition: Partition) -> bool {
+        self.topics.contains_key(&partition.topic) || self.generations.contains_key(&partition)
+    }
+
+    /// The index of the generation in which the record was acknowledged.
+    pub fn generation(&self, partition: Partition, record: &Record) -> usize {
+        self.all(partition).iter().rposition(|it| it.created < record.resolved).unwrap_or(0)
+    }
+
+    /// Whether the record was sent to a topic that the scenario deleted.
+    pub fn is_deleted(&self, partition: Partition, record: &Record) -> bool {
+        let mut later = self.all(partition).iter().filter(|it| it.created > record.sent);
+        let latest = self.all(partition).last().map(|it| it.created);
+        later.any(|it| it.follows_deletion) || self.is_gone(partition.topic, latest)
+    }
+
+    /// Whether retention deleted the record, and when. The last replica that deleted it decides, since any replica may lead.
+    pub fn expiry(&self, partition: Partition, record: &Record) -> Option<Expiry> {
+        let retention = match self.topics.get(&partition.topic) {
+            Some(topic) if !topic.expires => u64::MAX,
+            topic => topic.map_or(0, |topic| topic.retention_ns),
+        };
+        let due = record.sent_at.saturating_add(retention.saturating_sub(RETENTION_TOLERANCE));
+        let deletion = |starts: &Vec<(i64, u64)>| match record.offset {
+            // With acks=0 the offset is unknown: any deletion may have taken it.
+            ..0 => starts.last().copied(),
+            offset => starts.get(starts.partition_point(|(start, _)| *start <= offset)).copied(),
+        };
+        let generation = self.all(partition).get(self.generation(partition, record))?;
+        let deleted_at = generation.log_starts.values().filter_map(deletion).map(|(_, at)| at).max()?;
+        Some(if deleted_at >= due { Expiry::Due } else { Expiry::Early })
+    }
+
+    /// Whether compaction has run in the partition's current log.
+    pub fn was_compacted(&self, partition: Partition) -> bool {
+        self.all(partition).last().is_some_and(|it| it.cleaned > 0)
+    }
+
+    /// Whether the topic is compacted, and compaction has passed the record in the partition's current log.
+    pub fn is_compacted(&self, partition: Partition, record: &Record) -> bool {
+        let has_passed = |it: &Generation| it.created < record.resolved && record.offset.max(0) < it.cleaned;
+        self.topics.get(&partition.topic).is_none_or(|topic| topic.compacted)
+            && self.all(partition).last().is_some_and(has_passed)
+    }
+}

@@ -1,0 +1,362 @@
+//! Updates the folded cluster state from events.
+
+use scenario::FaultType;
+use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
+
+use super::{Decision, Loss, LossCause, Node, Replica, Role, Term, World, appended, group};
+use crate::traffic::Traffic;
+
+impl World {
+    /// Folds an event in.
+    #[inline]
+    pub fn apply(&mut self, event: &Event, place: Option<usize>) {
+        match Traffic::of(&event.kind) {
+            // Who sends is there.
+            Some(Traffic::Sent) => _ = self.node_mut(event.node),
+            Some(Traffic::Resolved | Traffic::Polled | Traffic::Processed) => {}
+            _ => self.apply_to_cluster(event, place),
+        }
+    }
+
+    fn apply_to_cluster(&mut self, event: &Event, place: Option<usize>) {
+        let broker = self.node_mut(event.node).broker;
+        if matches!(event.kind, EventKind::TransactionStored { .. } | EventKind::TransactionMarked { .. })
+            && !self.is_of_former_coordinator(event)
+        {
+            self.transactions.observe(event, place.filter(|place| !self.is_deposed(*place, event)));
+        }
+        match (place, broker) {
+            (Some(place), broker) if self.apply_to_partition(event, place, broker) => {}
+            (Some(place), Some(broker)) => self.apply_to_replica(event, place, broker),
+            (Some(_), None) => {}
+            (None, _) => self.apply_to_node(event),
+        }
+    }
+
+    #[inline]
+    fn node_mut(&mut self, name: Name) -> &mut Node {
+        match self.nodes.get_index_of(&name) {
+            Some(place) => &mut self.nodes[place],
+            None => self.add_node(name),
+        }
+    }
+
+    #[cold]
+    fn add_node(&mut self, name: Name) -> &mut Node {
+        let broker = name.as_str().strip_prefix("broker-").and_then(|id| id.parse().ok());
+        if let Some(id) = broker {
+            self.brokers.insert(id, self.nodes.len());
+        }
+        self.nodes.entry(name).or_insert(Node {
+            broker,
+            alive: true,
+            incarnation: 0,
+            last_stop: None,
+            crashed_with_logs: false,
+            closed_logs: false,
+            bad_disk: false,
+            registered: true,
+            broker_epoch: -1,
+            in_session: true,
+            session: 0,
+        })
+    }
+
+    fn apply_to_node(&mut self, event: &Event) {
+        match &event.kind {
+            EventKind::LogsClosed => self.node_mut(event.node).closed_logs = true,
+            EventKind::PhaseBegan { phase } => {
+                self.phase = Some(*phase);
+                if *phase == Phase::Settle {
+                    self.settle_at = Some(event.at);
+                }
+            }
+            EventKind::NodeStarted { incarnation } => {
+                let node = self.node_mut(event.node);
+                node.alive = true;
+                node.incarnation = *incarnation;
+                node.closed_logs = false;
+                node.registered = node.last_stop.is_none();
+            }
+            EventKind::NodeStopped { reason } => self.stop(event.node, *reason),
+            EventKind::UnsyncedLost { .. } => self.lose_power(event.node),
+            EventKind::BrokerRegistered { broker_epoch, session } => {
+                let node = self.node_mut(event.node);
+                (node.registered, node.broker_epoch, node.session) = (true, *broker_epoch, *session);
+                node.in_session = true;
+            }
+            EventKind::SessionEnded { session, .. } => {
+                for node in self.nodes.values_mut().filter(|node| node.session == *session && *session != 0) {
+                    (node.registered, node.in_session) = (false, false);
+                }
+            }
+            EventKind::FaultEnded { .. } => self.faults.observe(event),
+            EventKind::FaultBegan { kind, target, .. } => {
+                self.faults.observe(event);
+                self.fault(event.id, *kind, *target);
+            }
+            EventKind::CoordinatorLoaded { partition, .. } => self.reload_groups(*partition, event.node),
+            EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } => self.deletions.observe(event),
+            EventKind::BrokerFenced { broker, .. } => self.fence(*broker, true),
+            EventKind::BrokerUnfenced { broker, .. } => self.fence(*broker, false),
+            _ => group::apply(&mut self.groups, event),
+        }
+    }
+
+    /// In a KRaft cluster a broker counts as registered while it is not fenced.
+    fn fence(&mut self, broker: i32, fenced: bool) {
+        let node = self.node_mut(trace::broker_name(broker));
+        (node.registered, node.in_session) = (!fenced, !fenced);
+    }
+
+    fn reload_groups(&mut self, partition: Partition, broker: Name) {
+        let lives_there = |name: &Name| self.offsets_partition(*name) == Some(partition);
+        let names: Vec<Name> = self.groups.keys().copied().filter(lives_there).collect();
+        names.iter().for_each(|name| self.groups[name].reload(broker));
+    }
+
+    fn stop(&mut self, name: Name, reason: StopReason) {
+        let node = self.node_mut(name);
+        node.alive = false;
+        node.registered = false;
+        node.last_stop = Some(reason);
+        if self.replicas_on(name).any(|replica| replica.loaded) {
+            let node = self.node_mut(name);
+            node.crashed_with_logs = matches!(reason, StopReason::Crash | StopReason::Panic) && !node.closed_logs;
+        }
+        for replica in self.replicas_on(name) {
+            replica.loaded = false;
+            replica.role = Role::None;
+        }
+        if reason == StopReason::PowerLoss {
+            self.lose_power(name);
+        }
+    }
+
+    fn lose_power(&mut self, name: Name) {
+        self.replicas_on(name).for_each(|replica| replica.power_lost = true);
+    }
+
+    fn replicas_on(&mut self, name: Name) -> impl Iterator<Item = &mut Replica> {
+        let broker = self.node_mut(name).broker;
+        let all = self.partitions.iter_mut().flat_map(|partition| &mut partition.replicas);
+        all.filter(move |replica| Some(replica.broker) == broker)
+    }
+
+    fn fault(&mut self, event: EventId, kind: Name, target: Name) {
+        let Some(fault_type) = FaultType::parse(kind.as_str()).filter(|it| it.destroys_data()) else { return };
+        for name in target.as_str().split([',', ' ']).filter(|word| !word.is_empty()).map(Name::new) {
+            if fault_type == FaultType::ReplaceDisk {
+                self.wipe(event, name);
+            } else {
+                self.node_mut(name).bad_disk = true;
+            }
+        }
+    }
+
+    fn wipe(&mut self, event: EventId, name: Name) {
+        for replica in self.replicas_on(name) {
+            let from = replica.log.end;
+            replica.losses.push(Loss { event, to: 0, from, cause: LossCause::DiskReplaced });
+            replica.log.wipe();
+            replica.amnesiac = true;
+            replica.deleted = true;
+        }
+    }
+
+    /// Folds the events that need no replica: true if this was one.
+    fn apply_to_partition(&mut self, event: &Event, place: usize, broker: Option<i32>) -> bool {
+        match &event.kind {
+            EventKind::PartitionCreated { replicas, .. } | EventKind::ReplicasPlaced { replicas, .. } => {
+                self.partitions[place].assigned = *replicas;
+            }
+            // It was moved to other brokers: no one counts on what was here.
+            EventKind::ReplicaStopped { deleted: true, .. } if self.partitions[place].was_moved_off(broker) => {
+                self.partitions[place].replicas.retain(|replica| Some(replica.broker) != broker);
+            }
+            EventKind::LogCleaned { upto, .. } => {
+                let cleaned = &mut self.partitions[place].cleaned;
+                *cleaned = (*cleaned).max(*upto);
+            }
+            EventKind::LeadershipDecided { leader, leader_epoch, isr, partition_epoch, unclean, .. } => {
+                let decision = self.decision(event.id, *leader, *leader_epoch, *isr, *partition_epoch);
+                self.decide(place, decision);
+                if *unclean {
+                    self.partitions[place].unclean.get_or_insert(event.id);
+                }
+            }
+            EventKind::IsrChanged { isr, leader_epoch, partition_epoch, .. } => {
+                let Some(broker) = broker else { return true };
+                let decision = self.decision(event.id, broker, *leader_epoch, *isr, *partition_epoch);
+                self.decide(place, decision);
+                let leader = self.partitions[place].replicas.iter_mut().find(|replica| replica.broker == broker);
+                if let Some(Role::Leader { epoch, isr: mine, pending }) = leader.map(|replica| &mut replica.role)
+                    && epoch == leader_epoch
+                {
+                    (*mine, *pending) = (*isr, None);
+                }
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    fn apply_to_replica(&mut self, event: &Event, place: usize, broker: i32) {
+        match &event.kind {
+            EventKind::LogLoaded { log_start, log_end, high_watermark, .. } => {
+                self.load(event.id, place, broker, (*log_start, *log_end));
+                let replica = self.partitions[place].replica_mut(broker);
+                replica.hw = *high_watermark;
+            }
+            EventKind::BecameLeader { leader_epoch, log_end, isr, partition_epoch, .. } => {
+                self.ensure_loaded(event.id, place, broker, *log_end);
+                self.lead(event, place, broker, (*leader_epoch, *isr));
+                // A decision whose controller died before it heard that it was stored shows when it is obeyed. Which of its members'
+                // incarnations it meant nobody tells.
+                let obeyed = Decision {
+                    event: event.id,
+                    leader: broker,
+                    epoch: *leader_epoch,
+                    isr: *isr,
+                    partition_epoch: *partition_epoch,
+                    members: [-1; BrokerList::CAPACITY],
+                };
+                self.decide(place, obeyed);
+            }
+            EventKind::BecameFollower { leader_epoch, log_end, .. } => {
+                self.ensure_loaded(event.id, place, broker, *log_end);
+                let replica = self.partitions[place].replica_mut(broker);
+                replica.hw_may_fall |= replica.role.epoch() != *leader_epoch;
+                enter_epoch(replica, Role::Follower { epoch: *leader_epoch });
+            }
+            EventKind::Appended { base_offset, .. } => {
+                self.ensure_loaded(event.id, place, broker, *base_offset);
+                let batch = appended(&event.kind).expect("an append");
+                let replica = self.partitions[place].replica_mut(broker);
+                replica.log.append(batch);
+                replica.peak = replica.peak.max(replica.log.end);
+            }
+            EventKind::HighWatermarkMoved { to, leader_epoch, .. } => {
+                let partition = &mut self.partitions[place];
+                let wanted = partition.leader().map_or(*to, |leader| leader.hw.max(*to));
+                let replica = partition.replica_mut(broker);
+                (replica.hw, replica.hw_epoch, replica.hw_may_fall) = (*to, *leader_epoch, false);
+                replica.amnesiac &= replica.log.end < wanted;
+            }
+            EventKind::ReplicaStopped { .. } => {
+                change_replica(self.partitions[place].replica_mut(broker), event.id, &event.kind);
+            }
+            // A late answer to a leader whose replica was moved away brings no replica back.
+            kind => {
+                let replicas = &mut self.partitions[place].replicas;
+                if let Some(replica) = replicas.iter_mut().find(|replica| replica.broker == broker) {
+                    change_replica(replica, event.id, kind);
+                }
+            }
+        }
+    }
+
+    fn decision(&self, event: EventId, leader: i32, epoch: i32, isr: BrokerList, partition_epoch: i32) -> Decision {
+        let mut members = [-1; BrokerList::CAPACITY];
+        for (slot, member) in members.iter_mut().zip(isr.iter()) {
+            *slot = self.broker(member).map_or(-1, |node| node.broker_epoch);
+        }
+        Decision { event, leader, epoch, isr, partition_epoch, members }
+    }
+
+    /// The znode's version tells which of two stored states is newer: their writers may learn of it in any order.
+    fn decide(&mut self, place: usize, decision: Decision) {
+        let newest = &mut self.partitions[place].decided;
+        if newest.is_none_or(|known| decision.partition_epoch > known.partition_epoch) {
+            *newest = Some(decision);
+        }
+    }
+
+    fn ensure_loaded(&mut self, event: EventId, place: usize, broker: i32, end: i64) {
+        if !self.partitions[place].replica_mut(broker).loaded {
+            self.load(event, place, broker, (0, end));
+        }
+    }
+
+    fn load(&mut self, event: EventId, place: usize, broker: i32, (start, end): (i64, i64)) {
+        let replica = self.partitions[place].replica_mut(broker);
+        let before = replica.log.end;
+        if end < before {
+            let cause = if replica.power_lost { LossCause::PowerLoss } else { LossCause::Restart };
+            replica.losses.push(Loss { event, to: end, from: before, cause });
+            replica.amnesiac = true;
+        }
+        replica.log.load(start, end, replica.power_lost && !replica.deleted);
+        (replica.loaded, replica.opened_at) = (true, end);
+        replica.power_lost = false;
+        replica.deleted = false;
+        replica.hw = replica.hw.min(end);
+        replica.hw_epoch = -1;
+        replica.hw_may_fall = true;
+    }
+
+    fn lead(&mut self, event: &Event, place: usize, broker: i32, (epoch, isr): (i32, BrokerList)) {
+        let partition = &mut self.partitions[place];
+        // Followers follow the high watermark of a leader that begins anew, which may lag.
+        partition.replicas.iter_mut().for_each(|replica| replica.hw_may_fall |= replica.broker != broker);
+        let unclean = partition.unclean.is_some();
+        let replica = partition.replica_mut(broker);
+        let told_again = replica.role.leads() && replica.role.epoch() == epoch;
+        enter_epoch(replica, Role::Leader { epoch, isr, pending: None });
+        let start = replica.log.end;
+        let last_loss = replica.losses.iter().rev().find(|loss| matches!(loss.cause, LossCause::PowerLoss));
+        if let Some(loss) = last_loss.map(|loss| loss.event)
+            && partition.terms.iter().any(|term| (term.epoch, term.broker) == (epoch, broker) && term.event < loss)
+        {
+            partition.rewritten.get_or_insert(event.id);
+        }
+        if !told_again {
+            partition.terms.push(Term { epoch, broker, event: event.id, at: event.at, start, unclean });
+        }
+    }
+}
+
+fn enter_epoch(replica: &mut Replica, role: Role) {
+    if role.epoch() != replica.role.epoch() {
+        replica.peak = replica.log.end;
+    }
+    replica.role = role;
+}
+
+/// The events that concern one replica only.
+fn change_replica(replica: &mut Replica, event: EventId, kind: &EventKind) {
+    match kind {
+        EventKind::Truncated { to, .. } => {
+            let from = replica.log.end;
+            replica.losses.push(Loss { event, to: *to, from, cause: LossCause::Truncation });
+            replica.log.truncate(*to);
+            replica.hw = replica.hw.min(*to);
+            replica.hw_may_fall = true;
+            replica.peak = *to;
+        }
+        EventKind::LogStartMoved { to, .. } => replica.log.start = *to,
+        EventKind::Flushed { to, .. } => replica.log.flush(*to),
+        EventKind::IsrProposed { isr, leader_epoch, .. } => {
+            if let Role::Leader { epoch, pending, .. } = &mut replica.role
+                && epoch == leader_epoch
+            {
+                *pending = Some(*isr);
+            }
+        }
+        EventKind::IsrRefused { .. } => {
+            if let Role::Leader { pending, .. } = &mut replica.role {
+                *pending = None;
+            }
+        }
+        EventKind::ReplicaStopped { deleted, .. } => {
+            replica.role = Role::None;
+            if *deleted {
+                let from = replica.log.end;
+                replica.losses.push(Loss { event, to: 0, from, cause: LossCause::Truncation });
+                *replica = Replica { losses: std::mem::take(&mut replica.losses), ..Replica::new(replica.broker) };
+                replica.deleted = true;
+            }
+        }
+        _ => {}
+    }
+}

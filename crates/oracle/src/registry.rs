@@ -1,0 +1,157 @@
+//! Selects and constructs the oracles that [`OracleId`] lists. Their slugs and descriptions are in crate `scenario`.
+
+use scenario::OracleId;
+
+use crate::Context;
+use crate::judge::Oracle;
+use crate::kafka::{history, invariant};
+
+/// Every oracle's slug, in the order of reports.
+pub const SLUGS: [&str; OracleId::ALL.len()] = {
+    let mut slugs = [""; OracleId::ALL.len()];
+    let mut index = 0;
+    while index < slugs.len() {
+        slugs[index] = OracleId::ALL[index].slug();
+        index += 1;
+    }
+    slugs
+};
+
+/// The property that an oracle checks, in one sentence; `None` if the slug is not in [`SLUGS`].
+pub fn describe(slug: &str) -> Option<&'static str> {
+    scenario::oracle(slug).filter(|oracle| oracle.implemented).map(|oracle| oracle.meaning)
+}
+
+/// A word in `expect.always` that names no oracle.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("there is no oracle `{0}`; `odradek explain oracles` lists them")]
+pub struct UnknownOracle(pub String);
+
+/// The oracles that `expect.always` asks for: `default` is all of them, `-slug` removes one. A list of removals alone starts from
+/// `default`.
+///
+/// # Errors
+/// [`UnknownOracle`] for a word that is neither.
+pub fn select<S: AsRef<str>>(always: &[S]) -> Result<Vec<&'static str>, UnknownOracle> {
+    let only_removes = !always.is_empty() && always.iter().all(|word| word.as_ref().starts_with('-'));
+    let mut chosen = [only_removes; SLUGS.len()];
+    for word in always {
+        let word = word.as_ref();
+        let (slug, wanted) = word.strip_prefix('-').map_or((word, true), |slug| (slug, false));
+        if slug == "default" {
+            chosen.fill(wanted);
+            continue;
+        }
+        let place = SLUGS.iter().position(|known| *known == slug).ok_or_else(|| UnknownOracle(slug.into()))?;
+        chosen[place] = wanted;
+    }
+    Ok(SLUGS.iter().zip(chosen).filter(|(_, chosen)| *chosen).map(|(slug, _)| *slug).collect())
+}
+
+/// Constructs an oracle in its initial state.
+pub(crate) fn create(id: OracleId) -> Box<dyn Oracle> {
+    match id {
+        OracleId::CommittedDurability => Box::<invariant::committed_durability::CommittedDurability>::default(),
+        OracleId::LogMatching => Box::<invariant::log_matching::LogMatching>::default(),
+        OracleId::LogShape => Box::<invariant::log_shape::LogShape>::default(),
+        OracleId::OneLeaderPerEpoch => Box::<invariant::one_leader::OneLeader>::default(),
+        OracleId::HighWatermark => Box::<invariant::high_watermark::HighWatermark>::default(),
+        OracleId::IsrSafety => Box::<invariant::isr_safety::IsrSafety>::default(),
+        OracleId::Visibility => Box::<invariant::visibility::Visibility>::default(),
+        OracleId::ControlFencing => Box::<invariant::control_fencing::ControlFencing>::default(),
+        OracleId::Ensemble => Box::<invariant::ensemble::Ensemble>::default(),
+        OracleId::Idempotence => Box::<invariant::idempotence::Idempotence>::default(),
+        OracleId::TransactionAtomicity => Box::<invariant::transaction_atomicity::TransactionAtomicity>::default(),
+        OracleId::LastStableOffset => Box::<invariant::last_stable_offset::LastStableOffset>::default(),
+        OracleId::ProducerFencing => Box::<invariant::producer_fencing::ProducerFencing>::default(),
+        OracleId::Assignment => Box::<invariant::assignment::Assignment>::default(),
+        OracleId::GroupOffsets => Box::<invariant::group_offsets::GroupOffsets>::default(),
+        OracleId::ExactlyOnce => Box::<history::exactly_once::ExactlyOnce>::default(),
+        OracleId::Retention => Box::<invariant::retention::Retention>::default(),
+        OracleId::Recovery => Box::<invariant::recovery::Recovery>::default(),
+        OracleId::ListOffsets => Box::<invariant::list_offsets::ListOffsets>::default(),
+        OracleId::Liveness => Box::<invariant::liveness::Liveness>::default(),
+        OracleId::ClientContract => Box::<invariant::client_contract::ClientContract>::default(),
+        OracleId::Quorum => Box::<invariant::quorum::Quorum>::default(),
+        OracleId::LostWrite => Box::<history::lost_write::LostWrite>::default(),
+        OracleId::Duplicate => Box::<history::duplicate::Duplicate>::default(),
+        OracleId::InconsistentOffsets => Box::<history::inconsistent_offsets::InconsistentOffsets>::default(),
+        OracleId::AbortedRead => Box::<history::uncommitted_read::AbortedRead>::default(),
+        OracleId::PrecommittedRead => Box::<history::uncommitted_read::PrecommittedRead>::default(),
+        OracleId::NonmonotonicPoll => Box::<history::nonmonotonic_poll::NonmonotonicPoll>::default(),
+        OracleId::PollSkip => Box::<history::poll_skip::PollSkip>::default(),
+        OracleId::Unseen => Box::<history::unseen::Unseen>::default(),
+        OracleId::Redelivery => Box::<history::redelivery::Redelivery>::default(),
+        OracleId::Unprocessed => Box::<history::unprocessed::Unprocessed>::default(),
+        OracleId::NeverRead => Box::<history::never_read::NeverRead>::default(),
+        OracleId::OutOfOrder => Box::<history::out_of_order::OutOfOrder>::default(),
+    }
+}
+
+/// Whether the oracle has anything to check in a run with this context. For example, the group oracles need a client
+/// in a group, and `retention` needs a topic that expires or is compacted. (Internal topics hardly ever do or are.)
+pub(crate) fn applies(id: OracleId, context: &Context) -> bool {
+    // An oracle that the scenario names always runs, so that the report shows if it was vacuous.
+    if context.named.contains(id.slug()) {
+        return true;
+    }
+    match id {
+        OracleId::Retention => {
+            let mut user_topics = context.topics.iter().filter(|(name, _)| !name.as_str().starts_with("__"));
+            user_topics.any(|(_, topic)| topic.compacted || topic.expires)
+        }
+        OracleId::Ensemble | OracleId::ControlFencing => !context.kraft,
+        OracleId::Quorum => context.kraft,
+        OracleId::Redelivery => context.forbids_redelivery(),
+        OracleId::ExactlyOnce => context.clients.values().any(|facts| facts.output.is_some()),
+        OracleId::TransactionAtomicity
+        | OracleId::LastStableOffset
+        | OracleId::ProducerFencing
+        | OracleId::AbortedRead
+        | OracleId::PrecommittedRead => context.clients.values().any(|facts| facts.transactional),
+        OracleId::Assignment | OracleId::GroupOffsets | OracleId::Unprocessed | OracleId::NeverRead => {
+            context.clients.values().any(|facts| facts.group.is_some())
+        }
+        OracleId::CommittedDurability
+        | OracleId::LogMatching
+        | OracleId::LogShape
+        | OracleId::OneLeaderPerEpoch
+        | OracleId::HighWatermark
+        | OracleId::IsrSafety
+        | OracleId::Visibility
+        | OracleId::Idempotence
+        | OracleId::Recovery
+        | OracleId::ListOffsets
+        | OracleId::Liveness
+        | OracleId::ClientContract
+        | OracleId::LostWrite
+        | OracleId::Duplicate
+        | OracleId::InconsistentOffsets
+        | OracleId::NonmonotonicPoll
+        | OracleId::PollSkip
+        | OracleId::Unseen
+        | OracleId::OutOfOrder => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn default_means_every_oracle_and_a_minus_takes_one_away() {
+        assert_eq!(select(&["default"]).expect("known"), SLUGS);
+        let fewer = select(&["default", "-liveness"]).expect("known");
+        assert_eq!(fewer.len(), SLUGS.len() - 1);
+        assert!(!fewer.contains(&"liveness"));
+        assert_eq!(select(&["-liveness"]).expect("known"), fewer);
+        assert_eq!(select(&["unseen", "lost-write"]).expect("known"), ["lost-write", "unseen"]);
+        assert_eq!(select(&["-lost-wrte"]), Err(UnknownOracle("lost-wrte".into())));
+    }
+
+    #[test]
+    fn describe_knows_implemented_oracles_only() {
+        assert!(SLUGS.iter().all(|slug| describe(slug).is_some()));
+        assert_eq!(describe("int-poll-skip"), None);
+    }
+}
