@@ -1,119 +1,123 @@
-//! What a judge must know that events do not tell: the scenario's promises.
+//! The configuration and expectations of a run, which the judge needs and events do not contain.
 
 use scenario::OracleId;
 use sorted::{Map, Set};
 use trace::Name;
 
-/// The promises and expectations of a run, taken from its plan.
+/// The configuration and expectations of a run, taken from its plan.
 #[derive(Clone, Debug, Default)]
 pub struct Context {
     /// The topics of the scenario; internal topics are not listed.
-    pub topics: Map<Name, TopicFacts>,
+    pub topics: Map<Name, TopicSpec>,
     /// Every client by its node name, such as `order-service-0`.
-    pub clients: Map<Name, ClientFacts>,
+    pub clients: Map<Name, ClientSpec>,
     /// Whether `unclean.leader.election.enable` is set anywhere. An unclean election where it is not is a violation of its own.
     pub unclean: bool,
-    /// Whether KRaft's controllers keep the metadata: then a partition may have an empty ISR.
+    /// Whether the cluster runs in KRaft mode, in which a partition may have an empty ISR.
     pub kraft: bool,
     /// Brokers that are controllers as well.
     pub combined: Set<Name>,
-    /// Whether every broker runs with `log.flush.interval.messages = 1`: what a leader acknowledged is then on its disk.
+    /// Whether every broker runs with `log.flush.interval.messages = 1`, so that acknowledged records are on the
+    /// leader's disk.
     pub flush_every_message: bool,
-    /// Whether a coordinator may acknowledge commits that it alone has (`offsets.commit.required.acks` other than all).
+    /// Whether a coordinator may acknowledge unreplicated offset commits (`offsets.commit.required.acks` other than
+    /// all).
     pub lone_commits: bool,
-    /// `expect.allow`: slugs, or beginnings of signatures, that this configuration legally permits.
+    /// `expect.allow`: slugs or signature prefixes of the violations that this configuration permits.
     pub allow: Set<String>,
-    /// `expect.violation`: oracles that must fire. What its configuration permits a hazard scenario wants to see all the same.
+    /// `expect.violation`: oracles that must report a violation. They also report hazards that the configuration
+    /// permits.
     pub expected: Set<String>,
-    /// Oracles that `expect.always` names one by one: they always judge, whatever the configuration permits.
+    /// Oracles that `expect.always` names explicitly. They always run, whatever the configuration permits.
     pub named: Set<String>,
-    /// Time bounds.
+    /// The length of settle and the deadline for recovery.
     pub bounds: Bounds,
-    /// The machines that settle heals, where it does not heal all.
+    /// The live core: the nodes that settle heals. `None` if it heals all.
     pub core: Option<Set<Name>>,
     /// Whether services may delete topics. Otherwise only a `delete-topic` fault may.
     pub services_delete_topics: bool,
 }
 
 impl Context {
-    /// Whether the scenario asks for this oracle by name, so that it judges also what the configuration permits.
-    pub fn wants(&self, slug: &str) -> bool {
+    /// Whether the scenario names this oracle explicitly, so that it also reports what the configuration permits.
+    pub fn is_requested(&self, slug: &str) -> bool {
         self.expected.contains(slug) || self.named.contains(slug)
     }
 
-    /// Whether `duplicate` judges this producer's records.
+    /// Whether the `duplicate` oracle checks this producer's records.
     pub fn forbids_duplicates(&self, producer: Name) -> bool {
-        let wanted = self.wants(OracleId::Duplicate.slug());
-        self.clients.get(&producer).is_some_and(|facts| facts.idempotent || wanted)
+        let requested = self.is_requested(OracleId::Duplicate.slug());
+        self.clients.get(&producer).is_some_and(|spec| spec.idempotent || requested)
     }
 
-    /// Whether `redelivery` judges any group: who commits after processing may do things twice.
+    /// Whether the `redelivery` oracle checks any group. A group that commits after processing may process a record
+    /// twice.
     pub fn forbids_redelivery(&self) -> bool {
-        let wanted = self.wants(OracleId::Redelivery.slug());
-        let mut members = self.clients.values().filter(|facts| facts.group.is_some());
-        members.any(|facts| facts.commits == Commits::BeforeProcessing || wanted)
+        let requested = self.is_requested(OracleId::Redelivery.slug());
+        let mut members = self.clients.values().filter(|spec| spec.group.is_some());
+        members.any(|spec| spec.commits == Commits::BeforeProcessing || requested)
     }
 
-    /// Whether retention may delete records of the topic within the run: so it is with those of which nothing is promised.
+    /// Whether retention may delete records of the topic during the run. True for topics that are not listed.
     pub fn may_expire(&self, topic: Name) -> bool {
-        self.topics.get(&topic).is_none_or(|facts| facts.expires)
+        self.topics.get(&topic).is_none_or(|spec| spec.expires)
     }
 
-    /// Whether `out-of-order` judges this producer's records.
+    /// Whether the `out-of-order` oracle checks this producer's records.
     pub fn forbids_reordering(&self, producer: Name) -> bool {
-        let wanted = self.wants(OracleId::OutOfOrder.slug());
-        self.clients.get(&producer).is_some_and(|facts| facts.keeps_order() || (facts.ordered_keys && wanted))
+        let requested = self.is_requested(OracleId::OutOfOrder.slug());
+        self.clients.get(&producer).is_some_and(|spec| spec.keeps_order() || (spec.ordered_keys && requested))
     }
 }
 
-/// What is promised of a topic.
+/// The settings of a topic that oracles depend on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct TopicFacts {
-    /// How many partitions it is created with.
+pub struct TopicSpec {
+    /// The number of partitions at creation.
     pub partitions: i32,
-    /// Its replication factor.
+    /// The replication factor.
     pub replication: i32,
     /// `min.insync.replicas`.
     pub min_insync: i32,
-    /// Whether records may vanish from inside the log (`cleanup.policy` has `compact`).
+    /// Whether compaction may remove records (`cleanup.policy` includes `compact`).
     pub compacted: bool,
-    /// Whether whole segments may grow too old or too many within the run (`cleanup.policy` has `delete`, with a short `retention.ms`
-    /// or any `retention.bytes`). In other topics nothing is due to be deleted, whatever a broker's clock says.
+    /// Whether retention may delete segments during the run (`cleanup.policy` includes `delete`, with a short
+    /// `retention.ms` or any `retention.bytes`). In other topics no deletion is due, whatever a broker's clock says.
     pub expires: bool,
-    /// The setting by which its records expire, such as `retention.ms=20s`.
+    /// The setting that makes records expire, such as `retention.ms=20s`.
     pub retention: Option<Name>,
     /// The age below which no record is due for deletion, in nanoseconds; 0 where `retention.bytes` may be reached.
     pub retention_ns: u64,
 }
 
-/// Whether a client writes or reads. A processor does both: give it as a consumer with an `output`.
+/// Whether a client writes or reads. A processor does both, and is described as a consumer with an `output`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub enum ClientKind {
-    /// It sends records.
+    /// Sends records.
     #[default]
     Producer,
-    /// It polls records.
+    /// Polls records.
     Consumer,
 }
 
-/// When a consumer commits its offsets.
+/// The point at which a consumer commits its offsets.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Commits {
-    /// Never.
+    /// The consumer does not commit.
     #[default]
     Never,
-    /// After it did its work: at least once.
+    /// After processing a record: at-least-once delivery.
     AfterProcessing,
-    /// Before it does its work: at most once.
+    /// Before processing a record: at-most-once delivery.
     BeforeProcessing,
-    /// By the client's timer, what earlier polls returned: at least once.
+    /// Periodically, for the records of earlier polls (`enable.auto.commit`): at-least-once delivery.
     Automatically,
 }
 
-/// What is promised by, and to, one client.
+/// The settings of a client that oracles depend on.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct ClientFacts {
-    /// Whether it writes or reads.
+pub struct ClientSpec {
+    /// Producer or consumer.
     pub kind: ClientKind,
     /// A producer's `acks`: 0, 1, or -1 for all.
     pub acks: i16,
@@ -121,12 +125,13 @@ pub struct ClientFacts {
     pub idempotent: bool,
     /// A producer's `max.in.flight.requests.per.connection`.
     pub max_in_flight: u32,
-    /// Whether its records have keys, so that their order means something.
+    /// Whether a producer's records have keys, so that their order matters.
     pub ordered_keys: bool,
-    /// A consumer's group; without one it reads every partition of its topics by itself.
+    /// A consumer's group. A consumer without one reads every partition of its topics.
     pub group: Option<Name>,
-    /// With `enable.auto.commit` in a group, the time in nanoseconds that it takes at least to commit what polls returned before it
-    /// gives a partition up without having done so (`max.poll.interval.ms`, or what its `close` waits if that is less); else 0.
+    /// The minimum time in nanoseconds for which a group member with `enable.auto.commit` tries to commit before it
+    /// releases a partition anyway: `max.poll.interval.ms`, or the timeout of `close` if that is less. 0 for other
+    /// clients.
     pub revocation_commit_ns: u64,
     /// The time between two records that a producer publishes, in nanoseconds; 0 if it publishes none by itself.
     pub interval_ns: u64,
@@ -136,26 +141,26 @@ pub struct ClientFacts {
     pub topics: Vec<Name>,
     /// A consumer's `auto.offset.reset`.
     pub offset_reset: Option<Name>,
-    /// When a member of a group commits.
+    /// The point at which a group member commits.
     pub commits: Commits,
     /// A group member's `max.poll.interval.ms`, in nanoseconds.
     pub max_poll_interval_ns: u64,
-    /// Whether a producer works in transactions.
+    /// Whether a producer uses transactions.
     pub transactional: bool,
     /// Whether a consumer reads committed records only (`isolation.level`).
     pub read_committed: bool,
-    /// The topic to which a consumer writes what it makes of each record.
+    /// The topic to which a processor writes an output record for each input record.
     pub output: Option<Name>,
 }
 
-impl ClientFacts {
+impl ClientSpec {
     /// Whether Kafka promises that records of one key keep the order in which this client sent them.
     pub fn keeps_order(&self) -> bool {
         self.ordered_keys && (self.idempotent || self.max_in_flight == 1)
     }
 
-    /// The producer's acks as signatures spell them.
-    pub fn acks_word(&self) -> &'static str {
+    /// The producer's `acks` as it appears in signatures.
+    pub fn acks_label(&self) -> &'static str {
         match self.acks {
             0 => "acked-none",
             1 => "acked-one",
@@ -164,7 +169,7 @@ impl ClientFacts {
     }
 }
 
-/// Time bounds of the judgement, in nanoseconds of simulated time.
+/// Time limits of the liveness checks, in nanoseconds of simulated time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Bounds {
     /// The length of the settle phase.
@@ -174,7 +179,7 @@ pub struct Bounds {
 }
 
 impl Bounds {
-    /// The liveness bound in force.
+    /// The effective deadline for recovery: `liveness_ns`, or `settle_ns` if that is 0.
     pub fn liveness(&self) -> u64 {
         if self.liveness_ns == 0 { self.settle_ns } else { self.liveness_ns }
     }

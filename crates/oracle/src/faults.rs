@@ -1,25 +1,25 @@
-//! Which machines and links faults act on now. What depends on them may fail; what does not must work.
+//! Tracks the nodes and links that active faults affect. Operations that depend on them may fail; all others must work.
 
 use trace::{Event, EventKind, Name};
 
 use crate::sparse::Table;
 
-/// What one fault acts on.
-enum Reach {
+/// The nodes or links that one fault affects.
+enum Target {
     Nodes(Vec<Name>),
-    /// Links between the first and the second, in whichever direction.
+    /// The links between two sets of nodes, in either direction.
     Links(Vec<Name>, Vec<Name>),
 }
 
-/// The faults that go on, by id.
+/// The active faults, by id.
 #[derive(Default)]
-pub(crate) struct Faults(Table<Name, Reach>);
+pub(crate) struct Faults(Table<Name, Target>);
 
 impl Faults {
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
             EventKind::FaultBegan { fault, target, .. } => {
-                self.0.insert(*fault, Reach::parse(target.as_str()));
+                self.0.insert(*fault, Target::parse(target.as_str()));
             }
             EventKind::FaultEnded { fault } => {
                 self.0.swap_remove(fault);
@@ -28,29 +28,29 @@ impl Faults {
         }
     }
 
-    /// Whether one acts on the node itself.
-    pub fn hit(&self, node: Name) -> bool {
-        self.0.values().any(|reach| matches!(reach, Reach::Nodes(nodes) if nodes.contains(&node)))
+    /// Whether a fault affects the node itself.
+    pub fn affects_node(&self, node: Name) -> bool {
+        self.0.values().any(|target| matches!(target, Target::Nodes(nodes) if nodes.contains(&node)))
     }
 
-    /// Whether one acts on the link between two nodes.
-    pub fn part(&self, a: Name, b: Name) -> bool {
-        let parted = |reach: &Reach| match reach {
-            Reach::Links(from, to) => (from.contains(&a) && to.contains(&b)) || (from.contains(&b) && to.contains(&a)),
-            Reach::Nodes(_) => false,
+    /// Whether a fault affects the link between two nodes.
+    pub fn affects_link(&self, a: Name, b: Name) -> bool {
+        let link_affected = |target: &Target| match target {
+            Target::Links(from, to) => (from.contains(&a) && to.contains(&b)) || (from.contains(&b) && to.contains(&a)),
+            Target::Nodes(_) => false,
         };
-        self.0.values().any(parted)
+        self.0.values().any(link_affected)
     }
 }
 
-impl Reach {
-    /// Reads `broker-1, broker-2` and `broker-1 <-> broker-2, zk-1`.
-    fn parse(target: &str) -> Reach {
+impl Target {
+    /// Parses targets such as `broker-1, broker-2` and `broker-1 <-> broker-2, zk-1`.
+    fn parse(target: &str) -> Target {
         let names = |list: &str| list.split(", ").map(Name::new).collect();
         let sides = ["<->", "->", "<-"].iter().find_map(|arrow| target.split_once(&format!(" {arrow} ")));
         match sides {
-            Some((from, to)) => Reach::Links(names(from), names(to)),
-            None => Reach::Nodes(names(target)),
+            Some((from, to)) => Target::Links(names(from), names(to)),
+            None => Target::Nodes(names(target)),
         }
     }
 }
@@ -66,20 +66,24 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_acts_on_nodes_or_on_the_links_between_two_sides_until_it_ends() {
+    fn fault_affects_its_nodes_or_links_until_it_ends() {
         let (mut faults, fault, kind) = (Faults::default(), Name::new("f"), Name::new("partition"));
         let [one, two, member] = ["broker-1", "broker-2", "zk-1"].map(Name::new);
-        for (target, hit, parted) in [
+        for (target, node_affected, link_affected) in [
             ("broker-1, broker-2", true, false),
             ("broker-1 <-> broker-2, zk-1", false, true),
             ("broker-1 -> zk-1", false, true),
             ("broker-2 <- broker-1", false, false),
         ] {
             faults.observe(&event(EventKind::FaultBegan { fault, kind, target: Name::new(target) }));
-            assert_eq!((faults.hit(one), faults.part(member, one)), (hit, parted), "{target}");
-            assert!(!faults.part(two, member));
+            assert_eq!(
+                (faults.affects_node(one), faults.affects_link(member, one)),
+                (node_affected, link_affected),
+                "{target}"
+            );
+            assert!(!faults.affects_link(two, member));
         }
         faults.observe(&event(EventKind::FaultEnded { fault }));
-        assert!(!faults.part(one, two));
+        assert!(!faults.affects_link(one, two));
     }
 }

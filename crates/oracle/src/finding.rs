@@ -1,4 +1,4 @@
-//! What a judge says, and what it is shown at the end of a run.
+//! The judge's results (violations, reports and exemptions), and its input at the end of a run.
 
 use indexmap::IndexMap;
 use scenario::OracleId;
@@ -11,77 +11,78 @@ use trace::{Event, EventId, EventKind, Name, Partition};
 pub struct Finding {
     /// The slug of the oracle.
     pub oracle: &'static str,
-    /// Oracle, kind of evidence and place in the protocol, such as `lost-write/acked-all/after-election`: equal for equal bugs.
+    /// The oracle, the kind of evidence and the protocol step, such as `lost-write/acked-all/after-election`.
+    /// Violations caused by the same bug have the same signature.
     pub signature: String,
-    /// One plain sentence: which record, which replicas, which offsets.
+    /// One sentence that names the records, replicas and offsets involved.
     pub summary: String,
-    /// The event that committed it.
+    /// The event that caused the violation.
     pub event: EventId,
-    /// When, in nanoseconds.
+    /// The time of that event, in nanoseconds.
     pub at: u64,
-    /// Other events that prove it, oldest first.
+    /// Other events that prove the violation, oldest first.
     pub evidence: Vec<EventId>,
-    /// The partition, where there is one.
+    /// The affected partition, if any.
     pub partition: Option<Partition>,
 }
 
-/// How an oracle fared.
+/// The result of one oracle for a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct OracleReport {
-    /// Its slug.
+    /// The oracle's name, as in `expect.always`.
     pub slug: &'static str,
-    /// How many facts it judged.
+    /// The number of checks that the oracle made.
     pub facts: u64,
-    /// Whether it judged none, and so proved nothing.
+    /// Whether the oracle made no check, and so proved nothing.
     pub vacuous: bool,
-    /// How many violations it saw, also those folded into an earlier finding of the same signature.
+    /// The number of violations, including those merged into an earlier finding of the same signature.
     pub violations: u64,
-    /// How many more it saw that `expect.allow` permits.
+    /// The number of further violations that `expect.allow` permits.
     pub allowed: u64,
 }
 
-/// What provably cannot come to be, and is therefore not asked for.
+/// An exemption from a liveness check, granted because recovery is provably impossible.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Excuse {
+pub struct LivenessExemption {
     /// The partition that cannot recover.
     pub partition: Partition,
-    /// Where it is named, the partition is well, and only this group cannot read it.
+    /// If set, the partition is healthy, and only this group cannot read it.
     pub group: Option<Name>,
-    /// Why, in one sentence.
+    /// The reason, in one sentence.
     pub proof: String,
 }
 
-/// What is found when a run is over.
+/// The contents of the disks and partitions at the end of a run.
 #[derive(Clone, Debug, Default)]
 pub struct EndOfRun {
     /// Simulated time in nanoseconds.
     pub now: u64,
-    /// The last event of the run: what is found only now is reported there.
+    /// The last event of the run. Violations found at the end are reported at this event.
     pub last_event: EventId,
-    /// All replicas' logs, read from the disks by a parser of its own.
+    /// All replicas' logs, read from the disks by an independent parser.
     pub disks: Vec<ScannedReplica>,
-    /// Every partition, read from start to end by a reader of the judge's own.
+    /// The final read of every partition.
     pub reads: Vec<FreshRead>,
 }
 
 impl EndOfRun {
-    /// The end as an event, for what judges events and is not done yet.
+    /// A `RunEnded` event, for event-based checks that are still pending.
     pub(crate) fn event(&self) -> Event {
         let (id, at, node) = (self.last_event, self.now, Name::new("world"));
         Event { id, at, node, cause: EventId::ROOT, kind: EventKind::RunEnded }
     }
 }
 
-/// One replica's log as it lies on the disk.
+/// One replica's log as it is stored on disk.
 #[derive(Clone, Debug)]
 pub struct ScannedReplica {
-    /// The broker.
+    /// The broker that owns the disk.
     pub node: Name,
-    /// The partition.
+    /// The partition that the log belongs to.
     pub partition: Partition,
-    /// Its batches in offset order.
+    /// The log's batches in offset order.
     pub batches: Vec<ScannedBatch>,
-    /// What the parser could not read, one sentence each.
+    /// The parser's errors, one sentence each.
     pub problems: Vec<String>,
 }
 
@@ -90,50 +91,50 @@ pub struct ScannedReplica {
 pub struct ScannedBatch {
     /// Offset of the first record.
     pub base_offset: i64,
-    /// How many offsets it covers.
+    /// The number of offsets that the batch covers.
     pub records: u32,
-    /// Its leader epoch.
+    /// The epoch of the leader that appended the batch.
     pub leader_epoch: i32,
-    /// The CRC in its header.
+    /// The CRC in the batch header.
     pub crc: u32,
-    /// Whether its bytes have that CRC.
+    /// Whether the batch's bytes match that CRC.
     pub crc_ok: bool,
 }
 
-/// One partition read from start to end.
+/// The final read of one partition: a new consumer reads it from start to end in the verify phase.
 #[derive(Clone, Debug)]
 pub struct FreshRead {
-    /// The partition.
+    /// The partition that was read.
     pub partition: Partition,
-    /// Offset, producer and the producer's sequence of every record, in the order read.
+    /// The offset, producer and sequence number of every record, in the order read.
     pub records: Vec<(i64, Name, u64)>,
-    /// Why the reader could not read to the end, if so.
+    /// The error that stopped the read before the end, if any.
     pub error: Option<String>,
 }
 
-/// Findings of one signature in one partition that are reported one by one; more are only counted.
-const REPORTED_PER_SIGNATURE: u64 = 3;
+/// The maximum number of findings reported per signature and partition. Further ones are only counted.
+const MAX_REPORTS_PER_SIGNATURE: u64 = 3;
 
-/// An oracle's count of facts and violations.
+/// An oracle's counts of checks and violations, and the exemptions that it granted.
 #[derive(Default)]
-pub(crate) struct Ledger {
+pub(crate) struct OracleStats {
     pub facts: u64,
     pub violations: u64,
     pub allowed: u64,
-    pub excuses: Vec<Excuse>,
+    pub exemptions: Vec<LivenessExemption>,
     raised: IndexMap<(String, Option<Partition>), u64>,
 }
 
-/// Where an oracle says what it saw.
+/// The sink for an oracle's checks and violations.
 pub(crate) struct Findings<'a> {
     pub oracle: OracleId,
-    pub ledger: &'a mut Ledger,
+    pub stats: &'a mut OracleStats,
     pub allow: &'a Set<String>,
     pub out: &'a mut Vec<Finding>,
 }
 
-/// A violation about to be reported: everything but the oracle's name.
-pub(crate) struct Charge {
+/// A violation under construction. [`Findings::raise`] adds the oracle's slug.
+pub(crate) struct ViolationDraft {
     /// The signature without the oracle's slug.
     pub kind: String,
     pub summary: String,
@@ -141,42 +142,56 @@ pub(crate) struct Charge {
     pub at: u64,
     pub evidence: Vec<EventId>,
     pub partition: Option<Partition>,
-    /// How many violations it stands for.
+    /// The number of violations that this one represents.
     pub count: u64,
 }
 
-impl Charge {
-    /// A charge against `event`.
-    pub fn at(event: &Event, partition: Option<Partition>, kind: impl Into<String>, summary: String) -> Charge {
-        Charge { kind: kind.into(), summary, event: event.id, at: event.at, evidence: Vec::new(), partition, count: 1 }
+impl ViolationDraft {
+    /// A violation caused by `event`.
+    pub fn at(event: &Event, partition: Option<Partition>, kind: impl Into<String>, summary: String) -> ViolationDraft {
+        ViolationDraft {
+            kind: kind.into(),
+            summary,
+            event: event.id,
+            at: event.at,
+            evidence: Vec::new(),
+            partition,
+            count: 1,
+        }
     }
 
-    /// Against another event of the same instant: one later in a range.
-    pub fn against(self, event: EventId) -> Charge {
-        Charge { event, ..self }
+    /// Attributes the violation to a later event of the same range, which has the same time.
+    pub fn at_event(self, event: EventId) -> ViolationDraft {
+        ViolationDraft { event, ..self }
     }
 
-    /// A charge found only when the run was over.
-    pub fn late(end: &EndOfRun, partition: Option<Partition>, kind: impl Into<String>, summary: String) -> Charge {
-        Charge::at(&end.event(), partition, kind, summary)
+    /// A violation found at the end of the run.
+    pub fn at_end(
+        end: &EndOfRun,
+        partition: Option<Partition>,
+        kind: impl Into<String>,
+        summary: String,
+    ) -> ViolationDraft {
+        ViolationDraft::at(&end.event(), partition, kind, summary)
     }
 
-    /// With more evidence; [`EventId::ROOT`] counts as none.
-    pub fn proven_by(mut self, events: impl IntoIterator<Item = EventId>) -> Charge {
+    /// Adds evidence. [`EventId::ROOT`] is ignored.
+    pub fn with_evidence(mut self, events: impl IntoIterator<Item = EventId>) -> ViolationDraft {
         self.evidence.extend(events.into_iter().filter(|event| *event != EventId::ROOT));
         self.evidence.sort_unstable();
         self.evidence.dedup();
         self
     }
 
-    /// Standing for `count` violations of the same kind.
-    pub fn times(mut self, count: u64) -> Charge {
+    /// Makes the draft represent `count` violations of the same kind.
+    pub fn with_count(mut self, count: u64) -> ViolationDraft {
         self.count = count;
         self
     }
 
-    /// Blamed on another event than the one that showed it.
-    pub fn blaming(mut self, event: EventId, at: u64) -> Charge {
+    /// Attributes the violation to the event that caused it instead of the one that revealed it. [`EventId::ROOT`] is
+    /// ignored.
+    pub fn caused_by(mut self, event: EventId, at: u64) -> ViolationDraft {
         if event != EventId::ROOT {
             (self.event, self.at) = (event, at);
         }
@@ -185,39 +200,38 @@ impl Charge {
 }
 
 impl Findings<'_> {
-    /// Counts a fact that was judged.
-    pub fn fact(&mut self) {
-        self.ledger.facts += 1;
+    /// Counts one check. An oracle without any is vacuous.
+    pub fn count_check(&mut self) {
+        self.stats.facts += 1;
     }
 
-    /// Counts several.
-    pub fn facts(&mut self, count: usize) {
-        self.ledger.facts += count as u64;
+    pub fn count_checks(&mut self, count: usize) {
+        self.stats.facts += count as u64;
     }
 
-    /// Reports a violation, unless the scenario allows it or it was reported often enough.
-    pub fn raise(&mut self, charge: Charge) {
+    /// Reports a violation, unless the scenario allows it or [`MAX_REPORTS_PER_SIGNATURE`] is reached.
+    pub fn raise(&mut self, draft: ViolationDraft) {
         let slug = self.oracle.slug();
-        let signature = format!("{slug}/{}", charge.kind);
-        if self.allow.iter().any(|word| permits(word, slug, &signature)) {
-            self.ledger.allowed += charge.count;
+        let signature = format!("{slug}/{}", draft.kind);
+        if self.allow.iter().any(|pattern| permits(pattern, slug, &signature)) {
+            self.stats.allowed += draft.count;
             return;
         }
-        self.ledger.violations += charge.count;
-        let times = self.ledger.raised.entry((signature.clone(), charge.partition)).or_default();
+        self.stats.violations += draft.count;
+        let times = self.stats.raised.entry((signature.clone(), draft.partition)).or_default();
         *times += 1;
-        if *times > REPORTED_PER_SIGNATURE {
+        if *times > MAX_REPORTS_PER_SIGNATURE {
             return;
         }
-        let Charge { summary, event, at, evidence, partition, .. } = charge;
+        let ViolationDraft { summary, event, at, evidence, partition, .. } = draft;
         self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, partition });
     }
 }
 
-/// Whether `word` of `expect.allow` names this oracle, or the signature or a beginning of it (whole parts).
-fn permits(word: &str, slug: &str, signature: &str) -> bool {
-    let rest = signature.strip_prefix(word);
-    word == slug || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+/// Whether an entry of `expect.allow` is this oracle's slug, the signature, or a prefix of it that ends at a `/`.
+fn permits(pattern: &str, slug: &str, signature: &str) -> bool {
+    let rest = signature.strip_prefix(pattern);
+    pattern == slug || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 #[cfg(test)]
@@ -225,7 +239,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn allow_takes_slugs_and_whole_beginnings_of_signatures() {
+    fn allow_matches_slugs_and_signature_prefixes_that_end_at_a_slash() {
         let signature = "lost-write/acked-one/after-election";
         assert!(permits("lost-write", "lost-write", signature));
         assert!(permits("lost-write/acked-one", "lost-write", signature));

@@ -1,4 +1,4 @@
-//! The judge: feeds every event to the fold and the oracles.
+//! Feeds every event of a run to the oracles, the folded state and the tally.
 
 use std::borrow::Cow;
 
@@ -6,209 +6,215 @@ use scenario::OracleId;
 use sorted::Set;
 use trace::{Event, EventKind, EventRange, Partition};
 
-use crate::finding::{Findings, Ledger};
+use crate::finding::{Findings, OracleStats};
 use crate::kafka::fates::{self, FateRow};
+use crate::kafka::final_read::PartitionRead;
 use crate::kafka::fold::World;
-use crate::kafka::is_about_metadata;
+use crate::kafka::is_metadata_frame;
 use crate::kafka::records::{Position, Records};
-use crate::kafka::stored::Stored;
-use crate::traffic::{Traffic, matters};
-use crate::{Context, EndOfRun, Excuse, Finding, OracleReport, Tally, registry};
+use crate::traffic::{Traffic, is_observed};
+use crate::{Context, EndOfRun, Finding, LivenessExemption, OracleReport, Tally, registry};
 
-/// A range of events about to happen, and the world as it stood just before.
-pub(crate) struct Moment<'a> {
-    /// Its first event. Only acknowledged, polled and processed records come several at a time.
+/// A range of events to check, with the state just before it.
+pub(crate) struct EventContext<'a> {
+    /// The first event of the range. Only acknowledged, polled and processed records come several at a time.
     pub event: &'a Event,
     pub range: EventRange<'a>,
     pub world: &'a World,
     pub records: &'a Records,
     pub context: &'a Context,
-    /// The event's partition, as the world numbers them.
-    pub place: Option<usize>,
-    /// Where the consumer stood that polls.
+    /// The index of the event's partition in [`World::partitions`].
+    pub partition_index: Option<usize>,
+    /// For `RecordPolled`, the consumer's position before the poll.
     pub position: Option<&'a Position>,
 }
 
-/// The end of a run, and the world then.
-pub(crate) struct Ending<'a> {
+/// The state at the end of a run.
+pub(crate) struct FinalContext<'a> {
     pub end: &'a EndOfRun,
     pub world: &'a World,
     pub records: &'a Records,
     pub context: &'a Context,
-    /// What the end-of-run checks read, with what is known of each record.
-    pub stored: &'a [Stored<'a>],
-    pub excuses: &'a [Excuse],
-    /// What became of every acknowledged record.
+    /// The final read of each partition, with each record's history.
+    pub reads: &'a [PartitionRead<'a>],
+    pub exemptions: &'a [LivenessExemption],
+    /// The fate of every acknowledged record.
     pub fates: &'a [FateRow],
     /// The oracles earlier in the order of reports that found a violation, allowed or not.
     pub reported: Vec<OracleId>,
 }
 
-/// One definition of what must never happen.
+/// A check of one property over a run's events.
 pub(crate) trait Oracle {
-    /// Whether it looks at this kind of traffic. It gets all other events without asking.
-    fn looks_at(&self, _traffic: Traffic) -> bool {
+    /// Whether the oracle gets this kind of traffic. Every oracle gets the rare events.
+    fn subscribes_to(&self, _traffic: Traffic) -> bool {
         false
     }
 
-    /// Judges all events of a range against the world before it.
-    fn observe(&mut self, _moment: &Moment, _findings: &mut Findings) {}
+    /// Checks all events of a range against the state before it.
+    fn observe(&mut self, _ctx: &EventContext, _findings: &mut Findings) {}
 
-    /// Judges what only shows when the run is over.
-    fn finish(&mut self, _ending: &Ending, _findings: &mut Findings) {}
+    /// Runs the checks that need the end of the run.
+    fn finish(&mut self, _ctx: &FinalContext, _findings: &mut Findings) {}
 }
 
-struct Seat {
+struct OracleSlot {
     id: OracleId,
     oracle: Box<dyn Oracle>,
-    ledger: Ledger,
+    stats: OracleStats,
 }
 
 /// Judges one run.
 pub struct Judge {
     context: Context,
     world: World,
-    /// It keeps the records' histories, which the oracles read.
+    /// Also holds the records' histories, which the oracles read.
     tally: Tally,
-    seats: Vec<Seat>,
-    /// The places in `seats` of those that look at each kind of traffic.
-    audience: [Vec<usize>; Traffic::ALL.len()],
+    slots: Vec<OracleSlot>,
+    /// For each kind of traffic, the indexes in `slots` of the oracles that subscribe to it.
+    subscribers: [Vec<usize>; Traffic::ALL.len()],
     fates: Vec<FateRow>,
 }
 
 impl Judge {
-    /// A judge with those oracles of these slugs (see [`select`](crate::select)) that apply to such a run.
+    /// Creates a judge with those of the `enabled` oracles that apply to this context.
     ///
     /// # Panics
-    /// If a slug is unknown: [`select`](crate::select) gives known ones only.
+    /// If a slug is unknown. [`select`](crate::select) returns known slugs only.
     pub fn new<S: AsRef<str>>(context: Context, enabled: &[S]) -> Judge {
         let parse =
-            |slug: &S| OracleId::parse(slug.as_ref()).unwrap_or_else(|| panic!("no oracle `{}`", slug.as_ref()));
-        let seat = |id| Seat { id, oracle: registry::create(id), ledger: Ledger::default() };
-        let seats: Vec<Seat> =
-            enabled.iter().map(parse).filter(|id| registry::applies(*id, &context)).map(seat).collect();
-        let audience = Traffic::ALL.map(|traffic| {
-            let looks = seats.iter().enumerate().filter(|(_, seat)| seat.oracle.looks_at(traffic));
-            looks.map(|(place, _)| place).collect()
+            |slug: &S| OracleId::parse(slug.as_ref()).unwrap_or_else(|| panic!("unknown oracle `{}`", slug.as_ref()));
+        let slot = |id| OracleSlot { id, oracle: registry::create(id), stats: OracleStats::default() };
+        let slots: Vec<OracleSlot> =
+            enabled.iter().map(parse).filter(|id| registry::applies(*id, &context)).map(slot).collect();
+        let subscribers = Traffic::ALL.map(|traffic| {
+            let subscribed = slots.iter().enumerate().filter(|(_, slot)| slot.oracle.subscribes_to(traffic));
+            subscribed.map(|(index, _)| index).collect()
         });
         let tally = Tally::new(&context);
-        Judge { context, world: World::default(), tally, seats, audience, fates: Vec::new() }
+        Judge { context, world: World::default(), tally, slots, subscribers, fates: Vec::new() }
     }
 
-    /// Judges the next event of the run; what it violates is pushed onto `findings`.
+    /// Checks the next event of the run, and appends its violations to `findings`.
     pub fn observe(&mut self, event: &Event, findings: &mut Vec<Finding>) {
         self.observe_range(EventRange::of(event), findings);
     }
 
-    /// Judges the next events together. It finds what [`Judge::observe`] would find one by one, in the order of the oracles.
+    /// Checks a range of events together. Finds the same violations as [`Judge::observe`] would one by one, ordered by
+    /// oracle.
     #[inline]
     pub fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
         let kind = &range.first().kind;
         if let EventKind::RecordSent { .. } = kind {
-            self.show_sent(range, findings);
-        } else if matters(kind) || (self.world.recreates && is_about_metadata(kind)) {
-            self.show_any(range, findings);
+            self.dispatch_sent(range, findings);
+        } else if is_observed(kind) || (self.world.recreates && is_metadata_frame(kind)) {
+            self.dispatch_other(range, findings);
         }
     }
 
-    /// Records are sent one by one, so this is the most frequent range. It has its own copy of [`Judge::show`], without the other cases.
-    fn show_sent(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
-        let EventKind::RecordSent { .. } = range.first().kind else { unreachable!("the caller has checked") };
-        self.show(range, Some(Traffic::Sent), findings);
+    /// Records are sent one by one, so this is the most frequent range. It gets its own inlined copy of
+    /// [`Judge::dispatch`], without the other cases.
+    fn dispatch_sent(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
+        let EventKind::RecordSent { .. } = range.first().kind else { unreachable!("the caller matched RecordSent") };
+        self.dispatch(range, Some(Traffic::Sent), findings);
     }
 
-    fn show_any(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
-        self.show(range, Traffic::of(&range.first().kind), findings);
+    fn dispatch_other(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
+        self.dispatch(range, Traffic::of(&range.first().kind), findings);
     }
 
     #[inline(always)]
-    fn show(&mut self, range: EventRange<'_>, traffic: Option<Traffic>, findings: &mut Vec<Finding>) {
+    fn dispatch(&mut self, range: EventRange<'_>, traffic: Option<Traffic>, findings: &mut Vec<Finding>) {
         let event = range.first();
-        let place = if traffic.is_some_and(Traffic::is_of_client) { None } else { self.world.locate(event) };
-        let Judge { context, world, tally, seats, audience, .. } = self;
+        let partition_index =
+            if traffic.is_some_and(Traffic::is_client_side) { None } else { self.world.locate(event) };
+        let Judge { context, world, tally, slots, subscribers, .. } = self;
         let records = &tally.records;
         let position = match event.kind {
             EventKind::RecordPolled { partition, .. } => records.position(event.node, partition),
             _ => None,
         };
-        let moment = Moment { event, range, world, records, context, place, position };
-        let mut show = |seat: &mut Seat| {
-            let Seat { id, oracle, ledger } = seat;
-            oracle.observe(&moment, &mut Findings { oracle: *id, ledger, allow: &context.allow, out: findings });
+        let ctx = EventContext { event, range, world, records, context, partition_index, position };
+        let mut observe = |slot: &mut OracleSlot| {
+            let OracleSlot { id, oracle, stats } = slot;
+            oracle.observe(&ctx, &mut Findings { oracle: *id, stats, allow: &context.allow, out: findings });
         };
         match traffic {
-            Some(traffic) => audience[traffic as usize].iter().for_each(|place| show(&mut seats[*place])),
-            None => seats.iter_mut().for_each(show),
+            Some(traffic) => subscribers[traffic as usize].iter().for_each(|index| observe(&mut slots[*index])),
+            None => slots.iter_mut().for_each(observe),
         }
-        self.world.apply(event, place);
+        self.world.apply(event, partition_index);
         self.tally.observe_range(range);
     }
 
-    /// Judges what only shows when the run is over.
+    /// Runs the end-of-run checks, and appends their violations to `findings`.
     pub fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>) {
-        // A partition that cannot recover may show a reader whatever a deposed leader still has.
-        let excuses: Vec<Excuse> = self.excuses().cloned().collect();
-        let lost = excuses.iter().filter(|excuse| excuse.group.is_none()).map(|excuse| excuse.partition);
-        let lost: Set<Partition> = lost.collect();
-        let (all, mut end) = (end, Cow::Borrowed(end));
-        if !lost.is_empty() {
-            end.to_mut().reads.retain(|read| !lost.contains(&read.partition));
+        // Ignore the final read of a partition that cannot recover: a deposed leader may have served it.
+        let exemptions: Vec<LivenessExemption> = self.exemptions().cloned().collect();
+        let excused =
+            exemptions.iter().filter(|exemption| exemption.group.is_none()).map(|exemption| exemption.partition);
+        let excused: Set<Partition> = excused.collect();
+        let (unfiltered, mut end) = (end, Cow::Borrowed(end));
+        if !excused.is_empty() {
+            end.to_mut().reads.retain(|read| !excused.contains(&read.partition));
         }
-        self.tally.records.settle_transactions(&end, &self.world);
-        // Only liveness can tell a partition that cannot recover from one that should have.
-        let judges_core = self.context.core.is_some() && self.seats.iter().any(|seat| seat.id == OracleId::Liveness);
-        self.tally.finish_with(all, judges_core.then_some(&lost));
-        let Judge { world, tally, context, seats, fates: told, .. } = self;
+        self.tally.records.mark_aborted(&end, &self.world);
+        // Only the liveness oracle distinguishes a partition that cannot recover from one that should have.
+        let checks_core = self.context.core.is_some() && self.slots.iter().any(|slot| slot.id == OracleId::Liveness);
+        self.tally.finish_with(unfiltered, checks_core.then_some(&excused));
+        let Judge { world, tally, context, slots, fates: saved_fates, .. } = self;
         let records = &tally.records;
-        let reads = all.reads.iter().zip(&records.surveys).filter(|(read, _)| !lost.contains(&read.partition));
-        let stored: Vec<Stored> = reads.map(|(read, survey)| Stored::of(read, survey, records)).collect();
-        let ending = Ending {
+        let reads =
+            unfiltered.reads.iter().zip(&records.read_stats).filter(|(read, _)| !excused.contains(&read.partition));
+        let reads: Vec<PartitionRead> =
+            reads.map(|(read, summary)| PartitionRead::new(read, summary, records)).collect();
+        let ctx = FinalContext {
             end: &end,
             world,
             records,
             context,
-            stored: &stored,
-            excuses: &excuses,
+            reads: &reads,
+            exemptions: &exemptions,
             fates: &[],
             reported: Vec::new(),
         };
-        let fates = fates::tell(&ending);
-        let mut ending = Ending { fates: &fates, ..ending };
-        for Seat { id, oracle, ledger } in seats {
-            oracle.finish(&ending, &mut Findings { oracle: *id, ledger, allow: &context.allow, out: findings });
-            if ledger.violations + ledger.allowed > 0 {
-                ending.reported.push(*id);
+        let fates = fates::compute(&ctx);
+        let mut ctx = FinalContext { fates: &fates, ..ctx };
+        for OracleSlot { id, oracle, stats } in slots {
+            oracle.finish(&ctx, &mut Findings { oracle: *id, stats, allow: &context.allow, out: findings });
+            if stats.violations + stats.allowed > 0 {
+                ctx.reported.push(*id);
             }
         }
-        drop(ending);
-        *told = fates;
+        drop(ctx);
+        *saved_fates = fates;
     }
 
-    /// Takes the counts of what it was shown; nothing can be judged after that.
+    /// Takes the tally of the events so far. The judge cannot be used afterwards.
     pub fn take_tally(&mut self) -> Tally {
         std::mem::replace(&mut self.tally, Tally::new(&self.context))
     }
 
-    /// What became of every acknowledged record; call after [`Judge::finish`].
+    /// The fate of every acknowledged record. Call after [`Judge::finish`].
     pub fn fates(&self) -> &[FateRow] {
         &self.fates
     }
 
-    /// How every oracle fared, in the order they were enabled.
+    /// The result of every oracle, in the order in which they were enabled.
     pub fn report(&self) -> Vec<OracleReport> {
-        let row = |seat: &Seat| OracleReport {
-            slug: seat.id.slug(),
-            facts: seat.ledger.facts,
-            vacuous: seat.ledger.facts == 0,
-            violations: seat.ledger.violations,
-            allowed: seat.ledger.allowed,
+        let row = |slot: &OracleSlot| OracleReport {
+            slug: slot.id.slug(),
+            facts: slot.stats.facts,
+            vacuous: slot.stats.facts == 0,
+            violations: slot.stats.violations,
+            allowed: slot.stats.allowed,
         };
-        self.seats.iter().map(row).collect()
+        self.slots.iter().map(row).collect()
     }
 
-    /// What the oracles forgave so far.
-    pub fn excuses(&self) -> impl Iterator<Item = &Excuse> {
-        self.seats.iter().flat_map(|seat| &seat.ledger.excuses)
+    /// The liveness exemptions granted so far.
+    pub fn exemptions(&self) -> impl Iterator<Item = &LivenessExemption> {
+        self.slots.iter().flat_map(|slot| &slot.stats.exemptions)
     }
 }
 
@@ -218,18 +224,17 @@ mod tests {
 
     use super::*;
     use crate::SLUGS;
-    use crate::kafka::story::{GROUP_ORACLES, Story, TRANSACTION_ORACLES};
+    use crate::kafka::testing::{GROUP_ORACLES, TRANSACTION_ORACLES, TestRun};
 
-    /// A crash, a failover, a return, and clients that notice nothing but a delay.
-    fn a_good_day() -> Story {
-        let mut story = Story::grouped("liveness");
-        story
-            .compacted()
+    /// A broker crashes, fails over and rejoins. Clients notice only a delay.
+    fn failover_without_violations() -> TestRun {
+        let mut run = TestRun::with_group("liveness");
+        run.compacted()
             .coordinator(2)
-            .group_is(GroupState::Stable, 1)
-            .takes("a", 1, &[0])
+            .group_state(GroupState::Stable, 1)
+            .acquires("a", 1, &[0])
             .served_offset("a", -1)
-            .initial("a", 0)
+            .starts_by_reset("a", 0)
             .zab_leads(1, 1)
             .delivers(1, &[1, 2])
             .delivers(2, &[1, 2])
@@ -238,15 +243,14 @@ mod tests {
             .quorum_leads(1, 1)
             .appends(1, 0, 1, 7)
             .commits_metadata(1, 1);
-        story.sent(0).produce_as(1, 1, 9, 0, 0).replicate(1, 2).replicate(1, 3).hw(1, 1).produce_acked(1, 0);
-        story.acked(0, 0).hw(2, 1).serve(2, 0).polled(0, 0);
-        story.sent(1).produce_as(1, 1, 9, 0, 1).replicate(1, 2).crash(1).elect(2, &[2, 3]).replicate(2, 3);
-        story.hw(2, 2).produce_acked(2, 1).acked(1, 1).hw(3, 2).serve(2, 1).polled(1, 1);
-        story.restart(1, 2).follows(1).settle().hw(1, 1).hw(1, 2).isr(2, &[1, 2, 3]);
-        story.sent(2).produce_as(2, 1, 9, 0, 2).replicate(2, 1).replicate(2, 3).hw(2, 3).produce_acked(2, 2);
-        story.list(2, -1, 3).clean(2, 1);
-        story
-            .acked(2, 2)
+        run.sent(0).produce_as(1, 1, 9, 0, 0).replicate(1, 2).replicate(1, 3).hw(1, 1).produce_acked(1, 0);
+        run.acked(0, 0).hw(2, 1).serve(2, 0).polled(0, 0);
+        run.sent(1).produce_as(1, 1, 9, 0, 1).replicate(1, 2).crash(1).elect(2, &[2, 3]).replicate(2, 3);
+        run.hw(2, 2).produce_acked(2, 1).acked(1, 1).hw(3, 2).serve(2, 1).polled(1, 1);
+        run.restart(1, 2).follows(1).settle().hw(1, 1).hw(1, 2).isr(2, &[1, 2, 3]);
+        run.sent(2).produce_as(2, 1, 9, 0, 2).replicate(2, 1).replicate(2, 3).hw(2, 3).produce_acked(2, 2);
+        run.list(2, -1, 3).clean(2, 1);
+        run.acked(2, 2)
             .serve(2, 2)
             .polled(2, 2)
             .processes("a", 0)
@@ -255,21 +259,21 @@ mod tests {
             .commits("a", 1, 3)
             .wait(60)
             .verify()
-            .wants("redelivery");
-        story.scan_all().read(&[(0, 0), (1, 1), (2, 2)]);
-        story
+            .expect("redelivery");
+        run.scan_all().read(&[(0, 0), (1, 1), (2, 2)]);
+        run
     }
 
     #[test]
-    fn a_good_day_is_judged_by_every_oracle_and_satisfies_it() {
-        a_good_day().healthy();
+    fn clean_failover_passes_every_oracle() {
+        failover_without_violations().assert_all_oracles_pass();
     }
 
     #[test]
-    fn a_finding_names_its_event_its_evidence_and_its_place() {
-        let mut story = Story::of("lost-write");
-        story.sent(0).produce(1, 1).acked(0, 0).crash(1).elect(2, &[2, 3]).read(&[]);
-        let findings = story.findings();
+    fn finding_has_its_event_evidence_and_partition() {
+        let mut run = TestRun::new("lost-write");
+        run.sent(0).produce(1, 1).acked(0, 0).crash(1).elect(2, &[2, 3]).read(&[]);
+        let findings = run.findings();
         let lost = findings.iter().find(|finding| finding.oracle == "lost-write").expect("a lost write");
         assert_eq!(lost.signature, "lost-write/acked-all/after-election");
         assert_eq!(lost.partition, Some(Partition::new("email", 0)));
@@ -279,18 +283,18 @@ mod tests {
     }
 
     #[test]
-    fn many_violations_of_one_kind_are_counted_and_a_few_told() {
-        let mut story = Story::of("lost-write");
+    fn only_three_findings_per_signature_are_reported() {
+        let mut run = TestRun::new("lost-write");
         (0..9).for_each(|n| {
-            story.sent(n).polled(n as i64, n).polled(n as i64, n);
+            run.sent(n).polled(n as i64, n).polled(n as i64, n);
         });
-        let findings = story.findings();
+        let findings = run.findings();
         let back = findings.iter().filter(|finding| finding.oracle == "nonmonotonic-poll").count();
         assert_eq!(back, 3);
     }
 
     #[test]
-    fn an_oracle_that_saw_nothing_is_vacuous() {
+    fn oracle_without_checks_is_vacuous() {
         let judge = Judge::new(Context::default(), &SLUGS);
         assert_eq!(
             judge.report().len(),

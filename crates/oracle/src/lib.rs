@@ -1,7 +1,8 @@
-//! Judges runs: invariants of the cluster, anomalies of the clients' histories, and a tally of what became of every record.
+//! Judges runs: checks the cluster's invariants and the clients' histories, and counts the outcome of every record.
 //!
 //! Oracles read events only and never change behaviour, so one [`Judge`] works online, on a stored trace, and on real sockets.
 
+mod compat;
 mod context;
 mod faults;
 mod finding;
@@ -13,8 +14,10 @@ mod registry;
 mod sparse;
 mod traffic;
 
-pub use context::{Bounds, ClientFacts, ClientKind, Commits, Context, TopicFacts};
-pub use finding::{EndOfRun, Excuse, Finding, FreshRead, OracleReport, ScannedBatch, ScannedReplica};
+#[allow(deprecated)]
+pub use compat::{ClientFacts, Excuse, TopicFacts};
+pub use context::{Bounds, ClientKind, ClientSpec, Commits, Context, TopicSpec};
+pub use finding::{EndOfRun, Finding, FreshRead, LivenessExemption, OracleReport, ScannedBatch, ScannedReplica};
 pub use judge::Judge;
 pub use kafka::accounting::AbortReason;
 pub use kafka::fates::{Fate, FateCause, FateRow};

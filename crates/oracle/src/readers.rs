@@ -1,4 +1,4 @@
-//! Which readers polled and processed each record. A reader is a group, or a consumer without one.
+//! Tracks which readers polled and processed each record. A reader is a group, or a consumer without one.
 
 /// The state of one record for 64 readers, one bit each.
 #[derive(Clone, Copy, Debug, Default)]
@@ -36,7 +36,8 @@ pub(crate) fn is_inline(reader: usize) -> bool {
 pub(crate) struct Overflow(Vec<Vec<ReaderBits>>);
 
 impl Overflow {
-    /// The block that holds the reader's bit. `slot` is the record's index here plus one, or 0 while it has none.
+    /// The block that holds the reader's bit. `slot` is the record's index in the overflow plus one, or 0 if it has
+    /// none yet.
     #[inline(always)]
     pub fn bits_mut<'a>(&'a mut self, inline: &'a mut ReaderBits, slot: &mut u32, reader: usize) -> &'a mut ReaderBits {
         if is_inline(reader) { inline } else { self.allocate(slot, reader / BLOCK - 1) }
@@ -46,7 +47,7 @@ impl Overflow {
     fn allocate(&mut self, slot: &mut u32, block: usize) -> &mut ReaderBits {
         if *slot == 0 {
             self.0.push(Vec::new());
-            *slot = u32::try_from(self.0.len()).expect("so many records do not fit in memory");
+            *slot = u32::try_from(self.0.len()).expect("more than u32::MAX records with over 64 readers");
         }
         let blocks = &mut self.0[*slot as usize - 1];
         if blocks.len() <= block {
@@ -72,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bit_that_is_set_for_one_reader_is_set_for_no_other() {
+    fn setting_one_readers_bit_affects_no_other_reader() {
         for reader in [0, 63, 64, 65, 127, 128, 300] {
             let (mut overflow, mut inline, mut slot) = (Overflow::default(), ReaderBits::default(), 0);
             overflow.bits_mut(&mut inline, &mut slot, reader).polled |= bit(reader);

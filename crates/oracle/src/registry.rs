@@ -22,28 +22,28 @@ pub fn describe(slug: &str) -> Option<&'static str> {
     scenario::oracle(slug).filter(|oracle| oracle.implemented).map(|oracle| oracle.meaning)
 }
 
-/// A word in `expect.always` that names no oracle.
+/// An entry of `expect.always` that names no oracle.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("there is no oracle `{0}`; `odradek explain oracles` lists them")]
 pub struct UnknownOracle(pub String);
 
-/// The oracles that `expect.always` asks for: `default` is all of them, `-slug` removes one. A list of removals alone starts from
-/// `default`.
+/// Resolves `expect.always` to slugs: `default` selects all oracles, and `-slug` removes one. A list of only removals
+/// starts from `default`.
 ///
 /// # Errors
-/// [`UnknownOracle`] for a word that is neither.
+/// [`UnknownOracle`] if an entry is neither `default` nor a slug.
 pub fn select<S: AsRef<str>>(always: &[S]) -> Result<Vec<&'static str>, UnknownOracle> {
-    let only_removes = !always.is_empty() && always.iter().all(|word| word.as_ref().starts_with('-'));
+    let only_removes = !always.is_empty() && always.iter().all(|entry| entry.as_ref().starts_with('-'));
     let mut chosen = [only_removes; SLUGS.len()];
-    for word in always {
-        let word = word.as_ref();
-        let (slug, wanted) = word.strip_prefix('-').map_or((word, true), |slug| (slug, false));
+    for entry in always {
+        let entry = entry.as_ref();
+        let (slug, wanted) = entry.strip_prefix('-').map_or((entry, true), |slug| (slug, false));
         if slug == "default" {
             chosen.fill(wanted);
             continue;
         }
-        let place = SLUGS.iter().position(|known| *known == slug).ok_or_else(|| UnknownOracle(slug.into()))?;
-        chosen[place] = wanted;
+        let index = SLUGS.iter().position(|known| *known == slug).ok_or_else(|| UnknownOracle(slug.into()))?;
+        chosen[index] = wanted;
     }
     Ok(SLUGS.iter().zip(chosen).filter(|(_, chosen)| *chosen).map(|(slug, _)| *slug).collect())
 }
@@ -103,14 +103,14 @@ pub(crate) fn applies(id: OracleId, context: &Context) -> bool {
         OracleId::Ensemble | OracleId::ControlFencing => !context.kraft,
         OracleId::Quorum => context.kraft,
         OracleId::Redelivery => context.forbids_redelivery(),
-        OracleId::ExactlyOnce => context.clients.values().any(|facts| facts.output.is_some()),
+        OracleId::ExactlyOnce => context.clients.values().any(|spec| spec.output.is_some()),
         OracleId::TransactionAtomicity
         | OracleId::LastStableOffset
         | OracleId::ProducerFencing
         | OracleId::AbortedRead
-        | OracleId::PrecommittedRead => context.clients.values().any(|facts| facts.transactional),
+        | OracleId::PrecommittedRead => context.clients.values().any(|spec| spec.transactional),
         OracleId::Assignment | OracleId::GroupOffsets | OracleId::Unprocessed | OracleId::NeverRead => {
-            context.clients.values().any(|facts| facts.group.is_some())
+            context.clients.values().any(|spec| spec.group.is_some())
         }
         OracleId::CommittedDurability
         | OracleId::LogMatching
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn default_means_every_oracle_and_a_minus_takes_one_away() {
+    fn select_expands_default_and_removes_slugs_with_a_minus() {
         assert_eq!(select(&["default"]).expect("known"), SLUGS);
         let fewer = select(&["default", "-liveness"]).expect("known");
         assert_eq!(fewer.len(), SLUGS.len() - 1);

@@ -1,4 +1,4 @@
-//! Small containers of the hot path.
+//! Containers for the hot path.
 
 use std::collections::BTreeMap;
 use std::hash::Hash;
@@ -7,19 +7,19 @@ use std::ops::{Deref, DerefMut};
 use state::Hints;
 pub(crate) use state::Table;
 
-/// A [`Table`] that every record or batch is looked up in, with its [`Hints`].
-pub(crate) struct Busy<K, V> {
+/// A [`Table`] with lookup [`Hints`], for lookups that happen once per record or batch.
+pub(crate) struct HintedTable<K, V> {
     table: Table<K, V>,
     hints: Hints,
 }
 
-impl<K, V> Default for Busy<K, V> {
-    fn default() -> Busy<K, V> {
-        Busy { table: Table::default(), hints: Hints::default() }
+impl<K, V> Default for HintedTable<K, V> {
+    fn default() -> HintedTable<K, V> {
+        HintedTable { table: Table::default(), hints: Hints::default() }
     }
 }
 
-impl<K, V> Deref for Busy<K, V> {
+impl<K, V> Deref for HintedTable<K, V> {
     type Target = Table<K, V>;
 
     fn deref(&self) -> &Table<K, V> {
@@ -27,13 +27,13 @@ impl<K, V> Deref for Busy<K, V> {
     }
 }
 
-impl<K, V> DerefMut for Busy<K, V> {
+impl<K, V> DerefMut for HintedTable<K, V> {
     fn deref_mut(&mut self) -> &mut Table<K, V> {
         &mut self.table
     }
 }
 
-impl<K: Hash + Eq, V> Busy<K, V> {
+impl<K: Hash + Eq, V> HintedTable<K, V> {
     #[inline(always)]
     pub fn get_index_of(&self, key: &K) -> Option<usize> {
         self.hints.find(&self.table, key)
@@ -46,18 +46,19 @@ impl<K: Hash + Eq, V> Busy<K, V> {
 
     #[inline(always)]
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        self.get_index_of(key).map(|place| &mut self.table[place])
+        self.get_index_of(key).map(|index| &mut self.table[index])
     }
 
-    /// The value at `key`, made on first use.
+    /// The value at `key`, created on first use.
     #[inline(always)]
     pub fn slot(&mut self, key: K, make: impl FnOnce() -> V) -> &mut V {
-        let place = self.get_index_of(&key).unwrap_or_else(|| self.table.insert_full(key, make()).0);
-        &mut self.table[place]
+        let index = self.get_index_of(&key).unwrap_or_else(|| self.table.insert_full(key, make()).0);
+        &mut self.table[index]
     }
 }
 
-/// The value at `key`, made on first use, for a loop whose key seldom changes. `recent` keeps the place of the last one.
+/// The value at `key`, created on first use, for a loop whose key seldom changes. `recent` caches the last entry's
+/// index.
 #[inline]
 pub(crate) fn recent_entry<'a, K: Hash + Eq, V>(
     table: &'a mut Table<K, V>,
@@ -75,43 +76,43 @@ pub(crate) fn recent_entry<'a, K: Hash + Eq, V>(
 
 /// Slots per page.
 const PAGE: u64 = 256;
-/// Pages that are found by their number alone: 16 million slots.
-const NEAR: u64 = 1 << 16;
+/// The number of pages that are indexed directly: 16 million slots.
+const NEAR_PAGES: u64 = 1 << 16;
 
-/// A vector over the whole `u64` range that only allocates the pages in use: offsets and sequences are dense, but a trace file
-/// may claim any.
+/// A vector over the whole `u64` range that allocates only the pages in use. Offsets and sequence numbers are dense,
+/// but a trace file may contain any value.
 #[derive(Default)]
 pub(crate) struct Sparse<T> {
-    /// The first pages; one that is not in use is empty.
+    /// The first `NEAR_PAGES` pages. An unused page is empty.
     near: Vec<Vec<T>>,
     far: BTreeMap<u64, Vec<T>>,
 }
 
 impl<T: Clone + Default> Sparse<T> {
-    /// What is at `place`, unless its page ends before; empty slots hold the default.
+    /// The value at `index`, or `None` if its page has not grown that far. Unset slots hold the default.
     #[inline]
-    pub fn get(&self, place: u64) -> Option<&T> {
-        let page = place / PAGE;
-        let slots = if page < NEAR { self.near.get(page as usize) } else { self.far.get(&page) };
-        slots?.get((place % PAGE) as usize)
+    pub fn get(&self, index: u64) -> Option<&T> {
+        let page = index / PAGE;
+        let slots = if page < NEAR_PAGES { self.near.get(page as usize) } else { self.far.get(&page) };
+        slots?.get((index % PAGE) as usize)
     }
 
-    /// As [`Sparse::get`], to change it.
+    /// The mutable version of [`Sparse::get`].
     #[inline]
-    pub fn get_mut(&mut self, place: u64) -> Option<&mut T> {
-        let page = place / PAGE;
-        let slots = if page < NEAR { self.near.get_mut(page as usize) } else { self.far.get_mut(&page) };
-        slots?.get_mut((place % PAGE) as usize)
+    pub fn get_mut(&mut self, index: u64) -> Option<&mut T> {
+        let page = index / PAGE;
+        let slots = if page < NEAR_PAGES { self.near.get_mut(page as usize) } else { self.far.get_mut(&page) };
+        slots?.get_mut((index % PAGE) as usize)
     }
 
-    /// The slot at `place`.
+    /// The slot at `index`, created on first use.
     #[inline]
-    pub fn slot(&mut self, place: u64) -> &mut T {
-        let slot = (place % PAGE) as usize;
-        &mut self.page(place / PAGE, slot + 1)[slot]
+    pub fn slot(&mut self, index: u64) -> &mut T {
+        let slot = (index % PAGE) as usize;
+        &mut self.page(index / PAGE, slot + 1)[slot]
     }
 
-    /// Passes `count` slots from `first` on to `visit`. It takes one lookup per page.
+    /// Calls `visit` on `count` slots starting at `first`, with one lookup per page.
     #[inline]
     pub fn visit(&mut self, mut first: u64, mut count: u64, mut visit: impl FnMut(&mut T)) {
         while count > 0 {
@@ -121,22 +122,22 @@ impl<T: Clone + Default> Sparse<T> {
         }
     }
 
-    /// A page, with at least `length` slots.
+    /// A page, grown to at least `length` slots.
     #[inline(always)]
     fn page(&mut self, page: u64, length: usize) -> &mut [T] {
-        let is_there = page < NEAR && self.near.get(page as usize).is_some_and(|slots| !slots.is_empty());
-        let slots = if is_there { &mut self.near[page as usize] } else { self.make(page) };
-        // A page grows as it is used: filled at once, it would have left the processor's cache by then.
+        let is_allocated = page < NEAR_PAGES && self.near.get(page as usize).is_some_and(|slots| !slots.is_empty());
+        let slots = if is_allocated { &mut self.near[page as usize] } else { self.allocate(page) };
+        // Grow on demand: slots filled in advance would have left the CPU cache before they are used.
         while slots.len() < length {
             slots.push(T::default());
         }
         slots
     }
 
-    /// The page, new if need be.
+    /// The page, allocated if necessary.
     #[cold]
-    fn make(&mut self, page: u64) -> &mut Vec<T> {
-        let slots = if page >= NEAR {
+    fn allocate(&mut self, page: u64) -> &mut Vec<T> {
+        let slots = if page >= NEAR_PAGES {
             self.far.entry(page).or_default()
         } else {
             if self.near.len() <= page as usize {
@@ -148,7 +149,7 @@ impl<T: Clone + Default> Sparse<T> {
         slots
     }
 
-    /// All pages in order, each with the place of its first slot.
+    /// All pages in order, each with the index of its first slot.
     pub fn pages(&self) -> impl Iterator<Item = (u64, &[T])> {
         let near = self.near.iter().enumerate().map(|(page, slots)| (page as u64, slots));
         near.chain(self.far.iter().map(|(page, slots)| (*page, slots))).map(|(page, slots)| (page * PAGE, &slots[..]))
@@ -156,16 +157,16 @@ impl<T: Clone + Default> Sparse<T> {
 
     /// All slots of all pages in order.
     pub fn iter(&self) -> impl Iterator<Item = (u64, &T)> {
-        self.pages().flat_map(|(first, slots)| (0..PAGE).map(move |place| first + place).zip(slots))
+        self.pages().flat_map(|(first, slots)| (0..PAGE).map(move |index| first + index).zip(slots))
     }
 }
 
-/// Values by a small index, made on first use.
+/// A vector for small indexes that grows on first use.
 #[derive(Default)]
 pub(crate) struct Slots<T>(Vec<T>);
 
 impl<T: Default> Slots<T> {
-    /// The value at `index`.
+    /// The value at `index`, created on first use.
     pub fn at(&mut self, index: usize) -> &mut T {
         if self.0.len() <= index {
             self.0.resize_with(index + 1, T::default);
@@ -184,15 +185,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_visit_goes_on_in_the_next_page() {
+    fn visit_continues_across_page_boundaries() {
         let (mut sparse, mut numbers) = (Sparse::<u64>::default(), 1..);
         sparse.visit(PAGE - 2, PAGE + 4, |slot| *slot = numbers.next().unwrap());
-        let filled = sparse.iter().filter(|(_, value)| **value > 0).map(|(place, value)| (place, *value));
+        let filled = sparse.iter().filter(|(_, value)| **value > 0).map(|(index, value)| (index, *value));
         assert!(filled.eq((PAGE - 2..).zip(1..=PAGE + 4)));
     }
 
     #[test]
-    fn a_sparse_vector_holds_far_places_and_iterates_in_order() {
+    fn sparse_vector_stores_large_indexes_and_iterates_in_order() {
         let mut sparse = Sparse::<u32>::default();
         *sparse.slot(1 << 60) = 2;
         *sparse.slot(3) = 1;

@@ -1,30 +1,31 @@
-//! The kinds of event that a record leaves on its way. Most events of a run are such, and an oracle gets only those that it asks for.
+//! Classifies events. Most events of a run are traffic (steps of a record or batch), of which an oracle gets only the
+//! kinds that it subscribes to.
 
 use trace::EventKind;
 
-/// What an event says of a record or a batch.
+/// A step of a record or batch from producer to consumer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Traffic {
-    /// A service gave it to its producer.
+    /// A service passed the record to its producer.
     Sent,
-    /// Its producer learned what became of it, or gave it up.
+    /// The send completed: acknowledged, failed, or with an unknown outcome.
     Resolved,
-    /// A consumer returned it.
+    /// A poll returned the record.
     Polled,
-    /// A service did its work for it.
+    /// A service processed the record.
     Processed,
-    /// A replica appended it.
+    /// A replica appended the batch.
     Appended,
     /// A replica's high watermark moved.
     HighWatermarkMoved,
-    /// A leader acknowledged it.
+    /// A leader acknowledged the batch.
     ProduceAcked,
-    /// A broker served it to a consumer.
+    /// A broker served the batch to a consumer.
     Served,
 }
 
 impl Traffic {
-    /// All of them, in order.
+    /// All variants in declaration order, so that `traffic as usize` is an index into it.
     pub const ALL: [Traffic; 8] = [
         Traffic::Sent,
         Traffic::Resolved,
@@ -36,7 +37,7 @@ impl Traffic {
         Traffic::Served,
     ];
 
-    /// What kind of traffic an event is, if any.
+    /// The event's kind of traffic, if it is traffic.
     #[inline]
     pub fn of(kind: &EventKind) -> Option<Traffic> {
         match EventClass::of(kind) {
@@ -45,15 +46,15 @@ impl Traffic {
         }
     }
 
-    /// Whether it happens at a client, and not at a broker.
-    pub fn is_of_client(self) -> bool {
+    /// Whether the step happens at a client rather than at a broker.
+    pub fn is_client_side(self) -> bool {
         matches!(self, Traffic::Sent | Traffic::Resolved | Traffic::Polled | Traffic::Processed)
     }
 }
 
 /// Whether oracles get this kind of event. Most events are frames, which they do not get.
 #[inline]
-pub(crate) fn matters(kind: &EventKind) -> bool {
+pub(crate) fn is_observed(kind: &EventKind) -> bool {
     !matches!(EventClass::of(kind), EventClass::Ignored)
 }
 

@@ -3,24 +3,24 @@
 
 pub(crate) mod accounting;
 mod deletions;
-mod derived;
 pub(crate) mod fates;
+pub(crate) mod final_read;
 pub(crate) mod fold;
 pub(crate) mod group_tally;
 pub(crate) mod history;
 pub(crate) mod invariant;
+mod lineage;
 mod moves;
 pub(crate) mod records;
-pub(crate) mod stored;
-#[cfg(test)]
-pub(crate) mod story;
 pub(crate) mod tally;
+#[cfg(test)]
+pub(crate) mod testing;
 
 use trace::EventKind;
 
 /// Whether the event is a Metadata or OffsetForLeaderEpoch frame, from which a client may learn that a topic was
 /// recreated.
-pub(crate) fn is_about_metadata(kind: &EventKind) -> bool {
+pub(crate) fn is_metadata_frame(kind: &EventKind) -> bool {
     matches!(
         kind,
         EventKind::FrameSent(info) | EventKind::FrameDelivered(info)

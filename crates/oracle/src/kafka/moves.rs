@@ -1,74 +1,81 @@
-//! Why a reader stands where it stands in a partition: the last move of its position without delivery.
+//! Classifies changes of a consumer's position other than by delivery: resets, seeks and new assignments.
 
 use trace::{EventId, Name};
 
 use crate::sparse::Table;
 
-/// Why a position moved.
+/// The reason why a position moved.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug, Default)]
-pub(crate) enum Move {
-    /// The reader has its first position there, by `auto.offset.reset`.
+pub(crate) enum MoveReason {
+    /// The reader got its first position in the partition from `auto.offset.reset`.
     First,
-    /// The group went on where it had committed.
+    /// The group resumed at its committed offset.
     #[default]
     Committed,
-    /// The group had committed nothing when the partition changed hands, and began by `auto.offset.reset` again.
+    /// The group had no committed offset when the partition was reassigned, so `auto.offset.reset` applied again.
     NothingCommitted,
-    /// What the group had committed had expired.
+    /// The group's committed offset had expired.
     OffsetsExpired,
-    /// A consumer without a group started again, and remembers nothing.
+    /// A consumer without a group restarted and lost its position.
     Restarted,
     /// The log no longer has the offset.
     OutOfRange,
-    /// The log was cut, or is that of a new topic with the same name.
-    OtherLog,
-    /// The service went there itself.
+    /// The log was truncated, or belongs to a recreated topic.
+    LogTruncated,
+    /// The service called `seek`.
     Seek,
 }
 
-/// A position moved forward without delivery: what lies between was passed over.
+/// A forward move of a position without delivery, which skips the offsets `from..to`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Skip {
     pub reader: usize,
     pub partition: u32,
     pub from: i64,
     pub to: i64,
-    /// Where the log began then: retention had deleted all before.
+    /// The log start offset at that time. Retention had deleted all records below it.
     pub log_start: i64,
-    pub why: Move,
+    pub reason: MoveReason,
     pub event: EventId,
     pub at: u64,
 }
 
-/// What readers had before: without it no first position can be told from a later one.
+/// The readers' earlier positions and expired offsets, needed to distinguish a first position from a later reset.
 #[derive(Default)]
-pub(crate) struct Past {
-    /// When a reader had its first position in a partition.
+pub(crate) struct ReaderHistory {
+    /// The event of each reader's first position in a partition.
     begun: Table<(usize, u32), EventId>,
-    /// When a group's offset for a partition expired last.
+    /// The last expiry of a group's offset for a partition.
     expired: Table<(Name, u32), EventId>,
 }
 
-impl Past {
-    /// A group's committed offset expired.
+impl ReaderHistory {
+    /// Notes that a group's committed offset expired.
     pub fn expire(&mut self, group: Name, partition: u32, event: EventId) {
         self.expired.insert((group, partition), event);
     }
 
-    /// What a move for this declared `reason` means, for a reader that is a group, or is not.
-    pub fn classify(&mut self, reason: &str, reader: (usize, Name, bool), partition: u32, event: EventId) -> Move {
-        let (place, name, is_group) = reader;
-        let begun = self.begun.contains_key(&(place, partition));
-        self.begun.entry((place, partition)).or_insert(event);
+    /// Classifies the `reason` of a `PositionReset`. `reader` is the reader's index, its name, and whether it is a
+    /// group.
+    pub fn classify(
+        &mut self,
+        reason: &str,
+        reader: (usize, Name, bool),
+        partition: u32,
+        event: EventId,
+    ) -> MoveReason {
+        let (index, name, is_group) = reader;
+        let begun = self.begun.contains_key(&(index, partition));
+        self.begun.entry((index, partition)).or_insert(event);
         match reason {
-            "committed" => Move::Committed,
-            "out-of-range" => Move::OutOfRange,
-            "log-truncation" => Move::OtherLog,
-            "seek" => Move::Seek,
-            _ if !begun => Move::First,
-            _ if !is_group => Move::Restarted,
-            _ if self.expired.contains_key(&(name, partition)) => Move::OffsetsExpired,
-            _ => Move::NothingCommitted,
+            "committed" => MoveReason::Committed,
+            "out-of-range" => MoveReason::OutOfRange,
+            "log-truncation" => MoveReason::LogTruncated,
+            "seek" => MoveReason::Seek,
+            _ if !begun => MoveReason::First,
+            _ if !is_group => MoveReason::Restarted,
+            _ if self.expired.contains_key(&(name, partition)) => MoveReason::OffsetsExpired,
+            _ => MoveReason::NothingCommitted,
         }
     }
 }

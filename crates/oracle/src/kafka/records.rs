@@ -1,69 +1,70 @@
-//! The clients' histories: what became of every record, and who read it.
+//! Tracks the clients' histories: the outcome of every record, and the readers that polled and processed it.
 
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase};
 
 use crate::kafka::accounting::Disposition;
-use crate::kafka::derived::Derived;
-use crate::kafka::fold::{Fate, World};
-use crate::kafka::moves::{Move, Past, Skip};
-use crate::kafka::stored::Survey;
+use crate::kafka::final_read::ReadStats;
+use crate::kafka::fold::{TransactionStatus, World};
+use crate::kafka::lineage::Lineage;
+use crate::kafka::moves::{MoveReason, ReaderHistory, Skip};
 use crate::readers::{Overflow, ReadState, ReaderBits, bit};
-use crate::sparse::{Busy, Sparse, Table};
+use crate::sparse::{HintedTable, Sparse, Table};
 use crate::{Context, EndOfRun};
 
-/// What a producer knows of a record.
+/// The outcome of a send, as the producer knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Outcome {
-    /// No one sent it: a hole in the numbering.
+    /// Never sent: a gap in the sequence numbers.
     #[default]
     Unsent,
     Pending,
     Acked,
     Failed,
     Unknown,
-    /// It is in the log, and its transaction is aborted: it never counts. Known at the end only.
+    /// In the log, but its transaction was aborted. Set only at the end of the run.
     Aborted,
-    /// Acknowledged while the end-of-run checks read: they may have read before.
+    /// Acknowledged during the verify phase, so the final read may have missed it.
     AckedLate,
 }
 
-/// One record, from the service that sent it to those that read it.
+/// The history of one record, from its producer to its readers.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Record {
     pub sent: EventId,
     pub sent_at: u64,
     pub resolved: EventId,
     pub resolved_at: u64,
-    /// Where it was acknowledged to be, or -1.
+    /// The acknowledged offset, or -1.
     pub offset: i64,
-    /// Its state for the first 64 readers; [`Records::read_state`] knows all.
+    /// The state for the first 64 readers. [`Records::read_state`] covers all readers.
     pub readers: ReaderBits,
-    /// Its slot in [`Overflow`].
+    /// The record's slot in [`Overflow`].
     overflow: u32,
-    /// Whether a poll returned it.
+    /// Whether any poll returned the record.
     pub polled: bool,
     pub partition: u32,
     pub key: u32,
-    /// At how many offsets the fresh read at the end found it.
+    /// The number of offsets at which the final read found the record.
     pub copies: u32,
     pub outcome: Outcome,
-    /// What its producer knew of it, where its transaction was aborted.
-    pub told: Outcome,
-    /// Whether a service did its work for it at an offset at which it was not acknowledged, or not yet.
-    pub early: bool,
-    /// Whether a reader polled it that had polled it before.
+    /// The producer's outcome, saved when `outcome` becomes `Aborted`.
+    pub outcome_before_abort: Outcome,
+    /// Whether a service processed the record before its acknowledgement, or at another offset than the acknowledged
+    /// one.
+    pub processed_early: bool,
+    /// Whether one reader polled the record more than once.
     pub redelivered: bool,
-    /// Its state at the end, if it was acknowledged.
+    /// The state at the end of the run, if the record was acknowledged.
     pub disposition: Disposition,
-    /// Whether it is stored behind one of its producer that was sent later.
+    /// Whether the record is stored after one that its producer sent later.
     pub out_of_order: bool,
 }
 
 impl Record {
-    /// The outcome that its producer saw, whatever became of its transaction.
+    /// The outcome that the producer saw, regardless of how the transaction ended.
     #[inline]
     pub fn producer_outcome(&self) -> Outcome {
-        if self.outcome == Outcome::Aborted { self.told } else { self.outcome }
+        if self.outcome == Outcome::Aborted { self.outcome_before_abort } else { self.outcome }
     }
 
     /// Whether its producer saw it acknowledged before the final read began.
@@ -73,39 +74,39 @@ impl Record {
     }
 }
 
-/// What Kafka promises of a producer's records, as the oracles `duplicate` and `out-of-order` judge it.
+/// Kafka's guarantees for a producer's records, as the `duplicate` and `out-of-order` oracles check them.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Promises {
+pub(crate) struct Guarantees {
     pub unique: bool,
     pub ordered: bool,
     /// Whether the producer has `acks=all`.
     pub replicated: bool,
 }
 
-/// A producing client.
+/// The history of one producer.
 #[derive(Default)]
 pub(crate) struct Sender {
     pub records: Sparse<Record>,
-    /// How many were sent, and how many of those have no outcome while the run goes on.
+    /// The number of records sent, and of those still without an outcome.
     pub sent: usize,
     pub pending: usize,
-    /// When its processes ended: what was pending then never gets an outcome.
-    deaths: Vec<EventId>,
+    /// The events that stopped the producer's process. Records pending at such an event never get an outcome.
+    stops: Vec<EventId>,
 }
 
 impl Sender {
-    /// The record that it numbered `sequence`, if it was sent.
+    /// The record with this sequence number, if it was sent.
     pub fn record(&self, sequence: u64) -> Option<&Record> {
         self.records.get(sequence).filter(|record| record.outcome != Outcome::Unsent)
     }
 
-    /// The same, to change it.
+    /// The mutable version of [`Sender::record`].
     #[inline]
     pub fn record_mut(&mut self, sequence: u64) -> Option<&mut Record> {
         self.records.get_mut(sequence).filter(|record| record.outcome != Outcome::Unsent)
     }
 
-    /// The first outcome counts: each send resolves once.
+    /// Sets the outcome of a pending record. Only the first outcome counts.
     #[inline]
     fn resolve(&mut self, (event, at): (EventId, u64), sequence: u64, outcome: Outcome) -> Option<&mut Record> {
         let record = self.records.get_mut(sequence).filter(|record| record.outcome == Outcome::Pending)?;
@@ -114,45 +115,45 @@ impl Sender {
         Some(record)
     }
 
-    /// The last end of its process.
-    pub fn died(&self) -> EventId {
-        self.deaths.last().copied().unwrap_or(EventId::ROOT)
+    /// The event that last stopped the producer's process, or [`EventId::ROOT`].
+    pub fn last_stop(&self) -> EventId {
+        self.stops.last().copied().unwrap_or(EventId::ROOT)
     }
 
-    /// Whether the process that sent `record` ended, with the record still on its way, before its successor sent `later`: a broker may
-    /// find the dead process's request in its socket after the successor's.
-    pub fn left_behind(&self, record: &Record, later: &Record) -> bool {
-        record.outcome != Outcome::Acked && self.deaths.iter().any(|death| (record.sent..later.sent).contains(death))
+    /// Whether the producer's process stopped with `record` in flight, before its successor sent `later`. A broker may
+    /// read the dead process's request from its socket after the successor's.
+    pub fn was_in_flight_at_stop(&self, record: &Record, later: &Record) -> bool {
+        record.outcome != Outcome::Acked && self.stops.iter().any(|stop| (record.sent..later.sent).contains(stop))
     }
 }
 
-/// How far one consumer has read one partition.
+/// A consumer's position in one partition.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position {
-    /// The offset it wants next.
+    /// The next offset to consume.
     pub next: i64,
-    /// The event that moved it there.
+    /// The event that set the position.
     pub event: EventId,
-    /// Why it moved last without delivery.
-    pub moved: Move,
+    /// The reason for the last move without delivery.
+    pub moved: MoveReason,
 }
 
-/// What a group committed last for a partition.
+/// A group's last committed offset for a partition.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Committed {
-    /// The offset that it wants next.
+    /// The next offset to consume, as committed before the verify phase.
     pub offset: i64,
-    /// The event that says so.
+    /// The event of that commit.
     pub event: EventId,
-    /// The same, with what was committed while the end-of-run checks read.
+    /// Like `offset`, but including commits during the verify phase.
     pub late: i64,
 }
 
-/// A reader did its work for a record again.
+/// The first time that a reader processed a record again.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Repeat {
-    /// Why its position was there again; none if a retry had stored the record twice.
-    pub why: Option<Move>,
+    /// The reason why the position went back; `None` if a retry had stored the record twice.
+    pub reason: Option<MoveReason>,
     pub event: EventId,
     pub at: u64,
 }
@@ -165,48 +166,48 @@ pub(crate) struct Reader {
     pub alive: bool,
 }
 
-/// Everything that clients told.
+/// The histories of all clients.
 #[derive(Default)]
 pub(crate) struct Records {
-    pub partitions: Busy<Partition, ()>,
-    pub senders: Busy<Name, Sender>,
+    pub partitions: HintedTable<Partition, ()>,
+    pub senders: HintedTable<Name, Sender>,
     pub readers: Vec<Reader>,
     overflow: Overflow,
     pub skips: Vec<Skip>,
-    /// What readers did again first: by reader, producer and the producer's number.
+    /// The first repeat of each record, by reader, producer and sequence number.
     pub repeats: Table<(usize, Name, u64), Repeat>,
     /// By group and partition.
     committed: Table<(Name, u32), Committed>,
-    past: Past,
-    /// How far retention went in each partition, at least.
+    reader_history: ReaderHistory,
+    /// The highest log start offset of any replica, by partition.
     log_starts: Table<u32, i64>,
     /// By consumer and partition.
-    pub positions: Busy<(Name, u32), Position>,
-    /// Where they stood when the end-of-run checks began.
-    positions_at_checks: Table<(Name, u32), Position>,
-    /// Which reader a consumer belongs to, and whether it runs.
-    consumers: Busy<Name, (usize, bool)>,
-    /// The begin of the end-of-run checks.
+    pub positions: HintedTable<(Name, u32), Position>,
+    /// The positions at the start of the verify phase.
+    positions_at_verify: Table<(Name, u32), Position>,
+    /// Each consumer's reader index, and whether the consumer is running.
+    consumers: HintedTable<Name, (usize, bool)>,
+    /// The event that began the verify phase.
     verifying: Option<EventId>,
     groups: Table<Name, Name>,
-    /// By client of the scenario.
-    promises: Table<Name, Promises>,
-    /// What processors made of what.
-    pub derived: Derived,
-    /// One per fresh read, once the run is over.
-    pub surveys: Vec<Survey>,
+    /// One entry for each client of the scenario.
+    guarantees: Table<Name, Guarantees>,
+    pub lineage: Lineage,
+    /// One per final read, filled at the end of the run.
+    pub read_stats: Vec<ReadStats>,
 }
 
-/// Walks through the records that were sent. The checks at the end do that several times, and nested adapters cost a call per record.
-struct Sent<'a, P> {
+/// Iterates over the sent records. The end-of-run checks do that several times, and nested iterator adapters would cost
+/// a call per record.
+struct SentRecords<'a, P> {
     pages: P,
     producer: Option<Name>,
-    /// The producer's number of the first of `slots`.
+    /// The sequence number of the first of `slots`.
     next: u64,
     slots: std::slice::Iter<'a, Record>,
 }
 
-impl<'a, P: Iterator<Item = (Name, (u64, &'a [Record]))>> Iterator for Sent<'a, P> {
+impl<'a, P: Iterator<Item = (Name, (u64, &'a [Record]))>> Iterator for SentRecords<'a, P> {
     type Item = (Name, u64, &'a Record);
 
     #[inline(always)]
@@ -226,59 +227,58 @@ impl<'a, P: Iterator<Item = (Name, (u64, &'a [Record]))>> Iterator for Sent<'a, 
     }
 }
 
-/// A poll that returned a known record.
+/// The delivery of a known record by a poll.
 pub(crate) struct Delivery {
     pub sent_at: u64,
-    /// Whether the reader had polled it before.
-    pub again: bool,
+    /// Whether the reader had polled the record before.
+    pub is_redelivery: bool,
 }
 
 impl Records {
     pub fn new(context: &Context) -> Records {
-        let grouped = context.clients.iter().filter_map(|(name, facts)| Some((*name, facts.group?)));
-        let promises = context.clients.iter().map(|(name, facts)| {
+        let grouped = context.clients.iter().filter_map(|(name, spec)| Some((*name, spec.group?)));
+        let guarantees = context.clients.iter().map(|(name, spec)| {
             let (unique, ordered) = (context.forbids_duplicates(*name), context.forbids_reordering(*name));
-            (*name, Promises { unique, ordered, replicated: facts.acks == -1 })
+            (*name, Guarantees { unique, ordered, replicated: spec.acks == -1 })
         });
         Records {
             groups: grouped.collect(),
-            promises: promises.collect(),
-            derived: Derived::new(context),
+            guarantees: guarantees.collect(),
+            lineage: Lineage::new(context),
             ..Records::default()
         }
     }
 
     /// Whether the scenario has this client.
-    pub fn knows(&self, client: Name) -> bool {
-        self.promises.contains_key(&client)
+    pub fn has_client(&self, client: Name) -> bool {
+        self.guarantees.contains_key(&client)
     }
 
-    /// What is promised of a producer's records.
-    pub fn promises(&self, producer: Name) -> Promises {
-        self.promises.get(&producer).copied().unwrap_or_default()
+    pub fn guarantees(&self, producer: Name) -> Guarantees {
+        self.guarantees.get(&producer).copied().unwrap_or_default()
     }
 
-    /// The partition at `place`.
-    pub fn partition(&self, place: u32) -> Partition {
-        *self.partitions.get_index(place as usize).expect("a numbered partition").0
+    /// The partition with this index.
+    pub fn partition(&self, index: u32) -> Partition {
+        *self.partitions.get_index(index as usize).expect("the partition index is assigned").0
     }
 
-    /// The record that `producer` numbered `sequence`, if it was sent.
+    /// The producer's record with this sequence number, if it was sent.
     pub fn record(&self, producer: Name, sequence: u64) -> Option<&Record> {
         self.senders.get(&producer)?.record(sequence)
     }
 
-    /// Where a consumer stands in a partition, as long as it has it.
+    /// A consumer's position in a partition, while the partition is assigned to it.
     pub fn position(&self, consumer: Name, partition: Partition) -> Option<&Position> {
-        let place = self.partitions.get_index_of(&partition)?;
-        self.positions.get(&(consumer, place as u32))
+        let index = self.partitions.get_index_of(&partition)?;
+        self.positions.get(&(consumer, index as u32))
     }
 
-    /// The offset that a reader wanted next in a partition when the end-of-run checks began: the furthest of its consumers'. What came
-    /// before `since` was in a former topic.
+    /// The highest position of a reader's consumers in a partition at the start of the verify phase. Ignores positions
+    /// set before `since`, which belong to a deleted topic.
     pub fn reached(&self, reader: usize, partition: u32, since: Option<EventId>) -> Option<i64> {
-        let own = self.consumers.iter().filter(|(_, (place, _))| *place == reader);
-        let all = if self.verifying() { &self.positions_at_checks } else { &*self.positions };
+        let own = self.consumers.iter().filter(|(_, (index, _))| *index == reader);
+        let all = if self.verifying() { &self.positions_at_verify } else { &*self.positions };
         let positions = own.filter_map(|(name, _)| all.get(&(*name, partition)));
         positions.filter(|position| Some(position.event) > since).map(|position| position.next).max()
     }
@@ -288,13 +288,13 @@ impl Records {
         self.groups.get(&consumer).copied()
     }
 
-    /// Whether the clients have stopped, and only the end-of-run checks read.
+    /// Whether the verify phase has begun: the clients have stopped, and only the final read is running.
     pub fn verifying(&self) -> bool {
         self.verifying.is_some()
     }
 
-    /// Whether an event came before the end-of-run checks: only then must they find what it says.
-    pub fn is_before_checks(&self, event: EventId) -> bool {
+    /// Whether an event precedes the verify phase. Only then must the final read reflect it.
+    pub fn is_before_verify(&self, event: EventId) -> bool {
         self.verifying.is_none_or(|checks| event < checks)
     }
 
@@ -302,32 +302,33 @@ impl Records {
     pub fn iter(&self) -> impl Iterator<Item = (Name, u64, &Record)> {
         let pages =
             self.senders.iter().flat_map(|(name, sender)| sender.records.pages().map(move |page| (*name, page)));
-        Sent { pages, producer: None, next: 0, slots: [].iter() }
+        SentRecords { pages, producer: None, next: 0, slots: [].iter() }
     }
 
-    /// Where `reader` passed over `offset`: it started, or was reset, behind it. What came before `since` was in a former topic.
+    /// The start or reset by which `reader` skipped `offset`. Ignores skips before `since`, which belong to a deleted
+    /// topic.
     pub fn skipped(&self, reader: usize, partition: u32, offset: i64, since: Option<EventId>) -> Option<&Skip> {
         let covers = |skip: &&Skip| (skip.from..skip.to).contains(&offset) && Some(skip.event) > since;
         self.skips.iter().filter(|skip| (skip.reader, skip.partition) == (reader, partition)).find(covers)
     }
 
-    /// What `group` committed last for a partition.
+    /// The group's last committed offset for a partition.
     pub fn committed(&self, group: Name, partition: Partition) -> Option<&Committed> {
-        let place = self.partitions.get_index_of(&partition)?;
-        self.committed.get(&(group, place as u32))
+        let index = self.partitions.get_index_of(&partition)?;
+        self.committed.get(&(group, index as u32))
     }
 
-    /// The run is over: notes what the fresh read found of each record.
-    pub fn find(&mut self, end: &EndOfRun) {
-        let surveys = end.reads.iter().map(|read| {
-            let place = self.partitions.get_index_of(&read.partition).map(|place| place as u32);
-            Survey::take(read, place, &mut self.senders)
+    /// Updates each record's history with the result of the final read.
+    pub fn apply_final_read(&mut self, end: &EndOfRun) {
+        let read_stats = end.reads.iter().map(|read| {
+            let index = self.partitions.get_index_of(&read.partition).map(|index| index as u32);
+            ReadStats::new(read, index, &mut self.senders)
         });
-        self.surveys = surveys.collect();
+        self.read_stats = read_stats.collect();
     }
 
-    /// The run is over: who reads committed records was never meant to get those of aborted transactions.
-    pub fn settle_transactions(&mut self, end: &EndOfRun, world: &World) {
+    /// Marks the records of aborted transactions at the end of the run. `read_committed` consumers must not get them.
+    pub fn mark_aborted(&mut self, end: &EndOfRun, world: &World) {
         if world.transactions.is_empty() {
             return;
         }
@@ -335,18 +336,18 @@ impl Records {
             for (offset, producer, sequence) in &read.records {
                 let Some(sender) = self.senders.get_mut(producer) else { continue };
                 let is_open = sender.record(*sequence).is_some_and(|record| record.outcome != Outcome::Aborted);
-                if is_open && world.fate(read.partition, *offset) == Some(Fate::Aborted) {
+                if is_open && world.transaction_status(read.partition, *offset) == Some(TransactionStatus::Aborted) {
                     let record = sender.records.slot(*sequence);
-                    (record.told, record.outcome) = (record.outcome, Outcome::Aborted);
+                    (record.outcome_before_abort, record.outcome) = (record.outcome, Outcome::Aborted);
                 }
             }
         }
     }
 
-    /// A service sent a record to the partition at `partition`.
+    /// Notes that a service sent a record. `partition` is the partition's index.
     #[inline]
-    pub fn sent(&mut self, event: &Event, partition: u32, sequence: u64, key: u32) {
-        self.derived.sent(event, sequence);
+    pub fn on_sent(&mut self, event: &Event, partition: u32, sequence: u64, key: u32) {
+        self.lineage.on_sent(event, sequence);
         let sender = self.senders.slot(event.node, Sender::default);
         let record = sender.records.slot(sequence);
         if record.outcome == Outcome::Unsent {
@@ -355,14 +356,14 @@ impl Records {
             (record.partition, record.key, record.offset) = (partition, key, -1);
             (record.sent, record.sent_at, record.outcome) = (event.id, event.at, Outcome::Pending);
         } else if matches!(record.outcome, Outcome::Failed | Outcome::Unknown) {
-            // The service sends again what its producer gave up.
+            // The service resends a record whose send failed or had an unknown outcome.
             sender.pending += 1;
             (record.partition, record.sent, record.outcome) = (partition, event.id, Outcome::Pending);
         }
     }
 
-    /// Records were acknowledged.
-    pub fn acked(&mut self, range: EventRange<'_>) {
+    /// Notes that a range of records was acknowledged.
+    pub fn on_acked(&mut self, range: EventRange<'_>) {
         let outcome = if self.verifying() { Outcome::AckedLate } else { Outcome::Acked };
         let Some(sender) = self.senders.get_mut(&range.first().node) else { return };
         for (event, offset, sequence) in range.records() {
@@ -372,80 +373,87 @@ impl Records {
         }
     }
 
-    /// A consumer polled records of `producer`. `deliver` gets what each meant for its reader, unless only the end-of-run checks read.
-    pub fn polled(&mut self, range: EventRange<'_>, partition: u32, producer: Name, mut deliver: impl FnMut(Delivery)) {
-        let (_, offset, _) = range.records().next().expect("a range of polls");
+    /// Notes that a consumer polled records of `producer`. Calls `deliver` for each, except in the verify phase.
+    pub fn on_polled(
+        &mut self,
+        range: EventRange<'_>,
+        partition: u32,
+        producer: Name,
+        mut deliver: impl FnMut(Delivery),
+    ) {
+        let (_, offset, _) = range.records().next().expect("a range has at least one record");
         let (consumer, last) = (range.first().node, range.last_id());
         let reader = self.consumer(consumer).0;
-        let unmoved = Position { next: 0, event: last, moved: Move::default() };
+        let unmoved = Position { next: 0, event: last, moved: MoveReason::default() };
         let position = self.positions.slot((consumer, partition), || unmoved);
         (position.next, position.event) = (range.end(offset), last);
-        // Once the end-of-run checks read, a poll says nothing of the services.
+        // Polls in the verify phase say nothing about the services.
         let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
         for (_, _, sequence) in range.records() {
             let record = sender.records.slot(sequence);
             let bits = self.overflow.bits_mut(&mut record.readers, &mut record.overflow, reader);
-            let again = bits.polled & bit(reader) != 0;
+            let is_redelivery = bits.polled & bit(reader) != 0;
             bits.polled |= bit(reader);
             record.polled = true;
             if record.outcome != Outcome::Unsent {
-                record.redelivered |= again;
-                deliver(Delivery { sent_at: record.sent_at, again });
+                record.redelivered |= is_redelivery;
+                deliver(Delivery { sent_at: record.sent_at, is_redelivery });
             }
         }
     }
 
-    /// Folds in an event for which there is no function of its own.
+    /// Applies an event that has no dedicated handler.
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
-            EventKind::RecordFailed { sequence, .. } => self.given_up(event, *sequence, Outcome::Failed),
-            EventKind::RecordUnknown { sequence, .. } => self.given_up(event, *sequence, Outcome::Unknown),
+            EventKind::RecordFailed { sequence, .. } => self.on_send_failed(event, *sequence, Outcome::Failed),
+            EventKind::RecordUnknown { sequence, .. } => self.on_send_failed(event, *sequence, Outcome::Unknown),
             EventKind::PositionReset { partition, from, to, reason } => {
-                let partition = self.place(*partition);
+                let partition = self.partition_index(*partition);
                 let reader = self.consumer(event.node).0;
                 let name = self.readers[reader].name;
                 let is_group = self.groups.contains_key(&event.node);
-                let moved = self.past.classify(reason.as_str(), (reader, name, is_group), partition, event.id);
+                let moved =
+                    self.reader_history.classify(reason.as_str(), (reader, name, is_group), partition, event.id);
                 self.positions.insert((event.node, partition), Position { next: *to, event: event.id, moved });
-                // What its group has committed is not skipped: the group has read it.
-                if *to > *from && moved != Move::Committed {
+                // Resuming at the committed offset is not a skip: the group has read everything below it.
+                if *to > *from && moved != MoveReason::Committed {
                     let log_start = self.log_starts.get(&partition).copied().unwrap_or(0);
                     let (from, to, event, at) = ((*from).max(0), *to, event.id, event.at);
-                    self.skips.push(Skip { reader, partition, from, to, log_start, why: moved, event, at });
+                    self.skips.push(Skip { reader, partition, from, to, log_start, reason: moved, event, at });
                 }
             }
             EventKind::OffsetCommitted { group, partition, offset, .. } => {
-                let partition = self.place(*partition);
+                let partition = self.partition_index(*partition);
                 let now = Committed { offset: *offset, event: event.id, late: *offset };
                 let committed = self.committed.entry((*group, partition)).or_insert(Committed { offset: 0, ..now });
                 *committed = if self.verifying.is_some() { Committed { late: *offset, ..*committed } } else { now };
             }
             EventKind::OffsetForgotten { group, partition, reason, .. } if reason.as_str() == "expired" => {
-                let partition = self.place(*partition);
-                self.past.expire(*group, partition, event.id);
+                let partition = self.partition_index(*partition);
+                self.reader_history.expire(*group, partition, event.id);
             }
             EventKind::LogStartMoved { partition, to } => {
-                let partition = self.place(*partition);
+                let partition = self.partition_index(*partition);
                 let start = self.log_starts.entry(partition).or_default();
                 *start = (*to).max(*start);
             }
             EventKind::PartitionCreated { partition, .. } => {
-                let partition = self.place(*partition);
+                let partition = self.partition_index(*partition);
                 self.log_starts.swap_remove(&partition);
             }
-            // A member's positions last as long as its assignment.
+            // A member's positions are valid only within one assignment.
             EventKind::PartitionsAssigned { partitions, .. } | EventKind::PartitionsRevoked { partitions, .. } => {
-                let places = partitions.iter().filter_map(|partition| self.partitions.get_index_of(partition));
-                for place in places {
-                    self.positions.swap_remove(&(event.node, place as u32));
+                let indexes = partitions.iter().filter_map(|partition| self.partitions.get_index_of(partition));
+                for index in indexes {
+                    self.positions.swap_remove(&(event.node, index as u32));
                 }
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => {
                 self.verifying = Some(event.id);
-                self.positions_at_checks = Table::clone(&self.positions);
+                self.positions_at_verify = Table::clone(&self.positions);
             }
-            EventKind::NodeStarted { .. } => self.started(event.node),
-            EventKind::NodeStopped { .. } if !self.verifying() => self.stopped(event),
+            EventKind::NodeStarted { .. } => self.on_started(event.node),
+            EventKind::NodeStopped { .. } if !self.verifying() => self.on_stopped(event),
             _ => {}
         }
     }
@@ -462,9 +470,9 @@ impl Records {
         self.overflow.state(&record.readers, record.overflow, reader)
     }
 
-    /// A service did its work for records of `producer`, perhaps not for the first time.
-    pub fn processed(&mut self, range: EventRange<'_>, partition: Partition, producer: Name) {
-        self.derived.processed(range, producer);
+    /// Notes that a service processed records of `producer`, possibly not for the first time.
+    pub fn on_processed(&mut self, range: EventRange<'_>, partition: Partition, producer: Name) {
+        self.lineage.on_processed(range, producer);
         let Event { node, at, .. } = *range.first();
         let reader = self.consumer(node).0;
         let bit = bit(reader);
@@ -476,65 +484,66 @@ impl Records {
             bits.processed |= bit;
             if is_first_repeat {
                 bits.repeated |= bit;
-                let place = self.partitions.get_index_of(&partition).unwrap_or(0) as u32;
-                let moved = self.positions.get(&(node, place)).map_or(Move::default(), |position| position.moved);
-                // The copy that is acknowledged may be the second: then a reader that never went back had the first one before.
-                let is_second = moved == Move::First && record.early;
+                let index = self.partitions.get_index_of(&partition).unwrap_or(0) as u32;
+                let moved = self.positions.get(&(node, index)).map_or(MoveReason::default(), |position| position.moved);
+                // The acknowledged copy may be the second one. A reader that never went back has then processed the
+                // first copy earlier.
+                let is_second = moved == MoveReason::First && record.processed_early;
                 let stored_twice = is_second || (record.offset >= 0 && record.offset != offset);
-                let repeat = Repeat { why: (!stored_twice).then_some(moved), event, at };
+                let repeat = Repeat { reason: (!stored_twice).then_some(moved), event, at };
                 self.repeats.insert((reader, producer, sequence), repeat);
             }
-            record.early |= record.offset != offset;
+            record.processed_early |= record.offset != offset;
         }
     }
 
-    /// The partition's number, made on first sight.
+    /// The partition's index, assigned on first use.
     #[inline]
-    pub fn place(&mut self, partition: Partition) -> u32 {
-        if let Some(place) = self.partitions.get_index_of(&partition) {
-            return place as u32;
+    pub fn partition_index(&mut self, partition: Partition) -> u32 {
+        if let Some(index) = self.partitions.get_index_of(&partition) {
+            return index as u32;
         }
         self.partitions.insert_full(partition, ()).0 as u32
     }
 
-    fn given_up(&mut self, event: &Event, sequence: u64, outcome: Outcome) {
+    fn on_send_failed(&mut self, event: &Event, sequence: u64, outcome: Outcome) {
         if let Some(sender) = self.senders.get_mut(&event.node) {
             sender.resolve((event.id, event.at), sequence, outcome);
         }
     }
 
     fn consumer(&mut self, name: Name) -> &mut (usize, bool) {
-        if let Some(place) = self.consumers.get_index_of(&name) {
-            return &mut self.consumers[place];
+        if let Some(index) = self.consumers.get_index_of(&name) {
+            return &mut self.consumers[index];
         }
         let reader = self.groups.get(&name).copied().unwrap_or(name);
-        let place = self.readers.iter().position(|known| known.name == reader).unwrap_or_else(|| {
+        let index = self.readers.iter().position(|known| known.name == reader).unwrap_or_else(|| {
             self.readers.push(Reader { name: reader, alive: true });
             self.readers.len() - 1
         });
-        self.consumers.entry(name).or_insert((place, true))
+        self.consumers.entry(name).or_insert((index, true))
     }
 
-    fn started(&mut self, name: Name) {
-        // A consumer's positions are its process's memory.
+    fn on_started(&mut self, name: Name) {
+        // Positions are kept in memory, so a restart loses them.
         self.positions.retain(|(consumer, _), _| *consumer != name);
         if self.consumers.contains_key(&name) {
             self.consumer(name).1 = true;
-            self.count_alive();
+            self.update_alive();
         }
     }
 
-    fn stopped(&mut self, event: &Event) {
+    fn on_stopped(&mut self, event: &Event) {
         if let Some(sender) = self.senders.get_mut(&event.node) {
-            sender.deaths.push(event.id);
+            sender.stops.push(event.id);
         }
         if self.consumers.contains_key(&event.node) {
             self.consumer(event.node).1 = false;
-            self.count_alive();
+            self.update_alive();
         }
     }
 
-    fn count_alive(&mut self) {
+    fn update_alive(&mut self) {
         self.readers.iter_mut().for_each(|reader| reader.alive = false);
         for (reader, alive) in self.consumers.values() {
             self.readers[*reader].alive |= alive;

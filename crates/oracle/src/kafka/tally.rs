@@ -1,4 +1,4 @@
-//! Counts what became of every record, how long partitions were unavailable, and how long things took.
+//! Counts the outcomes of records, and measures unavailability and latency.
 
 use serde::Serialize;
 use sorted::{Map, Set};
@@ -9,31 +9,32 @@ use crate::kafka::accounting::{AbortReason, Accounting, Disposition};
 use crate::kafka::group_tally::{GroupRow, GroupTally};
 use crate::kafka::records::{Outcome, Records};
 use crate::latency::Latency;
-use crate::sparse::{Busy, Table, recent_entry};
+use crate::sparse::{HintedTable, Table, recent_entry};
 use crate::{Context, EndOfRun};
 
-/// What became of records. Every count is of records, not of events.
+/// The number of records with each outcome. Every count is of records, not of events.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct RecordCounts {
-    /// Given to a producer by its service.
+    /// Passed to a producer by its service.
     pub sent: u64,
     /// Acknowledged (with acks=0: handed to the network).
     pub acked: u64,
-    /// Surely not in the log.
+    /// Failed, and certainly not in the log.
     pub failed: u64,
-    /// Nobody can tell, also because the producer died before it learned.
+    /// With an unknown outcome, including those pending when the producer died.
     pub unknown: u64,
     /// Polled by at least one consumer.
     pub delivered: u64,
-    /// Stored at more than one offset, by the fresh read at the end.
+    /// Found at more than one offset by the final read.
     pub duplicated: u64,
     /// Polled more than once by one reader (a group, or a consumer without one).
     pub redelivered: u64,
-    /// Acknowledged, by whatever acks the producer asked for, not readable at the end, and not removed as the scenario ordered.
+    /// Acknowledged (with any `acks`), not readable at the end, and not removed as the scenario ordered.
     pub lost: u64,
-    /// Stored behind a record of the same producer and partition that was sent later.
+    /// Stored after a record that the same producer sent later to the same partition.
     pub out_of_order: u64,
-    /// Acknowledged, and in a partition that the final read could not read so far. These are lost too, except outside a live core.
+    /// Acknowledged, but the final read failed before reaching them. These also count as lost, unless the run has a
+    /// live core.
     pub unreadable: u64,
     /// Acknowledged, in a transaction that was aborted.
     pub aborted: u64,
@@ -83,20 +84,20 @@ impl RecordCounts {
     }
 }
 
-/// One topic's row.
+/// The statistics of one topic.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct TopicRow {
-    /// The topic.
+    /// The topic's name.
     pub topic: Name,
-    /// What became of its records.
+    /// The outcomes of the topic's records.
     pub records: RecordCounts,
-    /// How long its worst partition was unavailable in all, in nanoseconds.
+    /// The total unavailable time of the topic's worst partition, in nanoseconds.
     pub unavailable_ns: u64,
-    /// The longest that one of its partitions was unavailable at a stretch, in nanoseconds.
+    /// The longest single outage of any of its partitions, in nanoseconds.
     pub longest_ns: u64,
-    /// Why records failed or got an unknown outcome, by the error that their producer reports.
+    /// The number of records that failed or had an unknown outcome, by the producer's error.
     pub failures: Map<Name, u64>,
-    /// How often brokers refused a batch, by error; the producer may have sent it again with success.
+    /// The number of batches that brokers rejected, by error. A retry may have succeeded.
     pub refusals: Map<Name, u64>,
     /// Acknowledged records of aborted transactions, by reason.
     pub aborts: Vec<(AbortReason, u64)>,
@@ -106,14 +107,14 @@ pub struct TopicRow {
     pub end_to_end: Latency,
 }
 
-/// One producing client's row, per topic.
+/// The statistics of one producer for one topic.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct ClientRow {
-    /// The client.
+    /// The producer's node name.
     pub client: Name,
-    /// The topic.
+    /// The topic that the records were sent to.
     pub topic: Name,
-    /// What became of its records.
+    /// The outcomes of these records.
     pub records: RecordCounts,
     /// From `RecordSent` to `RecordAcked`.
     pub ack: Latency,
@@ -121,36 +122,36 @@ pub struct ClientRow {
     pub end_to_end: Latency,
 }
 
-/// One consuming client's row. Counts are of events: a record that is read twice counts twice.
+/// The statistics of one consumer. Counts are of events: a record that is read twice counts twice.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct ReaderRow {
-    /// The client.
+    /// The consumer's node name.
     pub client: Name,
     /// Records that its polls returned.
     pub polled: u64,
-    /// Of them, those that it (or its group) had read before.
+    /// Polled records that the consumer or its group had polled before.
     pub redelivered: u64,
-    /// Records that it did its work for.
+    /// Records that the service processed.
     pub processed: u64,
     /// From `RecordSent` to its first poll of the record.
     pub end_to_end: Latency,
 }
 
-/// One partition's row.
+/// The availability of one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 pub struct PartitionRow {
-    /// The partition.
+    /// The topic and partition number.
     pub partition: Partition,
-    /// How long it was unavailable in all, in nanoseconds, to the producer that felt it most.
+    /// The total unavailable time for the most affected producer, in nanoseconds.
     pub unavailable_ns: u64,
-    /// The longest of these outages.
+    /// The longest single outage, in nanoseconds.
     pub longest_ns: u64,
 }
 
-/// The whole tally.
+/// All statistics of a run, as [`Tally::summary`] returns them.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct Summary {
-    /// All records.
+    /// The outcomes of all records.
     pub total: RecordCounts,
     /// By topic, sorted by name.
     pub topics: Vec<TopicRow>,
@@ -168,47 +169,47 @@ pub struct Summary {
     pub transactions_committed: u64,
 }
 
-/// What a client's records in one topic add up to.
+/// The totals of one client's records in one topic.
 #[derive(Default)]
-struct Sums<'a> {
+struct Totals<'a> {
     records: RecordCounts,
     ack: Vec<u64>,
     /// By consumer.
     end_to_end: Vec<&'a [u64]>,
 }
 
-/// What all clients' records in one topic add up to.
+/// The totals of all records in one topic.
 #[derive(Default)]
-struct TopicSums<'a> {
+struct TopicTotals<'a> {
     records: RecordCounts,
     ack: Vec<&'a [u64]>,
     end_to_end: Vec<&'a [u64]>,
 }
 
-/// What a consuming client did.
+/// The totals of one consumer.
 #[derive(Default)]
-struct Reading {
+struct ConsumerTotals {
     polled: u64,
     redelivered: u64,
     processed: u64,
 }
 
-/// Counts records, unavailability and latency; fed like a judge.
+/// Counts records and measures unavailability and latency, from the same events as a judge.
 ///
-/// A partition is unavailable to a producer as [`Blocked`] defines it: so this measures what producers feel, and an idle partition is never
-/// unavailable.
+/// [`Blocked`] defines when a partition is unavailable to a producer. It measures what producers experience, so an idle
+/// partition is never unavailable.
 pub struct Tally {
     pub(crate) records: Records,
     /// By producer and partition.
-    blocked: Busy<(Name, u32), Blocked>,
+    blocked: HintedTable<(Name, u32), Blocked>,
     failures: Map<(Name, Name), u64>,
     refusals: Map<(Name, Name), u64>,
-    /// The end of the run.
+    /// The time at which the run ended, in nanoseconds.
     now: u64,
-    /// From sent to first polled, by consumer, producer and topic.
-    end_to_end: Busy<(Name, Name, Name), Vec<u64>>,
-    /// What each consuming client did.
-    readings: Busy<Name, Reading>,
+    /// Latency samples from send to first poll, by consumer, producer and topic.
+    end_to_end: HintedTable<(Name, Name, Name), Vec<u64>>,
+    /// By consumer.
+    consumers: HintedTable<Name, ConsumerTotals>,
     accounting: Accounting,
     groups: GroupTally,
 }
@@ -218,12 +219,12 @@ impl Tally {
     pub fn new(context: &Context) -> Tally {
         Tally {
             records: Records::new(context),
-            blocked: Busy::default(),
+            blocked: HintedTable::default(),
             failures: Map::new(),
             refusals: Map::new(),
             now: 0,
-            end_to_end: Busy::default(),
-            readings: Busy::default(),
+            end_to_end: HintedTable::default(),
+            consumers: HintedTable::default(),
             accounting: Accounting::new(context),
             groups: GroupTally::new(context),
         }
@@ -240,23 +241,23 @@ impl Tally {
         let EventKind::RecordSent { partition, sequence, key, .. } = event.kind else {
             return self.observe_other(range);
         };
-        let place = self.records.place(partition);
-        self.records.sent(event, place, sequence, key);
-        self.blocked.slot((event.node, place), Blocked::default).sent(event.at);
+        let index = self.records.partition_index(partition);
+        self.records.on_sent(event, index, sequence, key);
+        self.blocked.slot((event.node, index), Blocked::default).sent(event.at);
     }
 
     fn observe_other(&mut self, range: EventRange<'_>) {
         let (event, count) = (range.first(), range.count() as u64);
         match event.kind {
             EventKind::RecordAcked { partition, .. } => {
-                self.records.acked(range);
+                self.records.on_acked(range);
                 self.blocked(event.node, partition).acked_together(event.at, count);
             }
-            EventKind::RecordPolled { partition, producer, .. } => self.polled(range, partition, producer),
+            EventKind::RecordPolled { partition, producer, .. } => self.on_polled(range, partition, producer),
             EventKind::RecordProcessed { partition, producer, .. } => {
-                self.groups.processed(range, partition.topic, producer, &self.records.derived);
-                self.records.processed(range, partition, producer);
-                self.readings.slot(event.node, Reading::default).processed += count;
+                self.groups.on_processed(range, partition.topic, producer, &self.records.lineage);
+                self.records.on_processed(range, partition, producer);
+                self.consumers.slot(event.node, ConsumerTotals::default).processed += count;
             }
             EventKind::Appended { .. }
             | EventKind::HighWatermarkMoved { .. }
@@ -286,48 +287,48 @@ impl Tally {
     }
 
     fn blocked(&mut self, producer: Name, partition: Partition) -> &mut Blocked {
-        let place = self.records.partitions.get_index_of(&partition).unwrap_or(0) as u32;
-        self.blocked.slot((producer, place), Blocked::default)
+        let index = self.records.partitions.get_index_of(&partition).unwrap_or(0) as u32;
+        self.blocked.slot((producer, index), Blocked::default)
     }
 
-    /// Every partition that this client writes to.
+    /// The blocked state of every partition that this client writes to.
     fn blocked_at(&mut self, client: Name) -> impl Iterator<Item = &mut Blocked> {
         self.blocked.iter_mut().filter(move |((producer, _), _)| *producer == client).map(|(_, blocked)| blocked)
     }
 
-    fn polled(&mut self, range: EventRange<'_>, partition: Partition, producer: Name) {
-        let (event, place) = (range.first(), self.records.place(partition));
+    fn on_polled(&mut self, range: EventRange<'_>, partition: Partition, producer: Name) {
+        let (event, index) = (range.first(), self.records.partition_index(partition));
         let samples = self.end_to_end.slot((event.node, producer, partition.topic), Vec::new);
         let (mut polled, mut redelivered) = (0, 0);
-        self.records.polled(range, place, producer, |delivery| {
+        self.records.on_polled(range, index, producer, |delivery| {
             polled += 1;
-            if delivery.again {
+            if delivery.is_redelivery {
                 redelivered += 1;
             } else {
                 samples.push(event.at.saturating_sub(delivery.sent_at));
             }
         });
         if polled > 0 {
-            let reading = self.readings.slot(event.node, Reading::default);
-            reading.polled += polled;
-            reading.redelivered += redelivered;
+            let consumer = self.consumers.slot(event.node, ConsumerTotals::default);
+            consumer.polled += polled;
+            consumer.redelivered += redelivered;
         }
     }
 
-    /// Counts what only shows when the run is over.
+    /// Adds the counts that depend on the final read.
     pub fn finish(&mut self, end: &EndOfRun) {
         self.finish_with(end, None);
     }
 
-    /// As [`Tally::finish`]. With a live core, `excused` has the partitions that provably cannot recover.
+    /// Like [`Tally::finish`]. With a live core, `excused` has the partitions that provably cannot recover.
     pub(crate) fn finish_with(&mut self, end: &EndOfRun, excused: Option<&Set<Partition>>) {
         self.groups.finish(end.now);
         self.now = end.now;
-        self.records.find(end);
-        self.accounting.settle(&mut self.records, end, excused);
+        self.records.apply_final_read(end);
+        self.accounting.assign_dispositions(&mut self.records, end, excused);
     }
 
-    /// When the first record was sent, in nanoseconds.
+    /// The time at which the first record was sent, in nanoseconds.
     pub fn first_sent_at(&self) -> Option<u64> {
         let first = self.records.senders.values().filter_map(|sender| {
             let mut records = sender.records.iter().map(|(_, record)| record);
@@ -351,12 +352,12 @@ impl Tally {
 
     /// The rows of the report; call after [`Tally::finish`].
     pub fn summary(&self) -> Summary {
-        let mut sums: Table<(Name, Name), Sums> = Table::default();
+        let mut totals: Table<(Name, Name), Totals> = Table::default();
         let mut aborts: Map<(Name, AbortReason), u64> = Map::new();
         let mut recent = 0;
         for (producer, _, record) in self.records.iter() {
             let topic = self.records.partition(record.partition).topic;
-            let sum = recent_entry(&mut sums, &mut recent, (producer, topic), Sums::default);
+            let sum = recent_entry(&mut totals, &mut recent, (producer, topic), Totals::default);
             let (outcome, acked) = (record.producer_outcome(), record.was_acked());
             sum.records.add(&RecordCounts {
                 sent: 1,
@@ -380,25 +381,25 @@ impl Tally {
             }
         }
         for ((_, producer, topic), samples) in self.end_to_end.iter().filter(|(_, samples)| !samples.is_empty()) {
-            sums.entry((*producer, *topic)).or_default().end_to_end.push(samples);
+            totals.entry((*producer, *topic)).or_default().end_to_end.push(samples);
         }
-        self.rows(&sums.into_iter().collect(), &aborts)
+        self.rows(&totals.into_iter().collect(), &aborts)
     }
 
-    fn rows(&self, sums: &Map<(Name, Name), Sums>, aborts: &Map<(Name, AbortReason), u64>) -> Summary {
+    fn rows(&self, totals: &Map<(Name, Name), Totals>, aborts: &Map<(Name, AbortReason), u64>) -> Summary {
         let (transactions_begun, transactions_committed) = self.accounting.transaction_counts();
         let mut summary =
             Summary { groups: self.groups.rows(), transactions_begun, transactions_committed, ..Summary::default() };
-        let mut topics: Map<Name, TopicSums> = Map::new();
+        let mut topics: Map<Name, TopicTotals> = Map::new();
         let blank = |partition: &Partition| PartitionRow { partition: *partition, unavailable_ns: 0, longest_ns: 0 };
         summary.partitions = self.records.partitions.keys().map(blank).collect();
-        for ((_, place), blocked) in self.blocked.iter() {
-            let row = &mut summary.partitions[*place as usize];
+        for ((_, index), blocked) in self.blocked.iter() {
+            let row = &mut summary.partitions[*index as usize];
             row.unavailable_ns = row.unavailable_ns.max(blocked.total(self.now));
             row.longest_ns = row.longest_ns.max(blocked.longest(self.now));
         }
         summary.partitions.sort_unstable_by_key(|row| row.partition);
-        for (&(client, topic), sum) in sums {
+        for (&(client, topic), sum) in totals {
             summary.total.add(&sum.records);
             let of_topic = topics.entry(topic).or_default();
             of_topic.records.add(&sum.records);
@@ -407,8 +408,8 @@ impl Tally {
             let (ack, end_to_end) = (Latency::of(&[&sum.ack]), Latency::of(&sum.end_to_end));
             summary.clients.push(ClientRow { client, topic, records: sum.records, ack, end_to_end });
         }
-        for (client, reading) in self.readings.iter() {
-            let Reading { polled, redelivered, processed } = *reading;
+        for (client, consumer) in self.consumers.iter() {
+            let ConsumerTotals { polled, redelivered, processed } = *consumer;
             let own = self.end_to_end.iter().filter(|((reader, ..), _)| reader == client);
             let end_to_end = Latency::of(&own.map(|(_, samples)| &samples[..]).collect::<Vec<_>>());
             summary.readers.push(ReaderRow { client: *client, polled, redelivered, processed, end_to_end });
@@ -419,8 +420,8 @@ impl Tally {
             let unavailable_ns = own().map(|row| row.unavailable_ns).max().unwrap_or(0);
             let longest_ns = own().map(|row| row.longest_ns).max().unwrap_or(0);
             let (ack, end_to_end) = (Latency::of(&sum.ack), Latency::of(&sum.end_to_end));
-            let (failures, refusals) = (errors(&self.failures, topic), errors(&self.refusals, topic));
-            let (records, aborts) = (sum.records, errors(aborts, topic).into_iter().collect());
+            let (failures, refusals) = (errors_of_topic(&self.failures, topic), errors_of_topic(&self.refusals, topic));
+            let (records, aborts) = (sum.records, errors_of_topic(aborts, topic).into_iter().collect());
             let row =
                 TopicRow { topic, records, unavailable_ns, longest_ns, failures, refusals, aborts, ack, end_to_end };
             summary.topics.push(row);
@@ -429,8 +430,8 @@ impl Tally {
     }
 }
 
-/// The errors of one topic.
-fn errors<E: Copy + Ord>(all: &Map<(Name, E), u64>, topic: Name) -> Map<E, u64> {
+/// The error counts of one topic.
+fn errors_of_topic<E: Copy + Ord>(all: &Map<(Name, E), u64>, topic: Name) -> Map<E, u64> {
     let own = all.iter().filter(|((of, _), _)| *of == topic);
     own.map(|((_, error), count)| (*error, *count)).collect()
 }
@@ -438,18 +439,18 @@ fn errors<E: Copy + Ord>(all: &Map<(Name, E), u64>, topic: Name) -> Map<E, u64> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
     #[test]
-    fn every_record_is_counted_by_what_became_of_it() {
-        let mut story = Story::of("lost-write");
+    fn every_record_is_counted_by_its_outcome() {
+        let mut run = TestRun::new("lost-write");
         (0..6).for_each(|n| {
-            story.sent_with_key(n, 7);
+            run.sent_with_key(n, 7);
         });
-        story.acked(0, 0).acked(1, 1).acked(2, 2).failed(3).unknown(4);
-        story.polled(0, 0).polled(0, 0).polled(1, 1).polled_by("audit-0", 0, 0);
-        story.verify().polled_by("auditor-0", 0, 0).polled_by("auditor-0", 2, 2);
-        let records = story.read(&[(0, 0), (1, 1), (2, 0)]).summary().total;
+        run.acked(0, 0).acked(1, 1).acked(2, 2).failed(3).unknown(4);
+        run.polled(0, 0).polled(0, 0).polled(1, 1).polled_by("audit-0", 0, 0);
+        run.verify().polled_by("auditor-0", 0, 0).polled_by("auditor-0", 2, 2);
+        let records = run.read(&[(0, 0), (1, 1), (2, 0)]).summary().total;
         let expected = RecordCounts {
             sent: 6,
             acked: 3,
@@ -466,11 +467,11 @@ mod tests {
 
     #[test]
     fn a_partition_is_unavailable_while_records_wait_over_a_second_for_an_ack() {
-        let mut story = Story::of("lost-write");
-        story.sent(0).wait(5).sent(1).wait(5).acked(0, 0).acked(1, 1);
-        story.wait(60).sent(2).acked(2, 2);
-        story.sent(3).wait(3).failed(3).wait(60);
-        let summary = story.read(&[]).summary();
+        let mut run = TestRun::new("lost-write");
+        run.sent(0).wait(5).sent(1).wait(5).acked(0, 0).acked(1, 1);
+        run.wait(60).sent(2).acked(2, 2);
+        run.sent(3).wait(3).failed(3).wait(60);
+        let summary = run.read(&[]).summary();
         assert_eq!(
             summary.topics[0].unavailable_ns, 13_000_003_000,
             "ten until the first ack, three until nobody waited, none while idle"
@@ -481,20 +482,20 @@ mod tests {
     }
 
     #[test]
-    fn records_behind_the_last_readable_one_are_unreadable_and_lost() {
-        let mut story = Story::of("lost-write");
+    fn records_after_a_failed_final_read_are_unreadable_and_lost() {
+        let mut run = TestRun::new("lost-write");
         (0..3).for_each(|n| {
-            story.sent(n).acked(n, n as i64);
+            run.sent(n).acked(n, n as i64);
         });
-        let total = story.read_until(&[(0, 0)], "a batch is damaged").summary().total;
+        let total = run.read_until(&[(0, 0)], "a batch is damaged").summary().total;
         assert_eq!((total.lost, total.unreadable), (2, 2));
     }
 
     #[test]
-    fn latencies_count_from_the_time_at_which_a_record_was_sent() {
-        let mut story = Story::of("lost-write");
-        story.sent(0).wait(2).acked(0, 0).wait(3).polled(0, 0);
-        let summary = story.read(&[(0, 0)]).summary();
+    fn latencies_are_measured_from_the_send() {
+        let mut run = TestRun::new("lost-write");
+        run.sent(0).wait(2).acked(0, 0).wait(3).polled(0, 0);
+        let summary = run.read(&[(0, 0)]).summary();
         let reader = &summary.readers[0];
         assert_eq!((reader.polled, reader.redelivered, reader.end_to_end.max / 1_000_000_000), (1, 0, 5));
         let row = &summary.clients[0];

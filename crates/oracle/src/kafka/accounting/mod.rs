@@ -20,27 +20,27 @@ use transactions::Transactions;
 /// The state of an acknowledged record at the end of the run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Disposition {
-    /// The final read returned it.
+    /// The final read returned the record.
     Readable,
-    /// Its transaction was aborted, and its producer was not told otherwise.
+    /// The record's transaction was aborted, and the producer did not see it commit.
     Aborted,
-    /// Retention deleted it when it was due.
+    /// Retention deleted the record when it was due.
     Expired,
-    /// Compaction removed it, and the final read returned a later record of its key.
+    /// Compaction removed the record, and the final read returned a later one with its key.
     Compacted,
-    /// The scenario deleted its topic.
+    /// The scenario deleted the record's topic.
     Deleted,
-    /// Its partition cannot be read so far, and the scenario leaves nodes outside the live core down.
+    /// The final read did not reach the record, and the scenario leaves nodes outside the live core down.
     Unavailable,
-    /// There is no log to read: a direct call, or a run without a final read.
+    /// There is no log to read: a direct call between services, or a run without a final read.
     Unchecked,
-    /// Lost: its partition cannot be read so far.
+    /// Lost: the final read failed before reaching the record.
     Unreadable,
-    /// Lost: its producer was told that the transaction is committed, and the log has it as aborted.
+    /// Lost: the producer saw the transaction commit, but the log has an abort marker.
     RolledBack,
-    /// Lost: retention deleted it before it was due.
+    /// Lost: retention deleted the record before it was due.
     ExpiredEarly,
-    /// Lost: the log does not have it.
+    /// Lost: the record is not in the log.
     #[default]
     Lost,
 }
@@ -85,13 +85,13 @@ impl Accounting {
         self.transactions.counts()
     }
 
-    /// Why the transaction of an aborted record was aborted.
+    /// The reason why the record's transaction was aborted.
     pub fn abort_reason(&self, producer: Name, record: &Record) -> AbortReason {
         self.transactions.abort_reason(producer, record.sent)
     }
 
     /// Sets the disposition of every acknowledged record. With a live core, `excused` has the partitions that provably cannot recover.
-    pub fn settle(&self, records: &mut Records, end: &EndOfRun, excused: Option<&Set<Partition>>) {
+    pub fn assign_dispositions(&self, records: &mut Records, end: &EndOfRun, excused: Option<&Set<Partition>>) {
         let reads: Table<Partition, FinalRead> =
             end.reads.iter().map(|read| (read.partition, self.final_read(read, records))).collect();
         let mut decided: Vec<(Name, u64, Disposition)> = Vec::new();
@@ -112,7 +112,7 @@ impl Accounting {
         if decided.iter().any(|(.., disposition)| is_removed(*disposition)) {
             let holders = self.offset_holders(records);
             for (producer, sequence, disposition) in decided.iter_mut().filter(|it| is_removed(it.2)) {
-                let record = records.record(*producer, *sequence).expect("it was acknowledged");
+                let record = records.record(*producer, *sequence).expect("an acknowledged record has a history");
                 if holders.get(&self.slot(records, record)).is_some_and(|it| it.id != (*producer, *sequence)) {
                     *disposition = Disposition::Lost;
                 }
@@ -120,7 +120,7 @@ impl Accounting {
         }
         for (producer, sequence, disposition) in decided {
             let record = records.senders.get_mut(&producer).and_then(|sender| sender.record_mut(sequence));
-            record.expect("it was acknowledged").disposition = disposition;
+            record.expect("an acknowledged record has a history").disposition = disposition;
         }
     }
 
@@ -178,13 +178,14 @@ impl Accounting {
         FinalRead { failed_at: read.error.as_ref().map(|_| end), latest }
     }
 
-    /// The record that each offset ended up with. If two were acknowledged at one offset, a leader change had dropped one of them before
-    /// retention or compaction reached it. The one that stays is the one that was read, or else has `acks=all`, or else is the later.
+    /// The record that each offset finally held. If two were acknowledged at one offset, a leader change dropped one of
+    /// them before retention or compaction reached it. The survivor is the one that was read, or else the one with
+    /// `acks=all`, or else the later one.
     fn offset_holders(&self, records: &Records) -> Table<Slot, Holder> {
         let mut holders: Table<Slot, Holder> = Table::default();
         for (producer, sequence, record) in records.iter().filter(|(.., it)| it.was_acked() && it.offset >= 0) {
             let is_read = record.disposition == Disposition::Readable;
-            let rank = (is_read, records.promises(producer).replicated, record.resolved);
+            let rank = (is_read, records.guarantees(producer).replicated, record.resolved);
             let holder = Holder { rank, id: (producer, sequence) };
             let known = holders.entry(self.slot(records, record)).or_insert(holder);
             if holder.rank > known.rank {
@@ -211,32 +212,32 @@ struct Holder {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
     /// One record, acknowledged at offset 0.
-    fn acked() -> Story {
-        let mut story = Story::of("lost-write");
-        story.sent(0).commit(1).acked(0, 0);
-        story
+    fn acked() -> TestRun {
+        let mut run = TestRun::new("lost-write");
+        run.sent(0).commit(1).acked(0, 0);
+        run
     }
 
     #[track_caller]
-    fn assert_lost(story: &mut Story, count: u64, signatures: &[&str]) {
-        assert_eq!(story.summary().total.lost, count);
-        story.fires(signatures);
+    fn assert_lost(run: &mut TestRun, count: u64, signatures: &[&str]) {
+        assert_eq!(run.summary().total.lost, count);
+        run.assert_violations(signatures);
     }
 
     #[test]
-    fn records_of_a_topic_that_is_created_again_without_a_deletion_are_lost() {
-        assert_lost(acked().forget_topic().read(&[]), 1, &["acked-all/after-metadata-loss"]);
+    fn records_of_a_topic_recreated_without_a_deletion_are_lost() {
+        assert_lost(acked().lose_topic_metadata().read(&[]), 1, &["acked-all/after-metadata-loss"]);
     }
 
     #[test]
     fn a_deletion_covers_only_the_records_before_it() {
-        let mut story = acked();
-        story.recreate().sent(1).commit(1).acked(1, 0).forget_topic().read(&[]);
-        assert_eq!(story.summary().total.deleted, 1);
-        assert_lost(&mut story, 1, &["acked-all/after-metadata-loss"]);
+        let mut run = acked();
+        run.recreate().sent(1).commit(1).acked(1, 0).lose_topic_metadata().read(&[]);
+        assert_eq!(run.summary().total.deleted, 1);
+        assert_lost(&mut run, 1, &["acked-all/after-metadata-loss"]);
     }
 
     #[test]
@@ -247,29 +248,29 @@ mod tests {
     #[test]
     fn a_record_that_retention_deletes_before_it_is_due_is_lost() {
         let deleted_after = |seconds| {
-            let mut story = acked();
-            story.expires_after(20).wait(seconds).log_start(1, 1).wait(60).log_start(1, 2).read(&[]);
-            story
+            let mut run = acked();
+            run.expires_after(20).wait(seconds).log_start(1, 1).wait(60).log_start(1, 2).read(&[]);
+            run
         };
         assert_lost(&mut deleted_after(5), 1, &["acked-all/by-retention"]);
-        deleted_after(20).quiet();
+        deleted_after(20).assert_passes();
         assert_eq!(deleted_after(20).summary().total.expired, 1);
     }
 
     #[test]
-    fn retention_does_not_cover_a_record_whose_offset_went_to_another() {
-        let mut story = Story::of("lost-write");
-        story.expires().producer_acks(1).sent(0).produce(1, 1).acked(0, 0).crash(1).elect(2, &[2, 3]);
-        story.sent(1).produce(2, 1).acked(1, 0).log_start(2, 1).read(&[]);
-        assert_eq!(story.summary().total.expired, 1);
-        assert_lost(&mut story, 1, &["acked-one/after-election"]);
+    fn expired_record_is_lost_if_another_record_took_its_offset() {
+        let mut run = TestRun::new("lost-write");
+        run.expires().producer_acks(1).sent(0).produce(1, 1).acked(0, 0).crash(1).elect(2, &[2, 3]);
+        run.sent(1).produce(2, 1).acked(1, 0).log_start(2, 1).read(&[]);
+        assert_eq!(run.summary().total.expired, 1);
+        assert_lost(&mut run, 1, &["acked-one/after-election"]);
     }
 
     #[test]
     fn compaction_of_a_topic_without_that_policy_loses_records() {
-        let mut story = Story::of("lost-write");
-        story.sent_with_key(0, 7).sent_with_key(1, 7).commit(1).commit(1).acked(0, 0).acked(1, 1);
-        assert_lost(story.clean(1, 1).read(&[(1, 1)]), 1, &["acked-all/unexplained"]);
+        let mut run = TestRun::new("lost-write");
+        run.sent_with_key(0, 7).sent_with_key(1, 7).commit(1).commit(1).acked(0, 0).acked(1, 1);
+        assert_lost(run.clean(1, 1).read(&[(1, 1)]), 1, &["acked-all/unexplained"]);
     }
 
     #[test]
@@ -280,9 +281,9 @@ mod tests {
     #[test]
     fn a_missing_record_is_lost_unless_its_producer_aborted_it() {
         let ended = |committed| {
-            let mut story = Story::of("lost-write");
-            story.begins().sent(0).commit(1).acked(0, 0).ends(committed).read(&[]);
-            story
+            let mut run = TestRun::new("lost-write");
+            run.begin_transaction().sent(0).commit(1).acked(0, 0).end_transaction(committed).read(&[]);
+            run
         };
         assert_lost(&mut ended(true), 1, &["acked-all/unexplained"]);
         let total = ended(false).summary().total;

@@ -7,12 +7,12 @@ use trace::{Event, EventId, EventKind, Name, Partition};
 use crate::kafka::deletions::Deletions;
 use crate::kafka::records::Record;
 use crate::sparse::Table;
-use crate::{Context, TopicFacts};
+use crate::{Context, TopicSpec};
 
 /// Retention may delete a record this much before it is due, in nanoseconds: clocks drift, and timestamps are rounded.
 const RETENTION_TOLERANCE: u64 = 1_000_000_000;
 
-/// When retention deleted a record.
+/// Whether retention deleted a record when it was due, or too early.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Expiry {
     Due,
@@ -23,7 +23,7 @@ pub(super) enum Expiry {
 #[derive(Default)]
 struct Generation {
     created: EventId,
-    /// Whether it follows a deletion that the scenario ordered.
+    /// Whether this generation follows a deletion that the scenario ordered.
     follows_deletion: bool,
     /// By broker: each new log start offset, with its time in nanoseconds. The offsets ascend.
     log_starts: Map<Name, Vec<(i64, u64)>>,
@@ -33,7 +33,7 @@ struct Generation {
 
 /// Deletions, retention and compaction of all partitions.
 pub(super) struct Removals {
-    topics: Map<Name, TopicFacts>,
+    topics: Map<Name, TopicSpec>,
     services_delete_topics: bool,
     /// The last `delete-topic` fault of each topic.
     ordered: Table<Name, EventId>,
@@ -61,7 +61,7 @@ impl Removals {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::DeleteTopic) =>
             {
-                // The target reads `orders` or `orders, created again after 5s`.
+                // The target has the form `orders` or `orders, created again after 5s`.
                 let topic = target.as_str().split(',').next().unwrap_or_default();
                 self.ordered.insert(Name::new(topic), event.id);
             }
@@ -73,9 +73,9 @@ impl Removals {
                 let generation = Generation { created: event.id, follows_deletion, ..Generation::default() };
                 self.generations.entry(*partition).or_default().push(generation);
             }
-            // The same controller may leave no event of the creation. A broker that still has the former topic may lead it as well, so a
-            // `PartitionCreated` that comes later counts too.
-            EventKind::BecameLeader { partition, .. } if !self.deletions.are_under_way(partition.topic) => {
+            // A controller that dies may also leave no event of the creation. A broker that still has the deleted topic
+            // may lead it too, so a later `PartitionCreated` also starts a generation.
+            EventKind::BecameLeader { partition, .. } if !self.deletions.is_in_progress(partition.topic) => {
                 let latest = self.generations.get(partition).and_then(|all| all.last()).map(|it| it.created);
                 if self.is_gone(partition.topic, latest) {
                     let generation = Generation { created: event.id, follows_deletion: true, ..Generation::default() };
@@ -109,10 +109,10 @@ impl Removals {
     /// Whether an ordered deletion of the topic is in progress, or was completed after `since`.
     fn is_gone(&self, topic: Name, since: Option<EventId>) -> bool {
         let is_ordered = self.services_delete_topics || self.ordered.contains_key(&topic);
-        is_ordered && (self.deletions.are_under_way(topic) || self.deletions.done(topic) > since)
+        is_ordered && (self.deletions.is_in_progress(topic) || self.deletions.completed(topic) > since)
     }
 
-    /// Whether the partition belongs to a topic. A direct call names the called service in its place.
+    /// Whether the partition belongs to a topic. A direct call between services has the callee's name as its topic.
     pub fn is_topic(&self, partition: Partition) -> bool {
         self.topics.contains_key(&partition.topic) || self.generations.contains_key(&partition)
     }
@@ -137,7 +137,7 @@ impl Removals {
         };
         let due = record.sent_at.saturating_add(retention.saturating_sub(RETENTION_TOLERANCE));
         let deletion = |starts: &Vec<(i64, u64)>| match record.offset {
-            // With acks=0 the offset is unknown: any deletion may have taken it.
+            // With acks=0 the offset is unknown, so any deletion may have removed the record.
             ..0 => starts.last().copied(),
             offset => starts.get(starts.partition_point(|(start, _)| *start <= offset)).copied(),
         };

@@ -1,4 +1,4 @@
-//! Transactions as their producers saw them: how each ended, and why it was aborted.
+//! Tracks transactions from their producers' side: how each ended, and why it was aborted.
 
 use std::fmt;
 
@@ -10,13 +10,13 @@ use crate::sparse::Table;
 /// Why a transaction was aborted.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 pub enum AbortReason {
-    /// The coordinator aborted it after this `transaction.timeout.ms`.
+    /// The coordinator aborted the transaction after this `transaction.timeout.ms`.
     TimedOut(i32),
-    /// A record of it, or its producer, failed with this error.
+    /// One of the transaction's records, or its producer, failed with this error.
     Error(Name),
-    /// Its producer called `abortTransaction` without a failed record.
+    /// The producer called `abortTransaction` although no record had failed.
     Requested,
-    /// Its producer never ended it, and a newer one with the same `transactional.id` aborted it.
+    /// The producer never ended the transaction, and a newer producer with the same `transactional.id` aborted it.
     Abandoned,
 }
 
@@ -36,11 +36,12 @@ impl fmt::Display for AbortReason {
 struct Transaction {
     id: Name,
     began: EventId,
-    /// The event that ended it for its producer, and whether it is committed.
+    /// The producer's `TransactionEnded` event, and whether the transaction was committed.
     result: Option<(EventId, bool)>,
     /// The first error or timeout.
     failure: Option<AbortReason>,
-    /// Whether another producer of the node had a transaction open as well: events do not say which one a record belongs to.
+    /// Whether another producer on the same node also had a transaction open. Events do not say which of the two a
+    /// record belongs to.
     overlaps: bool,
 }
 
@@ -71,7 +72,7 @@ impl Transactions {
             EventKind::TransactionTimedOut { id, timeout_ms } => {
                 let owner = self.owners.get(id).copied();
                 if let Some(transaction) = owner.and_then(|owner| self.last(owner, |it| it.id == *id)) {
-                    // Errors that its producer got in the meantime follow from the same outage.
+                    // The timeout overrides the producer's earlier errors, which result from the same outage.
                     transaction.failure = Some(AbortReason::TimedOut(*timeout_ms));
                 }
             }
@@ -119,7 +120,7 @@ impl Transactions {
         (!last.overlaps && last.result.is_none_or(|(ended, _)| ended > sent)).then_some(last)
     }
 
-    /// Whether the producer was told that the transaction of the record sent at `sent` is committed; none without a result.
+    /// Whether the producer saw the transaction of the record sent at `sent` commit; `None` if it got no result.
     pub fn is_committed(&self, node: Name, sent: EventId) -> Option<bool> {
         self.at(node, sent)?.result.map(|(_, committed)| committed)
     }

@@ -1,4 +1,5 @@
-//! What became of every acknowledged record, for each group (or consumer without one) that reads its topic: exactly one fate each.
+//! Determines the fate of every acknowledged record for each reader of its topic. A reader is a group, or a consumer
+//! without one.
 
 mod cause;
 mod offsets;
@@ -9,42 +10,42 @@ use trace::{EventId, Name, Partition};
 
 pub use cause::FateCause;
 
-use crate::judge::Ending;
+use crate::judge::FinalContext;
 use crate::kafka::accounting::Disposition;
-use crate::kafka::moves::Move;
+use crate::kafka::moves::MoveReason;
 use crate::kafka::records::{Outcome, Record};
 use crate::sparse::{Table, recent_entry};
 use offsets::Offsets;
 
-/// What became of a record for one reader.
+/// The final outcome of an acknowledged record for one reader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fate {
-    /// It did its work for it once.
+    /// The reader processed the record once.
     Processed,
-    /// It did its work for it more than once.
+    /// The reader processed the record more than once.
     ProcessedAgain,
-    /// The record is there, and the reader has not come so far; or the partition cannot be read there.
+    /// The reader has not reached the record, or the partition cannot be read at its offset.
     Unread,
-    /// Retention deleted it before the reader came so far.
+    /// Retention deleted the record before the reader reached it.
     DeletedUnread,
-    /// The cleaner removed it before the reader came so far: its key has a newer value.
+    /// Compaction removed the record before the reader reached it, because its key has a newer value.
     Superseded,
-    /// An offset reset went past it.
+    /// An offset reset skipped the record.
     Skipped,
-    /// The reader began behind it.
+    /// The reader started at a later offset.
     SentBeforeStart,
-    /// The group committed past it without doing its work for it.
+    /// The group committed past the record without processing it.
     CommittedOnly,
-    /// It went with its topic, which was deleted.
+    /// The record was deleted with its topic.
     TopicDeleted,
-    /// It is not in the log, and should be.
+    /// The record should be in the log, but is not.
     Lost,
 }
 
 impl Fate {
-    /// In a table, behind a count.
-    pub fn words(self) -> &'static str {
+    /// The text that follows a count in reports, such as `processed once`.
+    pub fn label(self) -> &'static str {
         match self {
             Fate::Processed => "processed once",
             Fate::ProcessedAgain => "processed again",
@@ -60,134 +61,134 @@ impl Fate {
     }
 }
 
-/// What became of a topic's records for one reader. Its counts add up to `acked`.
+/// The fates of a topic's records for one reader. The counts add up to `acked`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FateRow {
-    /// The topic.
+    /// The topic's name.
     pub topic: Name,
     /// The group, or the consumer without one.
     pub reader: Name,
-    /// Whether it is a group.
+    /// Whether the reader is a group.
     pub is_group: bool,
-    /// Records acknowledged.
+    /// The number of acknowledged records.
     pub acked: u64,
-    /// How many met each fate; a fate that none met is absent.
+    /// The number of records with each fate. Fates without records are absent.
     pub counts: Map<Fate, u64>,
-    /// Why, for the fates that need a reason.
+    /// The causes of the fates that need an explanation.
     pub causes: Vec<FateCause>,
 }
 
-/// A reader as the scenario has it.
+/// A reader that the scenario declares.
 struct Reader {
     name: Name,
-    /// Its place among those that did something.
-    place: Option<usize>,
+    /// The index in `Records::readers`; `None` if the reader never did anything.
+    reader_index: Option<usize>,
     is_group: bool,
-    /// The records that it did its work for once: nearly all, as a rule.
-    processed: Option<Share>,
+    /// The records that the reader processed once, which are usually nearly all.
+    processed: Option<RecordCount>,
 }
 
-/// Why a record met its fate: what one cause line is about.
+/// The reason for a record's fate. Each fate and reason gives one [`FateCause`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
-enum Why {
+enum Reason {
     /// The reader's position moved.
-    Moved(Move),
+    Moved(MoveReason),
     /// A retry had stored the record twice.
     StoredTwice,
     /// The partition cannot be read to its end.
     Unreadable,
-    /// The reader had gone past their offsets before they were stored there: the log was another one then.
-    Overtaken,
-    /// None of the reader's processes runs.
-    Gone,
-    /// It never had the partition.
-    NeverBegan,
-    /// Nothing special: it is behind, or the fate says it all.
-    Plain,
+    /// The reader had passed the offset when it still held another record.
+    PassedBeforeStored,
+    /// None of the reader's processes is running.
+    ReaderDown,
+    /// The reader never got a partition.
+    NeverAssigned,
+    /// The reader is behind, or the fate needs no further reason.
+    Unspecified,
 }
 
-/// The records behind one cause.
+/// The records that share a fate and reason.
 #[derive(Clone, Copy, Debug)]
-struct Share {
+struct RecordCount {
     count: u64,
     first: Record,
-    /// What did it, where an event is known.
+    /// The event that decided the fate, or [`EventId::ROOT`].
     event: EventId,
     at: u64,
 }
 
-impl Share {
-    /// None yet; `record` is the first.
-    fn of(record: &Record, (event, at): (EventId, u64)) -> Share {
-        Share { count: 0, first: *record, event, at }
+impl RecordCount {
+    /// Starts with a count of 0, and `record` as the first record.
+    fn new(record: &Record, (event, at): (EventId, u64)) -> RecordCount {
+        RecordCount { count: 0, first: *record, event, at }
     }
 }
 
-/// The fates of all acknowledged records, by topic and reader.
-pub(crate) fn tell(ending: &Ending) -> Vec<FateRow> {
+/// Computes the fates of all acknowledged records, by topic and reader.
+pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
     let mut offsets = Offsets::default();
     let mut readers: Table<Name, Vec<Reader>> = Table::default();
-    let mut shares: Map<(Name, Name), Map<(Fate, Why), Share>> = Map::new();
+    let mut by_reason: Map<(Name, Name), Map<(Fate, Reason), RecordCount>> = Map::new();
     let mut recent = 0;
-    let counts = |record: &Record| record.outcome == Outcome::Acked && record.disposition != Disposition::Aborted;
-    for (producer, sequence, record) in ending.records.iter().filter(|(.., record)| counts(record)) {
-        let partition = ending.records.partition(record.partition);
-        let readers = recent_entry(&mut readers, &mut recent, partition.topic, || readers_of(ending, partition.topic));
+    let is_counted = |record: &Record| record.outcome == Outcome::Acked && record.disposition != Disposition::Aborted;
+    for (producer, sequence, record) in ctx.records.iter().filter(|(.., record)| is_counted(record)) {
+        let partition = ctx.records.partition(record.partition);
+        let readers = recent_entry(&mut readers, &mut recent, partition.topic, || readers_of(ctx, partition.topic));
         for reader in readers {
-            let done = done(ending, reader, record);
+            let done = processed_fate(ctx, reader, record);
             if done == Some(Fate::Processed) {
-                reader.processed.get_or_insert_with(|| Share::of(record, (EventId::ROOT, 0))).count += 1;
+                reader.processed.get_or_insert_with(|| RecordCount::new(record, (EventId::ROOT, 0))).count += 1;
                 continue;
             }
-            let shares = shares.entry((partition.topic, reader.name)).or_default();
-            let (fate, why, (event, at)) = match done {
-                Some(Fate::ProcessedAgain) => again(ending, reader, (producer, sequence)),
-                Some(fate) => (fate, Why::Plain, (EventId::ROOT, 0)),
+            let by_reason = by_reason.entry((partition.topic, reader.name)).or_default();
+            let (fate, reason, (event, at)) = match done {
+                Some(Fate::ProcessedAgain) => reprocessed_fate(ctx, reader, (producer, sequence)),
+                Some(fate) => (fate, Reason::Unspecified, (EventId::ROOT, 0)),
                 None => {
-                    let found = offsets.find(ending.end, partition, (producer, sequence));
-                    undone(ending, reader, partition, record, found)
+                    let found = offsets.find(ctx.end, partition, (producer, sequence));
+                    unprocessed_fate(ctx, reader, partition, record, found)
                 }
             };
-            shares.entry((fate, why)).or_insert(Share::of(record, (event, at))).count += 1;
+            by_reason.entry((fate, reason)).or_insert(RecordCount::new(record, (event, at))).count += 1;
         }
     }
     for (topic, reader) in readers.iter().flat_map(|(topic, readers)| readers.iter().map(move |it| (*topic, it))) {
-        if let Some(share) = reader.processed {
-            shares.entry((topic, reader.name)).or_default().insert((Fate::Processed, Why::Plain), share);
+        if let Some(counted) = reader.processed {
+            by_reason.entry((topic, reader.name)).or_default().insert((Fate::Processed, Reason::Unspecified), counted);
         }
     }
-    let rows = shares.into_iter().map(|((topic, reader), shares)| row(ending, topic, reader, shares));
+    let rows = by_reason.into_iter().map(|((topic, reader), by_reason)| row(ctx, topic, reader, by_reason));
     rows.collect()
 }
 
-fn row(ending: &Ending, topic: Name, reader: Name, shares: Map<(Fate, Why), Share>) -> FateRow {
-    let is_group = ending.context.clients.values().any(|facts| facts.group == Some(reader));
+fn row(ctx: &FinalContext, topic: Name, reader: Name, by_reason: Map<(Fate, Reason), RecordCount>) -> FateRow {
+    let is_group = ctx.context.clients.values().any(|spec| spec.group == Some(reader));
     let mut counts: Map<Fate, u64> = Map::new();
-    for ((fate, _), share) in &shares {
-        *counts.entry(*fate).or_default() += share.count;
+    for ((fate, _), counted) in &by_reason {
+        *counts.entry(*fate).or_default() += counted.count;
     }
     let acked = counts.values().sum();
     let mut row = FateRow { topic, reader, is_group, acked, counts, causes: Vec::new() };
-    row.causes = cause::causes(ending, &row, &shares);
+    row.causes = cause::causes(ctx, &row, &by_reason);
     row
 }
 
-/// The readers of `topic`, by the scenario.
-fn readers_of(ending: &Ending, topic: Name) -> Vec<Reader> {
+/// The readers of `topic` that the scenario declares.
+fn readers_of(ctx: &FinalContext, topic: Name) -> Vec<Reader> {
     let mut readers: Vec<Reader> = Vec::new();
-    for (client, facts) in ending.context.clients.iter().filter(|(_, facts)| facts.topics.contains(&topic)) {
-        let name = facts.group.unwrap_or(*client);
+    for (client, spec) in ctx.context.clients.iter().filter(|(_, spec)| spec.topics.contains(&topic)) {
+        let name = spec.group.unwrap_or(*client);
         if readers.iter().any(|known| known.name == name) {
             continue;
         }
-        let place = ending.records.readers.iter().position(|known| known.name == name);
-        readers.push(Reader { name, place, is_group: facts.group.is_some(), processed: None });
+        let reader_index = ctx.records.readers.iter().position(|known| known.name == name);
+        readers.push(Reader { name, reader_index, is_group: spec.group.is_some(), processed: None });
     }
     readers
 }
 
-fn done(ending: &Ending, reader: &Reader, record: &Record) -> Option<Fate> {
-    let state = ending.records.read_state(record, reader.place?);
+fn processed_fate(ctx: &FinalContext, reader: &Reader, record: &Record) -> Option<Fate> {
+    let state = ctx.records.read_state(record, reader.reader_index?);
     match (state.processed, state.repeated) {
         (false, _) => None,
         (true, false) => Some(Fate::Processed),
@@ -195,81 +196,89 @@ fn done(ending: &Ending, reader: &Reader, record: &Record) -> Option<Fate> {
     }
 }
 
-/// A record that the reader did its work for again, with the reason.
-fn again(ending: &Ending, reader: &Reader, (producer, sequence): (Name, u64)) -> (Fate, Why, (EventId, u64)) {
-    let repeat = reader.place.and_then(|place| ending.records.repeats.get(&(place, producer, sequence)));
-    let why = repeat.map_or(Why::Plain, |repeat| repeat.why.map_or(Why::StoredTwice, Why::Moved));
-    (Fate::ProcessedAgain, why, repeat.map_or((EventId::ROOT, 0), |repeat| (repeat.event, repeat.at)))
+/// The fate of a record that the reader processed again, with the reason and the event.
+fn reprocessed_fate(
+    ctx: &FinalContext,
+    reader: &Reader,
+    (producer, sequence): (Name, u64),
+) -> (Fate, Reason, (EventId, u64)) {
+    let repeat =
+        reader.reader_index.and_then(|reader_index| ctx.records.repeats.get(&(reader_index, producer, sequence)));
+    let reason = repeat.map_or(Reason::Unspecified, |repeat| repeat.reason.map_or(Reason::StoredTwice, Reason::Moved));
+    (Fate::ProcessedAgain, reason, repeat.map_or((EventId::ROOT, 0), |repeat| (repeat.event, repeat.at)))
 }
 
-/// The fate of a record that the reader did no work for, why, and the event that decided it. `found` is its offset in the final read.
-fn undone(
-    ending: &Ending,
+/// The fate of a record that the reader did not process, with the reason and the deciding event. `found` is its offset
+/// in the final read.
+fn unprocessed_fate(
+    ctx: &FinalContext,
     reader: &Reader,
     partition: Partition,
     record: &Record,
     found: Option<i64>,
-) -> (Fate, Why, (EventId, u64)) {
-    let nothing = (EventId::ROOT, 0);
+) -> (Fate, Reason, (EventId, u64)) {
+    let no_event = (EventId::ROOT, 0);
     match record.disposition {
-        Disposition::Deleted => return (Fate::TopicDeleted, Why::Plain, nothing),
-        Disposition::Lost | Disposition::ExpiredEarly => return (Fate::Lost, Why::Plain, nothing),
+        Disposition::Deleted => return (Fate::TopicDeleted, Reason::Unspecified, no_event),
+        Disposition::Lost | Disposition::ExpiredEarly => return (Fate::Lost, Reason::Unspecified, no_event),
         _ => {}
     }
     let offset = found.unwrap_or(record.offset);
-    let since = ending.world.partition(partition).and_then(|fold| fold.recreated);
-    let skip = reader.place.and_then(|place| ending.records.skipped(place, record.partition, offset, since));
+    let since = ctx.world.partition(partition).and_then(|fold| fold.recreated);
+    let skip =
+        reader.reader_index.and_then(|reader_index| ctx.records.skipped(reader_index, record.partition, offset, since));
     if let Some(skip) = skip {
-        let fate = match skip.why {
+        let fate = match skip.reason {
             _ if offset < skip.log_start => Fate::DeletedUnread,
-            Move::First => Fate::SentBeforeStart,
+            MoveReason::First => Fate::SentBeforeStart,
             _ => Fate::Skipped,
         };
-        return (fate, Why::Moved(skip.why), (skip.event, skip.at));
+        return (fate, Reason::Moved(skip.reason), (skip.event, skip.at));
     }
     match record.disposition {
-        Disposition::Expired => return (Fate::DeletedUnread, Why::Plain, nothing),
-        Disposition::Compacted => return (Fate::Superseded, Why::Plain, nothing),
+        Disposition::Expired => return (Fate::DeletedUnread, Reason::Unspecified, no_event),
+        Disposition::Compacted => return (Fate::Superseded, Reason::Unspecified, no_event),
         _ => {}
     }
-    let committed = ending.records.committed(reader.name, partition).filter(|it| Some(it.event) > since);
+    let committed = ctx.records.committed(reader.name, partition).filter(|it| Some(it.event) > since);
     if let Some(committed) = committed.filter(|committed| reader.is_group && committed.offset > offset) {
-        return (Fate::CommittedOnly, Why::Plain, (committed.event, 0));
+        return (Fate::CommittedOnly, Reason::Unspecified, (committed.event, 0));
     }
-    let reached = reader.place.and_then(|place| ending.records.reached(place, record.partition, since));
-    let is_polled = reader.place.is_some_and(|place| ending.records.read_state(record, place).polled);
+    let reached =
+        reader.reader_index.and_then(|reader_index| ctx.records.reached(reader_index, record.partition, since));
+    let is_polled = reader.reader_index.is_some_and(|reader_index| ctx.records.read_state(record, reader_index).polled);
     if found.is_some() && reached > found && !is_polled {
-        return (Fate::Skipped, Why::Overtaken, nothing);
+        return (Fate::Skipped, Reason::PassedBeforeStored, no_event);
     }
-    let why = match reader.place {
-        _ if found.is_none() => Why::Unreadable,
-        None => Why::NeverBegan,
-        Some(place) if !ending.records.readers[place].alive => Why::Gone,
-        Some(_) => Why::Plain,
+    let reason = match reader.reader_index {
+        _ if found.is_none() => Reason::Unreadable,
+        None => Reason::NeverAssigned,
+        Some(reader_index) if !ctx.records.readers[reader_index].alive => Reason::ReaderDown,
+        Some(_) => Reason::Unspecified,
     };
-    (Fate::Unread, why, nothing)
+    (Fate::Unread, reason, no_event)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::Commits;
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
     /// Five records, all acknowledged, in a topic that the group `mail` reads.
-    fn five() -> Story {
-        let mut story = Story::grouped("never-read");
+    fn five_records() -> TestRun {
+        let mut run = TestRun::with_group("never-read");
         (0..5).for_each(|n| {
-            story.sent(n).commit(1).acked(n, n as i64);
+            run.sent(n).commit(1).acked(n, n as i64);
         });
-        story
+        run
     }
 
     const ALL: [(i64, u64); 5] = [(0, 0), (1, 1), (2, 2), (3, 3), (4, 4)];
 
     #[track_caller]
-    fn fates(story: &mut Story, expected: &[(Fate, u64)]) -> Vec<String> {
-        let rows = story.fates();
+    fn assert_fates(run: &mut TestRun, expected: &[(Fate, u64)]) -> Vec<String> {
+        let rows = run.fates();
         assert_eq!(rows.len(), 1, "{rows:#?}");
         assert_eq!(rows[0].counts, expected.iter().copied().collect(), "{rows:#?}");
         assert_eq!(rows[0].acked, rows[0].counts.values().sum::<u64>());
@@ -277,34 +286,40 @@ mod tests {
     }
 
     #[test]
-    fn what_a_group_has_done_it_has_done_once_or_more_often() {
-        let mut story = five();
+    fn processed_records_count_as_processed_once_or_again() {
+        let mut run = five_records();
         (0..5).for_each(|n| {
-            story.processes("a", n);
+            run.processes("a", n);
         });
-        story.processes("b", 4).processes("b", 4).read(&ALL);
-        fates(&mut story, &[(Fate::Processed, 4), (Fate::ProcessedAgain, 1)]);
+        run.processes("b", 4).processes("b", 4).read(&ALL);
+        assert_fates(&mut run, &[(Fate::Processed, 4), (Fate::ProcessedAgain, 1)]);
     }
 
     #[test]
-    fn what_it_has_not_reached_is_unread() {
-        let mut story = five();
-        story.initial("a", 0).reads("a", 0).processes("a", 0).read(&ALL);
-        fates(&mut story, &[(Fate::Processed, 1), (Fate::Unread, 4)]);
+    fn records_beyond_the_position_are_unread() {
+        let mut run = five_records();
+        run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0).read(&ALL);
+        assert_fates(&mut run, &[(Fate::Processed, 1), (Fate::Unread, 4)]);
     }
 
     #[test]
-    fn what_it_was_still_at_work_on_is_unread() {
-        let mut story = five();
-        story.initial("a", 0).reads("a", 0).processes("a", 0).reads("a", 1).reads("a", 2).verify().processes("a", 1);
-        fates(story.commits("a", 1, 3).read(&ALL), &[(Fate::Processed, 1), (Fate::Unread, 4)]);
+    fn records_still_in_progress_at_verify_are_unread() {
+        let mut run = five_records();
+        run.starts_by_reset("a", 0)
+            .reads("a", 0)
+            .processes("a", 0)
+            .reads("a", 1)
+            .reads("a", 2)
+            .verify()
+            .processes("a", 1);
+        assert_fates(run.commits("a", 1, 3).read(&ALL), &[(Fate::Processed, 1), (Fate::Unread, 4)]);
     }
 
     #[test]
-    fn what_was_sent_before_a_group_began_at_latest_is_never_read() {
-        let mut story = five();
-        story.initial("a", 4).reads("a", 4).processes("a", 4).read(&ALL);
-        let causes = fates(&mut story, &[(Fate::Processed, 1), (Fate::SentBeforeStart, 4)]);
+    fn records_before_a_start_at_latest_are_sent_before_start() {
+        let mut run = five_records();
+        run.starts_by_reset("a", 4).reads("a", 4).processes("a", 4).read(&ALL);
+        let causes = assert_fates(&mut run, &[(Fate::Processed, 1), (Fate::SentBeforeStart, 4)]);
         assert!(
             causes[0].starts_with("4 never read: group mail") && causes[0].contains("auto.offset.reset"),
             "{causes:?}"
@@ -312,53 +327,60 @@ mod tests {
     }
 
     #[test]
-    fn what_a_reset_went_past_is_skipped_and_what_retention_took_is_deleted_unread() {
+    fn records_passed_by_a_reset_are_skipped_and_expired_ones_deleted_unread() {
         let begun = || {
-            let mut story = five();
-            story.initial("a", 0).reads("a", 0).processes("a", 0);
-            story
+            let mut run = five_records();
+            run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0);
+            run
         };
         let mut skips = begun();
-        skips.moves("a", "out-of-range", 1, 5).read(&ALL);
-        fates(&mut skips, &[(Fate::Processed, 1), (Fate::Skipped, 4)]);
+        skips.resets_position("a", "out-of-range", 1, 5).read(&ALL);
+        assert_fates(&mut skips, &[(Fate::Processed, 1), (Fate::Skipped, 4)]);
         let mut expired = begun();
-        expired.expires().log_start(1, 3).moves("a", "out-of-range", 1, 3).reads("a", 3).processes("a", 3);
+        expired.expires().log_start(1, 3).resets_position("a", "out-of-range", 1, 3).reads("a", 3).processes("a", 3);
         expired.read(&ALL[3..]);
-        fates(&mut expired, &[(Fate::Processed, 2), (Fate::Unread, 1), (Fate::DeletedUnread, 2)]);
+        assert_fates(&mut expired, &[(Fate::Processed, 2), (Fate::Unread, 1), (Fate::DeletedUnread, 2)]);
         let mut away = begun();
         away.expires().log_start(1, 3).read(&ALL[3..]);
-        fates(&mut away, &[(Fate::Processed, 1), (Fate::Unread, 2), (Fate::DeletedUnread, 2)]);
+        assert_fates(&mut away, &[(Fate::Processed, 1), (Fate::Unread, 2), (Fate::DeletedUnread, 2)]);
     }
 
     #[test]
-    fn what_is_committed_and_not_done_was_given_up() {
-        let mut story = five();
-        story.commits_so(Commits::BeforeProcessing).initial("a", 0).reads("a", 0).commits("a", 1, 1).read(&ALL);
-        fates(&mut story, &[(Fate::CommittedOnly, 1), (Fate::Unread, 4)]);
+    fn committed_but_unprocessed_record_is_committed_only() {
+        let mut run = five_records();
+        run.commit_mode(Commits::BeforeProcessing).starts_by_reset("a", 0).reads("a", 0).commits("a", 1, 1).read(&ALL);
+        assert_fates(&mut run, &[(Fate::CommittedOnly, 1), (Fate::Unread, 4)]);
     }
 
     #[test]
-    fn what_no_log_has_is_lost_and_what_cannot_be_read_is_unread() {
-        let mut lost = five();
-        lost.initial("a", 0).read(&ALL[..3]);
-        fates(&mut lost, &[(Fate::Unread, 3), (Fate::Lost, 2)]);
-        let mut unreadable = five();
-        unreadable.initial("a", 0).unreadable("a batch is damaged");
-        fates(&mut unreadable, &[(Fate::Unread, 5)]);
+    fn missing_records_are_lost_and_unreadable_ones_unread() {
+        let mut lost = five_records();
+        lost.starts_by_reset("a", 0).read(&ALL[..3]);
+        assert_fates(&mut lost, &[(Fate::Unread, 3), (Fate::Lost, 2)]);
+        let mut unreadable = five_records();
+        unreadable.starts_by_reset("a", 0).unreadable("a batch is damaged");
+        assert_fates(&mut unreadable, &[(Fate::Unread, 5)]);
     }
 
     #[test]
-    fn a_reader_does_not_get_what_is_stored_behind_it_later() {
-        let mut story = five();
-        story.initial("a", 0).reads("a", 4).processes("a", 4).read(&ALL);
-        let causes = fates(&mut story, &[(Fate::Processed, 1), (Fate::Skipped, 4)]);
+    fn records_stored_below_the_position_are_skipped() {
+        let mut run = five_records();
+        run.starts_by_reset("a", 0).reads("a", 4).processes("a", 4).read(&ALL);
+        let causes = assert_fates(&mut run, &[(Fate::Processed, 1), (Fate::Skipped, 4)]);
         assert!(causes[0].contains("held other records"), "{causes:?}");
     }
 
     #[test]
-    fn what_was_sent_to_a_deleted_topic_went_with_it() {
-        let mut story = five();
-        story.initial("a", 0).reads("a", 0).processes("a", 0).recreate().sent(5).commit(1).acked(5, 0).read(&[(0, 5)]);
-        fates(&mut story, &[(Fate::Processed, 1), (Fate::Unread, 1), (Fate::TopicDeleted, 4)]);
+    fn unread_records_of_a_deleted_topic_are_topic_deleted() {
+        let mut run = five_records();
+        run.starts_by_reset("a", 0)
+            .reads("a", 0)
+            .processes("a", 0)
+            .recreate()
+            .sent(5)
+            .commit(1)
+            .acked(5, 0)
+            .read(&[(0, 5)]);
+        assert_fates(&mut run, &[(Fate::Processed, 1), (Fate::Unread, 1), (Fate::TopicDeleted, 4)]);
     }
 }

@@ -1,4 +1,4 @@
-//! The offsets at which the final read found records.
+//! Looks up the offsets at which the final read found records.
 
 use trace::{Name, Partition};
 

@@ -3,31 +3,31 @@
 use scenario::FaultType;
 use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
-use super::{Decision, Loss, LossCause, Node, Replica, Role, Term, World, appended, group};
+use super::{Decision, Loss, LossCause, Node, Replica, Role, Term, World, appended_batch, group};
 use crate::traffic::Traffic;
 
 impl World {
-    /// Folds an event in.
+    /// Applies an event. `index` is the result of [`World::locate`] for it.
     #[inline]
-    pub fn apply(&mut self, event: &Event, place: Option<usize>) {
+    pub fn apply(&mut self, event: &Event, index: Option<usize>) {
         match Traffic::of(&event.kind) {
-            // Who sends is there.
+            // A node that sends a record exists.
             Some(Traffic::Sent) => _ = self.node_mut(event.node),
             Some(Traffic::Resolved | Traffic::Polled | Traffic::Processed) => {}
-            _ => self.apply_to_cluster(event, place),
+            _ => self.apply_to_cluster(event, index),
         }
     }
 
-    fn apply_to_cluster(&mut self, event: &Event, place: Option<usize>) {
+    fn apply_to_cluster(&mut self, event: &Event, index: Option<usize>) {
         let broker = self.node_mut(event.node).broker;
         if matches!(event.kind, EventKind::TransactionStored { .. } | EventKind::TransactionMarked { .. })
             && !self.is_of_former_coordinator(event)
         {
-            self.transactions.observe(event, place.filter(|place| !self.is_deposed(*place, event)));
+            self.transactions.observe(event, index.filter(|index| !self.is_deposed(*index, event)));
         }
-        match (place, broker) {
-            (Some(place), broker) if self.apply_to_partition(event, place, broker) => {}
-            (Some(place), Some(broker)) => self.apply_to_replica(event, place, broker),
+        match (index, broker) {
+            (Some(index), broker) if self.apply_to_partition(event, index, broker) => {}
+            (Some(index), Some(broker)) => self.apply_to_replica(event, index, broker),
             (Some(_), None) => {}
             (None, _) => self.apply_to_node(event),
         }
@@ -36,7 +36,7 @@ impl World {
     #[inline]
     fn node_mut(&mut self, name: Name) -> &mut Node {
         match self.nodes.get_index_of(&name) {
-            Some(place) => &mut self.nodes[place],
+            Some(index) => &mut self.nodes[index],
             None => self.add_node(name),
         }
     }
@@ -78,7 +78,7 @@ impl World {
                 node.closed_logs = false;
                 node.registered = node.last_stop.is_none();
             }
-            EventKind::NodeStopped { reason } => self.stop(event.node, *reason),
+            EventKind::NodeStopped { reason } => self.on_stopped(event.node, *reason),
             EventKind::UnsyncedLost { .. } => self.lose_power(event.node),
             EventKind::BrokerRegistered { broker_epoch, session } => {
                 let node = self.node_mut(event.node);
@@ -93,29 +93,29 @@ impl World {
             EventKind::FaultEnded { .. } => self.faults.observe(event),
             EventKind::FaultBegan { kind, target, .. } => {
                 self.faults.observe(event);
-                self.fault(event.id, *kind, *target);
+                self.on_fault(event.id, *kind, *target);
             }
             EventKind::CoordinatorLoaded { partition, .. } => self.reload_groups(*partition, event.node),
             EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } => self.deletions.observe(event),
-            EventKind::BrokerFenced { broker, .. } => self.fence(*broker, true),
-            EventKind::BrokerUnfenced { broker, .. } => self.fence(*broker, false),
+            EventKind::BrokerFenced { broker, .. } => self.set_fenced(*broker, true),
+            EventKind::BrokerUnfenced { broker, .. } => self.set_fenced(*broker, false),
             _ => group::apply(&mut self.groups, event),
         }
     }
 
     /// In a KRaft cluster a broker counts as registered while it is not fenced.
-    fn fence(&mut self, broker: i32, fenced: bool) {
+    fn set_fenced(&mut self, broker: i32, fenced: bool) {
         let node = self.node_mut(trace::broker_name(broker));
         (node.registered, node.in_session) = (!fenced, !fenced);
     }
 
     fn reload_groups(&mut self, partition: Partition, broker: Name) {
-        let lives_there = |name: &Name| self.offsets_partition(*name) == Some(partition);
-        let names: Vec<Name> = self.groups.keys().copied().filter(lives_there).collect();
+        let is_stored_there = |name: &Name| self.offsets_partition(*name) == Some(partition);
+        let names: Vec<Name> = self.groups.keys().copied().filter(is_stored_there).collect();
         names.iter().for_each(|name| self.groups[name].reload(broker));
     }
 
-    fn stop(&mut self, name: Name, reason: StopReason) {
+    fn on_stopped(&mut self, name: Name, reason: StopReason) {
         let node = self.node_mut(name);
         node.alive = false;
         node.registered = false;
@@ -143,7 +143,7 @@ impl World {
         all.filter(move |replica| Some(replica.broker) == broker)
     }
 
-    fn fault(&mut self, event: EventId, kind: Name, target: Name) {
+    fn on_fault(&mut self, event: EventId, kind: Name, target: Name) {
         let Some(fault_type) = FaultType::parse(kind.as_str()).filter(|it| it.destroys_data()) else { return };
         for name in target.as_str().split([',', ' ']).filter(|word| !word.is_empty()).map(Name::new) {
             if fault_type == FaultType::ReplaceDisk {
@@ -159,37 +159,37 @@ impl World {
             let from = replica.log.end;
             replica.losses.push(Loss { event, to: 0, from, cause: LossCause::DiskReplaced });
             replica.log.wipe();
-            replica.amnesiac = true;
+            replica.lost_data = true;
             replica.deleted = true;
         }
     }
 
-    /// Folds the events that need no replica: true if this was one.
-    fn apply_to_partition(&mut self, event: &Event, place: usize, broker: Option<i32>) -> bool {
+    /// Applies an event that concerns the partition as a whole. Returns false for any other event.
+    fn apply_to_partition(&mut self, event: &Event, index: usize, broker: Option<i32>) -> bool {
         match &event.kind {
             EventKind::PartitionCreated { replicas, .. } | EventKind::ReplicasPlaced { replicas, .. } => {
-                self.partitions[place].assigned = *replicas;
+                self.partitions[index].assigned = *replicas;
             }
-            // It was moved to other brokers: no one counts on what was here.
-            EventKind::ReplicaStopped { deleted: true, .. } if self.partitions[place].was_moved_off(broker) => {
-                self.partitions[place].replicas.retain(|replica| Some(replica.broker) != broker);
+            // The partition was reassigned to other brokers, so this replica no longer matters.
+            EventKind::ReplicaStopped { deleted: true, .. } if self.partitions[index].was_moved_off(broker) => {
+                self.partitions[index].replicas.retain(|replica| Some(replica.broker) != broker);
             }
             EventKind::LogCleaned { upto, .. } => {
-                let cleaned = &mut self.partitions[place].cleaned;
+                let cleaned = &mut self.partitions[index].cleaned;
                 *cleaned = (*cleaned).max(*upto);
             }
             EventKind::LeadershipDecided { leader, leader_epoch, isr, partition_epoch, unclean, .. } => {
-                let decision = self.decision(event.id, *leader, *leader_epoch, *isr, *partition_epoch);
-                self.decide(place, decision);
+                let decision = self.new_decision(event.id, *leader, *leader_epoch, *isr, *partition_epoch);
+                self.store_decision(index, decision);
                 if *unclean {
-                    self.partitions[place].unclean.get_or_insert(event.id);
+                    self.partitions[index].unclean.get_or_insert(event.id);
                 }
             }
             EventKind::IsrChanged { isr, leader_epoch, partition_epoch, .. } => {
                 let Some(broker) = broker else { return true };
-                let decision = self.decision(event.id, broker, *leader_epoch, *isr, *partition_epoch);
-                self.decide(place, decision);
-                let leader = self.partitions[place].replicas.iter_mut().find(|replica| replica.broker == broker);
+                let decision = self.new_decision(event.id, broker, *leader_epoch, *isr, *partition_epoch);
+                self.store_decision(index, decision);
+                let leader = self.partitions[index].replicas.iter_mut().find(|replica| replica.broker == broker);
                 if let Some(Role::Leader { epoch, isr: mine, pending }) = leader.map(|replica| &mut replica.role)
                     && epoch == leader_epoch
                 {
@@ -201,19 +201,19 @@ impl World {
         true
     }
 
-    fn apply_to_replica(&mut self, event: &Event, place: usize, broker: i32) {
+    fn apply_to_replica(&mut self, event: &Event, index: usize, broker: i32) {
         match &event.kind {
             EventKind::LogLoaded { log_start, log_end, high_watermark, .. } => {
-                self.load(event.id, place, broker, (*log_start, *log_end));
-                let replica = self.partitions[place].replica_mut(broker);
+                self.load(event.id, index, broker, (*log_start, *log_end));
+                let replica = self.partitions[index].replica_mut(broker);
                 replica.hw = *high_watermark;
             }
             EventKind::BecameLeader { leader_epoch, log_end, isr, partition_epoch, .. } => {
-                self.ensure_loaded(event.id, place, broker, *log_end);
-                self.lead(event, place, broker, (*leader_epoch, *isr));
-                // A decision whose controller died before it heard that it was stored shows when it is obeyed. Which of its members'
-                // incarnations it meant nobody tells.
-                let obeyed = Decision {
+                self.ensure_loaded(event.id, index, broker, *log_end);
+                self.become_leader(event, index, broker, (*leader_epoch, *isr));
+                // If a controller dies before its write is confirmed, the decision first appears when a broker applies
+                // it. The broker epochs of the ISR members are then unknown.
+                let applied = Decision {
                     event: event.id,
                     leader: broker,
                     epoch: *leader_epoch,
@@ -221,34 +221,34 @@ impl World {
                     partition_epoch: *partition_epoch,
                     members: [-1; BrokerList::CAPACITY],
                 };
-                self.decide(place, obeyed);
+                self.store_decision(index, applied);
             }
             EventKind::BecameFollower { leader_epoch, log_end, .. } => {
-                self.ensure_loaded(event.id, place, broker, *log_end);
-                let replica = self.partitions[place].replica_mut(broker);
+                self.ensure_loaded(event.id, index, broker, *log_end);
+                let replica = self.partitions[index].replica_mut(broker);
                 replica.hw_may_fall |= replica.role.epoch() != *leader_epoch;
                 enter_epoch(replica, Role::Follower { epoch: *leader_epoch });
             }
             EventKind::Appended { base_offset, .. } => {
-                self.ensure_loaded(event.id, place, broker, *base_offset);
-                let batch = appended(&event.kind).expect("an append");
-                let replica = self.partitions[place].replica_mut(broker);
+                self.ensure_loaded(event.id, index, broker, *base_offset);
+                let batch = appended_batch(&event.kind).expect("the event is Appended");
+                let replica = self.partitions[index].replica_mut(broker);
                 replica.log.append(batch);
-                replica.peak = replica.peak.max(replica.log.end);
+                replica.max_log_end = replica.max_log_end.max(replica.log.end);
             }
             EventKind::HighWatermarkMoved { to, leader_epoch, .. } => {
-                let partition = &mut self.partitions[place];
+                let partition = &mut self.partitions[index];
                 let wanted = partition.leader().map_or(*to, |leader| leader.hw.max(*to));
                 let replica = partition.replica_mut(broker);
                 (replica.hw, replica.hw_epoch, replica.hw_may_fall) = (*to, *leader_epoch, false);
-                replica.amnesiac &= replica.log.end < wanted;
+                replica.lost_data &= replica.log.end < wanted;
             }
             EventKind::ReplicaStopped { .. } => {
-                change_replica(self.partitions[place].replica_mut(broker), event.id, &event.kind);
+                change_replica(self.partitions[index].replica_mut(broker), event.id, &event.kind);
             }
-            // A late answer to a leader whose replica was moved away brings no replica back.
+            // A late response to a leader whose replica was moved away must not recreate the replica.
             kind => {
-                let replicas = &mut self.partitions[place].replicas;
+                let replicas = &mut self.partitions[index].replicas;
                 if let Some(replica) = replicas.iter_mut().find(|replica| replica.broker == broker) {
                     change_replica(replica, event.id, kind);
                 }
@@ -256,7 +256,7 @@ impl World {
         }
     }
 
-    fn decision(&self, event: EventId, leader: i32, epoch: i32, isr: BrokerList, partition_epoch: i32) -> Decision {
+    fn new_decision(&self, event: EventId, leader: i32, epoch: i32, isr: BrokerList, partition_epoch: i32) -> Decision {
         let mut members = [-1; BrokerList::CAPACITY];
         for (slot, member) in members.iter_mut().zip(isr.iter()) {
             *slot = self.broker(member).map_or(-1, |node| node.broker_epoch);
@@ -264,27 +264,28 @@ impl World {
         Decision { event, leader, epoch, isr, partition_epoch, members }
     }
 
-    /// The znode's version tells which of two stored states is newer: their writers may learn of it in any order.
-    fn decide(&mut self, place: usize, decision: Decision) {
-        let newest = &mut self.partitions[place].decided;
+    /// Keeps the decision with the highest partition epoch (znode version). Writers may report their writes in any
+    /// order.
+    fn store_decision(&mut self, index: usize, decision: Decision) {
+        let newest = &mut self.partitions[index].decided;
         if newest.is_none_or(|known| decision.partition_epoch > known.partition_epoch) {
             *newest = Some(decision);
         }
     }
 
-    fn ensure_loaded(&mut self, event: EventId, place: usize, broker: i32, end: i64) {
-        if !self.partitions[place].replica_mut(broker).loaded {
-            self.load(event, place, broker, (0, end));
+    fn ensure_loaded(&mut self, event: EventId, index: usize, broker: i32, end: i64) {
+        if !self.partitions[index].replica_mut(broker).loaded {
+            self.load(event, index, broker, (0, end));
         }
     }
 
-    fn load(&mut self, event: EventId, place: usize, broker: i32, (start, end): (i64, i64)) {
-        let replica = self.partitions[place].replica_mut(broker);
+    fn load(&mut self, event: EventId, index: usize, broker: i32, (start, end): (i64, i64)) {
+        let replica = self.partitions[index].replica_mut(broker);
         let before = replica.log.end;
         if end < before {
             let cause = if replica.power_lost { LossCause::PowerLoss } else { LossCause::Restart };
             replica.losses.push(Loss { event, to: end, from: before, cause });
-            replica.amnesiac = true;
+            replica.lost_data = true;
         }
         replica.log.load(start, end, replica.power_lost && !replica.deleted);
         (replica.loaded, replica.opened_at) = (true, end);
@@ -295,13 +296,13 @@ impl World {
         replica.hw_may_fall = true;
     }
 
-    fn lead(&mut self, event: &Event, place: usize, broker: i32, (epoch, isr): (i32, BrokerList)) {
-        let partition = &mut self.partitions[place];
-        // Followers follow the high watermark of a leader that begins anew, which may lag.
+    fn become_leader(&mut self, event: &Event, index: usize, broker: i32, (epoch, isr): (i32, BrokerList)) {
+        let partition = &mut self.partitions[index];
+        // Followers take the high watermark of a new leader, which may be lower than theirs.
         partition.replicas.iter_mut().for_each(|replica| replica.hw_may_fall |= replica.broker != broker);
         let unclean = partition.unclean.is_some();
         let replica = partition.replica_mut(broker);
-        let told_again = replica.role.leads() && replica.role.epoch() == epoch;
+        let is_repeated = replica.role.is_leader() && replica.role.epoch() == epoch;
         enter_epoch(replica, Role::Leader { epoch, isr, pending: None });
         let start = replica.log.end;
         let last_loss = replica.losses.iter().rev().find(|loss| matches!(loss.cause, LossCause::PowerLoss));
@@ -310,7 +311,7 @@ impl World {
         {
             partition.rewritten.get_or_insert(event.id);
         }
-        if !told_again {
+        if !is_repeated {
             partition.terms.push(Term { epoch, broker, event: event.id, at: event.at, start, unclean });
         }
     }
@@ -318,12 +319,12 @@ impl World {
 
 fn enter_epoch(replica: &mut Replica, role: Role) {
     if role.epoch() != replica.role.epoch() {
-        replica.peak = replica.log.end;
+        replica.max_log_end = replica.log.end;
     }
     replica.role = role;
 }
 
-/// The events that concern one replica only.
+/// Applies an event that concerns one replica only.
 fn change_replica(replica: &mut Replica, event: EventId, kind: &EventKind) {
     match kind {
         EventKind::Truncated { to, .. } => {
@@ -332,7 +333,7 @@ fn change_replica(replica: &mut Replica, event: EventId, kind: &EventKind) {
             replica.log.truncate(*to);
             replica.hw = replica.hw.min(*to);
             replica.hw_may_fall = true;
-            replica.peak = *to;
+            replica.max_log_end = *to;
         }
         EventKind::LogStartMoved { to, .. } => replica.log.start = *to,
         EventKind::Flushed { to, .. } => replica.log.flush(*to),

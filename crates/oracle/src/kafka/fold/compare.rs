@@ -1,34 +1,34 @@
-//! Comparing two replicas' logs, without ever comparing the same stretch twice.
+//! Compares the logs of two replicas incrementally, so that no range is compared twice.
 
-use super::log::{Batch, Held, ReplicaLog};
+use super::log::{Batch, BatchLookup, ReplicaLog};
 
 /// A batch that one log holds and the other does not.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Difference {
     pub has: Batch,
-    /// What the other holds at that offset.
+    /// The other log's batch at that offset.
     pub other: Option<Batch>,
 }
 
-/// The first batch wholly in `from..to` of log `a` that log `b` surely does not hold, and did not lose to a cleaner.
+/// The first batch of log `a` entirely within `from..to` that log `b` certainly lacks, other than by compaction.
 fn difference(a: &ReplicaLog, b: &ReplicaLog, (from, to): (i64, i64), cleaned: i64) -> Option<Difference> {
     let from = from.max(a.start).max(b.start);
     let whole = a.range(from, to).iter().filter(|batch| batch.base >= from && batch.end() <= to);
     for batch in whole {
         match b.at(batch.base) {
-            Held::Batch(other) if other.same(batch, cleaned) => {}
-            Held::Unknown => {}
-            Held::Nothing if b.may_lack(batch.base, cleaned) => {}
-            Held::Batch(other) => return Some(Difference { has: *batch, other: Some(*other) }),
-            Held::Nothing => return Some(Difference { has: *batch, other: None }),
+            BatchLookup::Batch(other) if other.matches(batch, cleaned) => {}
+            BatchLookup::Unknown => {}
+            BatchLookup::Absent if b.may_lack(batch.base, cleaned) => {}
+            BatchLookup::Batch(other) => return Some(Difference { has: *batch, other: Some(*other) }),
+            BatchLookup::Absent => return Some(Difference { has: *batch, other: None }),
         }
     }
     None
 }
 
-/// How far pairs of replicas were found equal, in the current leader epoch.
+/// The offset up to which each pair of replicas was compared in the current leader epoch.
 #[derive(Default)]
-pub(crate) struct Matched {
+pub(crate) struct MatchedOffsets {
     pairs: Vec<Pair>,
 }
 
@@ -38,9 +38,9 @@ struct Pair {
     upto: i64,
 }
 
-impl Matched {
-    /// Compares `a` with `b` up to `to`, from where this was done last in this `epoch`; below `cleaned` either may lack what
-    /// a cleaner took.
+impl MatchedOffsets {
+    /// Compares `a` with `b` up to `to`, continuing from the last comparison in this `epoch`. Below `cleaned`, either
+    /// log may lack records that compaction removed.
     pub fn compare(
         &mut self,
         epoch: i32,
@@ -49,11 +49,11 @@ impl Matched {
         b: (i32, &ReplicaLog),
     ) -> Option<Difference> {
         let brokers = (a.0.min(b.0), a.0.max(b.0));
-        let place = self.pairs.iter().position(|pair| pair.brokers == brokers).unwrap_or_else(|| {
+        let index = self.pairs.iter().position(|pair| pair.brokers == brokers).unwrap_or_else(|| {
             self.pairs.push(Pair { brokers, epoch, upto: 0 });
             self.pairs.len() - 1
         });
-        let pair = &mut self.pairs[place];
+        let pair = &mut self.pairs[index];
         if pair.epoch != epoch {
             (pair.epoch, pair.upto) = (epoch, 0);
         }
@@ -62,8 +62,8 @@ impl Matched {
         if from >= to { None } else { difference(a.1, b.1, (from, to), cleaned) }
     }
 
-    /// Forgets what was found of `broker` from `offset` on: its log was cut there.
-    pub fn cut(&mut self, broker: i32, offset: i64) {
+    /// Discards the comparisons of `broker` from `offset` on, because its log was truncated there.
+    pub fn truncate(&mut self, broker: i32, offset: i64) {
         for pair in self.pairs.iter_mut().filter(|pair| pair.brokers.0 == broker || pair.brokers.1 == broker) {
             pair.upto = pair.upto.min(offset);
         }
@@ -102,13 +102,13 @@ mod tests {
     }
 
     #[test]
-    fn a_stretch_is_compared_once_in_an_epoch_and_again_after_a_cut() {
+    fn range_is_compared_once_per_epoch_and_again_after_a_truncation() {
         let (a, b) = (log_of(&[1, 2]), log_of(&[1, 9]));
-        let mut matched = Matched::default();
+        let mut matched = MatchedOffsets::default();
         assert!(matched.compare(0, (4, 0), (1, &a), (2, &b)).is_some());
-        assert!(matched.compare(0, (4, 0), (2, &b), (1, &a)).is_none(), "told already");
+        assert!(matched.compare(0, (4, 0), (2, &b), (1, &a)).is_none(), "already compared");
         assert!(matched.compare(1, (4, 0), (1, &a), (2, &b)).is_some(), "a new epoch");
-        matched.cut(2, 2);
+        matched.truncate(2, 2);
         assert!(matched.compare(1, (4, 0), (1, &a), (2, &b)).is_some());
     }
 }

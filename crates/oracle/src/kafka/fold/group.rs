@@ -1,28 +1,29 @@
-//! Consumer groups as their coordinators tell: one view per broker, since a deposed coordinator goes on for a while.
+//! Folds consumer groups from their coordinators' events. Each broker has its own view, since a deposed coordinator
+//! keeps running for a while.
 
 use trace::{Event, EventId, EventKind, GroupState, Name};
 
 use crate::sparse::Table;
 
-/// A member that joined once. Member ids are never given twice.
+/// A current or past member of a group. Member ids are never reused.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Member {
-    /// The node it runs on.
+    /// The node on which the member runs.
     pub client: Name,
-    /// Its `group.instance.id`, or empty.
+    /// The `group.instance.id`, or empty.
     pub instance: Name,
-    /// The coordinator that said so, and when.
-    pub told_by: Name,
+    /// The coordinator that reported the join.
+    pub coordinator: Name,
     pub joined: EventId,
-    /// The last generation that assigned it anything (or nothing), or -1.
+    /// The last generation that gave the member an assignment (even an empty one), or -1.
     pub assigned_in: i32,
     pub left: Option<Left>,
 }
 
-/// A member left its group.
+/// A member's departure from its group.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Left {
-    pub told_by: Name,
+    pub coordinator: Name,
     pub event: EventId,
 }
 
@@ -31,18 +32,17 @@ pub(crate) struct Left {
 pub(crate) struct View {
     pub state: GroupState,
     pub generation: i32,
-    /// The last event about it.
+    /// The last `GroupStateChanged` event.
     pub event: EventId,
 }
 
 impl View {
-    /// Whether it has members.
-    pub fn is_peopled(&self) -> bool {
+    pub fn has_members(&self) -> bool {
         !matches!(self.state, GroupState::Empty | GroupState::Dead)
     }
 }
 
-/// One group.
+/// A consumer group's members, and each coordinator's view of it.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Group {
     pub members: Table<Name, Member>,
@@ -50,26 +50,28 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    /// As this broker sees it, if it ever coordinated it.
+    /// This broker's view, if it has coordinated the group.
     pub fn view(&self, broker: Name) -> Option<&View> {
         self.views.get(&broker)
     }
 
-    /// The members that this broker's last generations count on.
+    /// The members that have an assignment from the current or previous generation in this broker's view.
     pub fn live(&self, broker: Name) -> impl Iterator<Item = (Name, &Member)> {
-        let view = self.view(broker).filter(|view| view.is_peopled());
-        // While it rebalances, members have what the generation before gave them.
-        let least = view.map_or(i32::MAX, |view| view.generation - 1);
-        let members = self.members.iter().filter(move |(_, it)| it.left.is_none() && it.assigned_in >= least.max(0));
+        let view = self.view(broker).filter(|view| view.has_members());
+        // During a rebalance, members keep the previous generation's assignment.
+        let min_generation = view.map_or(i32::MAX, |view| view.generation - 1);
+        let members =
+            self.members.iter().filter(move |(_, it)| it.left.is_none() && it.assigned_in >= min_generation.max(0));
         members.map(|(name, member)| (*name, member))
     }
 
-    /// This broker reads the group from the log again: what it saw before counts no more.
+    /// Discards this broker's view, because it reloads the group from the log.
     pub(super) fn reload(&mut self, broker: Name) {
         self.views.swap_remove(&broker);
-        // Whom it missed as a deposed coordinator others may have kept.
-        let told = self.members.values_mut().filter(|member| member.left.is_some_and(|left| left.told_by == broker));
-        told.for_each(|member| member.left = None);
+        // Members that this broker evicted as a deposed coordinator may have stayed in the group.
+        let evicted =
+            self.members.values_mut().filter(|member| member.left.is_some_and(|left| left.coordinator == broker));
+        evicted.for_each(|member| member.left = None);
     }
 
     fn change(&mut self, event: &Event, state: GroupState, generation: i32) {
@@ -77,25 +79,25 @@ impl Group {
     }
 }
 
-/// Folds an event in; nothing happens if it is not about a group's members.
+/// Applies an event about a group's state or members, and ignores any other.
 pub(super) fn apply(groups: &mut Table<Name, Group>, event: &Event) {
     match &event.kind {
         EventKind::GroupStateChanged { group, state, generation, .. } => {
             groups.entry(*group).or_default().change(event, *state, *generation);
         }
         EventKind::MemberJoined { group, member, instance, client, .. } => {
-            let (client, instance, told_by, joined) = (*client, *instance, event.node, event.id);
-            let joined = Member { client, instance, told_by, joined, assigned_in: -1, left: None };
+            let (client, instance, coordinator, joined) = (*client, *instance, event.node, event.id);
+            let joined = Member { client, instance, coordinator, joined, assigned_in: -1, left: None };
             groups.entry(*group).or_default().members.insert(*member, joined);
         }
         EventKind::MemberLeft { group, member, .. } => {
             if let Some(member) = groups.entry(*group).or_default().members.get_mut(member) {
-                member.left = Some(Left { told_by: event.node, event: event.id });
+                member.left = Some(Left { coordinator: event.node, event: event.id });
             }
         }
         EventKind::MemberAssigned { group, member, generation, .. } => {
             if let Some(member) = groups.entry(*group).or_default().members.get_mut(member) {
-                // A deposed coordinator may have given it up; this one did not.
+                // A deposed coordinator may have evicted the member, but this one did not.
                 (member.assigned_in, member.left) = (*generation, None);
             }
         }

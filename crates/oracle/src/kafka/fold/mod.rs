@@ -1,6 +1,7 @@
-//! The world as events tell it: what invariants compare events with.
+//! Folds events into the cluster state against which invariants are checked.
 //!
-//! Oracles see it as it stood just before an event. It believes what brokers report; that the disks agree is checked at the end.
+//! Oracles see the state just before each event. The fold trusts what brokers report; the end-of-run checks compare
+//! that with the disks.
 
 mod apply;
 mod compare;
@@ -11,67 +12,66 @@ mod transactions;
 
 use trace::{Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
-pub(crate) use compare::{Difference, Matched};
+pub(crate) use compare::{Difference, MatchedOffsets};
 pub(crate) use group::{Group, Member};
-pub(crate) use log::{Batch, Held};
+pub(crate) use log::{Batch, BatchLookup};
 pub(crate) use replica::{Decision, Loss, LossCause, PartitionFold, Replica, Role, Term};
-pub(crate) use transactions::{Fate, Transactions};
+pub(crate) use transactions::{TransactionStatus, Transactions};
 
 use crate::faults::Faults;
 use crate::kafka::deletions::Deletions;
-use crate::sparse::{Busy, Table};
+use crate::sparse::{HintedTable, Table};
 
 /// A node's process and, for a broker, its registration.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
-    /// The broker's id, where the node is one.
+    /// The broker id, if the node is a broker.
     pub broker: Option<i32>,
     pub alive: bool,
     pub incarnation: u32,
     pub last_stop: Option<StopReason>,
-    /// Whether the last process that had loaded a log here died without ending well, its machine's power still on.
+    /// Whether the last process that had loaded a log on this node crashed or panicked before closing its logs. A power
+    /// loss does not count.
     pub crashed_with_logs: bool,
-    /// Whether its process has closed its logs: what kills it then does them no harm.
+    /// Whether the process has closed its logs, so that killing it cannot damage them.
     pub closed_logs: bool,
-    /// Whether a fault made its bits rot: what its logs hold proves nothing about its software.
+    /// Whether a `bit-rot` fault hit the node, so that its logs prove nothing about the broker's code.
     pub bad_disk: bool,
-    /// Whether the registration of this incarnation stands.
+    /// Whether this incarnation is currently registered.
     pub registered: bool,
     pub broker_epoch: i64,
-    /// Whether the session of its last registration lives: it may outlast the process.
+    /// Whether the session of the last registration is alive. It may outlast the process.
     pub in_session: bool,
     session: u64,
 }
 
-/// Everything folded.
+/// The state of all nodes, partitions, groups and transactions, folded from events.
 #[derive(Default)]
 pub(crate) struct World {
     pub phase: Option<Phase>,
-    /// When settle began.
+    /// The start of settle, in nanoseconds.
     pub settle_at: Option<u64>,
-    /// What faults act on now.
     pub faults: Faults,
     deletions: Deletions,
-    /// Whether a partition was created again after its topic was deleted.
+    /// Whether any partition was recreated after its topic was deleted.
     pub recreates: bool,
     pub partitions: Vec<PartitionFold>,
     /// Consumer groups by name.
     pub groups: Table<Name, Group>,
-    /// Transactions by their producers.
     pub transactions: Transactions,
-    nodes: Busy<Name, Node>,
-    /// The place in `nodes` of every broker.
-    brokers: Busy<i32, usize>,
-    places: Busy<Partition, usize>,
+    nodes: HintedTable<Name, Node>,
+    /// Each broker's index in `nodes`, by broker id.
+    brokers: HintedTable<i32, usize>,
+    partition_indexes: HintedTable<Partition, usize>,
 }
 
 impl World {
-    /// The node of that name, if it did anything yet.
+    /// The node with this name, if it has emitted an event.
     pub fn node(&self, name: Name) -> Option<&Node> {
         self.nodes.get(&name)
     }
 
-    /// The node that is broker `id`.
+    /// The node of broker `id`.
     pub fn broker(&self, id: i32) -> Option<&Node> {
         self.nodes.get_index(*self.brokers.get(&id)?).map(|(_, node)| node)
     }
@@ -81,32 +81,32 @@ impl World {
         self.nodes.get_index(*self.brokers.get(&id)?).map(|(name, _)| *name)
     }
 
-    /// Every broker that was heard of.
+    /// The names of all brokers seen so far.
     pub fn broker_names(&self) -> impl Iterator<Item = Name> + '_ {
-        self.brokers.values().filter_map(|place| self.nodes.get_index(*place).map(|(name, _)| *name))
+        self.brokers.values().filter_map(|index| self.nodes.get_index(*index).map(|(name, _)| *name))
     }
 
-    /// Whether a record sent at `event` may have been numbered for the former topic of that name: the next one did not exist, or not every
-    /// broker knew of it.
-    pub fn may_concern_the_former(&self, partition: Partition, event: EventId) -> bool {
+    /// Whether a record sent at `event` may have a sequence number for a deleted topic of the same name, because the
+    /// new topic did not exist yet or not every broker knew of it.
+    pub fn may_target_former_topic(&self, partition: Partition, event: EventId) -> bool {
         let Some(fold) = self.partition(partition) else { return false };
         let Some(former) = fold.former else { return false };
-        let had_it =
+        let had_former =
             |replica: &Replica| !replica.deleted || replica.losses.last().is_some_and(|loss| loss.event > event);
-        fold.recreated > Some(event) || self.partitions[former].replicas.iter().any(had_it)
+        fold.recreated > Some(event) || self.partitions[former].replicas.iter().any(had_former)
     }
 
-    /// The partition of that name.
+    /// The partition's newest fold.
     pub fn partition(&self, partition: Partition) -> Option<&PartitionFold> {
         self.find(partition).map(|(_, fold)| fold)
     }
 
-    /// A partition's newest fold, and its place.
+    /// The partition's newest fold with its index.
     pub fn find(&self, partition: Partition) -> Option<(usize, &PartitionFold)> {
-        self.places.get(&partition).map(|place| (*place, &self.partitions[*place]))
+        self.partition_indexes.get(&partition).map(|index| (*index, &self.partitions[*index]))
     }
 
-    /// Whether the topic was deleted, perhaps to be created again: what was known of its offsets means nothing any more.
+    /// Whether the topic was deleted, even if it was recreated since. Its earlier offsets are then meaningless.
     pub fn is_gone(&self, partition: Partition) -> bool {
         let deleted =
             |fold: &PartitionFold| fold.recreated.is_some() || fold.replicas.iter().any(|replica| replica.deleted);
@@ -115,118 +115,120 @@ impl World {
 
     /// Whether the topic was deleted once, or is being deleted.
     pub fn was_deleted(&self, topic: Name) -> bool {
-        self.deletions.concern(topic)
+        self.deletions.contains(topic)
     }
 
-    /// Whether the topic is being deleted, or was and the partition was not created again since.
+    /// Whether the topic is being deleted, or was deleted and the partition has not been recreated.
     pub fn is_deleted(&self, partition: Partition) -> bool {
         if self.deletions.is_empty() {
             return false;
         }
         let recreated = self.partition(partition).and_then(|fold| fold.recreated);
-        self.deletions.are_under_way(partition.topic) || self.deletions.done(partition.topic) > recreated
+        self.deletions.is_in_progress(partition.topic) || self.deletions.completed(partition.topic) > recreated
     }
 
     /// Whether any topic was deleted.
-    pub fn has_formers(&self) -> bool {
+    pub fn has_deleted_topics(&self) -> bool {
         self.recreates || !self.deletions.is_empty()
     }
 
-    /// Whether what happened at `event` concerns a former topic of that name: the partition is deleted, or was created again since.
+    /// Whether `event` concerns a deleted topic: the partition is deleted, or was recreated after the event.
     pub fn is_former(&self, partition: Partition, event: EventId) -> bool {
-        if !self.has_formers() {
+        if !self.has_deleted_topics() {
             return false;
         }
         self.is_deleted(partition) || self.partition(partition).is_some_and(|fold| fold.recreated > Some(event))
     }
 
-    /// The partition of `__consumer_offsets` that keeps a group.
+    /// The partition of `__consumer_offsets` that stores a group.
     pub fn offsets_partition(&self, group: Name) -> Option<Partition> {
-        self.home("__consumer_offsets", group)
+        self.coordinator_partition("__consumer_offsets", group)
     }
 
-    /// The partition of an internal topic that keeps a group or a transactional id.
-    fn home(&self, topic: &str, key: Name) -> Option<Partition> {
+    /// The partition of an internal topic that stores a group or a transactional id.
+    fn coordinator_partition(&self, topic: &str, key: Name) -> Option<Partition> {
         let topic = Name::new(topic);
-        let count = self.places.keys().filter(|partition| partition.topic == topic).count() as i32;
+        let count = self.partition_indexes.keys().filter(|partition| partition.topic == topic).count() as i32;
         Some(Partition { topic, index: state::partition_for(key.as_str(), count)? })
     }
 
-    /// Whether the event is of a coordinator that another has taken over from, and that does not know it.
+    /// Whether the event comes from a transaction coordinator that has been replaced and does not know it yet.
     pub fn is_of_former_coordinator(&self, event: &Event) -> bool {
         let EventKind::TransactionStored { id, .. } = &event.kind else { return false };
-        let home = self.home("__transaction_state", *id).and_then(|home| self.places.get(&home));
-        home.is_some_and(|place| self.is_deposed(*place, event))
+        let home =
+            self.coordinator_partition("__transaction_state", *id).and_then(|home| self.partition_indexes.get(&home));
+        home.is_some_and(|index| self.is_deposed(*index, event))
     }
 
-    /// Whether the partition at this place was not created again since.
-    pub fn is_current(&self, place: usize) -> bool {
-        self.places.get(&self.partitions[place].partition) == Some(&place)
+    /// Whether the fold at `index` is its partition's newest.
+    pub fn is_current(&self, index: usize) -> bool {
+        self.partition_indexes.get(&self.partitions[index].partition) == Some(&index)
     }
 
     /// Every partition's newest fold.
     pub fn current(&self) -> impl Iterator<Item = (usize, &PartitionFold)> {
-        self.places.values().map(|place| (*place, &self.partitions[*place]))
+        self.partition_indexes.values().map(|index| (*index, &self.partitions[*index]))
     }
 
-    /// The replica that the event is about: its partition's, on its node.
-    pub fn replica(&self, place: usize, node: Name) -> Option<&Replica> {
-        self.partitions[place].replica(self.node(node)?.broker?)
+    /// The node's replica of the partition at `index`.
+    pub fn replica(&self, index: usize, node: Name) -> Option<&Replica> {
+        self.partitions[index].replica(self.node(node)?.broker?)
     }
 
-    /// Whether the event's broker leads in an epoch that is over, and does not know it: what it appends then is cut off again.
-    pub fn is_deposed(&self, place: usize, event: &Event) -> bool {
+    /// Whether the event's broker still acts in a leader epoch that has been superseded. Its appends will be truncated.
+    pub fn is_deposed(&self, index: usize, event: &Event) -> bool {
         let own = match &event.kind {
             EventKind::BecameLeader { leader_epoch, .. } => *leader_epoch,
-            _ => self.replica(place, event.node).map_or(-1, |replica| replica.role.epoch()),
+            _ => self.replica(index, event.node).map_or(-1, |replica| replica.role.epoch()),
         };
-        self.partitions[place].newest_term().is_some_and(|term| term.epoch > own)
+        self.partitions[index].newest_term().is_some_and(|term| term.epoch > own)
     }
 
-    /// Whether `broker` runs as the ISR member that was meant when `decision` was stored: alive, registered, not restarted since.
+    /// Whether `broker` is alive, registered, and still has the broker epoch that it had when `decision` was stored.
     pub fn runs_as_member(&self, broker: i32, decision: &Decision) -> bool {
         let Some(node) = self.broker(broker) else { return false };
-        let meant = decision.isr.iter().position(|member| member == broker).map(|place| decision.members[place]);
-        node.alive && node.registered && meant == Some(node.broker_epoch)
+        let stored_epoch = decision.isr.iter().position(|member| member == broker).map(|index| decision.members[index]);
+        node.alive && node.registered && stored_epoch == Some(node.broker_epoch)
     }
 
-    /// The place of the event's partition, made on first sight.
+    /// The index of the event's partition. Adds a fold for a new or recreated partition.
     pub fn locate(&mut self, event: &Event) -> Option<usize> {
         let partition = partition_of(&event.kind)?;
-        if let Some(place) = self.places.get(&partition)
-            && !self.begins_anew(&self.partitions[*place], event)
+        if let Some(index) = self.partition_indexes.get(&partition)
+            && !self.is_recreation(&self.partitions[*index], event)
         {
-            return Some(self.before_deletion(*place, event).unwrap_or(*place));
+            return Some(self.former_index(*index, event).unwrap_or(*index));
         }
-        let known = self.places.get(&partition).copied();
+        let known = self.partition_indexes.get(&partition).copied();
         let recreated = known.map(|_| event.id);
-        let former = known.filter(|_| self.deletions.are_at_once(partition.topic));
+        let former = known.filter(|_| self.deletions.is_immediate(partition.topic));
         self.recreates |= recreated.is_some();
         self.partitions.push(PartitionFold { recreated, former, ..PartitionFold::new(partition) });
-        self.places.insert(partition, self.partitions.len() - 1);
+        self.partition_indexes.insert(partition, self.partitions.len() - 1);
         Some(self.partitions.len() - 1)
     }
 
-    /// The partition of a former topic, if that is what the event's broker still has: it has not heard of the deletion.
-    fn before_deletion(&self, place: usize, event: &Event) -> Option<usize> {
+    /// The index of the deleted topic's partition, if the event's broker still has it because it has not seen the
+    /// deletion.
+    fn former_index(&self, index: usize, event: &Event) -> Option<usize> {
         if matches!(event.kind, EventKind::PartitionCreated { .. } | EventKind::LeadershipDecided { .. }) {
             return None;
         }
-        let former = |place: &usize| self.partitions[*place].former;
-        let mut formers = std::iter::successors(former(&place), former);
-        formers.find(|place| self.replica(*place, event.node).is_some_and(|replica| !replica.deleted))
+        let former = |index: &usize| self.partitions[*index].former;
+        let mut formers = std::iter::successors(former(&index), former);
+        formers.find(|index| self.replica(*index, event.node).is_some_and(|replica| !replica.deleted))
     }
 
-    /// Whether this is the first event of a partition that was created again. A controller that dies before it knows that this was
-    /// stored leaves no event of it; then the first comes from the replicas, or from the next controller when it elects leaders. While the
-    /// topic is being deleted the replicas' events mean nothing new: a controller that takes over has even those lead and follow that are
-    /// deleted already.
-    fn begins_anew(&self, fold: &PartitionFold, event: &Event) -> bool {
+    /// Whether this is the first event of a recreated partition. A controller that dies before its write is confirmed
+    /// emits no `PartitionCreated`. The first event then comes from a replica, or from the next controller's leader
+    /// election. Replica events during a deletion do not count, because a new controller makes even deleted replicas
+    /// lead and follow.
+    fn is_recreation(&self, fold: &PartitionFold, event: &Event) -> bool {
         let topic = fold.partition.topic;
-        let is_gone = || !self.deletions.are_under_way(topic) && self.deletions.done(topic) > fold.recreated;
+        let is_gone = || !self.deletions.is_in_progress(topic) && self.deletions.completed(topic) > fold.recreated;
         match &event.kind {
-            // One that was stored before the deletion concerns the former topic, however late its controller says so.
-            EventKind::LeadershipDecided { .. } => is_gone() && self.deletions.done(topic) < Some(event.cause),
+            // A decision stored before the deletion concerns the deleted topic, however late the controller reports it.
+            EventKind::LeadershipDecided { .. } => is_gone() && self.deletions.completed(topic) < Some(event.cause),
             EventKind::PartitionCreated { .. } => is_gone() || fold.replicas.iter().any(|replica| replica.deleted),
             EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => is_gone(),
             _ => false,
@@ -235,7 +237,7 @@ impl World {
 }
 
 /// The batch of an `Appended` event.
-pub(crate) fn appended(kind: &EventKind) -> Option<Batch> {
+pub(crate) fn appended_batch(kind: &EventKind) -> Option<Batch> {
     let EventKind::Appended { base_offset, producer_id, records, leader_epoch, crc, sequence, producer_epoch, .. } =
         kind
     else {
@@ -252,8 +254,8 @@ pub(crate) fn appended(kind: &EventKind) -> Option<Batch> {
     })
 }
 
-/// The partition that an event of the cluster is about; clients' events are folded elsewhere, and a refused Produce may name one
-/// that does not exist.
+/// The partition that a cluster event concerns. Client and coordinator events are folded elsewhere, and a rejected
+/// Produce may name a partition that does not exist.
 fn partition_of(kind: &EventKind) -> Option<Partition> {
     let elsewhere = kind.of_client() || kind.of_coordinator() || matches!(kind, EventKind::ProduceRefused { .. });
     if elsewhere { None } else { kind.partition() }

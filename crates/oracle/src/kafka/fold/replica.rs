@@ -1,10 +1,10 @@
-//! A partition: its replicas, its leaders, and what was decided about it.
+//! The folded state of a partition: its replicas, its leaders, and its stored leader and ISR.
 
 use trace::{BrokerList, EventId, Partition};
 
 use super::log::ReplicaLog;
 
-/// What a replica believes to be.
+/// The role that a replica believes it has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Role {
     #[default]
@@ -12,7 +12,7 @@ pub(crate) enum Role {
     Leader {
         epoch: i32,
         isr: BrokerList,
-        /// The ISR it is writing, not yet answered: it counts for the high watermark too (maximal ISR).
+        /// The proposed ISR that awaits a response. It also bounds the high watermark (maximal ISR).
         pending: Option<BrokerList>,
     },
     Follower {
@@ -21,7 +21,7 @@ pub(crate) enum Role {
 }
 
 impl Role {
-    /// The leader epoch it is in, or -1.
+    /// The role's leader epoch, or -1.
     pub fn epoch(&self) -> i32 {
         match self {
             Role::None => -1,
@@ -29,7 +29,7 @@ impl Role {
         }
     }
 
-    pub fn leads(&self) -> bool {
+    pub fn is_leader(&self) -> bool {
         matches!(self, Role::Leader { .. })
     }
 }
@@ -44,8 +44,8 @@ pub(crate) enum LossCause {
 }
 
 impl LossCause {
-    /// As signatures spell it.
-    pub fn word(self) -> &'static str {
+    /// The cause as it appears in signatures.
+    pub fn label(self) -> &'static str {
         match self {
             LossCause::Truncation => "after-truncation",
             LossCause::PowerLoss => "after-power-loss",
@@ -55,7 +55,7 @@ impl LossCause {
     }
 }
 
-/// A replica's log became shorter: `to..from` is gone.
+/// A loss of the offsets `to..from` from the end of a replica's log.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Loss {
     pub event: EventId,
@@ -64,29 +64,30 @@ pub(crate) struct Loss {
     pub cause: LossCause,
 }
 
-/// One replica.
+/// One broker's replica of a partition.
 #[derive(Clone, Debug)]
 pub(crate) struct Replica {
     pub broker: i32,
     pub log: ReplicaLog,
-    /// Whether its log was loaded since its process began.
+    /// Whether the current process has loaded the log.
     pub loaded: bool,
-    /// Where its log ended when its process opened it.
+    /// The log end offset when the process loaded the log.
     pub opened_at: i64,
-    /// Whether its log is deleted, or was on a disk that is gone.
+    /// Whether the log was deleted, or its disk was replaced.
     pub deleted: bool,
-    /// Whether power was lost since its log was loaded.
+    /// Whether power was lost since the log was loaded.
     pub power_lost: bool,
     pub role: Role,
     pub hw: i64,
-    /// The leader epoch in which the high watermark moved last, or -1: until it moves in an epoch it is only remembered.
+    /// The leader epoch in which the high watermark last moved, or -1. Until it moves in the current epoch, it may be
+    /// stale.
     pub hw_epoch: i32,
     /// Whether the high watermark's next move may be downwards.
     pub hw_may_fall: bool,
-    /// The furthest its log has reached in this leader epoch: what its leader may remember of it.
-    pub peak: i64,
-    /// Whether it lost data in a power loss and has not caught up since.
-    pub amnesiac: bool,
+    /// The highest log end offset in this leader epoch, which the leader may still remember.
+    pub max_log_end: i64,
+    /// Whether the replica lost data in a restart or with its disk, and has not caught up since.
+    pub lost_data: bool,
     pub losses: Vec<Loss>,
 }
 
@@ -103,33 +104,33 @@ impl Replica {
             hw: 0,
             hw_epoch: -1,
             hw_may_fall: true,
-            peak: 0,
-            amnesiac: false,
+            max_log_end: 0,
+            lost_data: false,
             losses: Vec::new(),
         }
     }
 
-    /// Whether its disk may hold something else than events told, as long as nobody loads it: its log is deleted, the disk was replaced,
+    /// Whether the disk may differ from the folded log until the next load: the log was deleted, the disk was replaced,
     /// or power was lost.
-    pub fn is_unsure(&self) -> bool {
+    pub fn is_disk_uncertain(&self) -> bool {
         self.deleted || self.power_lost
     }
 
-    /// The last event that took `offset` from this log, before `limit`.
+    /// The last loss of `offset` from this log before the event `limit`.
     pub fn loss_of(&self, offset: i64, limit: EventId) -> Option<&Loss> {
         let hit = |loss: &&Loss| loss.event < limit && (loss.to..loss.from).contains(&offset);
         self.losses.iter().rev().find(hit)
     }
 }
 
-/// A broker began to lead.
+/// One broker's leadership in a leader epoch.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Term {
     pub epoch: i32,
     pub broker: i32,
     pub event: EventId,
     pub at: u64,
-    /// Its log end then.
+    /// The leader's log end offset when the term began.
     pub start: i64,
     pub unclean: bool,
 }
@@ -142,17 +143,18 @@ pub(crate) struct Decision {
     pub epoch: i32,
     pub isr: BrokerList,
     pub partition_epoch: i32,
-    /// The broker epoch that each ISR member had then (same order), to tell a restarted member from the one meant.
+    /// The broker epoch of each ISR member at that time, in ISR order. Used to detect a member that has restarted
+    /// since.
     pub members: [i64; BrokerList::CAPACITY],
 }
 
-/// One partition.
+/// The folded state of one partition. A recreated partition gets a new fold.
 #[derive(Clone, Debug)]
 pub(crate) struct PartitionFold {
     pub partition: Partition,
-    /// When it was created again after its topic was deleted.
+    /// The event that recreated the partition after its topic was deleted.
     pub recreated: Option<EventId>,
-    /// The partition of the former topic, where brokers may still have it.
+    /// The index of the deleted topic's partition, if brokers may still have it (KRaft).
     pub former: Option<usize>,
     pub assigned: BrokerList,
     pub replicas: Vec<Replica>,
@@ -160,12 +162,14 @@ pub(crate) struct PartitionFold {
     pub terms: Vec<Term>,
     /// The newest stored state.
     pub decided: Option<Decision>,
-    /// The first election from outside the ISR: from there on much is void.
+    /// The first unclean election, after which many invariants no longer hold.
     pub unclean: Option<EventId>,
-    /// A leader went on in an epoch that it led before, though a power loss took the end of its log: nothing tells apart what was
-    /// written in that epoch before and after. A controller that starts anew leaves a leader that is back in office.
+    /// The first event at which a leader resumed its old epoch after a power loss took the end of its log. Batches
+    /// written in that epoch before and after the loss are indistinguishable. This happens when a new controller keeps
+    /// a restarted leader.
     pub rewritten: Option<EventId>,
-    /// The first offset that no replica has cleaned. Followers copy what is left, so one that never cleaned may lack it too.
+    /// The first offset that no replica has compacted. Followers copy the compacted log, so any replica may lack
+    /// records below it.
     pub cleaned: i64,
 }
 
@@ -191,27 +195,27 @@ impl PartitionFold {
     }
 
     pub(super) fn replica_mut(&mut self, broker: i32) -> &mut Replica {
-        let place = self.replicas.iter().position(|replica| replica.broker == broker);
-        let place = place.unwrap_or_else(|| {
+        let index = self.replicas.iter().position(|replica| replica.broker == broker);
+        let index = index.unwrap_or_else(|| {
             self.replicas.push(Replica::new(broker));
             self.replicas.len() - 1
         });
-        &mut self.replicas[place]
+        &mut self.replicas[index]
     }
 
-    /// Whether the partition is on other brokers than this one.
+    /// Whether the partition's replica assignment excludes this broker.
     pub fn was_moved_off(&self, broker: Option<i32>) -> bool {
         !self.assigned.is_empty() && broker.is_some_and(|broker| !self.assigned.contains(broker))
     }
 
-    /// The newest term: the one of the highest epoch.
+    /// The term with the highest epoch.
     pub fn newest_term(&self) -> Option<&Term> {
         self.terms.iter().max_by_key(|term| term.epoch)
     }
 
-    /// The replica that believes to lead, of the highest epoch.
+    /// The replica with the highest epoch among those that believe they lead.
     pub fn leader(&self) -> Option<&Replica> {
-        let leading = self.replicas.iter().filter(|replica| replica.role.leads());
+        let leading = self.replicas.iter().filter(|replica| replica.role.is_leader());
         leading.max_by_key(|replica| replica.role.epoch())
     }
 }

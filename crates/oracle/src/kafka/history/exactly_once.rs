@@ -1,190 +1,205 @@
-//! O16: of each record that a processor's group has committed there is exactly one record among those that it wrote and that count; of
-//! those that it has not committed there is none.
+//! `exactly-once` (O16): checks that each input record committed by a processor's group has exactly one committed
+//! output record, and that uncommitted input records have none.
 //!
-//! From: KIP-98, KIP-129, KIP-447; KAFKA-8587 (a former owner commits after the next one has begun).
-//! Legal: more than one, where the processor does not work in transactions (at least once); offsets behind which it started or was reset.
-//! Not checked: what it makes of a record; topics that cannot be read to their end; what it commits while they are read.
+//! Sources: KIP-98, KIP-129, KIP-447; KAFKA-8587 (a previous owner commits after the next one has started).
+//! Legal: several outputs if the processor is not transactional (at least once); offsets that its start or a reset
+//! skipped.
+//! Not checked: the content of the output; topics that cannot be read to the end; commits during the final read.
 
 use sorted::Map;
 use trace::{Name, Partition};
 
-use crate::ClientFacts;
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Oracle};
-use crate::kafka::derived::Id;
-use crate::kafka::fold::Fate;
+use crate::ClientSpec;
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{FinalContext, Oracle};
+use crate::kafka::fold::TransactionStatus;
+use crate::kafka::lineage::RecordId;
 use crate::kafka::records::Outcome;
 use crate::sparse::Table;
 
 #[derive(Default)]
 pub(crate) struct ExactlyOnce;
 
-/// A record that a group reads.
+/// The copies of one input record, counted by their position relative to the group's committed offset.
 #[derive(Clone, Copy, Default)]
 struct Input {
-    /// At how many offsets below the committed one it stands.
-    done: u32,
-    /// At how many that were committed while the end-of-run checks read: those may have missed what was made of it.
-    late: u32,
-    /// At how many behind.
-    open: u32,
-    /// The last of them.
+    /// Copies below the committed offset.
+    committed_copies: u32,
+    /// Copies committed during the verify phase, whose output the final read may have missed.
+    late_copies: u32,
+    /// Copies that are not committed.
+    uncommitted_copies: u32,
+    /// The offset of the last copy.
     offset: i64,
 }
 
 impl Oracle for ExactlyOnce {
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        let mut groups: Map<Name, &ClientFacts> = Map::new();
-        for facts in ending.context.clients.values().filter(|facts| facts.output.is_some()) {
-            groups.extend(facts.group.map(|group| (group, facts)));
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        let mut groups: Map<Name, &ClientSpec> = Map::new();
+        for spec in ctx.context.clients.values().filter(|spec| spec.output.is_some()) {
+            groups.extend(spec.group.map(|group| (group, spec)));
         }
-        for (group, facts) in groups {
-            let Some(made) = made(ending, group, facts) else { continue };
-            for read in ending.end.reads.iter().filter(|read| facts.topics.contains(&read.partition.topic)) {
-                if read.error.is_none() && !ending.world.is_gone(read.partition) {
-                    check(ending, read, (group, facts), &made, findings);
+        for (group, spec) in groups {
+            let Some(outputs) = count_outputs(ctx, group, spec) else { continue };
+            for read in ctx.end.reads.iter().filter(|read| spec.topics.contains(&read.partition.topic)) {
+                if read.error.is_none() && !ctx.world.is_gone(read.partition) {
+                    check(ctx, read, (group, spec), &outputs, findings);
                 }
             }
         }
     }
 }
 
-/// How many records that count a group's members have made of one.
+/// The number of committed output records that a group derived from one input record.
 #[derive(Clone, Copy, Default)]
-struct Made {
+struct Outputs {
     all: u32,
-    /// Without those that were acknowledged while the end-of-run checks read: their transaction may end after the run.
+    /// Excludes outputs acknowledged during the verify phase, whose transaction may end after the run.
     in_time: u32,
 }
 
-/// What the group's members have made of each record; none if that cannot be told.
-fn made(ending: &Ending, group: Name, facts: &ClientFacts) -> Option<Table<Id, Made>> {
-    let mut made: Table<Id, Made> = Table::default();
-    for read in ending.end.reads.iter().filter(|read| Some(read.partition.topic) == facts.output) {
-        if read.error.is_some()
-            || ending.world.is_gone(read.partition)
-            || ending.context.may_expire(read.partition.topic)
-        {
+/// Counts the group's outputs for each input record. `None` if the output topic is unreadable, was deleted, or may
+/// expire.
+fn count_outputs(ctx: &FinalContext, group: Name, spec: &ClientSpec) -> Option<Table<RecordId, Outputs>> {
+    let mut outputs: Table<RecordId, Outputs> = Table::default();
+    for read in ctx.end.reads.iter().filter(|read| Some(read.partition.topic) == spec.output) {
+        if read.error.is_some() || ctx.world.is_gone(read.partition) || ctx.context.may_expire(read.partition.topic) {
             return None;
         }
         for (offset, producer, sequence) in &read.records {
-            let counts = !matches!(ending.world.fate(read.partition, *offset), Some(Fate::Aborted | Fate::Open));
+            let counts = !matches!(
+                ctx.world.transaction_status(read.partition, *offset),
+                Some(TransactionStatus::Aborted | TransactionStatus::Open)
+            );
             if counts
-                && ending.records.group_of(*producer) == Some(group)
-                && let Some(parent) = ending.records.derived.parent((*producer, *sequence))
+                && ctx.records.group_of(*producer) == Some(group)
+                && let Some(parent) = ctx.records.lineage.parent((*producer, *sequence))
             {
-                let record = ending.records.record(*producer, *sequence);
-                let made = made.entry(parent).or_default();
-                made.all += 1;
-                made.in_time += u32::from(record.is_none_or(|record| record.outcome != Outcome::AckedLate));
+                let record = ctx.records.record(*producer, *sequence);
+                let outputs = outputs.entry(parent).or_default();
+                outputs.all += 1;
+                outputs.in_time += u32::from(record.is_none_or(|record| record.outcome != Outcome::AckedLate));
             }
         }
     }
-    Some(made)
+    Some(outputs)
 }
 
-fn inputs(ending: &Ending, read: &crate::FreshRead, (group, facts): (Name, &ClientFacts)) -> Table<Id, Input> {
-    let reader = ending.records.readers.iter().position(|reader| reader.name == group);
-    let place = ending.records.partitions.get_index_of(&read.partition);
-    let committed = ending.records.committed(group, read.partition).map_or((0, 0), |it| (it.offset, it.late));
-    let mut inputs: Table<Id, Input> = Table::default();
+fn count_inputs(
+    ctx: &FinalContext,
+    read: &crate::FreshRead,
+    (group, spec): (Name, &ClientSpec),
+) -> Table<RecordId, Input> {
+    let reader = ctx.records.readers.iter().position(|reader| reader.name == group);
+    let index = ctx.records.partitions.get_index_of(&read.partition);
+    let committed = ctx.records.committed(group, read.partition).map_or((0, 0), |it| (it.offset, it.late));
+    let mut inputs: Table<RecordId, Input> = Table::default();
     for (offset, producer, sequence) in &read.records {
-        let hidden = facts.read_committed && ending.world.fate(read.partition, *offset) == Some(Fate::Aborted);
+        let hidden = spec.read_committed
+            && ctx.world.transaction_status(read.partition, *offset) == Some(TransactionStatus::Aborted);
         let skipped = reader
-            .zip(place)
-            .is_some_and(|(reader, place)| ending.records.skipped(reader, place as u32, *offset, None).is_some());
+            .zip(index)
+            .is_some_and(|(reader, index)| ctx.records.skipped(reader, index as u32, *offset, None).is_some());
         if hidden || skipped {
             continue;
         }
         let input = inputs.entry((*producer, *sequence)).or_default();
         input.offset = *offset;
         match *offset {
-            offset if offset < committed.0 => input.done += 1,
-            offset if offset < committed.1 => input.late += 1,
-            _ => input.open += 1,
+            offset if offset < committed.0 => input.committed_copies += 1,
+            offset if offset < committed.1 => input.late_copies += 1,
+            _ => input.uncommitted_copies += 1,
         }
     }
     inputs
 }
 
 fn check(
-    ending: &Ending,
+    ctx: &FinalContext,
     read: &crate::FreshRead,
-    (group, facts): (Name, &ClientFacts),
-    made: &Table<Id, Made>,
+    (group, spec): (Name, &ClientSpec),
+    outputs: &Table<RecordId, Outputs>,
     findings: &mut Findings,
 ) {
-    let mut wrong: Map<&str, (u64, Id, Input, u32)> = Map::new();
-    for (id, input) in inputs(ending, read, (group, facts)) {
-        findings.fact();
-        let (done, most) = (input.done, input.done + input.late);
-        let made = made.get(&id).copied().unwrap_or_default();
-        let kind = match (most, input.open) {
-            _ if made.all < done => "lost",
-            _ if made.in_time <= most || !facts.transactional => continue,
+    let mut violations: Map<&str, (u64, RecordId, Input, u32)> = Map::new();
+    for (id, input) in count_inputs(ctx, read, (group, spec)) {
+        findings.count_check();
+        let (committed_copies, max_outputs) = (input.committed_copies, input.committed_copies + input.late_copies);
+        let outputs = outputs.get(&id).copied().unwrap_or_default();
+        let kind = match (max_outputs, input.uncommitted_copies) {
+            _ if outputs.all < committed_copies => "lost",
+            _ if outputs.in_time <= max_outputs || !spec.transactional => continue,
             (0, 1..) => "offset-not-committed",
             _ => "twice",
         };
-        wrong.entry(kind).or_insert((0, id, input, made.all)).0 += 1;
+        violations.entry(kind).or_insert((0, id, input, outputs.all)).0 += 1;
     }
-    for (kind, (times, id, input, count)) in wrong {
-        let charge = charge(ending, read.partition, (group, facts), kind, (times, id, input, count));
-        findings.raise(charge);
+    for (kind, (times, id, input, count)) in violations {
+        let draft = draft_violation(ctx, read.partition, (group, spec), kind, (times, id, input, count));
+        findings.raise(draft);
     }
 }
 
-fn charge(
-    ending: &Ending,
+fn draft_violation(
+    ctx: &FinalContext,
     partition: Partition,
-    (group, facts): (Name, &ClientFacts),
+    (group, spec): (Name, &ClientSpec),
     kind: &str,
-    (times, (producer, sequence), input, count): (u64, Id, Input, u32),
-) -> Charge {
-    let topic = facts.output.map_or("its topic", |topic| topic.as_str());
+    (times, (producer, sequence), input, count): (u64, RecordId, Input, u32),
+) -> ViolationDraft {
+    let topic = spec.output.map_or("its topic", |topic| topic.as_str());
     let more = if times > 1 { format!(" (and {} more like it)", times - 1) } else { String::new() };
-    let which = format!("{producer}'s record {sequence} at offset {}{more}", input.offset);
+    let record_text = format!("{producer}'s record {sequence} at offset {}{more}", input.offset);
     let summary = match kind {
-        "lost" => format!("{partition}: group {group} committed {which}, and nothing that it made of it is in {topic}"),
+        "lost" => {
+            format!("{partition}: group {group} committed {record_text}, and nothing that it made of it is in {topic}")
+        }
         "twice" => {
-            format!("{partition}: of {which} group {group} has written {count} records to {topic}, all of which count")
+            format!(
+                "{partition}: of {record_text} group {group} has written {count} records to {topic}, all of which count"
+            )
         }
         _ => format!(
-            "{partition}: what group {group} made of {which} counts in {topic}, and the offset is not committed"
+            "{partition}: what group {group} made of {record_text} counts in {topic}, and the offset is not committed"
         ),
     };
-    let record = ending.records.record(producer, sequence);
+    let record = ctx.records.record(producer, sequence);
     let evidence = record.into_iter().flat_map(|record| [record.sent, record.resolved]);
-    Charge::late(ending.end, Some(partition), kind, summary).proven_by(evidence).times(times)
+    ViolationDraft::at_end(ctx.end, Some(partition), kind, summary).with_evidence(evidence).with_count(times)
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
     #[test]
-    fn what_is_committed_was_made_into_one_record() {
-        Story::processing(true).makes(0, 0).commits("a", 1, 1).quiet();
-        Story::processing(true).commits("a", 1, 1).fires(&["lost"]);
-        Story::processing(false).commits("a", 1, 1).fires(&["lost"]);
+    fn committed_input_without_an_output_is_lost() {
+        TestRun::with_processor(true).writes_output(0, 0).commits("a", 1, 1).assert_passes();
+        TestRun::with_processor(true).commits("a", 1, 1).assert_violations(&["lost"]);
+        TestRun::with_processor(false).commits("a", 1, 1).assert_violations(&["lost"]);
     }
 
     #[test]
-    fn a_record_made_twice_is_one_too_many_in_transactions_only() {
-        Story::processing(true).makes(0, 0).makes(0, 1).commits("a", 1, 1).fires(&["twice"]);
-        Story::processing(false).makes(0, 0).makes(0, 1).commits("a", 1, 1).quiet();
+    fn two_outputs_for_one_input_are_reported_only_with_transactions() {
+        TestRun::with_processor(true)
+            .writes_output(0, 0)
+            .writes_output(0, 1)
+            .commits("a", 1, 1)
+            .assert_violations(&["twice"]);
+        TestRun::with_processor(false).writes_output(0, 0).writes_output(0, 1).commits("a", 1, 1).assert_passes();
     }
 
     #[test]
-    fn what_counts_without_its_offset_will_be_made_again() {
-        Story::processing(true).makes(0, 0).fires(&["offset-not-committed"]);
-        Story::processing(true).quiet();
+    fn output_for_an_uncommitted_input_is_reported() {
+        TestRun::with_processor(true).writes_output(0, 0).assert_violations(&["offset-not-committed"]);
+        TestRun::with_processor(true).assert_passes();
     }
 
     #[test]
-    fn a_processor_that_is_still_at_work_while_its_topics_are_read_loses_nothing_and_does_nothing_twice() {
-        Story::processing(true).verify().commits("a", 1, 1).quiet();
-        Story::processing(true).verify().makes(0, 0).quiet();
-        Story::processing(true).verify().makes(0, 0).commits("a", 1, 1).quiet();
-        Story::processing(true).commits("a", 1, 1).verify().fires(&["lost"]);
+    fn processing_during_the_final_read_is_neither_lost_nor_duplicated() {
+        TestRun::with_processor(true).verify().commits("a", 1, 1).assert_passes();
+        TestRun::with_processor(true).verify().writes_output(0, 0).assert_passes();
+        TestRun::with_processor(true).verify().writes_output(0, 0).commits("a", 1, 1).assert_passes();
+        TestRun::with_processor(true).commits("a", 1, 1).verify().assert_violations(&["lost"]);
     }
 }

@@ -1,19 +1,22 @@
-//! inconsistent-offsets: two reads of one offset, by any consumer or by the fresh reader at the end, gave different records.
+//! `inconsistent-offsets`: reports two reads of one offset, by consumers or the final read, that returned different
+//! records.
 //!
-//! From: Jepsen's Kafka workload; KIP-101's second scenario. Reads alone are compared: an acknowledgement whose record is lost
-//! is a lost-write, and the next record at its offset is its consequence.
-//! Legal: an unclean election makes it a hazard of that configuration, which a
-//! scenario may expect or allow.
-//! Not checked: topics that were deleted, from then on (who still returns what it had fetched reads the former one); the records' bytes (the value's producer and sequence stand for them).
+//! Only reads are compared. A lost acknowledged record is a `lost-write`, and a new record at its offset is only a
+//! consequence.
+//!
+//! Sources: Jepsen's Kafka workload; KIP-101's second scenario.
+//! Legal: nothing. With unclean elections it is a hazard, which a scenario may expect or allow.
+//! Not checked: a topic after its deletion (a consumer may still return records that it fetched before); the records'
+//! bytes (the producer and sequence number identify a record).
 
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::sparse::{Sparse, Table};
 use crate::traffic::Traffic;
 
-/// What an offset was first read to hold.
+/// The record that a read returned at an offset.
 #[derive(Clone, Copy, Default)]
 struct Value {
     producer: Option<Name>,
@@ -26,9 +29,9 @@ pub(crate) struct InconsistentOffsets {
     values: Table<Partition, Sparse<Value>>,
 }
 
-/// Remembers a read; returns an earlier one of another record.
+/// Stores the first read of an offset. Returns that read if `value` is a different record.
 #[inline]
-fn read(known: &mut Value, value: Value) -> Option<Value> {
+fn record_read(known: &mut Value, value: Value) -> Option<Value> {
     if known.producer.is_none() {
         *known = value;
     }
@@ -47,39 +50,39 @@ fn describe(partition: Partition, offset: i64, known: &Value, value: &Value) -> 
 }
 
 impl Oracle for InconsistentOffsets {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Polled
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let EventKind::RecordPolled { partition, producer, offset, .. } = &moment.event.kind else { return };
-        if moment.world.was_deleted(partition.topic) {
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let EventKind::RecordPolled { partition, producer, offset, .. } = &ctx.event.kind else { return };
+        if ctx.world.was_deleted(partition.topic) {
             return;
         }
-        findings.facts(moment.range.count());
+        findings.count_checks(ctx.range.count());
         let values = self.values.entry(*partition).or_default();
-        let mut records = moment.range.records();
-        values.visit(*offset as u64, moment.range.count() as u64, |slot| {
-            let (event, offset, sequence) = records.next().expect("as many as the range has");
+        let mut records = ctx.range.records();
+        values.visit(*offset as u64, ctx.range.count() as u64, |slot| {
+            let (event, offset, sequence) = records.next().expect("the range has a record for each slot");
             let value = Value { producer: Some(*producer), sequence, event };
-            if let Some(known) = read(slot, value) {
+            if let Some(known) = record_read(slot, value) {
                 let summary = describe(*partition, offset, &known, &value);
-                let charge = Charge::at(moment.event, Some(*partition), "polled", summary);
-                findings.raise(charge.against(event).proven_by([known.event]));
+                let draft = ViolationDraft::at(ctx.event, Some(*partition), "polled", summary);
+                findings.raise(draft.at_event(event).with_evidence([known.event]));
             }
         });
     }
 
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for read in ending.end.reads.iter().filter(|read| !ending.world.was_deleted(read.partition.topic)) {
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for read in ctx.end.reads.iter().filter(|read| !ctx.world.was_deleted(read.partition.topic)) {
             let values = self.values.entry(read.partition).or_default();
-            findings.facts(read.records.len());
+            findings.count_checks(read.records.len());
             for (offset, producer, sequence) in &read.records {
-                let value = Value { producer: Some(*producer), sequence: *sequence, event: ending.end.last_event };
-                if let Some(known) = self::read(values.slot(*offset as u64), value) {
+                let value = Value { producer: Some(*producer), sequence: *sequence, event: ctx.end.last_event };
+                if let Some(known) = record_read(values.slot(*offset as u64), value) {
                     let summary = describe(read.partition, *offset, &known, &value);
-                    let charge = Charge::late(ending.end, Some(read.partition), "read-at-end", summary);
-                    findings.raise(charge.proven_by([known.event]));
+                    let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), "read-at-end", summary);
+                    findings.raise(draft.with_evidence([known.event]));
                 }
             }
         }
@@ -88,29 +91,29 @@ impl Oracle for InconsistentOffsets {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("inconsistent-offsets")
+    fn new_run() -> TestRun {
+        TestRun::new("inconsistent-offsets")
     }
 
     #[test]
-    fn readers_that_read_the_same_are_consistent() {
-        story().sent(0).polled(0, 0).polled_by("audit-0", 0, 0).read(&[(0, 0), (1, 1)]).quiet();
+    fn readers_that_get_the_same_record_pass() {
+        new_run().sent(0).polled(0, 0).polled_by("audit-0", 0, 0).read(&[(0, 0), (1, 1)]).assert_passes();
     }
 
     #[test]
-    fn two_consumers_must_not_read_different_records_at_one_offset() {
-        story().sent(0).sent(1).polled(0, 0).polled_by("audit-0", 0, 1).fires(&["polled"]);
+    fn different_records_polled_at_one_offset_are_reported() {
+        new_run().sent(0).sent(1).polled(0, 0).polled_by("audit-0", 0, 1).assert_violations(&["polled"]);
     }
 
     #[test]
-    fn what_is_stored_at_the_end_is_what_was_polled() {
-        story().sent(0).sent(1).polled(0, 0).read(&[(0, 1)]).fires(&["read-at-end"]);
+    fn final_read_that_differs_from_a_poll_is_reported() {
+        new_run().sent(0).sent(1).polled(0, 0).read(&[(0, 1)]).assert_violations(&["read-at-end"]);
     }
 
     #[test]
-    fn a_topic_that_was_deleted_begins_anew() {
-        story().polled_by("audit-0", 5, 5).sent(0).polled(0, 0).delete_topic().polled(0, 1).quiet();
+    fn offsets_of_a_deleted_topic_are_not_compared() {
+        new_run().polled_by("audit-0", 5, 5).sent(0).polled(0, 0).delete_topic().polled(0, 1).assert_passes();
     }
 }

@@ -1,7 +1,8 @@
-//! Anomalies of the clients' histories, in the vocabulary of Jepsen's Kafka workload: they see what services see. One file each.
+//! Oracles that check the clients' histories, as services see them. The names follow Jepsen's Kafka workload.
 
 pub(crate) mod duplicate;
 pub(crate) mod exactly_once;
+mod first_polls;
 pub(crate) mod inconsistent_offsets;
 pub(crate) mod lost_write;
 pub(crate) mod never_read;
@@ -9,7 +10,6 @@ pub(crate) mod nonmonotonic_poll;
 pub(crate) mod out_of_order;
 pub(crate) mod poll_skip;
 pub(crate) mod redelivery;
-mod sightings;
 pub(crate) mod uncommitted_read;
 pub(crate) mod unprocessed;
 pub(crate) mod unseen;

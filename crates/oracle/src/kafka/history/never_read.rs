@@ -1,130 +1,135 @@
-//! never-read: a group passed over acknowledged records, and its service never did its work for them.
+//! `never-read`: reports acknowledged records that a group skipped and never processed.
 //!
-//! From: what people ask after an outage. Retention deletes what a group has not read yet; an offset reset goes past records; a new group
-//! that starts at `latest` never gets what was sent before it had its partitions; a service that gave up leaves all that comes after.
-//! Legal: nothing by itself. A scenario that means it says so in `allow`, by signature: `never-read/retention`, `never-read/offset-reset`,
-//! `never-read/before-start`, `never-read/gave-up`.
-//! Not checked: consumers without a group, which remember nothing and promise nothing; what is unread because its group is behind (liveness).
+//! This is a common question after an outage. Retention deletes records that a group has not read yet; an offset reset
+//! skips records; a new group that starts at `latest` misses records sent before its first assignment; a service that
+//! exits leaves all later records unread.
+//!
+//! Legal: nothing by default. A scenario can list these signatures in `allow`: `never-read/retention`,
+//! `never-read/offset-reset`, `never-read/before-start`, `never-read/gave-up`.
+//! Not checked: consumers without a group, which store no offsets and guarantee nothing; records that are unread
+//! because the group lags (see `liveness`).
 
 use scenario::FaultType;
 use sorted::Set;
 use trace::{EventId, EventKind, Name, StopReason};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::kafka::fates::{Fate, FateRow};
 
 #[derive(Default)]
 pub(crate) struct NeverRead {
-    /// Members that a fault asked to leave.
-    asked: Set<Name>,
+    /// Members that a `remove-member` fault removed.
+    removed: Set<Name>,
 }
 
 impl Oracle for NeverRead {
-    fn observe(&mut self, moment: &Moment, _: &mut Findings) {
-        if let EventKind::FaultBegan { kind, target, .. } = &moment.event.kind
+    fn observe(&mut self, ctx: &EventContext, _: &mut Findings) {
+        if let EventKind::FaultBegan { kind, target, .. } = &ctx.event.kind
             && FaultType::parse(kind.as_str()) == Some(FaultType::RemoveMember)
         {
             let names = target.as_str().split([',', ' ']).filter(|word| !word.is_empty());
-            self.asked.extend(names.map(Name::new));
+            self.removed.extend(names.map(Name::new));
         }
     }
 
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for row in ending.fates.iter().filter(|row| row.is_group) {
-            findings.facts(row.acked as usize);
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for row in ctx.fates.iter().filter(|row| row.is_group) {
+            findings.count_checks(row.acked as usize);
             for cause in &row.causes {
                 let kind = match cause.fate {
                     Fate::DeletedUnread => "retention",
-                    // Where the log became another one under its readers, `unseen` and `lost-write` say so.
+                    // A skip without an event means that the log changed under its readers. `unseen` and `lost-write`
+                    // report that.
                     Fate::Skipped if cause.event.0 != EventId::ROOT => "offset-reset",
                     Fate::SentBeforeStart => "before-start",
-                    Fate::Unread if self.gave_up(ending, row) => "gave-up",
+                    Fate::Unread if self.has_exited(ctx, row) => "gave-up",
                     _ => continue,
                 };
                 let summary = format!("{}: {}", row.topic, cause.line());
-                let charge = Charge::late(ending.end, None, kind, summary).blaming(cause.event.0, cause.event.1);
-                findings.raise(charge.proven_by([cause.first]).times(cause.count));
+                let draft =
+                    ViolationDraft::at_end(ctx.end, None, kind, summary).caused_by(cause.event.0, cause.event.1);
+                findings.raise(draft.with_evidence([cause.first]).with_count(cause.count));
             }
         }
     }
 }
 
 impl NeverRead {
-    /// Whether all processes of a group ended, the last of them by itself and unasked.
-    fn gave_up(&self, ending: &Ending, row: &FateRow) -> bool {
-        let members = ending.context.clients.iter().filter(|(_, facts)| facts.group == Some(row.reader));
-        let mut ended = members.filter_map(|(name, _)| Some((name, ending.world.node(*name)?))).peekable();
-        let mut unasked = false;
+    /// Whether all processes of a group have stopped, and at least one exited without a fault removing it.
+    fn has_exited(&self, ctx: &FinalContext, row: &FateRow) -> bool {
+        let members = ctx.context.clients.iter().filter(|(_, spec)| spec.group == Some(row.reader));
+        let mut ended = members.filter_map(|(name, _)| Some((name, ctx.world.node(*name)?))).peekable();
+        let mut exited_by_itself = false;
         ended.peek().is_some()
             && ended.all(|(name, node)| {
-                unasked |= node.last_stop == Some(StopReason::Exit) && !self.asked.contains(name);
+                exited_by_itself |= node.last_stop == Some(StopReason::Exit) && !self.removed.contains(name);
                 !node.alive
             })
-            && unasked
+            && exited_by_itself
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    /// Five records, all acknowledged and readable, of which the group `mail` has done the first.
-    fn story() -> Story {
-        let mut story = Story::grouped("never-read");
+    /// Five records, all acknowledged and readable, in a topic that the group `mail` reads.
+    fn new_run() -> TestRun {
+        let mut run = TestRun::with_group("never-read");
         (0..5).for_each(|n| {
-            story.sent(n).commit(1).acked(n, n as i64);
+            run.sent(n).commit(1).acked(n, n as i64);
         });
-        story.read(&[(0, 0), (1, 1), (2, 2), (3, 3), (4, 4)]);
-        story
+        run.read(&[(0, 0), (1, 1), (2, 2), (3, 3), (4, 4)]);
+        run
     }
 
     #[test]
-    fn a_group_that_does_all_its_work_passes_nothing_over() {
-        let mut story = story();
-        story.initial("a", 0);
+    fn group_that_processes_every_record_passes() {
+        let mut run = new_run();
+        run.starts_by_reset("a", 0);
         (0..5).for_each(|n| {
-            story.reads("a", n).processes("a", n);
+            run.reads("a", n).processes("a", n);
         });
-        story.quiet();
+        run.assert_passes();
     }
 
     #[test]
-    fn what_was_sent_before_a_group_began_at_latest_was_never_read() {
-        story().initial("a", 4).reads("a", 4).processes("a", 4).fires(&["before-start"]);
+    fn records_before_a_start_at_latest_are_reported() {
+        new_run().starts_by_reset("a", 4).reads("a", 4).processes("a", 4).assert_violations(&["before-start"]);
     }
 
     #[test]
-    fn a_reset_goes_past_records_and_retention_deletes_them() {
+    fn records_skipped_by_a_reset_or_retention_are_reported() {
         let begun = || {
-            let mut story = story();
-            story.initial("a", 0).reads("a", 0).processes("a", 0);
-            story
+            let mut run = new_run();
+            run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0);
+            run
         };
-        begun().moves("a", "out-of-range", 1, 5).fires(&["offset-reset"]);
+        begun().resets_position("a", "out-of-range", 1, 5).assert_violations(&["offset-reset"]);
         begun()
             .expires()
             .log_start(1, 3)
-            .moves("a", "out-of-range", 1, 3)
+            .resets_position("a", "out-of-range", 1, 3)
             .read(&[(3, 3), (4, 4)])
-            .fires(&["retention"]);
+            .assert_violations(&["retention"]);
     }
 
     #[test]
-    fn a_scenario_may_allow_each_by_name() {
-        let mut story = story();
-        story.initial("a", 4).reads("a", 4).processes("a", 4).allow("never-read/before-start").quiet();
+    fn allowed_signature_is_not_reported() {
+        let mut run = new_run();
+        run.starts_by_reset("a", 4).reads("a", 4).processes("a", 4).allow("never-read/before-start").assert_passes();
     }
 
     #[test]
-    fn a_service_that_gave_up_leaves_its_work_undone_and_one_that_was_removed_was_meant_to() {
-        let ended = |asked: &str| {
-            let mut story = story();
-            story.initial("a", 0).reads("a", 0).processes("a", 0).fault("remove-member", asked);
-            story.client_exits("mail-service-0").client_exits("mail-service-1");
-            story
+    fn unread_records_are_reported_if_the_service_exited_but_not_if_it_was_removed() {
+        let ended = |removed: &str| {
+            let mut run = new_run();
+            run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0).fault("remove-member", removed);
+            run.client_exits("mail-service-0").client_exits("mail-service-1");
+            run
         };
-        ended("another-0").fires(&["gave-up"]);
-        ended("mail-service-0, mail-service-1").quiet();
+        ended("another-0").assert_violations(&["gave-up"]);
+        ended("mail-service-0, mail-service-1").assert_passes();
     }
 }

@@ -1,70 +1,79 @@
-//! nonmonotonic-poll: a consumer polls an offset that it had passed.
+//! `nonmonotonic-poll`: reports a poll that returns an offset below the consumer's position.
 //!
-//! From: Jepsen's Kafka workload (memory is kept for assigned partitions only).
-//! Legal: after a declared reset or seek (`PositionReset`), and after the process began anew; in a group, after a partition was
-//! revoked or assigned (redelivery after a rebalance is at-least-once).
-//! Not checked: what a group reads twice in several assignments (the tally counts it).
+//! Sources: Jepsen's Kafka workload (positions are kept for assigned partitions only).
+//! Legal: going back after a declared reset or seek (`PositionReset`) or a restart; in a group, also after the
+//! partition was revoked or assigned (redelivery after a rebalance is at-least-once).
+//! Not checked: records that a group reads again in a later assignment (the tally counts them).
 
 use trace::EventKind;
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct NonmonotonicPoll;
 
 impl Oracle for NonmonotonicPoll {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Polled
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let EventKind::RecordPolled { partition, offset, .. } = &moment.event.kind else { return };
-        let name = moment.event.node;
-        // Within a range each offset follows the one before.
-        findings.facts(moment.range.count() - 1);
-        let Some(position) = moment.position else { return };
-        findings.fact();
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let EventKind::RecordPolled { partition, offset, .. } = &ctx.event.kind else { return };
+        let name = ctx.event.node;
+        // Offsets within a range are consecutive.
+        findings.count_checks(ctx.range.count() - 1);
+        let Some(position) = ctx.position else { return };
+        findings.count_check();
         if *offset < position.next {
             let summary = format!("{partition}: {name} polled offset {offset} when its position was {}", position.next);
-            let charge = Charge::at(moment.event, Some(*partition), "without-reset", summary);
-            findings.raise(charge.proven_by([position.event]));
+            let draft = ViolationDraft::at(ctx.event, Some(*partition), "without-reset", summary);
+            findings.raise(draft.with_evidence([position.event]));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("nonmonotonic-poll")
+    fn new_run() -> TestRun {
+        TestRun::new("nonmonotonic-poll")
     }
 
     #[test]
-    fn polls_that_go_forward_are_monotonic() {
-        story().polled(0, 0).polled(1, 1).polled(4, 4).polled_by("audit-0", 0, 0).quiet();
+    fn polls_that_go_forward_pass() {
+        new_run().polled(0, 0).polled(1, 1).polled(4, 4).polled_by("audit-0", 0, 0).assert_passes();
     }
 
     #[test]
-    fn a_poll_must_not_go_back() {
-        story().polled(0, 0).polled(1, 1).polled(0, 0).fires(&["without-reset"]);
-        story().polled(0, 0).polled(0, 0).fires(&["without-reset"]);
+    fn poll_that_goes_back_is_reported() {
+        new_run().polled(0, 0).polled(1, 1).polled(0, 0).assert_violations(&["without-reset"]);
+        new_run().polled(0, 0).polled(0, 0).assert_violations(&["without-reset"]);
     }
 
     #[test]
-    fn a_declared_reset_and_a_new_process_may_go_back() {
-        story().polled(0, 0).polled(1, 1).reset(2, 0).polled(0, 0).quiet();
-        story().polled(0, 0).polled(1, 1).restart_client("mail-service-0").polled(0, 0).quiet();
+    fn poll_may_go_back_after_a_reset_or_restart() {
+        new_run().polled(0, 0).polled(1, 1).reset(2, 0).polled(0, 0).assert_passes();
+        new_run().polled(0, 0).polled(1, 1).restart_client("mail-service-0").polled(0, 0).assert_passes();
     }
 
     #[test]
-    fn a_member_goes_forward_within_an_assignment_and_may_go_back_with_the_next() {
-        let mut story = Story::grouped("nonmonotonic-poll");
-        story.takes("a", 1, &[0]).starts("a", 0).polled(0, 0).polled(0, 0).fires(&["without-reset"]);
-        let mut story = Story::grouped("nonmonotonic-poll");
-        story.takes("a", 1, &[0]).starts("a", 0).polled(0, 0).polled(1, 1).gives("a", 1, &[0]).takes("a", 2, &[0]);
-        story.starts("a", 1).polled(1, 1).quiet();
+    fn member_may_go_back_only_in_a_new_assignment() {
+        let mut run = TestRun::with_group("nonmonotonic-poll");
+        run.acquires("a", 1, &[0])
+            .starts_at_committed("a", 0)
+            .polled(0, 0)
+            .polled(0, 0)
+            .assert_violations(&["without-reset"]);
+        let mut run = TestRun::with_group("nonmonotonic-poll");
+        run.acquires("a", 1, &[0])
+            .starts_at_committed("a", 0)
+            .polled(0, 0)
+            .polled(1, 1)
+            .revokes("a", 1, &[0])
+            .acquires("a", 2, &[0]);
+        run.starts_at_committed("a", 1).polled(1, 1).assert_passes();
     }
 }

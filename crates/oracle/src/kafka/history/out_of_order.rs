@@ -1,59 +1,66 @@
-//! out-of-order: records of one key, from one producer to one partition, are stored in another order than they were sent,
-//! although order is promised (idempotence, or one request in flight).
+//! `out-of-order`: reports records with the same key, producer and partition that are not stored in the order sent,
+//! although the producer guarantees order (idempotence, or one request in flight).
 //!
-//! From: Kafka's producer documentation (max.in.flight.requests.per.connection); KAFKA-5494.
-//! Legal: without idempotence and with several requests in flight, retries reorder, unless the scenario expects this very
-//! violation. Only the first copy of a duplicate counts. What was under way when a topic was deleted: brokers forget its producers.
-//! What was under way when the producer's process ended: it may arrive after what the next process sent. What a service sent again itself.
+//! Sources: Kafka's producer documentation (`max.in.flight.requests.per.connection`); KAFKA-5494.
+//! Legal:
+//! - reordering by retries without idempotence and with several requests in flight, unless the scenario expects this
+//!   violation;
+//! - later copies of a duplicate;
+//! - records in flight when their topic was deleted, since brokers drop its producer state;
+//! - records in flight when the producer's process stopped, which may arrive after those of the next process;
+//! - records that the service itself resent.
+//!
 //! Not checked: one key in two partitions (after partitions were added); order between producers.
 
 use trace::Name;
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Oracle};
-use crate::kafka::stored::Found;
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{FinalContext, Oracle};
+use crate::kafka::final_read::ReadRecord;
 use crate::sparse::Table;
 
 #[derive(Default)]
 pub(crate) struct OutOfOrder;
 
 impl Oracle for OutOfOrder {
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for read in ending.stored {
-            let recreated = ending.world.partition(read.partition).and_then(|fold| fold.recreated);
-            if read.survey.is_regular() && recreated.is_none() {
-                findings.facts(read.survey.count(|producer| ending.records.promises(producer).ordered));
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for read in ctx.reads {
+            let recreated = ctx.world.partition(read.partition).and_then(|fold| fold.recreated);
+            if read.stats.is_regular() && recreated.is_none() {
+                findings.count_checks(read.stats.count(|producer| ctx.records.guarantees(producer).ordered));
                 continue;
             }
-            // The last sequence of each producer's key, and where it is.
+            // The highest sequence number and its offset, by producer and key.
             let mut last: Table<(Name, u32), (u64, i64)> = Table::default();
             let mut stored: Table<(Name, u64), ()> = Table::default();
-            for Found { offset, producer, sequence, promises, record } in read.found() {
-                let Some(record) = record.filter(|_| promises.ordered) else { continue };
+            for ReadRecord { offset, producer, sequence, guarantees, record } in read.records() {
+                let Some(record) = record.filter(|_| guarantees.ordered) else { continue };
                 if recreated > Some(record.sent) {
                     continue;
                 }
-                if read.survey.ascends {
-                    findings.fact();
+                if read.stats.is_ascending {
+                    findings.count_check();
                     continue;
                 }
                 if stored.insert((*producer, *sequence), ()).is_some() {
                     continue;
                 }
-                findings.fact();
+                findings.count_check();
                 let known = last.entry((*producer, record.key)).or_insert((*sequence, *offset));
                 if *sequence < known.0 {
-                    let sender = ending.records.senders.get(producer).expect("it sent the record");
-                    let later = ending.records.record(*producer, known.0).expect("it was read");
-                    if sender.left_behind(record, later) || record.sent > later.sent {
+                    let sender =
+                        ctx.records.senders.get(producer).expect("the producer of a known record has a history");
+                    let later =
+                        ctx.records.record(*producer, known.0).expect("a record that was read earlier has a history");
+                    if sender.was_in_flight_at_stop(record, later) || record.sent > later.sent {
                         continue;
                     }
                     let summary = format!(
                         "{}: {producer} sent record {sequence} before record {} of the same key, and they are at offsets {offset} and {}",
                         read.partition, known.0, known.1
                     );
-                    let charge = Charge::late(ending.end, Some(read.partition), "stored", summary);
-                    findings.raise(charge.proven_by([later.sent, record.sent]));
+                    let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), "stored", summary);
+                    findings.raise(draft.with_evidence([later.sent, record.sent]));
                 } else {
                     *known = (*sequence, *offset);
                 }
@@ -64,68 +71,78 @@ impl Oracle for OutOfOrder {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::{PRODUCER, Story};
+    use crate::kafka::testing::{PRODUCER, TestRun};
 
-    fn story() -> Story {
-        Story::of("out-of-order")
+    fn new_run() -> TestRun {
+        TestRun::new("out-of-order")
     }
 
     #[test]
-    fn records_stored_as_sent_are_in_order_and_keys_are_independent() {
-        story().sent_with_key(0, 7).sent_with_key(1, 8).sent_with_key(2, 7).read(&[(0, 1), (1, 0), (2, 2)]).quiet();
+    fn records_of_different_keys_may_be_reordered() {
+        new_run()
+            .sent_with_key(0, 7)
+            .sent_with_key(1, 8)
+            .sent_with_key(2, 7)
+            .read(&[(0, 1), (1, 0), (2, 2)])
+            .assert_passes();
     }
 
     #[test]
-    fn an_idempotent_producers_keys_keep_their_order() {
-        story().sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]).fires(&["stored"]);
+    fn reordered_key_of_an_idempotent_producer_is_reported() {
+        new_run().sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]).assert_violations(&["stored"]);
     }
 
     #[test]
-    fn what_was_under_way_when_its_topic_was_deleted_may_come_in_any_order() {
-        let mut story = story();
-        story.sent_with_key(0, 7).sent_with_key(1, 7).recreate();
-        story.sent_with_key(2, 7).sent_with_key(3, 7).read(&[(0, 1), (1, 0), (2, 2), (3, 3)]).quiet();
-        story.read(&[(0, 1), (1, 0), (2, 3), (3, 2)]).fires(&["stored"]);
+    fn records_in_flight_at_a_topic_deletion_may_be_reordered() {
+        let mut run = new_run();
+        run.sent_with_key(0, 7).sent_with_key(1, 7).recreate();
+        run.sent_with_key(2, 7).sent_with_key(3, 7).read(&[(0, 1), (1, 0), (2, 2), (3, 3)]).assert_passes();
+        run.read(&[(0, 1), (1, 0), (2, 3), (3, 2)]).assert_violations(&["stored"]);
     }
 
     #[test]
-    fn what_a_dead_process_had_on_its_way_may_arrive_after_its_successors_records() {
+    fn records_in_flight_at_a_producer_crash_may_follow_those_of_its_successor() {
         let restarts = || {
-            let mut story = story();
-            story.sent_with_key(0, 7).sent_with_key(1, 7).restart_client(PRODUCER).sent_with_key(2, 7);
-            story
+            let mut run = new_run();
+            run.sent_with_key(0, 7).sent_with_key(1, 7).restart_client(PRODUCER).sent_with_key(2, 7);
+            run
         };
-        restarts().read(&[(0, 0), (1, 2), (2, 1)]).quiet();
-        restarts().read(&[(0, 1), (1, 0), (2, 2)]).fires(&["stored"]);
-        let mut acked = story();
+        restarts().read(&[(0, 0), (1, 2), (2, 1)]).assert_passes();
+        restarts().read(&[(0, 1), (1, 0), (2, 2)]).assert_violations(&["stored"]);
+        let mut acked = new_run();
         acked.sent_with_key(0, 7).acked(0, 0).restart_client(PRODUCER).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]);
-        acked.fires(&["stored"]);
+        acked.assert_violations(&["stored"]);
     }
 
     #[test]
-    fn what_a_service_sends_again_comes_later() {
-        let mut story = story();
-        story.sent_with_key(0, 7).failed(0).sent_with_key(1, 7).sent_with_key(0, 7).read(&[(0, 1), (1, 0)]).quiet();
+    fn resent_record_may_follow_later_ones() {
+        let mut run = new_run();
+        run.sent_with_key(0, 7)
+            .failed(0)
+            .sent_with_key(1, 7)
+            .sent_with_key(0, 7)
+            .read(&[(0, 1), (1, 0)])
+            .assert_passes();
     }
 
     #[test]
-    fn a_late_copy_of_a_duplicate_is_no_disorder() {
-        story().sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 0), (1, 1), (2, 0)]).quiet();
+    fn late_copy_of_a_duplicate_is_not_out_of_order() {
+        new_run().sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 0), (1, 1), (2, 0)]).assert_passes();
     }
 
     #[test]
-    fn with_several_requests_in_flight_and_no_idempotence_retries_reorder() {
-        story().not_idempotent().sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]).vacuous();
-        let mut one = story();
+    fn order_without_idempotence_is_checked_only_with_one_request_in_flight() {
+        new_run().not_idempotent().sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]).assert_vacuous();
+        let mut one = new_run();
         one.not_idempotent().one_in_flight().sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]);
-        one.fires(&["stored"]);
+        one.assert_violations(&["stored"]);
     }
 
     #[test]
-    fn a_hazard_scenario_is_shown_what_its_configuration_permits() {
-        // H5.
-        let mut story = story();
-        story.not_idempotent().expect("out-of-order").sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]);
-        story.fires(&["stored"]);
+    fn reordering_without_idempotence_is_reported_if_expected() {
+        // Hazard H5.
+        let mut run = new_run();
+        run.not_idempotent().expect("out-of-order").sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]);
+        run.assert_violations(&["stored"]);
     }
 }

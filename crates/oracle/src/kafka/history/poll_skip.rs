@@ -1,86 +1,90 @@
-//! poll-skip: a consumer goes from one offset to a later one although the leader's log has records in between.
+//! `poll-skip`: reports a poll that skips offsets at which the leader's log has records.
 //!
-//! From: Jepsen's Kafka workload (memory is kept for assigned partitions only); KAFKA-7747 (positions after truncation), librdkafka
-//! 1.7.0's aborted-list filter.
-//! Legal: gaps without records (transaction markers; records of aborted transactions, for who reads committed ones; below what a cleaner of the partition reached), a declared reset or seek; in a
-//! group, whatever lies between two assignments.
-//! Not checked: ranges that nobody knows after a power loss.
+//! Sources: Jepsen's Kafka workload (positions are kept for assigned partitions only); KAFKA-7747 (positions after
+//! truncation); librdkafka 1.7.0's aborted-list filter.
+//! Legal: skipping transaction markers, aborted records under `read_committed`, and compacted offsets; a declared reset
+//! or seek; in a group, any gap between two assignments.
+//! Not checked: ranges whose content is unknown after a power loss.
 
 use trace::EventKind;
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct PollSkip;
 
 impl Oracle for PollSkip {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Polled
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let EventKind::RecordPolled { partition, offset, .. } = &moment.event.kind else { return };
-        let name = moment.event.node;
-        // Within a range each offset follows the one before.
-        findings.facts(moment.range.count() - 1);
-        let Some(position) = moment.position else { return };
-        findings.fact();
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let EventKind::RecordPolled { partition, offset, .. } = &ctx.event.kind else { return };
+        let name = ctx.event.node;
+        // Offsets within a range are consecutive.
+        findings.count_checks(ctx.range.count() - 1);
+        let Some(position) = ctx.position else { return };
+        findings.count_check();
         if *offset <= position.next {
             return;
         }
-        let Some(fold) = moment.world.partition(*partition) else { return };
+        let Some(fold) = ctx.world.partition(*partition) else { return };
         let Some(leader) = fold.leader() else { return };
         let from = position.next.max(leader.log.start).max(fold.cleaned);
-        let reader = moment.context.clients.get(&name);
+        let reader = ctx.context.clients.get(&name);
         let mut between = leader.log.range(from, *offset).iter();
-        if let Some(skipped) = between.find(|batch| moment.world.is_for(*partition, batch, reader)) {
+        if let Some(skipped) = between.find(|batch| ctx.world.is_delivered_to(*partition, batch, reader)) {
             let first = skipped.base.max(from);
             let summary = format!(
                 "{partition}: {name} went from offset {} to {offset} and left out what is at {first}",
                 position.next
             );
-            let charge = Charge::at(moment.event, Some(*partition), "without-reset", summary);
-            findings.raise(charge.proven_by([position.event]));
+            let draft = ViolationDraft::at(ctx.event, Some(*partition), "without-reset", summary);
+            findings.raise(draft.with_evidence([position.event]));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("poll-skip")
+    fn new_run() -> TestRun {
+        TestRun::new("poll-skip")
     }
 
     #[test]
-    fn a_consumer_that_reads_all_skips_nothing() {
-        story().commit(2).commit(1).polled(0, 0).polled(1, 1).polled(2, 2).quiet();
+    fn consumer_that_polls_every_record_passes() {
+        new_run().commit(2).commit(1).polled(0, 0).polled(1, 1).polled(2, 2).assert_passes();
     }
 
     #[test]
-    fn a_record_that_exists_must_not_be_left_out() {
-        story().commit(1).commit(1).commit(1).polled(0, 0).polled(2, 2).fires(&["without-reset"]);
-        story().commit(3).polled(0, 0).polled(2, 2).fires(&["without-reset"]);
+    fn skipped_record_is_reported() {
+        new_run().commit(1).commit(1).commit(1).polled(0, 0).polled(2, 2).assert_violations(&["without-reset"]);
+        new_run().commit(3).polled(0, 0).polled(2, 2).assert_violations(&["without-reset"]);
     }
 
     #[test]
-    fn a_transaction_marker_a_declared_reset_and_retention_may_be_passed() {
-        story().commit(1).produce_as(1, 1, 9, 0, -1).produce(1, 1).polled(0, 0).polled(2, 2).quiet();
-        story().commit(3).polled(0, 0).reset(1, 2).polled(2, 2).quiet();
-        story().commit(1).commit(1).commit(1).polled(0, 0).log_start(1, 2).polled(2, 2).quiet();
-        story().commit(1).commit(1).commit(1).polled(0, 0).clean(2, 2).polled(2, 2).quiet();
+    fn markers_resets_retention_and_compaction_may_cause_gaps() {
+        new_run().commit(1).produce_as(1, 1, 9, 0, -1).produce(1, 1).polled(0, 0).polled(2, 2).assert_passes();
+        new_run().commit(3).polled(0, 0).reset(1, 2).polled(2, 2).assert_passes();
+        new_run().commit(1).commit(1).commit(1).polled(0, 0).log_start(1, 2).polled(2, 2).assert_passes();
+        new_run().commit(1).commit(1).commit(1).polled(0, 0).clean(2, 2).polled(2, 2).assert_passes();
     }
 
     #[test]
-    fn a_member_skips_nothing_within_an_assignment() {
-        let mut story = Story::grouped("poll-skip");
-        story.commit(1).commit(1).commit(1).takes("a", 1, &[0]).starts("a", 0).polled(0, 0).polled(2, 2);
-        story.fires(&["without-reset"]);
-        let mut story = Story::grouped("poll-skip");
-        story.commit(1).commit(1).commit(1).takes("a", 1, &[0]).starts("a", 0).polled(0, 0).gives("a", 1, &[0]);
-        story.takes("a", 2, &[0]).starts("a", 2).polled(2, 2).quiet();
+    fn skip_is_reported_within_an_assignment_but_not_between_two() {
+        let mut run = TestRun::with_group("poll-skip");
+        run.commit(1).commit(1).commit(1).acquires("a", 1, &[0]).starts_at_committed("a", 0).polled(0, 0).polled(2, 2);
+        run.assert_violations(&["without-reset"]);
+        let mut run = TestRun::with_group("poll-skip");
+        run.commit(1).commit(1).commit(1).acquires("a", 1, &[0]).starts_at_committed("a", 0).polled(0, 0).revokes(
+            "a",
+            1,
+            &[0],
+        );
+        run.acquires("a", 2, &[0]).starts_at_committed("a", 2).polled(2, 2).assert_passes();
     }
 }

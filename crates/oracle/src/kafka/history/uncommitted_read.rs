@@ -1,57 +1,58 @@
-//! aborted-read and precommitted-read: a consumer of committed records (`isolation.level=read_committed`) polls one whose transaction is
-//! aborted, or has not ended. And a service that reads with Kafka's default works for records that do not count.
+//! `aborted-read` and `precommitted-read`: report a `read_committed` consumer that polls a record of an aborted or open
+//! transaction. `aborted-read` also reports a service that processes aborted records under Kafka's default,
+//! `read_uncommitted`.
 //!
-//! From: Adya's G1a; Jepsen's Kafka workload; KIP-98 (the default of `isolation.level`).
-//! Legal: with the default, to poll what is aborted, and to work for what is committed later.
-//! Not checked: what no log tells any more.
+//! Sources: Adya's G1a; Jepsen's Kafka workload; KIP-98 (the default of `isolation.level`).
+//! Legal: with `read_uncommitted`, polling aborted records, and processing records that are committed later.
+//! Not checked: records that are no longer in any log.
 
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Moment, Oracle};
-use crate::kafka::fold::Fate;
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, FinalContext, Oracle};
+use crate::kafka::fold::TransactionStatus;
 use crate::sparse::Table;
 use crate::traffic::Traffic;
 
-/// A record that a service did its work for: the offset, the event and its time.
-type Done = (i64, EventId, u64);
+/// The offset, event and time of a processed record.
+type ProcessedRecord = (i64, EventId, u64);
 
 #[derive(Default)]
 pub(crate) struct AbortedRead {
-    /// What readers of uncommitted records did for records in transactions, by reader and partition.
-    done: Table<(Name, Partition), Vec<Done>>,
+    /// The transactional records that `read_uncommitted` consumers processed, by consumer and partition.
+    processed: Table<(Name, Partition), Vec<ProcessedRecord>>,
 }
 
 impl Oracle for AbortedRead {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         matches!(traffic, Traffic::Polled | Traffic::Processed)
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        check(moment, Fate::Aborted, ("aborted", "whose transaction was aborted"), findings);
-        let event = moment.event;
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        check(ctx, TransactionStatus::Aborted, ("aborted", "whose transaction was aborted"), findings);
+        let event = ctx.event;
         let EventKind::RecordProcessed { partition, producer, .. } = &event.kind else { return };
-        let facts = |name: &Name| moment.context.clients.get(name);
-        if facts(producer).is_some_and(|it| it.transactional) && facts(&event.node).is_some_and(|it| !it.read_committed)
-        {
-            let done = moment.range.records().map(|(id, offset, _)| (offset, id, event.at));
-            self.done.entry((event.node, *partition)).or_default().extend(done);
+        let spec = |name: &Name| ctx.context.clients.get(name);
+        if spec(producer).is_some_and(|it| it.transactional) && spec(&event.node).is_some_and(|it| !it.read_committed) {
+            let processed = ctx.range.records().map(|(id, offset, _)| (offset, id, event.at));
+            self.processed.entry((event.node, *partition)).or_default().extend(processed);
         }
     }
 
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for ((reader, partition), done) in &self.done {
-            findings.fact();
-            let mut wrong =
-                done.iter().filter(|(offset, ..)| ending.world.fate(*partition, *offset) == Some(Fate::Aborted));
-            let Some((first, event, at)) = wrong.next() else { continue };
-            let count = wrong.count() as u64 + 1;
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for ((reader, partition), processed) in &self.processed {
+            findings.count_check();
+            let mut aborted = processed.iter().filter(|(offset, ..)| {
+                ctx.world.transaction_status(*partition, *offset) == Some(TransactionStatus::Aborted)
+            });
+            let Some((first, event, at)) = aborted.next() else { continue };
+            let count = aborted.count() as u64 + 1;
             let summary = format!(
                 "{partition}: {reader} did its work for {count} records whose transactions were aborted, the first one at offset {first}: its \
                  isolation.level is read_uncommitted"
             );
-            let charge = Charge::late(ending.end, Some(*partition), "aborted/processed", summary);
-            findings.raise(charge.blaming(*event, *at).times(count));
+            let draft = ViolationDraft::at_end(ctx.end, Some(*partition), "aborted/processed", summary);
+            findings.raise(draft.caused_by(*event, *at).with_count(count));
         }
     }
 }
@@ -60,63 +61,68 @@ impl Oracle for AbortedRead {
 pub(crate) struct PrecommittedRead;
 
 impl Oracle for PrecommittedRead {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Polled
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        check(moment, Fate::Open, ("open", "whose transaction has not ended"), findings);
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        check(ctx, TransactionStatus::Open, ("open", "whose transaction has not ended"), findings);
     }
 }
 
-fn check(moment: &Moment, wrong: Fate, (kind, words): (&str, &str), findings: &mut Findings) {
-    let EventKind::RecordPolled { partition, producer, .. } = &moment.event.kind else { return };
-    let reader = moment.event.node;
-    if !moment.context.clients.get(&reader).is_some_and(|facts| facts.read_committed) {
+fn check(ctx: &EventContext, forbidden: TransactionStatus, (kind, text): (&str, &str), findings: &mut Findings) {
+    let EventKind::RecordPolled { partition, producer, .. } = &ctx.event.kind else { return };
+    let reader = ctx.event.node;
+    if !ctx.context.clients.get(&reader).is_some_and(|spec| spec.read_committed) {
         return;
     }
-    for (event, offset, sequence) in moment.range.records() {
-        let Some(fate) = moment.world.fate(*partition, offset) else { continue };
-        findings.fact();
-        if fate == wrong {
+    for (event, offset, sequence) in ctx.range.records() {
+        let Some(status) = ctx.world.transaction_status(*partition, offset) else { continue };
+        findings.count_check();
+        if status == forbidden {
             let summary =
-                format!("{partition}: {reader} polled {producer}'s record {sequence} at offset {offset}, {words}");
-            findings.raise(Charge::at(moment.event, Some(*partition), kind, summary).against(event));
+                format!("{partition}: {reader} polled {producer}'s record {sequence} at offset {offset}, {text}");
+            findings.raise(ViolationDraft::at(ctx.event, Some(*partition), kind, summary).at_event(event));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
     #[test]
-    fn who_reads_committed_records_gets_what_is_committed() {
-        let mut story = Story::transactional("aborted-read");
-        story.opens(&[0]).produce_in_transaction(1, 1).replicate_all().marks(true).polled(0, 0).quiet();
+    fn read_committed_poll_of_a_committed_record_passes() {
+        let mut run = TestRun::with_transactions("aborted-read");
+        run.adds_to_transaction(&[0])
+            .produce_in_transaction(1, 1)
+            .replicate_all()
+            .writes_marker(true)
+            .polled(0, 0)
+            .assert_passes();
     }
 
     #[test]
-    fn a_record_of_an_aborted_transaction_is_not_for_them() {
-        let story = |slug| {
-            let mut story = Story::transactional(slug);
-            story.opens(&[0]).produce_in_transaction(1, 1).replicate_all();
-            story
+    fn read_committed_poll_of_an_aborted_or_open_record_is_reported() {
+        let new_run = |slug| {
+            let mut run = TestRun::with_transactions(slug);
+            run.adds_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
+            run
         };
-        story("aborted-read").marks(false).polled(0, 0).fires(&["aborted"]);
-        story("precommitted-read").polled(0, 0).fires(&["open"]);
-        story("aborted-read").marks(false).reads_uncommitted().polled(0, 0).vacuous();
+        new_run("aborted-read").writes_marker(false).polled(0, 0).assert_violations(&["aborted"]);
+        new_run("precommitted-read").polled(0, 0).assert_violations(&["open"]);
+        new_run("aborted-read").writes_marker(false).reads_uncommitted().polled(0, 0).assert_vacuous();
     }
 
     #[test]
-    fn with_kafkas_default_a_service_works_for_records_that_do_not_count() {
-        let story = |committed| {
-            let mut story = Story::transactional("aborted-read");
-            story.reads_uncommitted().opens(&[0]).produce_in_transaction(1, 1).replicate_all();
-            story.polled(0, 0).processes("a", 0).marks(committed);
-            story
+    fn processing_an_aborted_record_under_read_uncommitted_is_reported() {
+        let new_run = |committed| {
+            let mut run = TestRun::with_transactions("aborted-read");
+            run.reads_uncommitted().adds_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
+            run.polled(0, 0).processes("a", 0).writes_marker(committed);
+            run
         };
-        story(true).quiet();
-        story(false).fires(&["aborted/processed"]);
+        new_run(true).assert_passes();
+        new_run(false).assert_violations(&["aborted/processed"]);
     }
 }

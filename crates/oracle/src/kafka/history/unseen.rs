@@ -1,31 +1,31 @@
-//! unseen: an acknowledged record that can be read at the end was never polled by a reader (a group, or a consumer without
-//! one) of its topic.
+//! `unseen`: reports an acknowledged record that is readable at the end and that a reader of its topic never polled. A
+//! reader is a group, or a consumer without one.
 //!
-//! From: Jepsen's Kafka workload.
-//! Legal: readers that are down for good; offsets behind which a reader started or was reset, declared (`PositionReset`);
-//! partitions that provably have no owner in the reader's group.
-//! What a cleaner took nobody reads at the end, so it need not have been polled.
-//! Not checked: topics that are deleted; that every *processing* was done (never-read and unprocessed say so).
+//! Sources: Jepsen's Kafka workload.
+//! Legal: readers that stay down; offsets skipped by a declared start or reset (`PositionReset`); partitions that
+//! provably have no owner in the reader's group; records that compaction removed, since the final read does not return
+//! them.
+//! Not checked: deleted topics; whether polled records were processed (see `never-read` and `unprocessed`).
 
 use trace::Partition;
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{FinalContext, Oracle};
+use crate::kafka::final_read::{PartitionRead, ReadRecord};
 use crate::kafka::records::{Outcome, Reader};
-use crate::kafka::stored::{Found, Stored};
 
 #[derive(Default)]
 pub(crate) struct Unseen;
 
 impl Oracle for Unseen {
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for read in ending.stored.iter().filter(|read| read.is_whole) {
-            if ending.world.is_deleted(read.partition) {
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for read in ctx.reads.iter().filter(|read| read.is_complete) {
+            if ctx.world.is_deleted(read.partition) {
                 continue;
             }
-            for (place, reader) in ending.records.readers.iter().enumerate() {
-                if reader.alive && reads(ending, reader, read.partition) {
-                    check(ending, read, (place, reader), findings);
+            for (reader_index, reader) in ctx.records.readers.iter().enumerate() {
+                if reader.alive && should_read(ctx, reader, read.partition) {
+                    check(ctx, read, (reader_index, reader), findings);
                 }
             }
         }
@@ -33,30 +33,33 @@ impl Oracle for Unseen {
 }
 
 /// Whether `reader` should have read `partition`.
-fn reads(ending: &Ending, reader: &Reader, partition: Partition) -> bool {
-    if ending.excuses.iter().any(|excuse| excuse.partition == partition && excuse.group == Some(reader.name)) {
+fn should_read(ctx: &FinalContext, reader: &Reader, partition: Partition) -> bool {
+    if ctx.exemptions.iter().any(|exemption| exemption.partition == partition && exemption.group == Some(reader.name)) {
         return false;
     }
-    let member = |(name, facts): (&trace::Name, &crate::ClientFacts)| {
-        facts.group.unwrap_or(*name) == reader.name && facts.topics.contains(&partition.topic)
+    let member = |(name, spec): (&trace::Name, &crate::ClientSpec)| {
+        spec.group.unwrap_or(*name) == reader.name && spec.topics.contains(&partition.topic)
     };
-    ending.context.clients.iter().any(member)
+    ctx.context.clients.iter().any(member)
 }
 
-fn check(ending: &Ending, read: &Stored, (place, reader): (usize, &Reader), findings: &mut Findings) {
-    if read.survey.is_as_acked && read.survey.is_polled_by(place) {
-        return findings.facts(read.survey.count(|_| true));
+fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usize, &Reader), findings: &mut Findings) {
+    if read.stats.matches_acks && read.stats.is_polled_by(reader_index) {
+        return findings.count_checks(read.stats.count(|_| true));
     }
     let mut unseen = 0;
     let mut first = None;
-    let partition = ending.records.partitions.get_index_of(&read.partition);
-    let since = ending.world.partition(read.partition).and_then(|fold| fold.recreated);
-    let is_skipped =
-        |offset| partition.is_some_and(|number| ending.records.skipped(place, number as u32, offset, since).is_some());
-    for Found { offset, producer, sequence, record, .. } in read.found() {
+    let partition = ctx.records.partitions.get_index_of(&read.partition);
+    let since = ctx.world.partition(read.partition).and_then(|fold| fold.recreated);
+    let is_skipped = |offset| {
+        partition.is_some_and(|partition_index| {
+            ctx.records.skipped(reader_index, partition_index as u32, offset, since).is_some()
+        })
+    };
+    for ReadRecord { offset, producer, sequence, record, .. } in read.records() {
         let Some(record) = record.filter(|record| record.outcome == Outcome::Acked) else { continue };
-        findings.fact();
-        if !ending.records.read_state(record, place).polled && !is_skipped(*offset) {
+        findings.count_check();
+        if !ctx.records.read_state(record, reader_index).polled && !is_skipped(*offset) {
             unseen += 1;
             first.get_or_insert((*offset, *producer, *sequence, record));
         }
@@ -68,50 +71,51 @@ fn check(ending: &Ending, read: &Stored, (place, reader): (usize, &Reader), find
             reader.name,
             unseen - 1
         );
-        // Consumers know a topic by its name: one that is created again may lose its first records for a member that goes on.
+        // Consumers identify a topic by name, so a member that keeps its position may miss the first records of a
+        // recreated topic.
         let kind = if since.is_some() { "acked/topic-created-again" } else { "acked" };
-        let charge = Charge::late(ending.end, Some(read.partition), kind, summary);
-        findings.raise(charge.proven_by([record.sent, record.resolved]).times(unseen));
+        let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), kind, summary);
+        findings.raise(draft.with_evidence([record.sent, record.resolved]).with_count(unseen));
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("unseen")
+    fn new_run() -> TestRun {
+        TestRun::new("unseen")
     }
 
     #[test]
-    fn what_every_reader_polled_is_seen_and_what_was_not_acknowledged_need_not_be() {
-        story().sent(0).acked(0, 0).sent(1).unknown(1).polled(0, 0).read(&[(0, 0), (1, 1)]).quiet();
+    fn only_acknowledged_records_must_be_polled() {
+        new_run().sent(0).acked(0, 0).sent(1).unknown(1).polled(0, 0).read(&[(0, 0), (1, 1)]).assert_passes();
     }
 
     #[test]
     fn an_acknowledged_record_that_was_never_polled_is_unseen() {
-        let mut story = story();
-        story.sent(0).acked(0, 0).sent(1).acked(1, 1).polled(0, 0).read(&[(0, 0), (1, 1)]).fires(&["acked"]);
+        let mut run = new_run();
+        run.sent(0).acked(0, 0).sent(1).acked(1, 1).polled(0, 0).read(&[(0, 0), (1, 1)]).assert_violations(&["acked"]);
     }
 
     #[test]
-    fn a_topic_that_was_created_again_must_be_read_from_its_start() {
+    fn recreated_topic_must_be_read_from_its_start() {
         let again = || {
-            let mut story = story();
-            story.sent(0).commit(1).acked(0, 0).polled(0, 0).reset(0, 1).recreate();
-            story.sent(1).commit(1).acked(1, 0).sent(2).commit(1).acked(2, 1);
-            story
+            let mut run = new_run();
+            run.sent(0).commit(1).acked(0, 0).polled(0, 0).reset(0, 1).recreate();
+            run.sent(1).commit(1).acked(1, 0).sent(2).commit(1).acked(2, 1);
+            run
         };
-        again().polled(0, 1).polled(1, 2).read(&[(0, 1), (1, 2)]).quiet();
-        again().polled(1, 2).read(&[(0, 1), (1, 2)]).fires(&["acked/topic-created-again"]);
+        again().polled(0, 1).polled(1, 2).read(&[(0, 1), (1, 2)]).assert_passes();
+        again().polled(1, 2).read(&[(0, 1), (1, 2)]).assert_violations(&["acked/topic-created-again"]);
     }
 
     #[test]
-    fn a_reader_that_started_behind_it_or_is_down_need_not_see_it() {
-        let mut late = story();
-        late.sent(0).acked(0, 0).sent(1).acked(1, 1).reset(-1, 1).polled(1, 1).read(&[(0, 0), (1, 1)]).quiet();
-        let mut down = story();
+    fn reader_that_started_later_or_is_down_need_not_poll_a_record() {
+        let mut late = new_run();
+        late.sent(0).acked(0, 0).sent(1).acked(1, 1).reset(-1, 1).polled(1, 1).read(&[(0, 0), (1, 1)]).assert_passes();
+        let mut down = new_run();
         down.sent(0).acked(0, 0).polled(0, 0).sent(1).acked(1, 1).kill_client("mail-service-0");
-        down.read(&[(0, 0), (1, 1)]).vacuous();
+        down.read(&[(0, 0), (1, 1)]).assert_vacuous();
     }
 }

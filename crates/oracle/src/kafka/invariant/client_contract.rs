@@ -1,88 +1,92 @@
-//! O21: a consumer's position moves only by delivery, seek or declared reset; a reset says why, and the reason is true; a topic that
-//! was created anew is not read from where its former self was left (see `incarnation`); each send resolves once.
+//! `client-contract` (O21): checks the guarantees of the producer and consumer APIs.
 //!
-//! From: KafkaConsumer's and KafkaProducer's contracts; librdkafka 1.8.0 (a reset on disconnect), KAFKA-12257 (a recreated topic).
-//! Legal: a reset out of range where a leader had lost the end or moved the start of its log (committed-durability tells whether it
-//! might); after an unclean election any such reset.
-//! Not checked: where a position ends that moved (poll-skip and nonmonotonic-poll judge what is polled next); a client that still
-//! returns what it had fetched before its topic was deleted.
+//! - A consumer's position moves only by delivery, seek or a declared reset, and the reset's reason is true.
+//! - A recreated topic is not read from a position in the deleted one (see `recreated_topic`).
+//! - Each send completes once.
+//!
+//! Sources: KafkaConsumer's and KafkaProducer's contracts; librdkafka 1.8.0 (a reset on disconnect), KAFKA-12257 (a
+//! recreated topic).
+//! Legal: an out-of-range reset after a leader lost the end of its log or moved its start (`committed-durability`
+//! checks whether that was legal), or after an unclean election.
+//! Not checked: the position after a move (`poll-skip` and `nonmonotonic-poll` check the next poll); a client that
+//! still returns records fetched before their topic was deleted.
 
 use trace::{Event, EventId, EventKind, Name, Partition};
 
-use super::incarnation::Incarnations;
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use super::recreated_topic::RecreatedTopics;
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::{Loss, PartitionFold, Replica};
 use crate::kafka::records::{Outcome, Record};
 use crate::sparse::Table;
 use crate::traffic::Traffic;
 
-/// Answers about one partition that may be on their way to a client at once.
-const UNDER_WAY: usize = 8;
+/// The maximum number of OffsetFetch responses for one partition that may be in flight to a client.
+const MAX_IN_FLIGHT_RESPONSES: usize = 8;
 
 #[derive(Default)]
 pub(crate) struct ClientContract {
-    /// The committed offsets that a client was told since it was assigned the partition.
-    told: Table<(Name, Partition), Vec<i64>>,
-    incarnations: Incarnations,
+    /// The committed offsets served to a client since it was assigned the partition.
+    served: Table<(Name, Partition), Vec<i64>>,
+    recreated_topics: RecreatedTopics,
 }
 
 impl Oracle for ClientContract {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         matches!(traffic, Traffic::Polled | Traffic::Resolved | Traffic::Served)
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let event = moment.event;
-        self.incarnations.observe(moment, findings);
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let event = ctx.event;
+        self.recreated_topics.observe(ctx, findings);
         match &event.kind {
-            EventKind::RecordPolled { partition, offset, .. } => check_declared(moment, *partition, *offset, findings),
+            EventKind::RecordPolled { partition, offset, .. } => check_declared(ctx, *partition, *offset, findings),
             EventKind::RecordAcked { partition, .. } => {
-                let Some(sender) = moment.records.senders.get(&event.node) else { return };
-                for (id, _, sequence) in moment.range.records() {
+                let Some(sender) = ctx.records.senders.get(&event.node) else { return };
+                for (id, _, sequence) in ctx.range.records() {
                     check_outcome((event, id), *partition, sequence, sender.record(sequence), findings);
                 }
             }
             EventKind::RecordFailed { partition, sequence, .. }
             | EventKind::RecordUnknown { partition, sequence, .. } => {
-                let record = moment.records.record(event.node, *sequence);
+                let record = ctx.records.record(event.node, *sequence);
                 check_outcome((event, event.id), *partition, *sequence, record, findings);
             }
             EventKind::OffsetServed { partition, offset, client, .. } => {
-                let told = self.told.entry((*client, *partition)).or_default();
-                told.push(*offset);
-                if told.len() > UNDER_WAY {
-                    told.remove(0);
+                let served = self.served.entry((*client, *partition)).or_default();
+                served.push(*offset);
+                if served.len() > MAX_IN_FLIGHT_RESPONSES {
+                    served.remove(0);
                 }
             }
             EventKind::PartitionsAssigned { partitions, .. } => {
                 for partition in partitions {
-                    self.told.swap_remove(&(event.node, *partition));
+                    self.served.swap_remove(&(event.node, *partition));
                 }
             }
             EventKind::PositionReset { partition, from, to, reason } => {
-                self.check_reset(moment, *partition, (*from, *to), *reason, findings);
+                self.check_reset(ctx, *partition, (*from, *to), *reason, findings);
             }
             _ => {}
         }
     }
 }
 
-/// Who polls has told where it begins.
-fn check_declared(moment: &Moment, partition: Partition, offset: i64, findings: &mut Findings) {
-    let client = moment.event.node;
-    // What one service asks another for directly is in no partition.
-    if !moment.records.knows(client) || moment.world.partition(partition).is_none() {
+/// Checks that a consumer has declared its starting position before it polls.
+fn check_declared(ctx: &EventContext, partition: Partition, offset: i64, findings: &mut Findings) {
+    let client = ctx.event.node;
+    // A direct call between services has no partition.
+    if !ctx.records.has_client(client) || ctx.world.partition(partition).is_none() {
         return;
     }
-    findings.facts(moment.range.count());
-    if moment.position.is_none() {
+    findings.count_checks(ctx.range.count());
+    if ctx.position.is_none() {
         let summary = format!("{partition}: {client} polled offset {offset} and never said where it begins");
-        findings.raise(Charge::at(moment.event, Some(partition), "undeclared-position", summary));
+        findings.raise(ViolationDraft::at(ctx.event, Some(partition), "undeclared-position", summary));
     }
 }
 
-/// `id` is an event of the range that begins with `event`.
+/// Checks that the send had no outcome yet. `id` is an event of the range that begins with `event`.
 #[inline]
 fn check_outcome(
     (event, id): (&Event, EventId),
@@ -93,146 +97,162 @@ fn check_outcome(
 ) {
     let producer = event.node;
     let Some(record) = record else { return };
-    findings.fact();
+    findings.count_check();
     if record.outcome != Outcome::Pending {
         let summary = format!("{partition}: {producer} was told a second time what became of its record {sequence}");
-        let charge = Charge::at(event, Some(partition), "resolved-twice", summary).against(id);
-        findings.raise(charge.proven_by([record.sent, record.resolved]));
+        let draft = ViolationDraft::at(event, Some(partition), "resolved-twice", summary).at_event(id);
+        findings.raise(draft.with_evidence([record.sent, record.resolved]));
     }
 }
 
-/// Whether a leader's log may have begun behind `position`, or ended before it, when it was asked for it.
+/// Whether a leader's log may have started after `position`, or ended before it, when the consumer fetched.
 fn was_out_of_range(fold: &PartitionFold, position: i64) -> bool {
     let led_since = |replica: &Replica, loss: EventId| {
-        replica.role.leads() || fold.terms.iter().any(|term| term.broker == replica.broker && term.event > loss)
+        replica.role.is_leader() || fold.terms.iter().any(|term| term.broker == replica.broker && term.event > loss)
     };
     fold.replicas.iter().any(|replica| {
         let took = |loss: &Loss| loss.to < position && position <= loss.from;
         let lost = replica.losses.iter().any(|loss| took(loss) && led_since(replica, loss.event));
-        lost || replica.log.start > position || (replica.role.leads() && replica.log.end < position)
+        lost || replica.log.start > position || (replica.role.is_leader() && replica.log.end < position)
     })
 }
 
 impl ClientContract {
     fn check_reset(
         &self,
-        moment: &Moment,
+        ctx: &EventContext,
         partition: Partition,
         (from, to): (i64, i64),
         reason: Name,
         findings: &mut Findings,
     ) {
-        let client = moment.event.node;
-        let told = || self.told.get(&(client, partition)).map_or([].as_slice(), Vec::as_slice);
-        let grouped = moment.records.group_of(client).is_some();
-        let (kind, why) = match reason.as_str() {
+        let client = ctx.event.node;
+        let served = || self.served.get(&(client, partition)).map_or([].as_slice(), Vec::as_slice);
+        let grouped = ctx.records.group_of(client).is_some();
+        let (kind, detail) = match reason.as_str() {
             "out-of-range" => {
-                let fold = moment.world.partition(partition);
+                let fold = ctx.world.partition(partition);
                 let excused = fold.is_some_and(|it| it.unclean.is_some() || it.rewritten.is_some())
-                    || moment.world.is_gone(partition);
-                findings.fact();
-                // Who has no position asks for no records.
+                    || ctx.world.is_gone(partition);
+                findings.count_check();
+                // A consumer without a position sends no fetch, so it cannot be out of range.
                 if from >= 0 && (excused || fold.is_some_and(|fold| was_out_of_range(fold, from))) {
                     return;
                 }
                 ("reset-without-cause", "which is out of no leader's range".to_owned())
             }
             "committed" => {
-                findings.fact();
-                if told().contains(&to) {
+                findings.count_check();
+                if served().contains(&to) {
                     return;
                 }
-                ("not-as-served", format!("and was told that {:?} is committed", told()))
+                ("not-as-served", format!("and was told that {:?} is committed", served()))
             }
             "initial" if grouped => {
-                findings.fact();
-                if told().contains(&-1) {
+                findings.count_check();
+                if served().contains(&-1) {
                     return;
                 }
-                ("initial-despite-committed", format!("and was told that {:?} is committed", told()))
+                ("initial-despite-committed", format!("and was told that {:?} is committed", served()))
             }
             _ => return,
         };
-        let summary = format!("{partition}: {client} went from offset {from} to {to} ({reason}), {why}");
-        findings.raise(Charge::at(moment.event, Some(partition), kind, summary));
+        let summary = format!("{partition}: {client} went from offset {from} to {to} ({reason}), {detail}");
+        findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary));
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        let mut story = Story::of("client-contract");
-        story.commit(1).commit(1).commit(1);
-        story
+    fn new_run() -> TestRun {
+        let mut run = TestRun::new("client-contract");
+        run.commit(1).commit(1).commit(1);
+        run
     }
 
-    fn member() -> Story {
-        let mut story = Story::grouped("client-contract");
-        story.commit(1).commit(1).commit(1).takes("a", 1, &[0]);
-        story
-    }
-
-    #[test]
-    fn a_consumer_that_declares_where_it_begins_and_reads_on_keeps_the_contract() {
-        story().initial("a", 0).polled(0, 0).polled(1, 1).moves("a", "seek", 2, 0).polled(0, 0).quiet();
-        member().served_offset("a", 1).starts("a", 1).polled(1, 1).quiet();
-        member().served_offset("a", -1).initial("a", 0).polled(0, 0).quiet();
+    fn member() -> TestRun {
+        let mut run = TestRun::with_group("client-contract");
+        run.commit(1).commit(1).commit(1).acquires("a", 1, &[0]);
+        run
     }
 
     #[test]
-    fn nobody_reads_without_having_said_from_where() {
-        story().polled(0, 0).fires(&["undeclared-position"]);
+    fn polls_from_a_declared_position_pass() {
+        new_run()
+            .starts_by_reset("a", 0)
+            .polled(0, 0)
+            .polled(1, 1)
+            .resets_position("a", "seek", 2, 0)
+            .polled(0, 0)
+            .assert_passes();
+        member().served_offset("a", 1).starts_at_committed("a", 1).polled(1, 1).assert_passes();
+        member().served_offset("a", -1).starts_by_reset("a", 0).polled(0, 0).assert_passes();
+    }
+
+    #[test]
+    fn poll_without_a_declared_position_is_reported() {
+        new_run().polled(0, 0).assert_violations(&["undeclared-position"]);
         let mut again = member();
-        again.served_offset("a", 0).starts("a", 0).polled(0, 0).gives("a", 1, &[0]).takes("a", 2, &[0]).polled(1, 1);
-        again.fires(&["undeclared-position"]);
+        again
+            .served_offset("a", 0)
+            .starts_at_committed("a", 0)
+            .polled(0, 0)
+            .revokes("a", 1, &[0])
+            .acquires("a", 2, &[0])
+            .polled(1, 1);
+        again.assert_violations(&["undeclared-position"]);
     }
 
     #[test]
-    fn a_position_within_the_log_is_not_out_of_range() {
+    fn out_of_range_reset_within_the_log_is_reported() {
         // reset-on-transient-error, librdkafka 1.8.0.
-        story().initial("a", 0).polled(0, 0).moves("a", "out-of-range", 1, 3).fires(&["reset-without-cause"]);
-        story().moves("a", "out-of-range", -1, 3).fires(&["reset-without-cause"]);
+        new_run()
+            .starts_by_reset("a", 0)
+            .polled(0, 0)
+            .resets_position("a", "out-of-range", 1, 3)
+            .assert_violations(&["reset-without-cause"]);
+        new_run().resets_position("a", "out-of-range", -1, 3).assert_violations(&["reset-without-cause"]);
     }
 
     #[test]
-    fn a_position_that_retention_or_a_lossy_leader_left_behind_is_out_of_range() {
-        story().initial("a", 0).log_start(1, 2).moves("a", "out-of-range", 0, 2).quiet();
-        let mut lost = story();
-        lost.initial("a", 3)
+    fn out_of_range_reset_after_retention_or_data_loss_passes() {
+        new_run().starts_by_reset("a", 0).log_start(1, 2).resets_position("a", "out-of-range", 0, 2).assert_passes();
+        let mut lost = new_run();
+        lost.starts_by_reset("a", 3)
             .power_loss(1)
             .restart(1, 1)
             .elect(1, &[1])
             .produce(1, 5)
-            .moves("a", "out-of-range", 3, 6)
-            .quiet();
-        story().initial("a", 3).elect_unclean(3).moves("a", "out-of-range", 3, 0).quiet();
+            .resets_position("a", "out-of-range", 3, 6)
+            .assert_passes();
+        new_run().starts_by_reset("a", 3).elect_unclean(3).resets_position("a", "out-of-range", 3, 0).assert_passes();
     }
 
     #[test]
-    fn a_leader_that_lost_records_once_does_not_excuse_who_has_read_what_came_later() {
-        let mut story = story();
-        story.power_loss(1).restart(1, 1).elect(1, &[1]).produce(1, 5).initial("a", 5);
-        story.moves("a", "out-of-range", 5, 6).fires(&["reset-without-cause"]);
+    fn earlier_data_loss_does_not_excuse_a_reset_from_a_later_offset() {
+        let mut run = new_run();
+        run.power_loss(1).restart(1, 1).elect(1, &[1]).produce(1, 5).starts_by_reset("a", 5);
+        run.resets_position("a", "out-of-range", 5, 6).assert_violations(&["reset-without-cause"]);
     }
 
     #[test]
-    fn a_member_begins_where_its_coordinator_said() {
-        member().served_offset("a", 1).starts("a", 2).fires(&["not-as-served"]);
-        member().starts("a", 2).fires(&["not-as-served"]);
-        member().served_offset("a", 1).served_offset("a", 2).starts("a", 1).quiet();
+    fn start_at_another_offset_than_the_served_one_is_reported() {
+        member().served_offset("a", 1).starts_at_committed("a", 2).assert_violations(&["not-as-served"]);
+        member().starts_at_committed("a", 2).assert_violations(&["not-as-served"]);
+        member().served_offset("a", 1).served_offset("a", 2).starts_at_committed("a", 1).assert_passes();
     }
 
     #[test]
-    fn a_member_begins_by_policy_only_if_nothing_is_committed() {
-        member().served_offset("a", 1).initial("a", 3).fires(&["initial-despite-committed"]);
+    fn auto_offset_reset_despite_a_committed_offset_is_reported() {
+        member().served_offset("a", 1).starts_by_reset("a", 3).assert_violations(&["initial-despite-committed"]);
     }
 
     #[test]
-    fn a_send_resolves_once() {
-        story().sent(0).acked(0, 0).sent(1).unknown(1).quiet();
-        story().sent(0).acked(0, 0).unknown(0).fires(&["resolved-twice"]);
-        story().sent(0).failed(0).acked(0, 0).fires(&["resolved-twice"]);
+    fn second_outcome_of_a_send_is_reported() {
+        new_run().sent(0).acked(0, 0).sent(1).unknown(1).assert_passes();
+        new_run().sent(0).acked(0, 0).unknown(0).assert_violations(&["resolved-twice"]);
+        new_run().sent(0).failed(0).acked(0, 0).assert_violations(&["resolved-twice"]);
     }
 }

@@ -1,21 +1,25 @@
-//! O8: a broker applies control requests of the newest controller it knows only, and only those meant for its incarnation; a
-//! deposed controller's decision is not stored after its successor's epoch is; a controller epoch belongs to one broker.
+//! `control-fencing` (O8): checks the fencing of controllers in ZooKeeper mode.
 //!
-//! From: KAFKA-6082 (controller epoch checked within the write), KAFKA-1188, KIP-380 (broker epoch), KAFKA-9839.
-//! A broker that has not registered since its start obeys no request for a registration that it had before.
-//! Legal: a newer broker epoch than one's own (KAFKA-9839); a lower controller epoch after a restart (it is memory only); a
-//! decision that was stored in time and only learned of late: zxids decide, not the order of events.
-//! Not checked: requests that were refused.
+//! - A broker applies control requests only from the newest controller that it knows, and only for its current broker
+//!   epoch. Until it registers after a start, it applies none meant for an earlier registration.
+//! - A deposed controller's decision is not stored after its successor's epoch is.
+//! - A controller epoch belongs to one broker.
+//!
+//! Sources: KAFKA-6082 (controller epoch checked within the write), KAFKA-1188, KIP-380 (broker epoch), KAFKA-9839.
+//! Legal: a request with a newer broker epoch than the broker's own (KAFKA-9839); a lower controller epoch after a
+//! restart, since it is kept only in memory; a decision that was stored in time and reported late (zxids decide, not
+//! the order of events).
+//! Not checked: rejected requests.
 
 use sorted::Map;
 use trace::{EventId, EventKind, Name, Partition};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::sparse::Table;
 
-/// A decision waits until its znode change is known, and is then judged by zxid.
-struct Waiting {
+/// A decision that is checked by zxid once its znode change is known.
+struct PendingWrite {
     partition: Partition,
     version: i32,
     controller_epoch: i32,
@@ -24,7 +28,7 @@ struct Waiting {
 
 #[derive(Default)]
 pub(crate) struct ControlFencing {
-    /// The highest controller epoch applied, by broker: forgotten at a start.
+    /// The highest controller epoch that each broker has applied since its start.
     applied: Table<Name, (i32, EventId)>,
     elected: Map<i32, (Name, EventId)>,
     /// Version and zxid of every change of /controller_epoch.
@@ -34,28 +38,30 @@ pub(crate) struct ControlFencing {
     /// Zxids of the partitions' state znodes, by partition and version.
     states: Map<(Partition, i32), u64>,
     paths: Table<Name, Option<Partition>>,
-    waiting: Vec<Waiting>,
+    pending: Vec<PendingWrite>,
 }
 
 impl Oracle for ControlFencing {
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let event = moment.event;
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let event = ctx.event;
         match &event.kind {
             EventKind::NodeStarted { .. } => {
                 self.applied.swap_remove(&event.node);
             }
             EventKind::ControlApplied { api, controller_epoch, broker_epoch, own_broker_epoch } => {
                 let epochs = (*controller_epoch, *broker_epoch, *own_broker_epoch);
-                self.applied(moment, *api, epochs, findings);
+                self.on_applied(ctx, *api, epochs, findings);
             }
-            EventKind::ControllerElected { epoch } => self.elected(moment, *epoch, findings),
-            EventKind::ZnodeChanged { path, version, zxid, .. } => self.znode(*path, *version, *zxid, moment, findings),
+            EventKind::ControllerElected { epoch } => self.on_elected(ctx, *epoch, findings),
+            EventKind::ZnodeChanged { path, version, zxid, .. } => {
+                self.on_znode_changed(*path, *version, *zxid, ctx, findings)
+            }
             EventKind::LeadershipDecided { partition, partition_epoch, controller_epoch, .. } => {
-                findings.fact();
+                findings.count_check();
                 let (version, controller_epoch) = (*partition_epoch, *controller_epoch);
-                let waiting = Waiting { partition: *partition, version, controller_epoch, event: event.id };
-                if !self.judge_write(moment, &waiting, findings) {
-                    self.waiting.push(waiting);
+                let pending = PendingWrite { partition: *partition, version, controller_epoch, event: event.id };
+                if !self.check_write(ctx, &pending, findings) {
+                    self.pending.push(pending);
                 }
             }
             _ => {}
@@ -64,21 +70,21 @@ impl Oracle for ControlFencing {
 }
 
 impl ControlFencing {
-    fn applied(&mut self, moment: &Moment, api: Name, epochs: (i32, i64, i64), findings: &mut Findings) {
+    fn on_applied(&mut self, ctx: &EventContext, api: Name, epochs: (i32, i64, i64), findings: &mut Findings) {
         let (controller_epoch, broker_epoch, own) = epochs;
-        let event = moment.event;
-        findings.fact();
+        let event = ctx.event;
+        findings.count_check();
         let highest = self.applied.entry(event.node).or_insert((controller_epoch, event.id));
         if controller_epoch < highest.0 {
             let summary = format!(
                 "{} applied {api} of controller epoch {controller_epoch} after one of epoch {}",
                 event.node, highest.0
             );
-            findings.raise(Charge::at(event, None, "old-controller", summary).proven_by([highest.1]));
+            findings.raise(ViolationDraft::at(event, None, "old-controller", summary).with_evidence([highest.1]));
         } else if controller_epoch > highest.0 {
             *highest = (controller_epoch, event.id);
         }
-        let registered = moment.world.node(event.node).map_or(-1, |node| node.broker_epoch);
+        let registered = ctx.world.node(event.node).map_or(-1, |node| node.broker_epoch);
         let since = if own >= 0 {
             format!("it is {own} since it registered again")
         } else {
@@ -86,17 +92,17 @@ impl ControlFencing {
         };
         if broker_epoch >= 0 && (broker_epoch < own || (own < 0 && broker_epoch <= registered)) {
             let summary = format!("{} applied {api} meant for its broker epoch {broker_epoch}; {since}", event.node);
-            findings.raise(Charge::at(event, None, "old-incarnation", summary));
+            findings.raise(ViolationDraft::at(event, None, "old-incarnation", summary));
         }
     }
 
-    fn elected(&mut self, moment: &Moment, epoch: i32, findings: &mut Findings) {
-        findings.fact();
-        let event = moment.event;
+    fn on_elected(&mut self, ctx: &EventContext, epoch: i32, findings: &mut Findings) {
+        findings.count_check();
+        let event = ctx.event;
         let (holder, first) = *self.elected.entry(epoch).or_insert((event.node, event.id));
         if holder != event.node {
             let summary = format!("{} became the controller of epoch {epoch}, as {holder} did before", event.node);
-            findings.raise(Charge::at(event, None, "two-controllers", summary).proven_by([first]));
+            findings.raise(ViolationDraft::at(event, None, "two-controllers", summary).with_evidence([first]));
         }
         // Another candidate may have raised the epoch since, so the largest difference is the true one.
         if let Some((version, _)) = self.fences.last_key_value() {
@@ -105,29 +111,31 @@ impl ControlFencing {
         }
     }
 
-    fn znode(&mut self, path: Name, version: i32, zxid: u64, moment: &Moment, findings: &mut Findings) {
+    fn on_znode_changed(&mut self, path: Name, version: i32, zxid: u64, ctx: &EventContext, findings: &mut Findings) {
         if path.as_str() == "/controller_epoch" {
             self.fences.insert(version, zxid);
             return;
         }
-        let Some(partition) = *self.paths.entry(path).or_insert_with(|| state_of(path.as_str())) else { return };
+        let Some(partition) = *self.paths.entry(path).or_insert_with(|| parse_state_path(path.as_str())) else {
+            return;
+        };
         self.states.insert((partition, version), zxid);
-        let mut waiting = std::mem::take(&mut self.waiting);
-        waiting.retain(|waiting| {
-            (waiting.partition, waiting.version) != (partition, version) || !self.judge_write(moment, waiting, findings)
+        let mut pending = std::mem::take(&mut self.pending);
+        pending.retain(|pending| {
+            (pending.partition, pending.version) != (partition, version) || !self.check_write(ctx, pending, findings)
         });
-        self.waiting = waiting;
+        self.pending = pending;
     }
 
-    /// Whether a controller wrote after its epoch had passed; false if that cannot be told yet.
-    fn judge_write(&self, moment: &Moment, write: &Waiting, findings: &mut Findings) -> bool {
+    /// Checks whether a controller wrote after its epoch had ended. Returns false if the write's zxid is not known yet.
+    fn check_write(&self, ctx: &EventContext, write: &PendingWrite, findings: &mut Findings) -> bool {
         let stale = match (self.offset, self.states.get(&(write.partition, write.version))) {
             (Some(offset), Some(zxid)) => self
                 .fences
                 .get(&write.controller_epoch.saturating_add(1).saturating_sub(offset))
                 .is_some_and(|fence| zxid > fence),
             (Some(_), None) => return false,
-            // Without an ensemble in the trace only the order of events is left.
+            // Without ZooKeeper's events in the trace, fall back on the order of events.
             (None, _) => self.elected.last_key_value().is_some_and(|(newest, _)| write.controller_epoch < *newest),
         };
         if stale {
@@ -140,15 +148,15 @@ impl ControlFencing {
                 write.controller_epoch.saturating_add(1)
             );
             let evidence = [write.event, newer.map_or(EventId::ROOT, |(_, (_, event))| *event)];
-            let charge = Charge::at(moment.event, Some(write.partition), "deposed-controller-wrote", summary);
-            findings.raise(charge.proven_by(evidence));
+            let draft = ViolationDraft::at(ctx.event, Some(write.partition), "deposed-controller-wrote", summary);
+            findings.raise(draft.with_evidence(evidence));
         }
         true
     }
 }
 
-/// The partition whose state `/brokers/topics/TOPIC/partitions/INDEX/state` is.
-fn state_of(path: &str) -> Option<Partition> {
+/// Parses the partition from the path `/brokers/topics/TOPIC/partitions/INDEX/state`.
+fn parse_state_path(path: &str) -> Option<Partition> {
     let rest = path.strip_prefix("/brokers/topics/")?.strip_suffix("/state")?;
     let (topic, index) = rest.split_once("/partitions/")?;
     Some(Partition::new(topic, index.parse().ok()?))
@@ -158,64 +166,67 @@ fn state_of(path: &str) -> Option<Partition> {
 mod tests {
     use trace::ZnodeChange::{Created, DataChanged};
 
-    use crate::kafka::story::{STATE, Story};
+    use crate::kafka::testing::{STATE, TestRun};
 
-    fn story() -> Story {
-        Story::of("control-fencing")
+    fn new_run() -> TestRun {
+        TestRun::new("control-fencing")
     }
 
     #[test]
-    fn brokers_follow_their_controllers_upwards() {
-        story().control(2, 1, 102).controller(2, 2).control(2, 2, 102).control(1, 2, 101).quiet();
+    fn requests_with_increasing_controller_epochs_pass() {
+        new_run().control(2, 1, 102).controller(2, 2).control(2, 2, 102).control(1, 2, 101).assert_passes();
     }
 
     #[test]
-    fn a_request_of_an_older_controller_must_be_refused() {
-        story().control(2, 2, 102).control(2, 1, 102).fires(&["old-controller"]);
+    fn applying_a_request_of_an_older_controller_is_reported() {
+        new_run().control(2, 2, 102).control(2, 1, 102).assert_violations(&["old-controller"]);
     }
 
     #[test]
-    fn a_restarted_broker_remembers_no_controller_epoch() {
-        story().control(2, 2, 102).crash(2).restart(2, 0).control(2, 1, 202).quiet();
+    fn restarted_broker_may_apply_a_lower_controller_epoch() {
+        new_run().control(2, 2, 102).crash(2).restart(2, 0).control(2, 1, 202).assert_passes();
     }
 
     #[test]
-    fn a_request_for_an_earlier_incarnation_must_be_refused_and_a_later_one_may_be_applied() {
-        // KIP-380, and KAFKA-9839 for its other side.
-        story().crash(2).restart(2, 0).control(2, 1, 102).fires(&["old-incarnation"]);
-        story().control(2, 1, 103).quiet();
+    fn request_for_an_older_broker_epoch_is_reported_but_not_for_a_newer_one() {
+        // KIP-380 for the older epoch, KAFKA-9839 for the newer one.
+        new_run().crash(2).restart(2, 0).control(2, 1, 102).assert_violations(&["old-incarnation"]);
+        new_run().control(2, 1, 103).assert_passes();
     }
 
     #[test]
-    fn a_broker_that_is_not_registered_yet_obeys_nothing_meant_for_its_former_registration() {
-        story().crash(2).boot(2, 0).control_unregistered(2, 1, 102).fires(&["old-incarnation"]);
-        story().crash(2).boot(2, 0).control_unregistered(2, 1, 202).quiet();
+    fn unregistered_broker_that_applies_a_request_for_its_old_registration_is_reported() {
+        new_run().crash(2).boot(2, 0).control_unregistered(2, 1, 102).assert_violations(&["old-incarnation"]);
+        new_run().crash(2).boot(2, 0).control_unregistered(2, 1, 202).assert_passes();
     }
 
     #[test]
-    fn a_controller_epoch_belongs_to_one_broker() {
-        story().controller(2, 2).controller(3, 2).fires(&["two-controllers"]);
+    fn two_controllers_in_one_epoch_are_reported() {
+        new_run().controller(2, 2).controller(3, 2).assert_violations(&["two-controllers"]);
     }
 
     #[test]
-    fn a_deposed_controllers_write_must_not_land() {
+    fn write_by_a_deposed_controller_is_reported() {
         // zombie-controller-zk-write, KAFKA-6082: zxid 12 is after the fence at zxid 11.
-        let mut story = story();
-        story.znode("/controller_epoch", Created, 0, 0, 5).controller(1, 5).znode(
+        let mut run = new_run();
+        run.znode("/controller_epoch", Created, 0, 0, 5).controller(1, 5).znode(
             "/controller_epoch",
             DataChanged,
             1,
             0,
             11,
         );
-        story.controller(2, 6).znode(STATE, DataChanged, 9, 0, 12).decide_as(2, 1, &[2, 3], 9, 5);
-        story.fires(&["deposed-controller-wrote"]);
+        run.controller(2, 6).znode(STATE, DataChanged, 9, 0, 12).decide_as(2, 1, &[2, 3], 9, 5);
+        run.assert_violations(&["deposed-controller-wrote"]);
     }
 
     #[test]
-    fn a_write_in_time_may_be_learned_of_late() {
-        let mut story = story();
-        story.znode("/controller_epoch", Created, 0, 0, 5).controller(1, 5).znode(STATE, DataChanged, 9, 0, 10);
-        story.znode("/controller_epoch", DataChanged, 1, 0, 11).controller(2, 6).decide_as(2, 1, &[2, 3], 9, 5).quiet();
+    fn write_stored_in_time_but_reported_late_passes() {
+        let mut run = new_run();
+        run.znode("/controller_epoch", Created, 0, 0, 5).controller(1, 5).znode(STATE, DataChanged, 9, 0, 10);
+        run.znode("/controller_epoch", DataChanged, 1, 0, 11)
+            .controller(2, 6)
+            .decide_as(2, 1, &[2, 3], 9, 5)
+            .assert_passes();
     }
 }

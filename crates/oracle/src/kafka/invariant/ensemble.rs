@@ -1,32 +1,37 @@
-//! O9: every ensemble member delivers the same transactions in one order, to the same tree; a session's view never goes back; an ephemeral znode
-//! goes with its session, at the same zxid, and none is created for an ended one; a Zab epoch has one established leader.
+//! `ensemble` (O9): checks ZooKeeper's guarantees.
 //!
-//! From: Zab (Junqueira et al., DSN 2011): total order, integrity, agreement; ZooKeeper's guarantees to clients; KAFKA-1387,
-//! KAFKA-7165 for what depends on ephemerals; ZOOKEEPER-3127 for trees that differ though all transactions were the same.
-//! Legal: a member skips what a snapshot or its own log already gave it (`ZabSynchronized`); a client deletes its own
-//! ephemerals while its session lives.
-//! Not checked: that a watch event comes before the changed data (events do not tell when a watch was set); multi's atomicity;
-//! uniqueness of sequential names.
+//! - Every member delivers the same transactions in the same order, and has the same tree.
+//! - A session's last seen zxid never decreases.
+//! - An ephemeral znode is deleted at the zxid that ends its session, and none is created for an ended session.
+//! - A Zab epoch has one established leader.
+//!
+//! Sources: Zab (Junqueira et al., DSN 2011): total order, integrity, agreement; ZooKeeper's guarantees to clients;
+//! KAFKA-1387 and KAFKA-7165 (Kafka's reliance on ephemerals); ZOOKEEPER-3127 (trees that differ after the same
+//! transactions).
+//! Legal: a member skips transactions that it already has from a snapshot or its own log (`ZabSynchronized`); a client
+//! deletes its own ephemerals during its session.
+//! Not checked: that a watch event precedes the changed data (no event says when a watch was set); the atomicity of
+//! multi; the uniqueness of sequential names.
 
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, ZabRole, ZnodeChange};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::sparse::Table;
 
-/// A transaction as the first member delivered it, and the one it delivered before.
+/// The first delivery of a transaction by any member. `before` is the zxid that precedes it.
 #[derive(Clone, Copy)]
 struct Delivered {
     member: Name,
     digest: u64,
-    /// The member's tree before it; 0 if that is not known.
+    /// The hash of the member's tree before the transaction; 0 if unknown.
     tree: u64,
     before: Option<u64>,
     event: EventId,
 }
 
-/// A session that ended, and the ephemerals that should be gone with it.
+/// An ended session, whose ephemerals must be deleted at `zxid`.
 struct Ended {
     session: u64,
     zxid: u64,
@@ -38,88 +43,89 @@ pub(crate) struct Ensemble {
     order: Map<u64, Delivered>,
     /// The last zxid of every member's tree.
     members: Table<Name, u64>,
-    /// Members whose tree was found to differ, until they take over another one.
+    /// Members whose tree was found to differ, until they next synchronize.
     diverged: Set<Name>,
     leaders: Map<u32, (Name, EventId)>,
     views: Table<u64, (u64, EventId)>,
     ephemerals: Map<Name, u64>,
     ended: Map<u64, Ended>,
-    /// Sessions that ended and whose ephemerals were not compared yet.
+    /// Ended sessions whose ephemerals have not been checked yet.
     closing: Vec<Ended>,
-    /// The last zxid whose changes were told: a restarted leader tells older ones again while it replays its log.
-    told: u64,
+    /// The last zxid whose changes were reported. A restarted leader reports older ones again while it replays its log.
+    last_reported_zxid: u64,
 }
 
 impl Oracle for Ensemble {
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let event = moment.event;
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let event = ctx.event;
         match &event.kind {
             EventKind::ZabDelivered { zxid, digest, tree } => {
-                findings.fact();
-                self.deliver(event, *zxid, (*digest, *tree), findings);
-                self.close(event, *zxid, findings);
+                findings.count_check();
+                self.on_delivered(event, *zxid, (*digest, *tree), findings);
+                self.check_ended_sessions(event, *zxid, findings);
             }
             EventKind::ZabSynchronized { zxid } => {
                 self.members.insert(event.node, *zxid);
                 self.diverged.remove(&event.node);
             }
             EventKind::ZabRoleChanged { role: ZabRole::Leading, epoch } => {
-                findings.fact();
+                findings.count_check();
                 let (holder, first) = *self.leaders.entry(*epoch).or_insert((event.node, event.id));
                 if holder != event.node {
                     let summary = format!("{} leads Zab epoch {epoch}, as {holder} did before", event.node);
-                    findings.raise(Charge::at(event, None, "two-leaders", summary).proven_by([first]));
+                    findings.raise(ViolationDraft::at(event, None, "two-leaders", summary).with_evidence([first]));
                 }
             }
             EventKind::SessionView { session, zxid } => {
-                findings.fact();
+                findings.count_check();
                 let last = self.views.entry(*session).or_insert((*zxid, event.id));
                 if *zxid < last.0 {
                     let summary = format!(
                         "session {session:#x} of {} saw zxid {zxid:#x} after it had seen {:#x}",
                         event.node, last.0
                     );
-                    findings.raise(Charge::at(event, None, "view-went-back", summary).proven_by([last.1]));
+                    findings.raise(ViolationDraft::at(event, None, "view-went-back", summary).with_evidence([last.1]));
                 } else {
                     *last = (*zxid, event.id);
                 }
             }
-            EventKind::SessionEnded { zxid, .. } | EventKind::ZnodeChanged { zxid, .. } if *zxid < self.told => {}
+            EventKind::SessionEnded { zxid, .. } | EventKind::ZnodeChanged { zxid, .. }
+                if *zxid < self.last_reported_zxid => {}
             EventKind::SessionEnded { session, zxid, .. } => {
-                self.told = *zxid;
+                self.last_reported_zxid = *zxid;
                 let ended = || Ended { session: *session, zxid: *zxid, event: event.id };
                 self.ended.insert(*session, ended());
                 self.closing.push(ended());
             }
             EventKind::ZnodeChanged { path, change, owner, zxid, .. } => {
-                self.told = *zxid;
-                self.close(event, *zxid, findings);
-                self.znode(event, *path, *change, (*owner, *zxid), findings);
+                self.last_reported_zxid = *zxid;
+                self.check_ended_sessions(event, *zxid, findings);
+                self.on_znode_changed(event, *path, *change, (*owner, *zxid), findings);
             }
             _ => {}
         }
     }
 
-    fn finish(&mut self, ending: &crate::judge::Ending, findings: &mut Findings) {
-        self.close(&ending.end.event(), u64::MAX, findings);
+    fn finish(&mut self, ctx: &crate::judge::FinalContext, findings: &mut Findings) {
+        self.check_ended_sessions(&ctx.end.event(), u64::MAX, findings);
     }
 }
 
 impl Ensemble {
-    fn deliver(&mut self, event: &Event, zxid: u64, (digest, tree): (u64, u64), findings: &mut Findings) {
+    fn on_delivered(&mut self, event: &Event, zxid: u64, (digest, tree): (u64, u64), findings: &mut Findings) {
         let name = event.node;
         let last = self.members.insert(name, zxid);
         if let Some(last) = last.filter(|last| *last >= zxid) {
             let summary = format!("{name} delivered zxid {zxid:#x} after {last:#x}");
-            findings.raise(Charge::at(event, None, "order", summary));
+            findings.raise(ViolationDraft::at(event, None, "order", summary));
         }
-        // Where a member was before is only comparable if that was itself delivered, by whomever.
+        // A member's previous zxid is comparable only if some member delivered it.
         let before = last.filter(|last| self.order.contains_key(last));
         let now = Delivered { member: name, digest, tree, before, event: event.id };
         let first = self.order.entry(zxid).or_insert(now);
         if first.digest != digest {
             let summary = format!("{name} delivered another transaction as zxid {zxid:#x} than a member before");
-            findings.raise(Charge::at(event, None, "other-transaction", summary).proven_by([first.event]));
+            findings.raise(ViolationDraft::at(event, None, "other-transaction", summary).with_evidence([first.event]));
         }
         let differs = first.tree != tree && first.tree != 0 && tree != 0;
         if differs && !self.diverged.contains(&first.member) && self.diverged.insert(name) {
@@ -127,21 +133,21 @@ impl Ensemble {
                 "the trees of {name} and {} differ before zxid {zxid:#x}, though both have delivered the same transactions",
                 first.member
             );
-            findings.raise(Charge::at(event, None, "other-tree", summary).proven_by([first.event]));
+            findings.raise(ViolationDraft::at(event, None, "other-tree", summary).with_evidence([first.event]));
         }
         match (first.before, before) {
             (Some(known), Some(before)) if known != before => {
                 let summary = format!(
                     "{name} delivered zxid {zxid:#x} right after {before:#x}; another member had {known:#x} in between or before"
                 );
-                findings.raise(Charge::at(event, None, "order", summary).proven_by([first.event]));
+                findings.raise(ViolationDraft::at(event, None, "order", summary).with_evidence([first.event]));
             }
             (None, Some(_)) => first.before = before,
             _ => {}
         }
     }
 
-    fn znode(
+    fn on_znode_changed(
         &mut self,
         event: &Event,
         path: Name,
@@ -151,13 +157,15 @@ impl Ensemble {
     ) {
         match change {
             ZnodeChange::Created if owner != 0 => {
-                findings.fact();
+                findings.count_check();
                 if let Some(ended) = self.ended.get(&owner).filter(|ended| ended.zxid < zxid) {
                     let summary = format!(
                         "{path} was created at zxid {zxid:#x} for session {owner:#x}, which ended at {:#x}",
                         ended.zxid
                     );
-                    findings.raise(Charge::at(event, None, "created-for-ended", summary).proven_by([ended.event]));
+                    findings.raise(
+                        ViolationDraft::at(event, None, "created-for-ended", summary).with_evidence([ended.event]),
+                    );
                 }
                 self.ephemerals.insert(path, owner);
             }
@@ -168,8 +176,8 @@ impl Ensemble {
         }
     }
 
-    /// Once the ensemble is past a session's end, none of its ephemerals may be left.
-    fn close(&mut self, event: &Event, zxid: u64, findings: &mut Findings) {
+    /// Checks that no ephemeral is left of the sessions that ended before `zxid`.
+    fn check_ended_sessions(&mut self, event: &Event, zxid: u64, findings: &mut Findings) {
         if self.closing.iter().all(|ended| ended.zxid >= zxid) {
             return;
         }
@@ -177,14 +185,15 @@ impl Ensemble {
         self.closing = open;
         let past: Vec<Ended> = past;
         for ended in past {
-            findings.fact();
+            findings.count_check();
             let left = self.ephemerals.iter().find(|(_, owner)| **owner == ended.session);
             if let Some((path, _)) = left {
                 let summary = format!(
                     "session {:#x} ended at zxid {:#x}, and its ephemeral {path} outlived it",
                     ended.session, ended.zxid
                 );
-                findings.raise(Charge::at(event, None, "ephemeral-outlived", summary).proven_by([ended.event]));
+                findings
+                    .raise(ViolationDraft::at(event, None, "ephemeral-outlived", summary).with_evidence([ended.event]));
                 self.ephemerals.retain(|_, owner| *owner != ended.session);
             }
         }
@@ -195,84 +204,102 @@ impl Ensemble {
 mod tests {
     use trace::ZnodeChange::{Created, Deleted};
 
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("ensemble")
+    fn new_run() -> TestRun {
+        TestRun::new("ensemble")
     }
 
     #[test]
-    fn members_that_deliver_one_order_agree() {
-        let mut story = story();
-        story.zab_leads(1, 1).delivers(1, &[1, 2, 3]).delivers(2, &[1, 2, 3]).synchronized(3, 2).delivers(3, &[3]);
-        story.zab_leads(2, 2).delivers(2, &[9]).synchronized(1, 9).delivers(3, &[9]).quiet();
+    fn members_that_deliver_in_one_order_pass() {
+        let mut run = new_run();
+        run.zab_leads(1, 1).delivers(1, &[1, 2, 3]).delivers(2, &[1, 2, 3]).synchronized(3, 2).delivers(3, &[3]);
+        run.zab_leads(2, 2).delivers(2, &[9]).synchronized(1, 9).delivers(3, &[9]).assert_passes();
     }
 
     #[test]
-    fn a_member_must_not_skip_a_transaction() {
-        story().delivers(1, &[1, 2, 3]).delivers(2, &[1, 3]).fires(&["order"]);
+    fn skipped_transaction_is_reported() {
+        new_run().delivers(1, &[1, 2, 3]).delivers(2, &[1, 3]).assert_violations(&["order"]);
     }
 
     #[test]
-    fn a_member_must_not_deliver_backwards_unless_it_was_rewound() {
-        story().delivers(1, &[1, 2, 1]).fires(&["order"]);
-        story().delivers(1, &[1, 2]).synchronized(1, 0).delivers(1, &[1, 2]).quiet();
+    fn delivering_an_older_zxid_is_reported_unless_the_member_synchronized() {
+        new_run().delivers(1, &[1, 2, 1]).assert_violations(&["order"]);
+        new_run().delivers(1, &[1, 2]).synchronized(1, 0).delivers(1, &[1, 2]).assert_passes();
     }
 
     #[test]
-    fn a_zxid_is_one_transaction() {
-        story().delivers(1, &[1]).delivers_other(2, 1).fires(&["other-transaction"]);
+    fn two_transactions_with_one_zxid_are_reported() {
+        new_run().delivers(1, &[1]).delivers_other(2, 1).assert_violations(&["other-transaction"]);
     }
 
     #[test]
-    fn members_that_delivered_the_same_have_the_same_tree() {
-        story().delivers(1, &[1, 2]).delivers_to_tree(2, 1, 5).delivers_to_tree(2, 2, 6).fires(&["other-tree"]);
-        story().delivers(1, &[1, 2]).delivers_to_tree(2, 1, 0).quiet();
-        let mut again = story();
+    fn different_trees_after_the_same_transactions_are_reported() {
+        new_run()
+            .delivers(1, &[1, 2])
+            .delivers_to_tree(2, 1, 5)
+            .delivers_to_tree(2, 2, 6)
+            .assert_violations(&["other-tree"]);
+        new_run().delivers(1, &[1, 2]).delivers_to_tree(2, 1, 0).assert_passes();
+        let mut again = new_run();
         again.delivers(1, &[1, 2]).delivers_to_tree(2, 1, 5).synchronized(2, 1).delivers(2, &[2]);
-        again.fires(&["other-tree"]).synchronized(2, 1).delivers_to_tree(2, 2, 5).fires(&["other-tree", "other-tree"]);
+        again
+            .assert_violations(&["other-tree"])
+            .synchronized(2, 1)
+            .delivers_to_tree(2, 2, 5)
+            .assert_violations(&["other-tree", "other-tree"]);
     }
 
     #[test]
-    fn an_epoch_has_one_leader() {
-        story().zab_leads(1, 1).zab_leads(1, 1).quiet();
-        story().zab_leads(1, 1).zab_leads(2, 1).fires(&["two-leaders"]);
+    fn two_leaders_in_one_epoch_are_reported() {
+        new_run().zab_leads(1, 1).zab_leads(1, 1).assert_passes();
+        new_run().zab_leads(1, 1).zab_leads(2, 1).assert_violations(&["two-leaders"]);
     }
 
     #[test]
-    fn a_sessions_view_never_goes_back() {
-        story().view(7, 3).view(8, 1).view(7, 3).view(7, 4).quiet();
-        story().view(7, 3).view(7, 2).fires(&["view-went-back"]);
+    fn session_that_sees_an_older_zxid_is_reported() {
+        new_run().view(7, 3).view(8, 1).view(7, 3).view(7, 4).assert_passes();
+        new_run().view(7, 3).view(7, 2).assert_violations(&["view-went-back"]);
     }
 
     #[test]
-    fn ephemerals_go_with_their_session() {
-        let mut story = story();
-        story.znode("/brokers/ids/9", Created, 0, 9, 1).session_ended(9, 2).znode("/brokers/ids/9", Deleted, 0, 9, 2);
-        story.znode("/other", Created, 0, 0, 3).quiet();
+    fn ephemeral_deleted_with_its_session_passes() {
+        let mut run = new_run();
+        run.znode("/brokers/ids/9", Created, 0, 9, 1).session_ended(9, 2).znode("/brokers/ids/9", Deleted, 0, 9, 2);
+        run.znode("/other", Created, 0, 0, 3).assert_passes();
     }
 
     #[test]
-    fn an_ephemeral_must_not_outlive_its_session() {
-        let mut story = story();
-        story.znode("/brokers/ids/9", Created, 0, 9, 1).session_ended(9, 2).znode("/other", Created, 0, 0, 3);
-        story.fires(&["ephemeral-outlived"]);
+    fn ephemeral_that_outlives_its_session_is_reported() {
+        let mut run = new_run();
+        run.znode("/brokers/ids/9", Created, 0, 9, 1).session_ended(9, 2).znode("/other", Created, 0, 0, 3);
+        run.assert_violations(&["ephemeral-outlived"]);
     }
 
     #[test]
-    fn nothing_is_created_for_an_ended_session() {
-        story().session_ended(9, 2).znode("/brokers/ids/9", Created, 0, 9, 3).fires(&["created-for-ended"]);
+    fn ephemeral_created_for_an_ended_session_is_reported() {
+        new_run()
+            .session_ended(9, 2)
+            .znode("/brokers/ids/9", Created, 0, 9, 3)
+            .assert_violations(&["created-for-ended"]);
     }
 
     #[test]
-    fn a_restarted_leader_may_tell_its_log_again() {
-        let mut story = story();
-        story.znode("/brokers/ids/9", Created, 0, 9, 1).session_ended(9, 2).znode("/brokers/ids/9", Deleted, 0, 9, 2);
-        story.znode("/other", Created, 0, 0, 3).znode("/brokers/ids/9", Created, 0, 9, 1).delivers(2, &[3]).quiet();
+    fn changes_replayed_by_a_restarted_leader_are_ignored() {
+        let mut run = new_run();
+        run.znode("/brokers/ids/9", Created, 0, 9, 1).session_ended(9, 2).znode("/brokers/ids/9", Deleted, 0, 9, 2);
+        run.znode("/other", Created, 0, 0, 3)
+            .znode("/brokers/ids/9", Created, 0, 9, 1)
+            .delivers(2, &[3])
+            .assert_passes();
     }
 
     #[test]
     fn a_client_may_delete_its_own_ephemeral() {
-        story().znode("/controller", Created, 0, 9, 1).znode("/controller", Deleted, 0, 9, 2).view(9, 2).quiet();
+        new_run()
+            .znode("/controller", Created, 0, 9, 1)
+            .znode("/controller", Deleted, 0, 9, 2)
+            .view(9, 2)
+            .assert_passes();
     }
 }

@@ -1,18 +1,21 @@
-//! O10: a leader's log holds each (producer id, producer epoch, sequence) at most once, in sequence order and without gaps; a
-//! deduplicated batch is answered with the offset where it is; an acknowledged offset is where the record is.
+//! `idempotence` (O10): checks the sequence numbers of idempotent producers.
 //!
-//! From: KIP-98, KIP-360, KAFKA-5494 (the last five batches are remembered), KAFKA-14034, Redpanda #3039.
-//! Legal: any first sequence of a producer the log does not know (its records are gone, or its id expired); a new producer
-//! epoch starts at 0.
-//! Not checked: appends of an older producer epoch (producer-fencing); transactions.
+//! - A leader's log holds each (producer id, producer epoch, sequence) at most once, in order and without gaps.
+//! - The response to a duplicate batch has the offset of the original.
+//! - A record is at its acknowledged offset.
+//!
+//! Sources: KIP-98, KIP-360, KAFKA-5494 (the last five batches are remembered), KAFKA-14034, Redpanda #3039.
+//! Legal: any first sequence of a producer that the log does not know (its records are gone, or its id expired); a new
+//! producer epoch starts at 0.
+//! Not checked: appends with an older producer epoch (see `producer-fencing`); transactions.
 
 use trace::{EventId, EventKind, Name};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Moment, Oracle};
-use crate::kafka::fold::{Batch, Held, PartitionFold, Replica, appended};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, FinalContext, Oracle};
+use crate::kafka::final_read::{PartitionRead, ReadRecord};
+use crate::kafka::fold::{Batch, BatchLookup, PartitionFold, Replica, appended_batch};
 use crate::kafka::records::Outcome;
-use crate::kafka::stored::{Found, Stored};
 use crate::sparse::Table;
 use crate::traffic::Traffic;
 
@@ -20,33 +23,33 @@ use crate::traffic::Traffic;
 pub(crate) struct Idempotence;
 
 impl Oracle for Idempotence {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Appended
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let Some(place) = moment.place else { return };
-        let fold = &moment.world.partitions[place];
-        match &moment.event.kind {
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let Some(index) = ctx.partition_index else { return };
+        let fold = &ctx.world.partitions[index];
+        match &ctx.event.kind {
             EventKind::Appended { leading: true, producer_id: 0.., sequence: 0.., .. } => {
-                let batch = appended(&moment.event.kind).expect("an append");
-                if let Some(replica) = moment.world.replica(place, moment.event.node) {
-                    findings.fact();
-                    check_append(moment, fold, replica, &batch, findings);
+                let batch = appended_batch(&ctx.event.kind).expect("the event is Appended");
+                if let Some(replica) = ctx.world.replica(index, ctx.event.node) {
+                    findings.count_check();
+                    check_append(ctx, fold, replica, &batch, findings);
                 }
             }
             EventKind::Deduplicated { base_offset, producer_id, producer_epoch, sequence, .. } => {
-                findings.fact();
+                findings.count_check();
                 let producer = (*producer_id, *producer_epoch, *sequence);
-                check_duplicate(moment, fold, *base_offset, producer, findings);
+                check_duplicate(ctx, fold, *base_offset, producer, findings);
             }
             _ => {}
         }
     }
 
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for read in ending.stored.iter().filter(|read| read.is_whole) {
-            check_acked_offsets(ending, read, findings);
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for read in ctx.reads.iter().filter(|read| read.is_complete) {
+            check_acked_offsets(ctx, read, findings);
         }
     }
 }
@@ -55,10 +58,10 @@ fn next_sequence(last: &Batch) -> i32 {
     last.last_sequence().checked_add(1).unwrap_or(0)
 }
 
-fn check_append(moment: &Moment, fold: &PartitionFold, replica: &Replica, batch: &Batch, findings: &mut Findings) {
+fn check_append(ctx: &EventContext, fold: &PartitionFold, replica: &Replica, batch: &Batch, findings: &mut Findings) {
     let mut earlier =
         replica.log.back_from(batch.base).filter(|old| old.producer_id == batch.producer_id && !old.is_control());
-    // After a power loss nobody may know what the producer sent last.
+    // After a power loss, the producer's last batch may be unknown.
     let Some(last) = earlier.next().filter(|last| replica.log.is_known_from(last.end())) else { return };
     let expected = match batch.producer_epoch.cmp(&last.producer_epoch) {
         std::cmp::Ordering::Less => return,
@@ -72,60 +75,62 @@ fn check_append(moment: &Moment, fold: &PartitionFold, replica: &Replica, batch:
     let same_epoch = |old: &&Batch| old.producer_epoch == *producer_epoch;
     let overlaps = |old: &&Batch| old.sequence <= *sequence && *sequence <= old.last_sequence();
     let again = std::iter::once(last).chain(earlier).filter(same_epoch).find(overlaps);
-    let (kind, what) = match again {
+    let (kind, detail) = match again {
         Some(old) => ("appended-twice", format!("which is at offset {} already", old.base)),
         None => ("sequence-gap", format!("and expected was {expected}")),
     };
     let summary = format!(
-        "{}: {} appended producer {producer_id}'s sequence {sequence} of epoch {producer_epoch} at offset {base}, {what}",
-        fold.partition, moment.event.node
+        "{}: {} appended producer {producer_id}'s sequence {sequence} of epoch {producer_epoch} at offset {base}, {detail}",
+        fold.partition, ctx.event.node
     );
-    findings.raise(Charge::at(moment.event, Some(fold.partition), kind, summary));
+    findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), kind, summary));
 }
 
 fn check_duplicate(
-    moment: &Moment,
+    ctx: &EventContext,
     fold: &PartitionFold,
     base: i64,
     (id, epoch, sequence): (i64, i16, i32),
     findings: &mut Findings,
 ) {
-    let replica = moment.world.replica(moment.place.expect("in a partition"), moment.event.node);
-    let found = match replica.map_or(Held::Unknown, |replica| replica.log.at(base)) {
-        Held::Unknown => return,
-        Held::Batch(batch) if (batch.producer_id, batch.producer_epoch, batch.sequence) == (id, epoch, sequence) => {
+    let replica = ctx.world.replica(ctx.partition_index.expect("the event has a partition"), ctx.event.node);
+    let found = match replica.map_or(BatchLookup::Unknown, |replica| replica.log.at(base)) {
+        BatchLookup::Unknown => return,
+        BatchLookup::Batch(batch)
+            if (batch.producer_id, batch.producer_epoch, batch.sequence) == (id, epoch, sequence) =>
+        {
             return;
         }
-        Held::Batch(batch) => format!("producer {}'s sequence {}", batch.producer_id, batch.sequence),
-        Held::Nothing if replica.is_some_and(|it| base < it.log.start || it.log.may_lack(base, fold.cleaned)) => {
+        BatchLookup::Batch(batch) => format!("producer {}'s sequence {}", batch.producer_id, batch.sequence),
+        BatchLookup::Absent if replica.is_some_and(|it| base < it.log.start || it.log.may_lack(base, fold.cleaned)) => {
             return;
         }
-        Held::Nothing => "nothing".to_owned(),
+        BatchLookup::Absent => "nothing".to_owned(),
     };
     let summary = format!(
         "{}: {} took producer {id}'s sequence {sequence} for a duplicate of offset {base}, where it has {found}",
-        fold.partition, moment.event.node
+        fold.partition, ctx.event.node
     );
     let kind = "wrong-duplicate";
-    findings.raise(Charge::at(moment.event, Some(fold.partition), kind, summary));
+    findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), kind, summary));
 }
 
-/// An acknowledged record that is in the log must (also) be where it was said to be.
-fn check_acked_offsets(ending: &Ending, read: &Stored, findings: &mut Findings) {
-    let is_idempotent = |producer: Name| ending.context.clients.get(&producer).is_some_and(|facts| facts.idempotent);
-    if read.survey.is_regular() {
-        return findings.facts(read.survey.count(is_idempotent));
+/// Checks that each acknowledged record in the log has a copy at its acknowledged offset.
+fn check_acked_offsets(ctx: &FinalContext, read: &PartitionRead, findings: &mut Findings) {
+    let is_idempotent = |producer: Name| ctx.context.clients.get(&producer).is_some_and(|spec| spec.idempotent);
+    if read.stats.is_regular() {
+        return findings.count_checks(read.stats.count(is_idempotent));
     }
-    let is_judged = |found: &&Found| {
+    let is_checked = |found: &&ReadRecord| {
         found.record.is_some_and(|it| it.outcome == Outcome::Acked && it.offset >= 0) && is_idempotent(found.producer)
     };
-    // The offset where each record was read: its own, if it is there too.
-    let mut copies: Table<(Name, u64), Found> = Table::default();
+    // One copy of each record: the one at the acknowledged offset if there is one.
+    let mut copies: Table<(Name, u64), ReadRecord> = Table::default();
     let mut singles = Vec::new();
-    for found in read.found().iter().filter(is_judged) {
+    for found in read.records().iter().filter(is_checked) {
         let is_there = found.record.is_some_and(|record| record.offset == found.offset);
-        if read.survey.ascends {
-            findings.fact();
+        if read.stats.is_ascending {
+            findings.count_check();
             singles.extend((!is_there).then_some(*found));
         } else {
             let known = copies.entry((found.producer, found.sequence)).or_insert(*found);
@@ -134,82 +139,86 @@ fn check_acked_offsets(ending: &Ending, read: &Stored, findings: &mut Findings) 
             }
         }
     }
-    findings.facts(copies.len());
-    for Found { offset, producer, sequence, record, .. } in singles.into_iter().chain(copies.into_values()) {
-        let record = record.expect("it is judged by its history");
+    findings.count_checks(copies.len());
+    for ReadRecord { offset, producer, sequence, record, .. } in singles.into_iter().chain(copies.into_values()) {
+        let record = record.expect("a checked record has a history");
         if record.offset != offset {
             let summary = format!(
                 "{}: {producer} was told that its record {sequence} is at offset {}, and it is at {offset}",
                 read.partition, record.offset
             );
-            let charge = Charge::late(ending.end, Some(read.partition), "acked-elsewhere", summary);
-            findings.raise(charge.proven_by([record.sent, record.resolved, EventId::ROOT]));
+            let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), "acked-elsewhere", summary);
+            findings.raise(draft.with_evidence([record.sent, record.resolved, EventId::ROOT]));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("idempotence")
+    fn new_run() -> TestRun {
+        TestRun::new("idempotence")
     }
 
     #[test]
-    fn sequences_that_continue_are_idempotent_also_over_a_failover() {
-        let mut story = story();
-        story.produce_as(1, 2, 9, 0, 0).produce_as(1, 1, 9, 0, 2).replicate(1, 2).produce_as(1, 1, 8, 0, 0);
-        story.crash(1).elect(2, &[2, 3]).produce_as(2, 1, 9, 0, 3).produce_as(2, 1, 8, 0, 0).quiet();
+    fn consecutive_sequences_pass_across_a_failover() {
+        let mut run = new_run();
+        run.produce_as(1, 2, 9, 0, 0).produce_as(1, 1, 9, 0, 2).replicate(1, 2).produce_as(1, 1, 8, 0, 0);
+        run.crash(1).elect(2, &[2, 3]).produce_as(2, 1, 9, 0, 3).produce_as(2, 1, 8, 0, 0).assert_passes();
     }
 
     #[test]
-    fn a_sequence_is_appended_once() {
-        story()
+    fn sequence_appended_twice_is_reported() {
+        new_run()
             .produce_as(1, 2, 9, 0, 0)
             .produce_as(1, 2, 9, 0, 2)
             .produce_as(1, 2, 9, 0, 0)
-            .fires(&["appended-twice"]);
+            .assert_violations(&["appended-twice"]);
     }
 
     #[test]
-    fn a_sequence_leaves_no_gap() {
-        story().produce_as(1, 2, 9, 0, 0).produce_as(1, 2, 9, 0, 3).fires(&["sequence-gap"]);
+    fn sequence_gap_is_reported() {
+        new_run().produce_as(1, 2, 9, 0, 0).produce_as(1, 2, 9, 0, 3).assert_violations(&["sequence-gap"]);
     }
 
     #[test]
-    fn what_a_power_loss_left_in_doubt_leaves_no_gap() {
-        let mut story = story();
-        story.produce_as(1, 1, 9, 0, 0).produce_as(1, 1, 9, 0, 1).truncate(1, 1).produce_as(1, 1, 9, 0, 1);
-        // The cut may not have reached the disk: nobody knows whether the log holds the first batch at 1, or the second.
-        story.power_loss(1).restart(1, 2).elect(1, &[1]).produce_as(1, 1, 9, 0, 2).quiet();
+    fn range_unknown_after_a_power_loss_is_no_sequence_gap() {
+        let mut run = new_run();
+        run.produce_as(1, 1, 9, 0, 0).produce_as(1, 1, 9, 0, 1).truncate(1, 1).produce_as(1, 1, 9, 0, 1);
+        // The truncation may not have reached the disk, so offset 1 may hold either batch.
+        run.power_loss(1).restart(1, 2).elect(1, &[1]).produce_as(1, 1, 9, 0, 2).assert_passes();
     }
 
     #[test]
-    fn a_new_producer_epoch_starts_at_zero() {
-        story().produce_as(1, 2, 9, 0, 0).produce_as(1, 2, 9, 1, 0).quiet();
-        story().produce_as(1, 2, 9, 0, 0).produce_as(1, 2, 9, 1, 2).fires(&["sequence-gap"]);
+    fn new_producer_epoch_must_start_at_sequence_zero() {
+        new_run().produce_as(1, 2, 9, 0, 0).produce_as(1, 2, 9, 1, 0).assert_passes();
+        new_run().produce_as(1, 2, 9, 0, 0).produce_as(1, 2, 9, 1, 2).assert_violations(&["sequence-gap"]);
     }
 
     #[test]
     fn sequence_numbers_wrap_to_zero() {
-        story().produce_as(1, 1, 9, 0, i32::MAX).produce_as(1, 1, 9, 0, 0).quiet();
+        new_run().produce_as(1, 1, 9, 0, i32::MAX).produce_as(1, 1, 9, 0, 0).assert_passes();
     }
 
     #[test]
     fn without_idempotence_batches_may_repeat() {
-        story().produce_as(1, 1, 9, 0, 0).append_as_leader(1, 1, 1, 0, 7).append_as_leader(1, 2, 1, 0, 7).quiet();
+        new_run()
+            .produce_as(1, 1, 9, 0, 0)
+            .append_as_leader(1, 1, 1, 0, 7)
+            .append_as_leader(1, 2, 1, 0, 7)
+            .assert_passes();
     }
 
     #[test]
-    fn a_duplicate_is_answered_with_the_offset_where_it_is() {
-        story().produce_as(1, 2, 9, 0, 0).deduplicated(1, 0, 9, 0).quiet();
-        story().produce_as(1, 2, 9, 0, 0).deduplicated(1, 0, 9, 4).fires(&["wrong-duplicate"]);
+    fn duplicate_response_with_the_wrong_offset_is_reported() {
+        new_run().produce_as(1, 2, 9, 0, 0).deduplicated(1, 0, 9, 0).assert_passes();
+        new_run().produce_as(1, 2, 9, 0, 0).deduplicated(1, 0, 9, 4).assert_violations(&["wrong-duplicate"]);
     }
 
     #[test]
-    fn an_acknowledged_offset_is_where_the_record_is() {
-        story().sent(0).acked(0, 0).read(&[(0, 0)]).quiet();
-        story().sent(0).acked(0, 0).read(&[(1, 0)]).fires(&["acked-elsewhere"]);
+    fn record_at_another_offset_than_acknowledged_is_reported() {
+        new_run().sent(0).acked(0, 0).read(&[(0, 0)]).assert_passes();
+        new_run().sent(0).acked(0, 0).read(&[(1, 0)]).assert_violations(&["acked-elsewhere"]);
     }
 }

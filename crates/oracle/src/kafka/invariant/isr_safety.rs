@@ -1,26 +1,29 @@
-//! O6: every running member of the stored ISR holds all that any broker which believes to lead counts as committed; the stored
-//! state is written conditionally (versions never repeat, leader epochs never go back); a leader is in its ISR, and the ISR
-//! within the replicas; the high watermark stands still while the ISR is under min.insync.replicas.
+//! `isr-safety` (O6): checks the stored ISR of every partition.
 //!
-//! From: `WeakIsr`, `StrongIsr`, `LeaderInIsr` in hachikuji/kafka-specification; `ReplicationQuorumSuperset` in
+//! - Every running ISR member holds everything below the high watermark of any broker that believes it leads.
+//! - The state is written conditionally: versions never repeat, and leader epochs never decrease.
+//! - The leader is in the ISR, and the ISR is a subset of the replicas.
+//! - The high watermark does not advance while the ISR is smaller than `min.insync.replicas`.
+//!
+//! Sources: `WeakIsr`, `StrongIsr`, `LeaderInIsr` in hachikuji/kafka-specification; `ReplicationQuorumSuperset` in
 //! Vanlightly/kafka-tlaplus; KAFKA-7128, KAFKA-8836, KAFKA-15583, KIP-320, KIP-497, KIP-841.
-//! Legal: a member that is down, unregistered, or restarted since the state was stored is not running; one that lost data in a
-//! power loss is excused until it has caught up (committed-durability tells if that did harm); an unclean leader.
-//! Not checked: who is eligible outside the ISR (KIP-966, KRaft only); replica sets after a reassignment.
+//! Legal: a member that is down, unregistered, or has restarted since the state was stored; a member that lost data in
+//! a power loss, until it catches up (`committed-durability` reports any resulting loss); an unclean leader.
+//! Not checked: eligible leader replicas (KIP-966, KRaft only); replica sets after a reassignment.
 
 use std::borrow::Cow;
 
 use trace::{BrokerList, EventId, EventKind};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::{Decision, PartitionFold, Replica, Role};
 use crate::sparse::Slots;
 use crate::traffic::Traffic;
 
-/// A stored state: version, leader epoch, ISR.
+/// One version of a partition's stored state.
 #[derive(Clone, Copy)]
-struct Stored {
+struct LeaderAndIsr {
     version: i32,
     epoch: i32,
     isr: BrokerList,
@@ -29,311 +32,337 @@ struct Stored {
 
 #[derive(Default)]
 pub(crate) struct IsrSafety {
-    stored: Slots<Vec<Stored>>,
+    stored: Slots<Vec<LeaderAndIsr>>,
 }
 
 impl Oracle for IsrSafety {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::HighWatermarkMoved
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let Some(place) = moment.place else { return };
-        let fold = &moment.world.partitions[place];
-        match &moment.event.kind {
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let Some(index) = ctx.partition_index else { return };
+        let fold = &ctx.world.partitions[index];
+        match &ctx.event.kind {
             EventKind::HighWatermarkMoved { to, leading: true, .. } => {
-                check_size(moment, fold, *to, findings);
+                check_size(ctx, fold, *to, findings);
                 if let Some(decision) = &fold.decided {
-                    let members = running(moment, fold, decision);
-                    let at = Presumed { broker: moment.event.node.as_str().into(), hw: *to };
-                    members.for_each(|member| check_member(moment, fold, member, &at, findings));
+                    let members = running_members(ctx, fold, decision);
+                    let at = PresumedLeader { broker: ctx.event.node.as_str().into(), hw: *to };
+                    members.for_each(|member| check_member(ctx, fold, member, &at, findings));
                 }
             }
             EventKind::LeadershipDecided { leader, leader_epoch, isr, partition_epoch, .. } => {
                 let state =
-                    Stored { version: *partition_epoch, epoch: *leader_epoch, isr: *isr, event: moment.event.id };
-                self.store(moment, fold, state, *leader, findings);
+                    LeaderAndIsr { version: *partition_epoch, epoch: *leader_epoch, isr: *isr, event: ctx.event.id };
+                self.on_stored(ctx, fold, state, *leader, findings);
             }
             EventKind::IsrChanged { isr, leader_epoch, partition_epoch, .. } => {
                 let state =
-                    Stored { version: *partition_epoch, epoch: *leader_epoch, isr: *isr, event: moment.event.id };
-                let leader = moment.world.node(moment.event.node).and_then(|node| node.broker).unwrap_or(-1);
-                self.store(moment, fold, state, leader, findings);
+                    LeaderAndIsr { version: *partition_epoch, epoch: *leader_epoch, isr: *isr, event: ctx.event.id };
+                let leader = ctx.world.node(ctx.event.node).and_then(|node| node.broker).unwrap_or(-1);
+                self.on_stored(ctx, fold, state, leader, findings);
             }
             EventKind::BecameLeader { isr, partition_epoch, .. } => {
-                self.check_told(moment, fold, *partition_epoch, *isr, findings);
+                self.check_leader_isr(ctx, fold, *partition_epoch, *isr, findings);
             }
-            EventKind::Truncated { to, .. } => check_truncation(moment, fold, *to, findings),
+            EventKind::Truncated { to, .. } => check_truncation(ctx, fold, *to, findings),
             _ => {}
         }
     }
 }
 
-/// A broker that believes to lead, and what it counts as committed.
-struct Presumed {
+/// A broker that believes it leads, and its high watermark.
+struct PresumedLeader {
     broker: Cow<'static, str>,
     hw: i64,
 }
 
-/// The replicas that run as the members meant by `decision`.
-fn running<'a>(
-    moment: &'a Moment,
+/// The ISR members of `decision` that are running and have not restarted since.
+fn running_members<'a>(
+    ctx: &'a EventContext,
     fold: &'a PartitionFold,
     decision: &'a Decision,
 ) -> impl Iterator<Item = &'a Replica> {
-    let meant = decision.isr.iter().filter(|member| moment.world.runs_as_member(*member, decision));
-    meant.filter_map(|member| fold.replica(member)).filter(|replica| replica.loaded)
+    let members = decision.isr.iter().filter(|member| ctx.world.runs_as_member(*member, decision));
+    members.filter_map(|member| fold.replica(member)).filter(|replica| replica.loaded)
 }
 
-/// A high watermark stands still while its leader's ISR is under min.insync.replicas.
-fn check_size(moment: &Moment, fold: &PartitionFold, to: i64, findings: &mut Findings) {
-    let replica = moment.world.replica(moment.place.expect("in a partition"), moment.event.node);
-    let (Some(Role::Leader { isr, .. }), Some(facts)) =
-        (replica.map(|replica| replica.role), moment.context.topics.get(&fold.partition.topic))
+/// Checks that the high watermark does not move while the ISR is smaller than `min.insync.replicas`.
+fn check_size(ctx: &EventContext, fold: &PartitionFold, to: i64, findings: &mut Findings) {
+    let replica = ctx.world.replica(ctx.partition_index.expect("the event has a partition"), ctx.event.node);
+    let (Some(Role::Leader { isr, .. }), Some(spec)) =
+        (replica.map(|replica| replica.role), ctx.context.topics.get(&fold.partition.topic))
     else {
         return;
     };
-    // Who asks for a topic that was deleted creates it again, with the broker's settings instead of the scenario's.
+    // A request for a deleted topic may auto-create it with the broker's settings instead of the scenario's.
     if fold.recreated.is_some() {
         return;
     }
-    findings.fact();
-    let least = facts.min_insync.min(facts.replication).max(1);
-    if (isr.len() as i32) < least {
+    findings.count_check();
+    let min_isr = spec.min_insync.min(spec.replication).max(1);
+    if (isr.len() as i32) < min_isr {
         let summary = format!(
-            "{}: {} moved its high watermark to {to} with the ISR {isr}, and min.insync.replicas is {least}",
-            fold.partition, moment.event.node
+            "{}: {} moved its high watermark to {to} with the ISR {isr}, and min.insync.replicas is {min_isr}",
+            fold.partition, ctx.event.node
         );
-        findings.raise(Charge::at(moment.event, Some(fold.partition), "under-min-isr", summary));
+        findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), "under-min-isr", summary));
     }
 }
 
-fn check_member(moment: &Moment, fold: &PartitionFold, member: &Replica, leader: &Presumed, findings: &mut Findings) {
-    if fold.unclean.is_some() || member.amnesiac {
+fn check_member(
+    ctx: &EventContext,
+    fold: &PartitionFold,
+    member: &Replica,
+    leader: &PresumedLeader,
+    findings: &mut Findings,
+) {
+    if fold.unclean.is_some() || member.lost_data {
         return;
     }
-    findings.fact();
+    findings.count_check();
     if member.log.end < leader.hw {
         let summary = format!(
             "{}: {} counts all below {} as committed, and the log of broker {}, in the ISR, ends at {}",
             fold.partition, leader.broker, leader.hw, member.broker, member.log.end
         );
         let decided = fold.decided.map_or(EventId::ROOT, |decision| decision.event);
-        let charge = Charge::at(moment.event, Some(fold.partition), "member-lacks-committed", summary);
-        findings.raise(charge.proven_by([decided]));
+        let draft = ViolationDraft::at(ctx.event, Some(fold.partition), "member-lacks-committed", summary);
+        findings.raise(draft.with_evidence([decided]));
     }
 }
 
-/// Who believes to lead now.
-fn presumed(fold: &PartitionFold) -> impl Iterator<Item = Presumed> {
-    let leading = fold.replicas.iter().filter(|replica| replica.role.leads());
-    leading.map(|replica| Presumed { broker: format!("broker {}", replica.broker).into(), hw: replica.hw })
+/// The brokers that currently believe they lead.
+fn presumed_leaders(fold: &PartitionFold) -> impl Iterator<Item = PresumedLeader> {
+    let leading = fold.replicas.iter().filter(|replica| replica.role.is_leader());
+    leading.map(|replica| PresumedLeader { broker: format!("broker {}", replica.broker).into(), hw: replica.hw })
 }
 
-fn check_truncation(moment: &Moment, fold: &PartitionFold, to: i64, findings: &mut Findings) {
-    let replica = moment.world.replica(moment.place.expect("in a partition"), moment.event.node);
+fn check_truncation(ctx: &EventContext, fold: &PartitionFold, to: i64, findings: &mut Findings) {
+    let replica = ctx.world.replica(ctx.partition_index.expect("the event has a partition"), ctx.event.node);
     let (Some(replica), Some(decision)) = (replica, &fold.decided) else { return };
-    let runs = decision.isr.contains(replica.broker) && moment.world.runs_as_member(replica.broker, decision);
-    if !runs || fold.unclean.is_some() || replica.amnesiac {
+    let runs = decision.isr.contains(replica.broker) && ctx.world.runs_as_member(replica.broker, decision);
+    if !runs || fold.unclean.is_some() || replica.lost_data {
         return;
     }
-    for leader in presumed(fold) {
-        findings.fact();
+    for leader in presumed_leaders(fold) {
+        findings.count_check();
         if to < leader.hw.min(replica.log.end) {
             let summary = format!(
                 "{}: broker {}, in the ISR, cut its log to {to}, and {} counts all below {} as committed",
                 fold.partition, replica.broker, leader.broker, leader.hw
             );
-            let charge = Charge::at(moment.event, Some(fold.partition), "member-cut-committed", summary);
-            findings.raise(charge.proven_by([decision.event]));
+            let draft = ViolationDraft::at(ctx.event, Some(fold.partition), "member-cut-committed", summary);
+            findings.raise(draft.with_evidence([decision.event]));
         }
     }
 }
 
 impl IsrSafety {
-    fn store(&mut self, moment: &Moment, fold: &PartitionFold, state: Stored, leader: i32, findings: &mut Findings) {
-        findings.fact();
-        self.check_versions(moment, fold, state, findings);
+    fn on_stored(
+        &mut self,
+        ctx: &EventContext,
+        fold: &PartitionFold,
+        state: LeaderAndIsr,
+        leader: i32,
+        findings: &mut Findings,
+    ) {
+        findings.count_check();
+        self.check_versions(ctx, fold, state, findings);
         let partition = fold.partition;
         let isr = state.isr;
-        let mut charge = |kind: &str, what: String| {
-            let summary = format!("{partition}: the ISR {isr} was stored, {what}");
-            findings.raise(Charge::at(moment.event, Some(partition), kind, summary));
+        let mut report = |kind: &str, detail: String| {
+            let summary = format!("{partition}: the ISR {isr} was stored, {detail}");
+            findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary));
         };
-        if isr.is_empty() && !moment.context.kraft {
-            charge("empty-isr", "without any member".to_owned());
+        if isr.is_empty() && !ctx.context.kraft {
+            report("empty-isr", "without any member".to_owned());
         }
         if leader > 0 && !isr.contains(leader) {
-            charge("leader-outside", format!("and its leader, broker {leader}, is not in it"));
+            report("leader-outside", format!("and its leader, broker {leader}, is not in it"));
         }
         let newest = fold.decided.is_none_or(|decision| decision.partition_epoch < state.version);
-        let stranger = isr.iter().find(|member| !fold.assigned.contains(*member));
-        if let Some(stranger) = stranger.filter(|_| !fold.assigned.is_empty() && newest) {
-            charge("outside-replicas", format!("with broker {stranger}, which is no replica"));
+        let non_replica = isr.iter().find(|member| !fold.assigned.contains(*member));
+        if let Some(non_replica) = non_replica.filter(|_| !fold.assigned.is_empty() && newest) {
+            report("outside-replicas", format!("with broker {non_replica}, which is no replica"));
         }
-        let unclean = matches!(moment.event.kind, EventKind::LeadershipDecided { unclean: true, .. });
-        if unclean && !moment.context.unclean {
-            charge("unclean-election", "from outside the ISR, though unclean elections are off".to_owned());
+        let unclean = matches!(ctx.event.kind, EventKind::LeadershipDecided { unclean: true, .. });
+        if unclean && !ctx.context.unclean {
+            report("unclean-election", "from outside the ISR, though unclean elections are off".to_owned());
         }
         if !newest || unclean {
             return;
         }
-        // Only members that run now can be judged: the others are loaded when they return.
-        for leader in presumed(fold) {
-            let members = isr
-                .iter()
-                .filter(|member| moment.world.broker(*member).is_some_and(|node| node.alive && node.registered));
+        // Only running members can be checked. The others load their logs when they restart.
+        for leader in presumed_leaders(fold) {
+            let members =
+                isr.iter().filter(|member| ctx.world.broker(*member).is_some_and(|node| node.alive && node.registered));
             for member in members.filter_map(|member| fold.replica(member)).filter(|replica| replica.loaded) {
-                check_member(moment, fold, member, &leader, findings);
+                check_member(ctx, fold, member, &leader, findings);
             }
         }
     }
 
-    /// Versions order the writes: each is taken once, and epochs only rise with them.
-    fn check_versions(&mut self, moment: &Moment, fold: &PartitionFold, state: Stored, findings: &mut Findings) {
-        let stored = self.stored.at(moment.place.expect("in a partition"));
-        let mut charge = |kind: &str, other: &Stored| {
+    /// Checks that each version is written once, and that leader epochs do not decrease as versions increase.
+    fn check_versions(
+        &mut self,
+        ctx: &EventContext,
+        fold: &PartitionFold,
+        state: LeaderAndIsr,
+        findings: &mut Findings,
+    ) {
+        let stored = self.stored.at(ctx.partition_index.expect("the event has a partition"));
+        let mut report = |kind: &str, other: &LeaderAndIsr| {
             let summary = format!(
                 "{}: version {} of its state was written in leader epoch {} (ISR {}), version {} in epoch {} (ISR {})",
                 fold.partition, other.version, other.epoch, other.isr, state.version, state.epoch, state.isr
             );
-            findings.raise(Charge::at(moment.event, Some(fold.partition), kind, summary).proven_by([other.event]));
+            findings
+                .raise(ViolationDraft::at(ctx.event, Some(fold.partition), kind, summary).with_evidence([other.event]));
         };
         match stored.binary_search_by_key(&state.version, |known| known.version) {
-            Ok(place) => {
-                let known = stored[place];
+            Ok(index) => {
+                let known = stored[index];
                 if (known.epoch, known.isr.sorted()) != (state.epoch, state.isr.sorted()) {
-                    charge("version-written-twice", &known);
+                    report("version-written-twice", &known);
                 }
             }
-            Err(place) => {
-                let before = place.checked_sub(1).map(|place| stored[place]).filter(|b| b.epoch > state.epoch);
-                let after = stored.get(place).copied().filter(|after| after.epoch < state.epoch);
+            Err(index) => {
+                let before = index.checked_sub(1).map(|index| stored[index]).filter(|b| b.epoch > state.epoch);
+                let after = stored.get(index).copied().filter(|after| after.epoch < state.epoch);
                 if let Some(other) = before.or(after) {
-                    charge("stale-write", &other);
+                    report("stale-write", &other);
                 }
-                stored.insert(place, state);
+                stored.insert(index, state);
             }
         }
     }
 
-    /// What a leader was told is what was stored.
-    fn check_told(
+    /// Checks that the ISR sent to a new leader is the stored one.
+    fn check_leader_isr(
         &mut self,
-        moment: &Moment,
+        ctx: &EventContext,
         fold: &PartitionFold,
         version: i32,
         isr: BrokerList,
         findings: &mut Findings,
     ) {
-        let stored = self.stored.at(moment.place.expect("in a partition"));
-        let Ok(place) = stored.binary_search_by_key(&version, |known| known.version) else { return };
-        findings.fact();
-        let known = stored[place];
+        let stored = self.stored.at(ctx.partition_index.expect("the event has a partition"));
+        let Ok(index) = stored.binary_search_by_key(&version, |known| known.version) else { return };
+        findings.count_check();
+        let known = stored[index];
         if known.isr.sorted() != isr.sorted() {
             let summary = format!(
                 "{}: {} was told the ISR {isr} of version {version}, which was stored as {}",
-                fold.partition, moment.event.node, known.isr
+                fold.partition, ctx.event.node, known.isr
             );
-            let charge = Charge::at(moment.event, Some(fold.partition), "leader-told-another", summary);
-            findings.raise(charge.proven_by([known.event]));
+            let draft = ViolationDraft::at(ctx.event, Some(fold.partition), "leader-told-another", summary);
+            findings.raise(draft.with_evidence([known.event]));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("isr-safety")
+    fn new_run() -> TestRun {
+        TestRun::new("isr-safety")
     }
 
     #[test]
-    fn an_isr_that_shrinks_and_grows_with_replication_is_safe() {
-        let mut story = story();
-        story.commit(2).isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 3);
-        story.replicate(1, 3).isr(1, &[1, 2, 3]).crash(1).elect(2, &[2, 3]).quiet();
+    fn isr_that_shrinks_and_grows_with_replication_passes() {
+        let mut run = new_run();
+        run.commit(2).isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 3);
+        run.replicate(1, 3).isr(1, &[1, 2, 3]).crash(1).elect(2, &[2, 3]).assert_passes();
     }
 
     #[test]
-    fn a_follower_that_lacks_committed_records_must_not_join() {
+    fn follower_that_joins_without_committed_records_is_reported() {
         // isr-join-before-epoch-start, KAFKA-7128.
-        let mut story = story();
-        story.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).isr(1, &[1, 2, 3]);
-        story.fires(&["member-lacks-committed"]);
+        let mut run = new_run();
+        run.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).isr(1, &[1, 2, 3]);
+        run.assert_violations(&["member-lacks-committed"]);
     }
 
     #[test]
-    fn the_high_watermark_stands_still_under_min_isr() {
-        // hw-advances-under-min-isr, KAFKA-15583: two are asked for.
-        story().isr(1, &[1]).produce(1, 1).hw(1, 1).fires(&["under-min-isr"]);
-        // A producer may have created the topic again, and then no one asked for two.
-        story().recreate().isr(1, &[1]).produce(1, 1).hw(1, 1).quiet();
-        story().isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).quiet();
+    fn high_watermark_that_advances_under_min_isr_is_reported() {
+        // hw-advances-under-min-isr, KAFKA-15583: `min.insync.replicas` is 2.
+        new_run().isr(1, &[1]).produce(1, 1).hw(1, 1).assert_violations(&["under-min-isr"]);
+        // A producer may have auto-created the topic again, without that setting.
+        new_run().recreate().isr(1, &[1]).produce(1, 1).hw(1, 1).assert_passes();
+        new_run().isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).assert_passes();
     }
 
     #[test]
-    fn a_member_that_is_down_or_back_but_not_yet_readmitted_is_not_running() {
-        let mut story = story();
-        story.produce(1, 1).replicate(1, 2).replicate(1, 3).power_loss(3).hw(1, 1);
-        story.restart(3, 0).produce(1, 1).replicate(1, 2).hw(1, 2).quiet();
+    fn member_that_is_down_or_not_yet_readmitted_is_not_checked() {
+        let mut run = new_run();
+        run.produce(1, 1).replicate(1, 2).replicate(1, 3).power_loss(3).hw(1, 1);
+        run.restart(3, 0).produce(1, 1).replicate(1, 2).hw(1, 2).assert_passes();
     }
 
     #[test]
-    fn a_restarted_member_counts_again_once_it_is_readmitted() {
-        let mut story = story();
-        story.crash(3).boot(3, 0).produce(1, 1).replicate(1, 2).hw(1, 1).quiet();
-        story.register(3).produce(1, 1).replicate(1, 2).hw(1, 2).quiet();
-        story.isr(1, &[1, 2, 3]).fires(&["member-lacks-committed"]);
+    fn restarted_member_is_checked_once_it_is_readmitted() {
+        let mut run = new_run();
+        run.crash(3).boot(3, 0).produce(1, 1).replicate(1, 2).hw(1, 1).assert_passes();
+        run.register(3).produce(1, 1).replicate(1, 2).hw(1, 2).assert_passes();
+        run.isr(1, &[1, 2, 3]).assert_violations(&["member-lacks-committed"]);
     }
 
     #[test]
     fn a_member_that_lost_data_in_a_power_loss_is_excused_until_it_has_caught_up() {
-        let mut story = story();
-        story.commit(1).power_loss(1).power_loss(3).restart(1, 1).restart(3, 0).elect(1, &[1, 3]).hw(1, 1).quiet();
-        story.replicate(1, 3).hw(3, 1).truncate(3, 0).fires(&["member-cut-committed"]);
+        let mut run = new_run();
+        run.commit(1)
+            .power_loss(1)
+            .power_loss(3)
+            .restart(1, 1)
+            .restart(3, 0)
+            .elect(1, &[1, 3])
+            .hw(1, 1)
+            .assert_passes();
+        run.replicate(1, 3).hw(3, 1).truncate(3, 0).assert_violations(&["member-cut-committed"]);
     }
 
     #[test]
-    fn a_member_whose_session_expired_is_not_running() {
-        story().session_expired(3).produce(1, 1).replicate(1, 2).hw(1, 1).commit(0).isr(1, &[1, 2]).quiet();
+    fn member_whose_session_expired_is_not_checked() {
+        new_run().session_expired(3).produce(1, 1).replicate(1, 2).hw(1, 1).commit(0).isr(1, &[1, 2]).assert_passes();
     }
 
     #[test]
-    fn a_member_must_not_cut_what_its_leader_counts_as_committed() {
-        story().commit(2).truncate(3, 1).fires(&["member-cut-committed"]);
-        story().commit(2).isr(1, &[1, 2]).truncate(3, 1).quiet();
+    fn member_that_truncates_committed_records_is_reported() {
+        new_run().commit(2).truncate(3, 1).assert_violations(&["member-cut-committed"]);
+        new_run().commit(2).isr(1, &[1, 2]).truncate(3, 1).assert_passes();
     }
 
     #[test]
-    fn a_deposed_leader_must_not_write_the_state() {
+    fn isr_write_by_a_deposed_leader_is_reported() {
         // isr-blind-write, KAFKA-8836.
-        story().decide(2, &[2, 3]).leads(2).isr_as(1, 0, &[1], 2).fires(&["stale-write"]);
-        story().decide(2, &[2, 3]).isr_as(1, 0, &[1], 1).fires(&["version-written-twice"]);
+        new_run().decide(2, &[2, 3]).leads(2).isr_as(1, 0, &[1], 2).assert_violations(&["stale-write"]);
+        new_run().decide(2, &[2, 3]).isr_as(1, 0, &[1], 1).assert_violations(&["version-written-twice"]);
     }
 
     #[test]
-    fn writers_may_learn_of_their_writes_in_any_order() {
-        story().decide_as(2, 1, &[2, 3], 2, 1).isr_as(1, 0, &[1, 2], 1).quiet();
-        let mut late = story();
+    fn writes_may_be_reported_in_any_order() {
+        new_run().decide_as(2, 1, &[2, 3], 2, 1).isr_as(1, 0, &[1, 2], 1).assert_passes();
+        let mut late = new_run();
         late.decide_as(2, 1, &[2, 3], 2, 1).isr_as(1, 0, &[1, 2, 3], 1).leads(2).follows(3);
-        late.produce(2, 1).replicate(2, 3).hw(2, 1).quiet();
+        late.produce(2, 1).replicate(2, 3).hw(2, 1).assert_passes();
     }
 
     #[test]
-    fn a_leader_is_in_its_isr_and_the_isr_within_the_replicas() {
-        story().decide(2, &[1, 3]).fires(&["leader-outside"]);
-        story().decide(2, &[2, 4]).fires(&["outside-replicas"]);
+    fn leader_outside_the_isr_or_isr_outside_the_replicas_is_reported() {
+        new_run().decide(2, &[1, 3]).assert_violations(&["leader-outside"]);
+        new_run().decide(2, &[2, 4]).assert_violations(&["outside-replicas"]);
     }
 
     #[test]
-    fn an_unclean_election_must_be_allowed_and_then_lacks_what_it_lacks() {
-        let mut forbidden = story();
+    fn unclean_election_is_reported_only_if_it_is_disabled() {
+        let mut forbidden = new_run();
         forbidden.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).forbid_unclean().elect_unclean(3);
-        forbidden.fires(&["unclean-election"]);
-        let mut allowed = story();
+        forbidden.assert_violations(&["unclean-election"]);
+        let mut allowed = new_run();
         allowed.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).elect_unclean(3).produce(3, 1);
-        allowed.quiet();
+        allowed.assert_passes();
     }
 }

@@ -1,49 +1,54 @@
-//! O2: where two replicas hold the same offset in the same epoch, they hold the same batch, and the same one before it, so the
-//! same log up to there; and below both high watermarks they are equal whatever the epochs.
+//! `log-matching` (O2): checks that two replicas with the same offset and epoch have the same batch there and before
+//! it, and that they are equal below both high watermarks, whatever the epochs.
 //!
-//! From: Raft's Log Matching; `LogMatching` in Vanlightly/kafka-tlaplus; KIP-101, KIP-279, KAFKA-7164, KAFKA-7415 broke it.
-//! Each append is compared with the other replicas; by induction over predecessors whole prefixes are.
-//! Legal: ranges a power loss left unknown; below a log start; a high watermark that is only remembered from an earlier leader
-//! epoch; the part about high watermarks after an unclean election; below what a cleaner of the partition reached: gaps, and
-//! batches that lack records but keep place and epoch; everything after a leader went on in its own epoch without
-//! what a power loss took of it (in ZooKeeper mode a controller that starts anew gives it no new epoch).
-//! Not checked: which records a cleaner takes (see retention).
+//! Each append is compared with the other replicas, so by induction whole prefixes match.
+//!
+//! Sources: Raft's Log Matching; `LogMatching` in Vanlightly/kafka-tlaplus; violated by the bugs of KIP-101, KIP-279,
+//! KAFKA-7164 and KAFKA-7415.
+//! Legal:
+//! - ranges that are unknown after a power loss, or below a log start offset;
+//! - differences below a high watermark from an earlier leader epoch, or below any after an unclean election;
+//! - in the compacted part of a log, gaps, and batches that lack records but keep their offset and epoch;
+//! - everything after a leader resumed its epoch following a power loss (in ZooKeeper mode, a new controller does not
+//!   bump it).
+//!
+//! Not checked: which records compaction removes (see `retention`).
 
 use trace::EventKind;
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
-use crate::kafka::fold::{Batch, Difference, Held, Matched, PartitionFold, Replica, appended};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
+use crate::kafka::fold::{Batch, BatchLookup, Difference, MatchedOffsets, PartitionFold, Replica, appended_batch};
 use crate::sparse::Slots;
 use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct LogMatching {
-    matched: Slots<Matched>,
+    matched: Slots<MatchedOffsets>,
 }
 
 impl Oracle for LogMatching {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         matches!(traffic, Traffic::Appended | Traffic::HighWatermarkMoved)
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let Some(place) = moment.place else { return };
-        let fold = &moment.world.partitions[place];
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let Some(index) = ctx.partition_index else { return };
+        let fold = &ctx.world.partitions[index];
         if fold.rewritten.is_some() {
             return;
         }
-        match &moment.event.kind {
+        match &ctx.event.kind {
             EventKind::Appended { .. } => {
-                let batch = appended(&moment.event.kind).expect("an append");
-                compare_append(moment, fold, &batch, findings);
+                let batch = appended_batch(&ctx.event.kind).expect("the event is Appended");
+                compare_append(ctx, fold, &batch, findings);
             }
             EventKind::HighWatermarkMoved { to, leader_epoch, .. } if fold.unclean.is_none() => {
-                self.compare_covered(moment, fold, (*to, *leader_epoch), findings);
+                self.compare_covered(ctx, fold, (*to, *leader_epoch), findings);
             }
             EventKind::Truncated { to: offset, .. } | EventKind::LogLoaded { log_end: offset, .. } => {
-                if let Some(replica) = moment.world.replica(place, moment.event.node) {
-                    self.matched.at(place).cut(replica.broker, *offset);
+                if let Some(replica) = ctx.world.replica(index, ctx.event.node) {
+                    self.matched.at(index).truncate(replica.broker, *offset);
                 }
             }
             _ => {}
@@ -54,19 +59,19 @@ impl Oracle for LogMatching {
 impl LogMatching {
     fn compare_covered(
         &mut self,
-        moment: &Moment,
+        ctx: &EventContext,
         fold: &PartitionFold,
         (to, epoch): (i64, i32),
         findings: &mut Findings,
     ) {
-        let place = moment.place.expect("in a partition");
-        let Some(mine) = moment.world.replica(place, moment.event.node) else { return };
+        let index = ctx.partition_index.expect("the event has a partition");
+        let Some(mine) = ctx.world.replica(index, ctx.event.node) else { return };
         let in_epoch =
             |other: &&Replica| other.broker != mine.broker && other.role.epoch() == epoch && other.hw_epoch == epoch;
         for other in fold.replicas.iter().filter(in_epoch) {
-            findings.fact();
+            findings.count_check();
             let upto = to.min(other.hw);
-            let matched = self.matched.at(place);
+            let matched = self.matched.at(index);
             let found =
                 matched.compare(epoch, (upto, fold.cleaned), (mine.broker, &mine.log), (other.broker, &other.log));
             if let Some(Difference { has, other: there }) = found {
@@ -80,7 +85,7 @@ impl LogMatching {
                     other.broker
                 );
                 let kind = "diverged/below-high-watermark";
-                findings.raise(Charge::at(moment.event, Some(fold.partition), kind, summary));
+                findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), kind, summary));
             }
         }
     }
@@ -90,121 +95,130 @@ fn describe(batch: &Batch) -> String {
     format!("a batch of {} at {} of epoch {} (crc {:08x})", batch.records, batch.base, batch.epoch, batch.crc)
 }
 
-fn compare_append(moment: &Moment, fold: &PartitionFold, batch: &Batch, findings: &mut Findings) {
-    let broker = moment.world.node(moment.event.node).and_then(|node| node.broker);
+fn compare_append(ctx: &EventContext, fold: &PartitionFold, batch: &Batch, findings: &mut Findings) {
+    let broker = ctx.world.node(ctx.event.node).and_then(|node| node.broker);
     let mine = broker.and_then(|broker| fold.replica(broker));
     for other in fold.replicas.iter().filter(|other| Some(other.broker) != broker) {
-        let Held::Batch(held) = other.log.at(batch.base) else { continue };
+        let BatchLookup::Batch(held) = other.log.at(batch.base) else { continue };
         if held.epoch != batch.epoch || batch.base < other.log.start {
             continue;
         }
-        findings.fact();
-        if !held.same(batch, fold.cleaned) {
+        findings.count_check();
+        if !held.matches(batch, fold.cleaned) {
             let kind = "diverged/same-epoch";
             let summary = format!(
                 "{}: {} appended {}, and broker {} holds {}",
                 fold.partition,
-                moment.event.node,
+                ctx.event.node,
                 describe(batch),
                 other.broker,
                 describe(held)
             );
-            findings.raise(Charge::at(moment.event, Some(fold.partition), kind, summary));
+            findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), kind, summary));
             continue;
         }
         let before = mine.filter(|mine| mine.log.end == batch.base).and_then(|mine| mine.log.before(batch.base));
         if let (Some(before), Some(theirs)) = (before, other.log.before(batch.base))
-            && !before.same(theirs, fold.cleaned)
+            && !before.matches(theirs, fold.cleaned)
         {
             let summary = format!(
                 "{}: {} and broker {} agree on offset {} of epoch {}, but before it one holds {} and the other {}",
                 fold.partition,
-                moment.event.node,
+                ctx.event.node,
                 other.broker,
                 batch.base,
                 batch.epoch,
                 describe(before),
                 describe(theirs)
             );
-            findings.raise(Charge::at(moment.event, Some(fold.partition), "diverged/prefix", summary));
+            findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), "diverged/prefix", summary));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("log-matching")
+    fn new_run() -> TestRun {
+        TestRun::new("log-matching")
     }
 
     #[test]
     fn replicas_that_copy_their_leader_match() {
-        story().commit(3).commit(2).crash(1).elect(2, &[2, 3]).produce(2, 1).replicate(2, 3).hw(2, 6).hw(3, 6).quiet();
+        new_run()
+            .commit(3)
+            .commit(2)
+            .crash(1)
+            .elect(2, &[2, 3])
+            .produce(2, 1)
+            .replicate(2, 3)
+            .hw(2, 6)
+            .hw(3, 6)
+            .assert_passes();
     }
 
     #[test]
-    fn a_follower_must_not_store_another_batch_in_the_same_epoch() {
-        story().produce(1, 2).append(2, 0, 2, 0, 0xbad).fires(&["diverged/same-epoch"]);
+    fn different_batch_at_the_same_offset_and_epoch_is_reported() {
+        new_run().produce(1, 2).append(2, 0, 2, 0, 0xbad).assert_violations(&["diverged/same-epoch"]);
     }
 
     #[test]
-    fn a_follower_that_kept_its_own_records_has_another_prefix() {
+    fn follower_that_keeps_a_diverged_prefix_is_reported() {
         // fast-failover-divergence, KIP-279: broker 2 wrote in epoch 1 alone, broker 3 in epoch 2.
-        let mut story = story();
-        story.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
-        story.produce(3, 1).produce(3, 1).restart(2, 2).follows(2).replicate(3, 2);
-        story.fires(&["diverged/prefix"]);
+        let mut run = new_run();
+        run.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
+        run.produce(3, 1).produce(3, 1).restart(2, 2).follows(2).replicate(3, 2);
+        run.assert_violations(&["diverged/prefix"]);
     }
 
     #[test]
-    fn below_both_high_watermarks_replicas_are_equal_whatever_their_epochs() {
-        let mut story = story();
-        story.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
-        story.produce(3, 1).hw(3, 2).restart(2, 2).follows(2).hw(2, 2);
-        story.fires(&["diverged/below-high-watermark"]);
+    fn difference_below_both_high_watermarks_is_reported() {
+        let mut run = new_run();
+        run.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
+        run.produce(3, 1).hw(3, 2).restart(2, 2).follows(2).hw(2, 2);
+        run.assert_violations(&["diverged/below-high-watermark"]);
     }
 
     #[test]
-    fn a_leader_that_goes_on_in_its_epoch_after_a_power_loss_may_write_there_anew() {
-        let mut story = story();
-        story.commit(1).produce(1, 1).replicate(1, 2).power_loss(1).restart(1, 1).leads(1);
-        story.append(1, 1, 1, 0, 0xbad).quiet();
+    fn leader_that_resumes_its_epoch_after_a_power_loss_may_rewrite_offsets() {
+        let mut run = new_run();
+        run.commit(1).produce(1, 1).replicate(1, 2).power_loss(1).restart(1, 1).leads(1);
+        run.append(1, 1, 1, 0, 0xbad).assert_passes();
     }
 
     #[test]
     fn a_follower_that_truncates_first_matches() {
-        let mut story = story();
-        story.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
-        story.produce(3, 1).hw(3, 2).restart(2, 2).follows(2).truncate(2, 1).replicate(3, 2).hw(2, 2).quiet();
+        let mut run = new_run();
+        run.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
+        run.produce(3, 1).hw(3, 2).restart(2, 2).follows(2).truncate(2, 1).replicate(3, 2).hw(2, 2).assert_passes();
     }
 
     #[test]
-    fn a_high_watermark_that_is_only_remembered_proves_nothing_yet() {
-        let mut story = story();
-        story.commit(1).isr(1, &[1, 3]).elect(2, &[2]).produce(2, 1).hw(2, 2).elect(3, &[3]);
-        story.produce(3, 1).follows(2).hw(3, 2).quiet();
-        story.hw(2, 2).fires(&["diverged/below-high-watermark"]);
+    fn high_watermark_from_an_earlier_epoch_is_not_compared() {
+        let mut run = new_run();
+        run.commit(1).isr(1, &[1, 3]).elect(2, &[2]).produce(2, 1).hw(2, 2).elect(3, &[3]);
+        run.produce(3, 1).follows(2).hw(3, 2).assert_passes();
+        run.hw(2, 2).assert_violations(&["diverged/below-high-watermark"]);
     }
 
     #[test]
-    fn a_copy_of_a_cleaned_log_may_lack_records_and_batches_but_not_their_place() {
+    fn compacted_copy_may_lack_records_but_must_keep_batch_offsets() {
         let copied = |upto: i64, base: i64, records: u32| {
-            let mut story = story();
-            story.produce(1, 2).produce(1, 2).produce(1, 2).hw(1, 6).clean(1, upto).append(2, base, records, 0, 0xc1ea);
-            story.replicate(1, 2).hw(2, 6);
-            story
+            let mut run = new_run();
+            run.produce(1, 2).produce(1, 2).produce(1, 2).hw(1, 6).clean(1, upto).append(2, base, records, 0, 0xc1ea);
+            run.replicate(1, 2).hw(2, 6);
+            run
         };
-        copied(4, 2, 2).quiet();
-        copied(2, 2, 2).fires(&["diverged/same-epoch", "diverged/prefix", "diverged/below-high-watermark"]);
-        copied(4, 2, 1).fires(&["diverged/same-epoch", "diverged/below-high-watermark"]);
+        copied(4, 2, 2).assert_passes();
+        copied(2, 2, 2).assert_violations(&["diverged/same-epoch", "diverged/prefix", "diverged/below-high-watermark"]);
+        copied(4, 2, 1).assert_violations(&["diverged/same-epoch", "diverged/below-high-watermark"]);
     }
 
     #[test]
-    fn an_unclean_election_voids_what_high_watermarks_promise() {
-        let mut story = story();
-        story.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).hw(2, 1).crash(1).crash(2);
-        story.elect_unclean(3).produce(3, 1).hw(3, 1).restart(2, 1).follows(2).hw(2, 1).quiet();
+    fn logs_may_differ_below_the_high_watermarks_after_an_unclean_election() {
+        let mut run = new_run();
+        run.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).hw(2, 1).crash(1).crash(2);
+        run.elect_unclean(3).produce(3, 1).hw(3, 1).restart(2, 1).follows(2).hw(2, 1).assert_passes();
     }
 }

@@ -1,52 +1,60 @@
-//! O3: in every log offsets strictly increase and epochs never decrease; reported log ends agree with what was appended; the
-//! leader epochs known after a start are exactly those of the log's batches; and at the end the disk holds exactly the batches
-//! that were reported.
+//! `log-shape` (O3): checks the structure of every log.
 //!
-//! From: KAFKA-10778, KAFKA-7866 (reused offsets), KAFKA-3919 (overlapping batches), KAFKA-10432 (epochs).
-//! Legal: gaps, batches that lack records and epochs that begin later, below what a cleaner of the partition reached; ranges that a power loss left unknown; disks that a fault replaced or let rot,
-//! or that lost power and were not read since; segments below the log start that are not deleted yet; an election that never wrote is forgotten at a start.
-//! Not checked: the leader-epoch cache while the broker runs; indexes.
+//! - Offsets strictly increase, and epochs never decrease.
+//! - Reported log end offsets agree with the appended batches.
+//! - After a start, the leader epoch cache has exactly the epochs of the log's batches.
+//! - At the end, the disk holds exactly the reported batches.
+//!
+//! Sources: KAFKA-10778, KAFKA-7866 (reused offsets), KAFKA-3919 (overlapping batches), KAFKA-10432 (epochs).
+//! Legal:
+//! - in the compacted part of a log, gaps, batches that lack records, and epochs that begin later;
+//! - ranges that are unknown after a power loss;
+//! - disks that a fault replaced or corrupted, or that lost power and were not loaded since;
+//! - segments below the log start offset that are not deleted yet;
+//! - dropping an epoch without batches at a start.
+//!
+//! Not checked: the leader epoch cache while the broker runs; indexes.
 
 use trace::{EventKind, Partition};
 
-use crate::finding::{Charge, Findings, ScannedReplica};
-use crate::judge::{Ending, Moment, Oracle};
-use crate::kafka::fold::{Batch, Held, Replica, appended};
+use crate::finding::{Findings, ScannedReplica, ViolationDraft};
+use crate::judge::{EventContext, FinalContext, Oracle};
+use crate::kafka::fold::{Batch, BatchLookup, Replica, appended_batch};
 use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct LogShape;
 
 impl Oracle for LogShape {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Appended
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let Some(place) = moment.place else { return };
-        let Some(replica) = moment.world.replica(place, moment.event.node).filter(|replica| replica.loaded) else {
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let Some(index) = ctx.partition_index else { return };
+        let Some(replica) = ctx.world.replica(index, ctx.event.node).filter(|replica| replica.loaded) else {
             return;
         };
-        let partition = moment.world.partitions[place].partition;
-        let mut charge = |kind: &str, summary: String| {
-            findings.raise(Charge::at(moment.event, Some(partition), kind, summary));
+        let partition = ctx.world.partitions[index].partition;
+        let mut report = |kind: &str, summary: String| {
+            findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary));
         };
-        let name = moment.event.node;
-        match &moment.event.kind {
+        let name = ctx.event.node;
+        match &ctx.event.kind {
             EventKind::Appended { leading, .. } => {
-                let batch = appended(&moment.event.kind).expect("an append");
-                if let Some((kind, summary)) = misshapen(partition, replica, &batch, *leading) {
-                    charge(kind, format!("{partition}: {name} {summary}"));
+                let batch = appended_batch(&ctx.event.kind).expect("the event is Appended");
+                if let Some((kind, summary)) = append_problem(partition, replica, &batch, *leading) {
+                    report(kind, format!("{partition}: {name} {summary}"));
                 }
-                findings.fact();
+                findings.count_check();
             }
             EventKind::EpochsLoaded { epochs, .. } => {
-                let trusted = moment.world.node(name).is_some_and(|node| !node.bad_disk);
+                let trusted = ctx.world.node(name).is_some_and(|node| !node.bad_disk);
                 if trusted && replica.log.is_known() {
-                    if let Some(what) = unlike_log(epochs, replica, moment.world.partitions[place].cleaned) {
-                        charge("epoch-cache", format!("{partition}: {name} {what}"));
+                    if let Some(detail) = epoch_cache_mismatch(epochs, replica, ctx.world.partitions[index].cleaned) {
+                        report("epoch-cache", format!("{partition}: {name} {detail}"));
                     }
-                    findings.fact();
+                    findings.count_check();
                 }
             }
             EventKind::BecameLeader { log_end: end, .. }
@@ -54,32 +62,37 @@ impl Oracle for LogShape {
             | EventKind::Truncated { from: end, .. } => {
                 if *end != replica.log.end {
                     let known = replica.log.end;
-                    charge("log-end", format!("{partition}: {name} says its log ends at {end}; it ends at {known}"));
+                    report("log-end", format!("{partition}: {name} says its log ends at {end}; it ends at {known}"));
                 }
-                findings.fact();
+                findings.count_check();
             }
             _ => {}
         }
     }
 
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for scanned in &ending.end.disks {
-            let node = ending.world.node(scanned.node);
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for scanned in &ctx.end.disks {
+            let node = ctx.world.node(scanned.node);
             let broker = node.filter(|node| !node.bad_disk).and_then(|node| node.broker);
-            let fold = ending.world.partition(scanned.partition);
+            let fold = ctx.world.partition(scanned.partition);
             let replica = fold.zip(broker).and_then(|(fold, id)| fold.replica(id));
-            let Some(replica) = replica.filter(|replica| !replica.is_unsure()) else { continue };
+            let Some(replica) = replica.filter(|replica| !replica.is_disk_uncertain()) else { continue };
             let cleaned = fold.map_or(0, |fold| fold.cleaned);
-            if let Some((kind, what)) = unlike_disk(scanned, replica, cleaned) {
-                let summary = format!("{} on {}: {what}", scanned.partition, scanned.node);
-                findings.raise(Charge::late(ending.end, Some(scanned.partition), kind, summary));
+            if let Some((kind, detail)) = disk_mismatch(scanned, replica, cleaned) {
+                let summary = format!("{} on {}: {detail}", scanned.partition, scanned.node);
+                findings.raise(ViolationDraft::at_end(ctx.end, Some(scanned.partition), kind, summary));
             }
-            findings.facts(scanned.batches.len());
+            findings.count_checks(scanned.batches.len());
         }
     }
 }
 
-fn misshapen(partition: Partition, replica: &Replica, batch: &Batch, leading: bool) -> Option<(&'static str, String)> {
+fn append_problem(
+    partition: Partition,
+    replica: &Replica,
+    batch: &Batch,
+    leading: bool,
+) -> Option<(&'static str, String)> {
     let end = replica.log.end;
     let Batch { base, epoch, records, .. } = batch;
     if *records == 0 {
@@ -94,9 +107,9 @@ fn misshapen(partition: Partition, replica: &Replica, batch: &Batch, leading: bo
         .then(|| ("epoch-decreased", format!("appended offset {base} of epoch {epoch} after a batch of epoch {last}")))
 }
 
-/// The first way in which an epoch cache is not the projection of the log. Below `cleaned` an epoch's first batches may be
-/// gone, or all of them.
-fn unlike_log(epochs: &[(i32, i64)], replica: &Replica, cleaned: i64) -> Option<String> {
+/// Describes the first mismatch between an epoch cache and the log. Below `cleaned`, some or all batches of an epoch
+/// may be gone.
+fn epoch_cache_mismatch(epochs: &[(i32, i64)], replica: &Replica, cleaned: i64) -> Option<String> {
     let mut log: Vec<(i32, i64)> = Vec::new();
     let known = |epoch: i32| epochs.iter().find(|(known, _)| *known == epoch).map(|(_, start)| *start);
     for batch in replica.log.batches().iter().filter(|batch| batch.base >= replica.log.start) {
@@ -108,21 +121,21 @@ fn unlike_log(epochs: &[(i32, i64)], replica: &Replica, cleaned: i64) -> Option<
             log.push((batch.epoch, batch.base));
         }
     }
-    let mut pairs = (0..log.len().max(epochs.len())).map(|place| (log.get(place), epochs.get(place)));
+    let mut pairs = (0..log.len().max(epochs.len())).map(|index| (log.get(index), epochs.get(index)));
     let (has, known) = pairs.find(|(has, known)| has != known)?;
-    let word = |entry: Option<&(i32, i64)>| {
+    let describe = |entry: Option<&(i32, i64)>| {
         entry.map_or("no further epoch".to_owned(), |(epoch, start)| format!("epoch {epoch} from offset {start} on"))
     };
-    Some(format!("has {} in its log, and its epoch cache {}", word(has), word(known)))
+    Some(format!("has {} in its log, and its epoch cache {}", describe(has), describe(known)))
 }
 
-/// The first way in which a disk is not what was reported, but for what a cleaner may have done below `cleaned`.
-fn unlike_disk(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> Option<(&'static str, String)> {
+/// Describes the first mismatch between a disk and the reported log, allowing for compaction below `cleaned`.
+fn disk_mismatch(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> Option<(&'static str, String)> {
     if let Some(problem) = scanned.problems.first() {
         return Some(("disk/unreadable", problem.clone()));
     }
     let mut end = 0;
-    for (place, batch) in scanned.batches.iter().enumerate() {
+    for (index, batch) in scanned.batches.iter().enumerate() {
         let base = batch.base_offset;
         if !batch.crc_ok {
             return Some(("disk/corrupt", format!("the batch at offset {base} has not the CRC its header tells")));
@@ -134,29 +147,29 @@ fn unlike_disk(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> Opt
         if base < replica.log.start {
             continue;
         }
-        let told = match replica.log.at_or_near(base, place) {
-            Held::Unknown => continue,
-            Held::Batch(told) => told,
-            Held::Nothing => {
+        let folded = match replica.log.at_or_near(base, index) {
+            BatchLookup::Unknown => continue,
+            BatchLookup::Batch(folded) => folded,
+            BatchLookup::Absent => {
                 return Some(("disk/unreported", format!("offset {base} is on the disk and was never reported")));
             }
         };
-        let same = (told.base, told.records, told.epoch) == (base, batch.records, batch.leader_epoch)
-            && (told.crc == batch.crc || base < cleaned);
+        let same = (folded.base, folded.records, folded.epoch) == (base, batch.records, batch.leader_epoch)
+            && (folded.crc == batch.crc || base < cleaned);
         if !same {
-            let what = format!(
+            let detail = format!(
                 "at offset {base} the disk has epoch {} (crc {:08x}), reported was epoch {} (crc {:08x})",
-                batch.leader_epoch, batch.crc, told.epoch, told.crc
+                batch.leader_epoch, batch.crc, folded.epoch, folded.crc
             );
-            return Some(("disk/different", what));
+            return Some(("disk/different", detail));
         }
     }
     let whole = scanned.batches.iter().filter(|batch| batch.base_offset >= cleaned);
     let stored: i64 = whole.map(|batch| i64::from(batch.records)).sum();
     let reported = replica.log.batches().iter().filter(|batch| batch.base >= replica.log.start.max(cleaned));
     let reported: i64 = reported.map(|batch| i64::from(batch.records)).sum();
-    let told = replica.log.batches().last().map_or(0, |last| last.end());
-    let missing = (end < told && reported > 0) || stored < reported;
+    let folded = replica.log.batches().last().map_or(0, |last| last.end());
+    let missing = (end < folded && reported > 0) || stored < reported;
     missing.then(|| {
         (
             "disk/missing",
@@ -170,95 +183,106 @@ fn unlike_disk(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> Opt
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("log-shape")
+    fn new_run() -> TestRun {
+        TestRun::new("log-shape")
     }
 
     #[test]
-    fn logs_that_grow_and_are_stored_as_reported_are_well_shaped() {
-        story().commit(2).produce(1, 1).crash(1).elect(2, &[2, 3]).produce(2, 3).scan_all().quiet();
+    fn logs_stored_as_reported_pass() {
+        new_run().commit(2).produce(1, 1).crash(1).elect(2, &[2, 3]).produce(2, 3).scan_all().assert_passes();
     }
 
     #[test]
-    fn an_offset_is_used_once() {
-        story().commit(2).append(1, 1, 1, 0, 7).fires(&["offset-reused"]);
+    fn reused_offset_is_reported() {
+        new_run().commit(2).append(1, 1, 1, 0, 7).assert_violations(&["offset-reused"]);
     }
 
     #[test]
-    fn a_leader_leaves_no_gap_but_a_compacted_copy_may() {
-        story().commit(2).append(1, 5, 1, 0, 7).fires(&["offset-gap"]);
-        story().commit(2).append(2, 5, 1, 0, 7).quiet();
+    fn offset_gap_is_reported_on_a_leader_but_not_on_a_follower() {
+        new_run().commit(2).append(1, 5, 1, 0, 7).assert_violations(&["offset-gap"]);
+        new_run().commit(2).append(2, 5, 1, 0, 7).assert_passes();
     }
 
     #[test]
-    fn epochs_never_decrease_in_a_log() {
-        let mut story = story();
-        story.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).append(2, 2, 1, 0, 7).fires(&["epoch-decreased"]);
+    fn decreasing_epoch_is_reported() {
+        let mut run = new_run();
+        run.commit(1)
+            .crash(1)
+            .elect(2, &[2, 3])
+            .produce(2, 1)
+            .append(2, 2, 1, 0, 7)
+            .assert_violations(&["epoch-decreased"]);
     }
 
     #[test]
-    fn a_broker_must_know_where_its_log_ends() {
-        story().commit(2).truncate_claiming(2, 1, 5).fires(&["log-end"]);
+    fn wrong_log_end_offset_is_reported() {
+        new_run().commit(2).truncate_claiming(2, 1, 5).assert_violations(&["log-end"]);
     }
 
     #[test]
-    fn after_a_start_the_epoch_cache_is_the_projection_of_the_log() {
+    fn epoch_cache_that_differs_from_the_log_is_reported() {
         let two_epochs = || {
-            let mut story = story();
-            story.commit(2).crash(1).elect(2, &[2, 3]).produce(2, 1).replicate(2, 3).crash(3).restart(3, 3);
-            story
+            let mut run = new_run();
+            run.commit(2).crash(1).elect(2, &[2, 3]).produce(2, 1).replicate(2, 3).crash(3).restart(3, 3);
+            run
         };
-        two_epochs().knows_epochs(3, &[(0, 0), (1, 2)]).quiet();
+        two_epochs().epoch_cache(3, &[(0, 0), (1, 2)]).assert_passes();
         // KAFKA-10432.
-        two_epochs().knows_epochs(3, &[(1, 2)]).fires(&["epoch-cache"]);
-        two_epochs().knows_epochs(3, &[(0, 0), (1, 1)]).fires(&["epoch-cache"]);
-        two_epochs().knows_epochs(3, &[(0, 0), (1, 2), (4, 3)]).fires(&["epoch-cache"]);
+        two_epochs().epoch_cache(3, &[(1, 2)]).assert_violations(&["epoch-cache"]);
+        two_epochs().epoch_cache(3, &[(0, 0), (1, 1)]).assert_violations(&["epoch-cache"]);
+        two_epochs().epoch_cache(3, &[(0, 0), (1, 2), (4, 3)]).assert_violations(&["epoch-cache"]);
     }
 
     #[test]
-    fn below_what_was_cleaned_an_epoch_may_begin_later_or_be_gone() {
+    fn compacted_epoch_may_begin_later_or_be_missing() {
         let cleaned = |upto: i64| {
-            let mut story = story();
-            story.commit(1).commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).replicate(2, 3).clean(2, upto);
-            story.crash(3).restart(3, 3);
-            story
+            let mut run = new_run();
+            run.commit(1).commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).replicate(2, 3).clean(2, upto);
+            run.crash(3).restart(3, 3);
+            run
         };
-        cleaned(2).knows_epochs(3, &[(1, 2)]).quiet();
-        cleaned(1).knows_epochs(3, &[(0, 1), (1, 2)]).quiet();
-        cleaned(1).knows_epochs(3, &[(1, 2)]).fires(&["epoch-cache"]);
-        cleaned(2).knows_epochs(3, &[(0, 0)]).fires(&["epoch-cache"]);
+        cleaned(2).epoch_cache(3, &[(1, 2)]).assert_passes();
+        cleaned(1).epoch_cache(3, &[(0, 1), (1, 2)]).assert_passes();
+        cleaned(1).epoch_cache(3, &[(1, 2)]).assert_violations(&["epoch-cache"]);
+        cleaned(2).epoch_cache(3, &[(0, 0)]).assert_violations(&["epoch-cache"]);
     }
 
     #[test]
-    fn a_cleaned_disk_has_other_bytes_below_what_was_cleaned_and_all_above() {
-        story().commit(1).clean(2, 1).scan_with_crc(2, 0xbad).quiet();
-        story().commit(1).commit(1).clean(2, 1).scan_with_crc(2, 0xbad).fires(&["disk/different"]);
-        story().commit(1).commit(1).clean(2, 1).scan(2, 1).fires(&["disk/missing"]);
+    fn disk_may_differ_only_in_the_compacted_range() {
+        new_run().commit(1).clean(2, 1).scan_with_crc(2, 0xbad).assert_passes();
+        new_run().commit(1).commit(1).clean(2, 1).scan_with_crc(2, 0xbad).assert_violations(&["disk/different"]);
+        new_run().commit(1).commit(1).clean(2, 1).scan(2, 1).assert_violations(&["disk/missing"]);
     }
 
     #[test]
-    fn what_an_undone_truncation_brought_back_may_be_of_any_epoch() {
-        let mut story = story();
-        story.produce(1, 2).produce(1, 2).truncate(1, 2).power_loss(1).restart(1, 4).knows_epochs(1, &[(7, 0)]).quiet();
+    fn range_restored_by_an_undone_truncation_may_have_any_epoch() {
+        let mut run = new_run();
+        run.produce(1, 2)
+            .produce(1, 2)
+            .truncate(1, 2)
+            .power_loss(1)
+            .restart(1, 4)
+            .epoch_cache(1, &[(7, 0)])
+            .assert_passes();
     }
 
     #[test]
-    fn a_disk_that_lacks_a_reported_batch_is_found() {
-        story().commit(1).commit(1).scan(2, 1).fires(&["disk/missing"]);
-        story().commit(1).scan(2, 0).fires(&["disk/missing"]);
+    fn batch_missing_from_the_disk_is_reported() {
+        new_run().commit(1).commit(1).scan(2, 1).assert_violations(&["disk/missing"]);
+        new_run().commit(1).scan(2, 0).assert_violations(&["disk/missing"]);
     }
 
     #[test]
-    fn a_machine_that_lost_power_and_stays_off_may_lack_what_it_reported() {
-        story().commit(1).commit(1).power_loss(2).scan(2, 1).quiet();
-        story().commit(1).commit(1).power_loss(2).restart(2, 2).scan(2, 1).fires(&["disk/missing"]);
+    fn disk_that_lost_power_is_checked_only_after_a_restart() {
+        new_run().commit(1).commit(1).power_loss(2).scan(2, 1).assert_passes();
+        new_run().commit(1).commit(1).power_loss(2).restart(2, 2).scan(2, 1).assert_violations(&["disk/missing"]);
     }
 
     #[test]
-    fn a_disk_with_another_batch_is_found_unless_a_fault_made_it_rot() {
-        story().commit(1).scan_with_crc(2, 0xbad).fires(&["disk/different"]);
-        story().commit(1).fault("bit-rot", "broker-2").scan_with_crc(2, 0xbad).commit(1).quiet();
+    fn different_batch_on_disk_is_reported_unless_bit_rot_hit_it() {
+        new_run().commit(1).scan_with_crc(2, 0xbad).assert_violations(&["disk/different"]);
+        new_run().commit(1).fault("bit-rot", "broker-2").scan_with_crc(2, 0xbad).commit(1).assert_passes();
     }
 }

@@ -1,17 +1,15 @@
-//! Invariants of the cluster: they see every node. One file each.
+//! Oracles that check the cluster's invariants on the state of all nodes. Private modules are parts of these oracles.
 
 pub(crate) mod assignment;
 pub(crate) mod client_contract;
 pub(crate) mod committed_durability;
 pub(crate) mod control_fencing;
 pub(crate) mod ensemble;
-mod excuse;
+mod exemption;
 mod fenced;
-mod former;
 pub(crate) mod group_offsets;
 pub(crate) mod high_watermark;
 pub(crate) mod idempotence;
-mod incarnation;
 pub(crate) mod isr_safety;
 pub(crate) mod last_stable_offset;
 pub(crate) mod list_offsets;
@@ -25,7 +23,9 @@ mod progress;
 pub(crate) mod quorum;
 mod rebalance;
 pub(crate) mod recovery;
+mod recreated_topic;
 pub(crate) mod retention;
+mod stale_sequence;
 pub(crate) mod transaction_atomicity;
+mod unassigned;
 pub(crate) mod visibility;
-mod withheld;

@@ -1,21 +1,24 @@
-//! O4: at most one broker leads, and appends as leader, in each leader epoch of a partition.
+//! `one-leader-per-epoch` (O4): checks that at most one broker leads, and appends as leader, in each leader epoch of a
+//! partition.
 //!
-//! From: Raft's Election Safety; `NeverTwoLeadersInSameEpoch` in the KRaft TLA+ specifications; KAFKA-1188, KAFKA-8836.
-//! Legal: a deposed leader that goes on in its own, lower epoch; the same broker told again; a restarted controller that sends
-//! the stored leader and epoch to a restarted broker (ZooKeeper mode has no fence against it).
-//! Not checked: whether the leader was in the ISR (isr-safety).
+//! Sources: Raft's Election Safety; `NeverTwoLeadersInSameEpoch` in the KRaft TLA+ specifications; KAFKA-1188,
+//! KAFKA-8836.
+//! Legal: a deposed leader that continues in its own, lower epoch; a repeated request to the same broker; a restarted
+//! controller that sends the stored leader and epoch to a restarted broker (ZooKeeper mode has no fence against it).
+//! Not checked: whether the leader was in the ISR (see `isr-safety`).
 
 use trace::{Event, EventId, EventKind, Partition};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::kafka::fold::Role;
 use crate::sparse::Slots;
 use crate::traffic::Traffic;
 
-/// Who was made, became, and acted as leader in an epoch, each with the event that first told; 0 is nobody.
+/// The brokers that were elected, became leader and appended in one epoch, each with its first such event. Broker id 0
+/// means none.
 #[derive(Clone, Copy, Default)]
-struct Reign {
+struct EpochLeader {
     epoch: i32,
     decided: (i32, EventId),
     began: (i32, EventId),
@@ -24,50 +27,50 @@ struct Reign {
 
 #[derive(Default)]
 pub(crate) struct OneLeader {
-    reigns: Slots<Vec<Reign>>,
+    epochs: Slots<Vec<EpochLeader>>,
 }
 
 impl Oracle for OneLeader {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Appended
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let Some(place) = moment.place else { return };
-        let event = moment.event;
-        let broker = moment.world.node(event.node).and_then(|node| node.broker).unwrap_or(0);
-        let partition = moment.world.partitions[place].partition;
-        let reigns = self.reigns.at(place);
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let Some(index) = ctx.partition_index else { return };
+        let event = ctx.event;
+        let broker = ctx.world.node(event.node).and_then(|node| node.broker).unwrap_or(0);
+        let partition = ctx.world.partitions[index].partition;
+        let epochs = self.epochs.at(index);
         match &event.kind {
             EventKind::LeadershipDecided { leader, leader_epoch, .. } if *leader > 0 => {
-                findings.fact();
-                let reign = reign(reigns, *leader_epoch);
-                claim(&mut reign.decided, *leader, event, partition, ("decided", *leader_epoch), findings);
+                findings.count_check();
+                let entry = entry_for_epoch(epochs, *leader_epoch);
+                check_unique(&mut entry.decided, *leader, event, partition, ("decided", *leader_epoch), findings);
             }
             EventKind::BecameLeader { leader_epoch, .. } => {
-                findings.fact();
-                let reign = reign(reigns, *leader_epoch);
-                claim(&mut reign.began, broker, event, partition, ("led", *leader_epoch), findings);
-                if reign.decided.0 != 0 && reign.decided.0 != broker {
+                findings.count_check();
+                let entry = entry_for_epoch(epochs, *leader_epoch);
+                check_unique(&mut entry.began, broker, event, partition, ("led", *leader_epoch), findings);
+                if entry.decided.0 != 0 && entry.decided.0 != broker {
                     let summary = format!(
                         "{partition}: {} leads epoch {leader_epoch}, which was given to broker {}",
-                        event.node, reign.decided.0
+                        event.node, entry.decided.0
                     );
-                    let charge = Charge::at(event, Some(partition), "led-by-another", summary);
-                    findings.raise(charge.proven_by([reign.decided.1]));
+                    let draft = ViolationDraft::at(event, Some(partition), "led-by-another", summary);
+                    findings.raise(draft.with_evidence([entry.decided.1]));
                 }
             }
             EventKind::Appended { leading: true, leader_epoch, base_offset, .. } => {
-                findings.fact();
-                let reign = reign(reigns, *leader_epoch);
-                claim(&mut reign.appended, broker, event, partition, ("appended", *leader_epoch), findings);
-                let role = moment.world.replica(place, event.node).map_or(Role::None, |replica| replica.role);
-                if !role.leads() || role.epoch() != *leader_epoch {
+                findings.count_check();
+                let entry = entry_for_epoch(epochs, *leader_epoch);
+                check_unique(&mut entry.appended, broker, event, partition, ("appended", *leader_epoch), findings);
+                let role = ctx.world.replica(index, event.node).map_or(Role::None, |replica| replica.role);
+                if !role.is_leader() || role.epoch() != *leader_epoch {
                     let summary = format!(
                         "{partition}: {} appended offset {base_offset} as the leader of epoch {leader_epoch}, which it does not lead",
                         event.node
                     );
-                    findings.raise(Charge::at(event, Some(partition), "append-without-leadership", summary));
+                    findings.raise(ViolationDraft::at(event, Some(partition), "append-without-leadership", summary));
                 }
             }
             _ => {}
@@ -75,86 +78,94 @@ impl Oracle for OneLeader {
     }
 }
 
-/// The reign of `epoch`: nearly always the last one.
-fn reign(reigns: &mut Vec<Reign>, epoch: i32) -> &mut Reign {
-    let place = match reigns.last() {
-        Some(last) if last.epoch == epoch => reigns.len() - 1,
-        _ => match reigns.binary_search_by_key(&epoch, |reign| reign.epoch) {
-            Ok(place) => place,
-            Err(place) => {
-                reigns.insert(place, Reign { epoch, ..Reign::default() });
-                place
+/// The entry for `epoch`, created on first use. It is nearly always the last one.
+fn entry_for_epoch(epochs: &mut Vec<EpochLeader>, epoch: i32) -> &mut EpochLeader {
+    let index = match epochs.last() {
+        Some(last) if last.epoch == epoch => epochs.len() - 1,
+        _ => match epochs.binary_search_by_key(&epoch, |entry| entry.epoch) {
+            Ok(index) => index,
+            Err(index) => {
+                epochs.insert(index, EpochLeader { epoch, ..EpochLeader::default() });
+                index
             }
         },
     };
-    &mut reigns[place]
+    &mut epochs[index]
 }
 
-fn claim(
+fn check_unique(
     held: &mut (i32, EventId),
     broker: i32,
     event: &Event,
     partition: Partition,
-    (what, epoch): (&str, i32),
+    (action, epoch): (&str, i32),
     findings: &mut Findings,
 ) {
     if held.0 == 0 {
         *held = (broker, event.id);
     } else if held.0 != broker {
-        let summary = match what {
+        let summary = match action {
             "decided" => {
                 format!("{partition}: epoch {epoch} was given to broker {}, and now to broker {broker}", held.0)
             }
-            _ => format!("{partition}: broker {broker} {what} in epoch {epoch}, as broker {} did before", held.0),
+            _ => format!("{partition}: broker {broker} {action} in epoch {epoch}, as broker {} did before", held.0),
         };
-        findings.raise(Charge::at(event, Some(partition), format!("two-{what}"), summary).proven_by([held.1]));
+        findings.raise(
+            ViolationDraft::at(event, Some(partition), format!("two-{action}"), summary).with_evidence([held.1]),
+        );
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("one-leader-per-epoch")
+    fn new_run() -> TestRun {
+        TestRun::new("one-leader-per-epoch")
     }
 
     #[test]
-    fn a_deposed_leader_may_go_on_in_its_own_epoch() {
-        story().commit(1).decide(2, &[2, 3]).leads(2).produce(1, 1).produce(2, 1).quiet();
+    fn deposed_leader_may_continue_in_its_own_epoch() {
+        new_run().commit(1).decide(2, &[2, 3]).leads(2).produce(1, 1).produce(2, 1).assert_passes();
     }
 
     #[test]
-    fn two_brokers_never_lead_one_epoch() {
-        story().leads_in(2, 0).fires(&["two-led", "led-by-another"]);
+    fn two_leaders_in_one_epoch_are_reported() {
+        new_run().leads_in(2, 0).assert_violations(&["two-led", "led-by-another"]);
     }
 
     #[test]
-    fn a_topic_that_was_created_anew_has_epochs_of_its_own_though_nobody_told_of_it() {
-        story().recreate_untold(2).quiet();
-        story().recreate_decided(2).quiet();
+    fn recreated_topic_has_its_own_epochs_even_if_its_creation_is_unreported() {
+        new_run().recreate_unreported(2).assert_passes();
+        new_run().recreate_decided(2).assert_passes();
     }
 
     #[test]
-    fn a_broker_that_has_not_heard_of_the_deletion_goes_on_leading_the_former_topic() {
-        let mut story = story();
-        story.produce(1, 1).recreate_at_once().append_as_leader(1, 1, 1, 0, 7).append_as_leader(2, 0, 1, 0, 8).quiet();
+    fn broker_unaware_of_the_deletion_may_keep_leading_the_deleted_topic() {
+        let mut run = new_run();
+        run.produce(1, 1)
+            .recreate_kraft()
+            .append_as_leader(1, 1, 1, 0, 7)
+            .append_as_leader(2, 0, 1, 0, 8)
+            .assert_passes();
     }
 
     #[test]
-    fn a_deleted_replica_that_is_told_to_lead_once_more_begins_no_new_topic() {
-        let mut story = story();
-        story.delete_topic().stopped(1).leads(1).leads_in(2, 0).fires(&["two-led", "led-by-another"]);
+    fn deleted_replica_that_becomes_leader_again_does_not_start_a_new_topic() {
+        let mut run = new_run();
+        run.delete_topic().deletes_replica(1).leads(1).leads_in(2, 0).assert_violations(&["two-led", "led-by-another"]);
     }
 
     #[test]
-    fn two_brokers_never_append_in_one_epoch() {
-        let mut story = story();
-        story.produce(1, 1).append_as_leader(2, 0, 1, 0, 7).fires(&["two-appended", "append-without-leadership"]);
+    fn two_brokers_appending_in_one_epoch_are_reported() {
+        let mut run = new_run();
+        run.produce(1, 1)
+            .append_as_leader(2, 0, 1, 0, 7)
+            .assert_violations(&["two-appended", "append-without-leadership"]);
     }
 
     #[test]
-    fn an_epoch_is_given_away_once() {
-        story().decide_as(2, 0, &[2, 3], 9, 1).fires(&["two-decided"]);
+    fn epoch_given_to_two_brokers_is_reported() {
+        new_run().decide_as(2, 0, &[2, 3], 9, 1).assert_violations(&["two-decided"]);
     }
 }

@@ -1,77 +1,79 @@
-//! Part of liveness: also before everything is healed, a partition that has what it needs has a leader, and a producer that reaches this
-//! leader gets its records acknowledged. KRaft's controllers do not keep a broker fenced that reaches them.
+//! Part of `liveness`: checks for needless outages, also before settle. A partition whose prerequisites are met has a
+//! leader, a producer that reaches the leader gets acknowledgements, and KRaft's controllers do not keep a reachable
+//! broker fenced.
 //!
-//! A leader needs a quorum of the ensemble, a member of the ISR that runs and, while one is elected, a controller that reaches both. A
-//! write needs the leader, a producer that can know it, and every member of an ISR that is large enough. None of them, and no link between them, may be under a fault.
-//! How long it may take after that is bounded here: requests that were lost before must time out first.
+//! A leader needs a ZooKeeper or KRaft quorum, a running ISR member and, during the election, a controller that reaches
+//! both. A write needs the leader, a producer that can discover it, and every member of a large enough ISR. No fault
+//! may affect these nodes or the links between them. Recovery may then still take up to [`RECOVERY_TIMEOUT`], since
+//! requests lost earlier must time out first.
 
 use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, EventRange, Name, Partition, Phase, QuorumRole, ZabRole, broker_id};
 
-use super::former::holds_up;
+use super::stale_sequence::is_blocked_by_stale_sequence;
 use crate::Context;
-use crate::finding::{Charge, Findings};
+use crate::finding::{Findings, ViolationDraft};
 use crate::kafka::fold::{PartitionFold, World};
 use crate::kafka::records::Records;
-use crate::sparse::Busy;
+use crate::sparse::HintedTable;
 
-/// How long an election, or a producer's next attempt, may take once nothing is in its way, ns. Connections that a fault cut
-/// off are given up within this time, and a controller has worked off what it had to do.
-const PATIENCE: u64 = 30_000_000_000;
+/// The time allowed for an election or a producer's next attempt once nothing blocks it, in nanoseconds. It is enough
+/// for connections broken by a fault to time out, and for a controller to clear its queue.
+const RECOVERY_TIMEOUT: u64 = 30_000_000_000;
 
-/// How often producers that wait are looked at, ns.
-const LOOK: u64 = 1_000_000_000;
+/// The interval between checks for overdue outages, in nanoseconds.
+const CHECK_INTERVAL: u64 = 1_000_000_000;
 
-/// Since when something lasts, by which event, and whether it was reported.
+/// The start of a condition, and whether it was reported.
 #[derive(Clone, Copy)]
-struct Since {
+struct ConditionStart {
     at: u64,
     event: EventId,
     reported: bool,
 }
 
-impl Since {
-    /// Whether it has lasted for too long, once.
-    fn comes_due(&mut self, now: u64) -> bool {
-        let is_due = !self.reported && now >= self.at.saturating_add(PATIENCE);
+impl ConditionStart {
+    /// Returns true once, when the condition has lasted for [`RECOVERY_TIMEOUT`].
+    fn becomes_overdue(&mut self, now: u64) -> bool {
+        let is_due = !self.reported && now >= self.at.saturating_add(RECOVERY_TIMEOUT);
         self.reported |= is_due;
         is_due
     }
 }
 
-/// A producer's records for a partition.
-struct Waiting {
+/// A producer's pending records for a partition.
+struct PendingSends {
     pending: u64,
-    /// When it last had none, or one was acknowledged.
-    progress: Since,
-    /// Since when nothing is in their way.
-    free: Option<u64>,
+    /// The last acknowledgement, or the first send after none was pending.
+    progress: ConditionStart,
+    /// The time since which nothing blocks these records.
+    unblocked_since: Option<u64>,
 }
 
 #[derive(Default)]
 pub(super) struct Outages {
     members: Map<Name, ZabRole>,
     controller: Option<Name>,
-    /// Partitions without a leader that could have one, by their place.
-    leaderless: Map<usize, Since>,
-    waiting: Busy<(Name, Partition), Waiting>,
-    /// Brokers that are fenced although nothing keeps them from taking part.
-    shut_out: Map<Name, Since>,
-    /// When a broker last refused a write to a partition, and by which event.
+    /// Partitions that could have a leader but have none, by partition index.
+    leaderless: Map<usize, ConditionStart>,
+    waiting: HintedTable<(Name, Partition), PendingSends>,
+    /// Brokers that are fenced although they could be registered.
+    fenced: Map<Name, ConditionStart>,
+    /// The time and event of the last rejected write to each partition.
     refused: Map<Partition, (u64, EventId)>,
-    /// What may have changed who lacks what, if its effect was not looked at yet.
+    /// A change whose effect has not been evaluated yet.
     changed: Option<Change>,
-    /// Whether only some partitions were looked at since all were.
-    some_only: bool,
-    next_look: u64,
+    /// Whether the last evaluation covered only some partitions.
+    is_partial: bool,
+    next_check: u64,
 }
 
-/// Events of one instant that may have changed who lacks what.
+/// The events of one instant that may have changed the prerequisites of partitions.
 struct Change {
     at: u64,
-    /// The last of them.
+    /// The last of these events.
     event: EventId,
-    /// The partitions that they are about; none if they may matter to all.
+    /// The affected partitions; `None` if all may be affected.
     only: Option<Set<Partition>>,
 }
 
@@ -84,36 +86,41 @@ impl Outages {
         findings: &mut Findings,
     ) {
         let event = range.first();
-        // Oracles see the world as it was before an event. What one instant changed, such as a thousand new partitions, is looked at once.
+        // Oracles see the state before an event, so a change is evaluated at the next instant. That also evaluates all
+        // changes of one instant, such as a thousand new partitions, together.
         if let Some(change) = self.changed.take_if(|change| change.at < event.at) {
-            self.look(change, world, context);
+            self.evaluate(change, world, context);
         }
-        // Where settle heals a core alone, what cannot recover needs a proof, and the rest of liveness asks for it.
+        // Once a live core is healed, partitions that cannot recover need a proof, which the rest of `liveness` checks.
         let is_excusable = world.settle_at.is_some() && context.core.is_some();
-        let is_judged = !matches!(world.phase, Some(Phase::Warmup | Phase::Verify)) && !is_excusable;
-        if event.at >= self.next_look && is_judged {
-            self.next_look = event.at.saturating_add(LOOK);
-            if self.some_only {
-                self.look(Change { at: event.at, event: event.id, only: None }, world, context);
+        let is_checked = !matches!(world.phase, Some(Phase::Warmup | Phase::Verify)) && !is_excusable;
+        if event.at >= self.next_check && is_checked {
+            self.next_check = event.at.saturating_add(CHECK_INTERVAL);
+            if self.is_partial {
+                self.evaluate(Change { at: event.at, event: event.id, only: None }, world, context);
             }
             self.report(event, (world, records), context, findings);
         }
         let client = event.node;
         match &event.kind {
             EventKind::RecordSent { partition, .. } => {
-                let progress = Since { at: event.at, event: event.id, reported: false };
+                let progress = ConditionStart { at: event.at, event: event.id, reported: false };
                 let known = self.waiting.len();
-                let waiting = self.waiting.slot((client, *partition), || Waiting { pending: 0, progress, free: None });
+                let waiting = self.waiting.slot((client, *partition), || PendingSends {
+                    pending: 0,
+                    progress,
+                    unblocked_since: None,
+                });
                 if waiting.pending == 0 {
                     waiting.progress = progress;
                 }
                 waiting.pending += 1;
                 if self.waiting.len() > known {
-                    self.change(event, Some(*partition));
+                    self.note_change(event, Some(*partition));
                 }
             }
             EventKind::RecordAcked { partition, .. } => {
-                let progress = Since { at: event.at, event: range.last_id(), reported: false };
+                let progress = ConditionStart { at: event.at, event: range.last_id(), reported: false };
                 self.resolve(client, *partition, range.count(), Some(progress));
             }
             EventKind::RecordPolled { .. }
@@ -128,16 +135,16 @@ impl Outages {
 
     #[inline(never)]
     fn observe_rare(&mut self, event: &Event, context: &Context) {
-        self.follow(event, context);
+        self.track(event, context);
         match effect(&event.kind) {
             Effect::None => {}
-            Effect::On(partition) => self.change(event, Some(partition)),
-            Effect::OnAll => self.change(event, None),
+            Effect::On(partition) => self.note_change(event, Some(partition)),
+            Effect::OnAll => self.note_change(event, None),
         }
     }
 
     #[inline(never)]
-    fn change(&mut self, event: &Event, partition: Option<Partition>) {
+    fn note_change(&mut self, event: &Event, partition: Option<Partition>) {
         let before = self.changed.take().map_or(Some(Set::new()), |change| change.only);
         let only = before.zip(partition).map(|(mut only, partition)| {
             only.insert(partition);
@@ -146,11 +153,11 @@ impl Outages {
         self.changed = Some(Change { at: event.at, event: event.id, only });
     }
 
-    fn follow(&mut self, event: &Event, context: &Context) {
+    fn track(&mut self, event: &Event, context: &Context) {
         let client = event.node;
         match &event.kind {
             EventKind::ZabRoleChanged { role, .. } => drop(self.members.insert(client, *role)),
-            // Other brokers follow the metadata log without a vote.
+            // Other brokers are observers of the metadata log, not voters.
             EventKind::QuorumRoleChanged { role, .. }
                 if broker_id(client).is_none() || context.combined.contains(&client) =>
             {
@@ -179,44 +186,45 @@ impl Outages {
         }
     }
 
-    fn resolve(&mut self, client: Name, partition: Partition, count: usize, progress: Option<Since>) {
+    fn resolve(&mut self, client: Name, partition: Partition, count: usize, progress: Option<ConditionStart>) {
         if let Some(waiting) = self.waiting.get_mut(&(client, partition)) {
             waiting.pending = waiting.pending.saturating_sub(count as u64);
             waiting.progress = progress.unwrap_or(waiting.progress);
         }
     }
 
-    /// Finds out who lacks what, and since when.
+    /// Updates which partitions, brokers and producers have their prerequisites met, and since when.
     #[inline(never)]
-    fn look(&mut self, Change { at, event, only }: Change, world: &World, context: &Context) {
-        let site = Site { world, members: &self.members, controller: self.controller };
-        self.some_only = only.is_some();
-        // A partition that was created again has another place.
-        self.leaderless.retain(|place, _| world.is_current(*place));
+    fn evaluate(&mut self, Change { at, event, only }: Change, world: &World, context: &Context) {
+        let view = ClusterView { world, members: &self.members, controller: self.controller };
+        self.is_partial = only.is_some();
+        // A recreated partition has a new index.
+        self.leaderless.retain(|index, _| world.is_current(*index));
         let folds: Vec<(usize, &PartitionFold)> = match &only {
             Some(only) => only.iter().filter_map(|partition| world.find(*partition)).collect(),
             None => world.current().collect(),
         };
-        for (place, fold) in folds.into_iter().filter(|(_, fold)| context.topics.contains_key(&fold.partition.topic)) {
-            if !world.is_deleted(fold.partition) && site.could_have_a_leader(fold) {
-                self.leaderless.entry(place).or_insert(Since { at, event, reported: false });
+        for (index, fold) in folds.into_iter().filter(|(_, fold)| context.topics.contains_key(&fold.partition.topic)) {
+            if !world.is_deleted(fold.partition) && view.could_have_a_leader(fold) {
+                self.leaderless.entry(index).or_insert(ConditionStart { at, event, reported: false });
             } else {
-                self.leaderless.remove(&place);
+                self.leaderless.remove(&index);
             }
         }
         for name in world.broker_names().filter(|_| context.kraft) {
-            if site.could_take_part(name) {
-                self.shut_out.entry(name).or_insert(Since { at, event, reported: false });
+            if view.could_be_unfenced(name) {
+                self.fenced.entry(name).or_insert(ConditionStart { at, event, reported: false });
             } else {
-                self.shut_out.remove(&name);
+                self.fenced.remove(&name);
             }
         }
-        let is_meant = |partition| only.as_ref().is_none_or(|only| only.contains(partition));
-        for ((client, partition), waiting) in self.waiting.iter_mut().filter(|((_, partition), _)| is_meant(partition))
+        let is_affected = |partition| only.as_ref().is_none_or(|only| only.contains(partition));
+        for ((client, partition), waiting) in
+            self.waiting.iter_mut().filter(|((_, partition), _)| is_affected(partition))
         {
             let fold = world.partition(*partition).filter(|_| !world.is_deleted(*partition));
-            let is_free = fold.is_some_and(|fold| site.could_write(*client, fold, context));
-            waiting.free = if is_free { waiting.free.or(Some(at)) } else { None };
+            let is_unblocked = fold.is_some_and(|fold| view.could_write(*client, fold, context));
+            waiting.unblocked_since = if is_unblocked { waiting.unblocked_since.or(Some(at)) } else { None };
         }
     }
 
@@ -228,53 +236,57 @@ impl Outages {
         context: &Context,
         findings: &mut Findings,
     ) {
-        for (place, since) in self.leaderless.iter_mut() {
-            if !since.comes_due(event.at) {
+        for (index, since) in self.leaderless.iter_mut() {
+            if !since.becomes_overdue(event.at) {
                 continue;
             }
-            let fold = &world.partitions[*place];
+            let fold = &world.partitions[*index];
             let stored = fold.decided.map_or(String::new(), |it| format!(" (stored: {}, ISR {})", it.leader, it.isr));
             let summary = format!(
                 "{} has had no working leader for {} s{stored}, though all that an election needs was there",
                 fold.partition,
                 seconds(event.at - since.at)
             );
-            let charge = Charge::at(event, Some(fold.partition), "outage/leaderless", summary);
-            findings.raise(charge.proven_by([since.event, fold.decided.map_or(EventId::ROOT, |it| it.event)]));
+            let draft = ViolationDraft::at(event, Some(fold.partition), "outage/leaderless", summary);
+            findings.raise(draft.with_evidence([since.event, fold.decided.map_or(EventId::ROOT, |it| it.event)]));
         }
-        for (broker, since) in self.shut_out.iter_mut() {
-            if !since.comes_due(event.at) {
+        for (broker, since) in self.fenced.iter_mut() {
+            if !since.becomes_overdue(event.at) {
                 continue;
             }
             let lasts = seconds(event.at - since.at);
             let summary = format!("{broker} has been fenced for {lasts} s, though it runs and reaches the controllers");
-            findings.raise(Charge::at(event, None, "outage/fenced", summary).proven_by([since.event]));
+            findings.raise(ViolationDraft::at(event, None, "outage/fenced", summary).with_evidence([since.event]));
         }
-        let mut waiting: Vec<(&(Name, Partition), &mut Waiting)> =
-            self.waiting.iter_mut().filter(|(_, waiting)| waiting.pending > 0 && waiting.free.is_some()).collect();
-        // Findings come in the order of names.
+        let mut waiting: Vec<(&(Name, Partition), &mut PendingSends)> = self
+            .waiting
+            .iter_mut()
+            .filter(|(_, waiting)| waiting.pending > 0 && waiting.unblocked_since.is_some())
+            .collect();
+        // Report findings in the order of names.
         waiting.sort_unstable_by_key(|(key, _)| **key);
         for ((client, partition), waiting) in waiting {
-            let Waiting { pending, progress, free: Some(free) } = waiting else { continue };
-            let patience = PATIENCE + context.clients.get(client).map_or(0, |facts| facts.request_timeout_ns);
-            let since = (*free).max(progress.at);
-            if progress.reported || event.at < since.saturating_add(patience) {
+            let PendingSends { pending, progress, unblocked_since: Some(unblocked_since) } = waiting else { continue };
+            let timeout = RECOVERY_TIMEOUT + context.clients.get(client).map_or(0, |spec| spec.request_timeout_ns);
+            let since = (*unblocked_since).max(progress.at);
+            if progress.reported || event.at < since.saturating_add(timeout) {
                 continue;
             }
             progress.reported = true;
-            if holds_up(world, records, *client, *partition) {
+            if is_blocked_by_stale_sequence(world, records, *client, *partition) {
                 continue;
             }
             let summary = format!(
                 "{partition}: {client} has {pending} records for it, and none was acknowledged for {} s, though nothing was in their way",
                 seconds(event.at - since)
             );
-            let charge = Charge::at(event, Some(*partition), "outage/blocked", summary).proven_by([progress.event]);
+            let draft =
+                ViolationDraft::at(event, Some(*partition), "outage/blocked", summary).with_evidence([progress.event]);
             let refused = self.refused.get(partition).filter(|(at, _)| *at > progress.at);
-            // What a broker answers says more than the record that waits.
+            // A broker's rejection explains more than the pending record does.
             findings.raise(match refused {
-                Some((at, refusal)) => charge.blaming(*refusal, *at),
-                None => charge,
+                Some((at, refusal)) => draft.caused_by(*refusal, *at),
+                None => draft,
             });
         }
     }
@@ -284,14 +296,13 @@ fn seconds(nanos: u64) -> u64 {
     nanos / 1_000_000_000
 }
 
-/// Whose needs an event may change.
+/// The partitions whose prerequisites an event may change.
 enum Effect {
     None,
     On(Partition),
     OnAll,
 }
 
-/// Which partitions may lack something else after an event, and their producers with them.
 fn effect(kind: &EventKind) -> Effect {
     match kind {
         EventKind::PhaseBegan { .. }
@@ -316,69 +327,70 @@ fn effect(kind: &EventKind) -> Effect {
     }
 }
 
-/// The cluster at one moment.
-struct Site<'a> {
+/// A view of the cluster at one instant, for checking prerequisites.
+struct ClusterView<'a> {
     world: &'a World,
     members: &'a Map<Name, ZabRole>,
     controller: Option<Name>,
 }
 
-impl Site<'_> {
-    /// Whether it runs, and no fault acts on it.
+impl ClusterView<'_> {
+    /// Whether the node is running and no fault affects it.
     fn works(&self, node: Name) -> bool {
-        self.world.node(node).is_none_or(|it| it.alive) && !self.world.faults.hit(node)
+        self.world.node(node).is_none_or(|it| it.alive) && !self.world.faults.affects_node(node)
     }
 
     fn reach_each_other(&self, a: Name, b: Name) -> bool {
-        !self.world.faults.part(a, b)
+        !self.world.faults.affects_link(a, b)
     }
 
-    /// Whether a leader of the ensemble has its quorum.
+    /// Whether a ZooKeeper or KRaft leader has a quorum.
     fn has_quorum(&self) -> bool {
         let working = |(name, _): &(&Name, &ZabRole)| self.works(**name);
-        // One that was cut off may not know yet that another was elected.
+        // A partitioned leader may not know yet that another was elected.
         let mut leaders = self.members.iter().filter(working).filter(|(_, role)| **role == ZabRole::Leading);
         leaders.any(|(leader, _)| {
             let followers = self.members.iter().filter(working).filter(|(_, role)| **role == ZabRole::Following);
-            let in_touch = followers.filter(|(name, _)| self.reach_each_other(**name, *leader)).count();
-            (in_touch + 1) * 2 > self.members.len()
+            let reachable = followers.filter(|(name, _)| self.reach_each_other(**name, *leader)).count();
+            (reachable + 1) * 2 > self.members.len()
         })
     }
 
-    /// Whether KRaft's controllers keep a broker out that could take part.
-    fn could_take_part(&self, broker: Name) -> bool {
+    /// Whether KRaft's controllers keep a broker fenced that could be registered.
+    fn could_be_unfenced(&self, broker: Name) -> bool {
         let registered = self.world.node(broker).is_none_or(|node| node.registered);
-        !registered && self.reaches_the_members(broker) && self.has_quorum()
+        !registered && self.reaches_quorum_members(broker) && self.has_quorum()
     }
 
-    /// Whether the broker works, and no fault parts it from the ensemble or the controllers.
-    fn reaches_the_members(&self, broker: Name) -> bool {
+    /// Whether the broker works, and no fault separates it from a ZooKeeper member or KRaft controller.
+    fn reaches_quorum_members(&self, broker: Name) -> bool {
         self.works(broker) && self.members.keys().all(|member| self.reach_each_other(broker, *member))
     }
 
-    /// Whether the broker works, is registered, and reaches the ensemble.
-    fn is_in_touch(&self, broker: Name) -> bool {
-        // KRaft's controllers register with no one.
+    /// Whether the broker works, is registered, and reaches all quorum members.
+    fn is_connected(&self, broker: Name) -> bool {
+        // KRaft's controllers do not register.
         let registered = self.world.node(broker).is_some_and(|node| node.registered && node.in_session);
-        (registered || broker_id(broker).is_none()) && self.reaches_the_members(broker)
+        (registered || broker_id(broker).is_none()) && self.reaches_quorum_members(broker)
     }
 
-    /// Whether a controller can have `broker` lead: the one that there is, or the next one if its session is over.
+    /// Whether a controller can make `broker` the leader: the current controller, or the next one if its session has
+    /// ended.
     fn is_controlled(&self, broker: Name) -> bool {
-        let in_office = |name: &Name| self.world.node(*name).is_some_and(|node| node.in_session);
-        let controller = self.controller.filter(in_office);
-        controller.is_none_or(|controller| self.is_in_touch(controller) && self.reach_each_other(controller, broker))
+        let has_session = |name: &Name| self.world.node(*name).is_some_and(|node| node.in_session);
+        let controller = self.controller.filter(has_session);
+        controller.is_none_or(|controller| self.is_connected(controller) && self.reach_each_other(controller, broker))
     }
 
-    /// Whether no one leads the partition although someone could.
+    /// Whether the partition has no working leader although one could be elected.
     fn could_have_a_leader(&self, fold: &PartitionFold) -> bool {
         let Some(decision) = &fold.decided else { return false };
-        let can_lead = |broker: Name| self.is_in_touch(broker) && self.is_controlled(broker);
+        let can_lead = |broker: Name| self.is_connected(broker) && self.is_controlled(broker);
         let chosen = self.world.broker_name(decision.leader);
         let chosen = chosen.filter(|name| self.world.node(*name).is_some_and(|node| node.in_session));
         let is_possible = match chosen {
-            // Before its session ends no one else can.
-            Some(chosen) => !leads(fold) && can_lead(chosen),
+            // No other broker can lead until the stored leader's session ends.
+            Some(chosen) => !has_working_leader(fold) && can_lead(chosen),
             None => decision.isr.iter().filter_map(|id| self.world.broker_name(id)).any(can_lead),
         };
         is_possible && self.has_quorum()
@@ -386,132 +398,137 @@ impl Site<'_> {
 
     /// Whether nothing keeps the partition's leader from acknowledging what `client` sends.
     fn could_write(&self, client: Name, fold: &PartitionFold, context: &Context) -> bool {
-        let Some(decision) = fold.decided.filter(|_| leads(fold)) else { return false };
-        let Some(leader) = self.world.broker_name(decision.leader).filter(|leader| self.is_in_touch(*leader)) else {
+        let Some(decision) = fold.decided.filter(|_| has_working_leader(fold)) else { return false };
+        let Some(leader) = self.world.broker_name(decision.leader).filter(|leader| self.is_connected(*leader)) else {
             return false;
         };
-        let least = context.topics.get(&fold.partition.topic).map_or(1, |facts| facts.min_insync);
+        let min_isr = context.topics.get(&fold.partition.topic).map_or(1, |spec| spec.min_insync);
         let mut members = decision.isr.iter().filter_map(|id| self.world.broker_name(id));
-        let in_sync = decision.isr.len() as i32 >= least
+        let in_sync = decision.isr.len() as i32 >= min_isr
             && members.all(|member| self.works(member) && self.reach_each_other(leader, member));
-        let may_know_it = !context.kraft || self.has_quorum() || !self.has_silent_broker();
-        in_sync && may_know_it && self.works(client) && self.reach_each_other(client, leader)
+        let can_discover_leader = !context.kraft || self.has_quorum() || !self.has_unregistered_broker();
+        in_sync && can_discover_leader && self.works(client) && self.reach_each_other(client, leader)
     }
 
-    /// Whether a broker runs and waits for the controllers to register it: until then it listens to no client, and one that knows
-    /// such brokers alone never learns who leads (KIP-899).
-    fn has_silent_broker(&self) -> bool {
+    /// Whether a running broker is waiting to be registered. Until then it accepts no clients, and a client that knows
+    /// only such brokers never finds the leader (KIP-899).
+    fn has_unregistered_broker(&self) -> bool {
         self.world.broker_names().any(|name| self.world.node(name).is_some_and(|node| node.alive && !node.registered))
     }
 }
 
 /// Whether the stored leader leads, in the stored epoch.
-fn leads(fold: &PartitionFold) -> bool {
+fn has_working_leader(fold: &PartitionFold) -> bool {
     let Some(decision) = &fold.decided else { return false };
     let leader = fold.replica(decision.leader);
-    leader.is_some_and(|leader| leader.role.leads() && leader.role.epoch() == decision.epoch)
+    leader.is_some_and(|leader| leader.role.is_leader() && leader.role.epoch() == decision.epoch)
 }
 
 #[cfg(test)]
 mod tests {
     use trace::ZabRole::{Following, Leading, Looking};
 
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    /// Three members of the ensemble, of which the first leads, and chaos.
-    fn story() -> Story {
-        let mut story = Story::of("liveness");
-        story.zab(1, Leading).zab(2, Following).zab(3, Following).chaos();
-        story
+    /// The chaos phase, with three ZooKeeper members of which the first leads.
+    fn new_run() -> TestRun {
+        let mut run = TestRun::new("liveness");
+        run.zab(1, Leading).zab(2, Following).zab(3, Following).chaos();
+        run
     }
 
-    /// A broker that leads died, and its session is over.
-    fn without_leader() -> Story {
-        let mut story = story();
-        story.controller(2, 2).crash(1).session_expired(1).decide(-1, &[2, 3]);
-        story
+    /// The partition's leader has crashed, and its session has expired.
+    fn without_leader() -> TestRun {
+        let mut run = new_run();
+        run.controller(2, 2).crash(1).session_expired(1).decide(-1, &[2, 3]);
+        run
     }
 
-    /// Time passes, and something happens then.
-    fn later(story: &mut Story, seconds: u64) -> &mut Story {
-        story.wait(seconds).view(9, seconds)
-    }
-
-    #[test]
-    fn a_partition_that_could_have_a_leader_has_one_in_the_middle_of_chaos_too() {
-        later(&mut without_leader(), 31).fires(&["outage/leaderless"]);
-        // offline-not-elected-on-return: what repairs it later is no excuse.
-        later(&mut without_leader(), 31).elect(2, &[2, 3]).settle().wait(31).verify().fires(&["outage/leaderless"]);
-        later(&mut without_leader(), 29).elect(2, &[2, 3]).settle().verify().quiet();
-        later(without_leader().elect(2, &[2, 3]), 60).settle().verify().quiet();
+    /// Waits, then emits an unrelated event so that the oracle sees the time.
+    fn advance(run: &mut TestRun, seconds: u64) -> &mut TestRun {
+        run.wait(seconds).view(9, seconds)
     }
 
     #[test]
-    fn what_an_election_lacks_excuses_it() {
+    fn needlessly_leaderless_partition_is_reported_during_chaos() {
+        advance(&mut without_leader(), 31).assert_violations(&["outage/leaderless"]);
+        // offline-not-elected-on-return: a later recovery does not excuse the outage.
+        advance(&mut without_leader(), 31)
+            .elect(2, &[2, 3])
+            .settle()
+            .wait(31)
+            .verify()
+            .assert_violations(&["outage/leaderless"]);
+        advance(&mut without_leader(), 29).elect(2, &[2, 3]).settle().verify().assert_passes();
+        advance(without_leader().elect(2, &[2, 3]), 60).settle().verify().assert_passes();
+    }
+
+    #[test]
+    fn partition_may_be_leaderless_while_an_election_is_impossible() {
         for fault in
             ["broker-2, broker-3", "broker-2 <-> broker-3, zk-1", "zk-1, zk-2", "zk-1 <-> zk-2, zk-3", "broker-2"]
         {
-            let mut story = without_leader();
-            later(story.fault("pause", fault), 40).elect(2, &[2, 3]).settle().verify().quiet();
+            let mut run = without_leader();
+            advance(run.fault("pause", fault), 40).elect(2, &[2, 3]).settle().verify().assert_passes();
         }
-        later(without_leader().zab(1, Looking), 40).elect(2, &[2, 3]).settle().verify().quiet();
-        // The leader's session lives: no one may depose it.
-        later(story().crash(1), 40).elect(2, &[2, 3]).settle().verify().quiet();
+        advance(without_leader().zab(1, Looking), 40).elect(2, &[2, 3]).settle().verify().assert_passes();
+        // The leader's session is still alive, so it cannot be replaced.
+        advance(new_run().crash(1), 40).elect(2, &[2, 3]).settle().verify().assert_passes();
     }
 
     #[test]
-    fn the_clock_starts_when_the_last_obstacle_is_gone() {
+    fn recovery_timeout_starts_when_the_last_fault_ends() {
         let healed = |seconds| {
-            let mut story = without_leader();
-            later(story.fault("pause", "broker-2, broker-3"), 40).healed();
-            later(&mut story, seconds).elect(2, &[2, 3]).settle().verify();
-            story
+            let mut run = without_leader();
+            advance(run.fault("pause", "broker-2, broker-3"), 40).healed();
+            advance(&mut run, seconds).elect(2, &[2, 3]).settle().verify();
+            run
         };
-        healed(29).quiet();
-        healed(31).fires(&["outage/leaderless"]);
+        healed(29).assert_passes();
+        healed(31).assert_violations(&["outage/leaderless"]);
     }
 
     #[test]
-    fn a_broker_that_reaches_the_controllers_is_not_fenced_for_long() {
+    fn reachable_broker_that_stays_fenced_is_reported() {
         let fenced = |seconds| {
-            let mut story = Story::of("liveness");
-            story.kraft().quorum_leads(1, 1).quorum_follows(2, 1).quorum_follows(3, 1).chaos().fences(3);
-            story.isr(1, &[1, 2]).wait(seconds).view(9, 1);
-            story
+            let mut run = TestRun::new("liveness");
+            run.kraft().quorum_leads(1, 1).quorum_follows(2, 1).quorum_follows(3, 1).chaos().fences(3);
+            run.isr(1, &[1, 2]).wait(seconds).view(9, 1);
+            run
         };
-        fenced(31).fires(&["outage/fenced"]);
-        fenced(29).unfences(3).isr(1, &[1, 2, 3]).settle().verify().quiet();
+        fenced(31).assert_violations(&["outage/fenced"]);
+        fenced(29).unfences(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
         let mut cut = fenced(0);
         cut.fault("partition", "broker-3 <-> controller-1, controller-2").wait(60).view(9, 60);
-        cut.healed().unfences(3).isr(1, &[1, 2, 3]).settle().verify().quiet();
+        cut.healed().unfences(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
     }
 
     #[test]
-    fn a_producer_that_nothing_keeps_from_its_leader_gets_its_records_acknowledged() {
+    fn unblocked_producer_without_acknowledgements_is_reported() {
         // keeps-former-leader.
-        later(story().sent(0), 31).acked(0, 0).fires(&["outage/blocked"]);
-        later(story().sent(0), 29).acked(0, 0).settle().verify().quiet();
-        later(story().sent(0).fault("partition", "order-service-0 <-> broker-1"), 40)
+        advance(new_run().sent(0), 31).acked(0, 0).assert_violations(&["outage/blocked"]);
+        advance(new_run().sent(0), 29).acked(0, 0).settle().verify().assert_passes();
+        advance(new_run().sent(0).fault("partition", "order-service-0 <-> broker-1"), 40)
             .acked(0, 0)
             .settle()
             .verify()
-            .quiet();
-        later(story().sent(0).fault("pause", "broker-3"), 40).acked(0, 0).settle().verify().quiet();
-        later(story().isr(1, &[1]).sent(0), 40).acked(0, 0).isr(1, &[1, 2, 3]).settle().verify().quiet();
+            .assert_passes();
+        advance(new_run().sent(0).fault("pause", "broker-3"), 40).acked(0, 0).settle().verify().assert_passes();
+        advance(new_run().isr(1, &[1]).sent(0), 40).acked(0, 0).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
     }
 
     #[test]
-    fn a_producer_may_know_only_brokers_that_wait_for_a_quorum() {
+    fn producer_may_be_blocked_while_a_broker_waits_for_a_quorum() {
         let without_quorum = |is_fenced: bool| {
-            let mut story = Story::of("liveness");
-            story.kraft().quorum_leads(1, 1).quorum_follows(2, 1).quorum_follows(3, 1).chaos();
+            let mut run = TestRun::new("liveness");
+            run.kraft().quorum_leads(1, 1).quorum_follows(2, 1).quorum_follows(3, 1).chaos();
             if is_fenced {
-                story.fences(3).isr(1, &[1, 2]);
+                run.fences(3).isr(1, &[1, 2]);
             }
-            later(story.fault("pause", "controller-2, controller-3").sent(0), 40).acked(0, 0);
-            story
+            advance(run.fault("pause", "controller-2, controller-3").sent(0), 40).acked(0, 0);
+            run
         };
-        without_quorum(true).healed().unfences(3).isr(1, &[1, 2, 3]).settle().verify().quiet();
-        without_quorum(false).fires(&["outage/blocked"]);
+        without_quorum(true).healed().unfences(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
+        without_quorum(false).assert_violations(&["outage/blocked"]);
     }
 }

@@ -1,115 +1,122 @@
-//! O13: once a partition has something of a newer producer epoch, a record or a marker, nothing older is appended to it. And no two producers
-//! fence each other in turn, as those do that share a `transactional.id`.
+//! `producer-fencing` (O13): checks that nothing of an older producer epoch is appended to a partition after a record
+//! or marker of a newer one. Also reports two producers that fence each other in turn because they share a
+//! `transactional.id`.
 //!
-//! From: KIP-98, KAFKA-9144 (fencing forgotten with the producer's state), KAFKA-6119.
-//! Legal: whatever comes after what showed the newer epoch is gone from the log: truncated, or deleted by retention (KIP-360).
+//! Sources: KIP-98, KAFKA-9144 (fencing lost with the producer state), KAFKA-6119.
+//! Legal: any append after the newer epoch's batch was truncated, or deleted by retention (KIP-360).
 //! Not checked: partitions that a producer's next epoch never reached.
 
 use trace::{EventId, EventKind, Name};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
-use crate::kafka::fold::{Held, appended};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
+use crate::kafka::fold::{BatchLookup, appended_batch};
 use crate::sparse::Table;
 use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct ProducerFencing {
-    /// By partition and producer id: the newest epoch, where it stands in the log, and the event.
+    /// By partition index and producer id: the newest epoch, with the offset and event of its first batch.
     newest: Table<(usize, i64), (i16, i64, EventId)>,
-    /// Who began a transaction last under each `transactional.id`, and before that someone else: the nodes, and the last one's event.
-    turns: Table<Name, (Name, Option<Name>, EventId)>,
+    /// By `transactional.id`: the node that began the last transaction, the other node before it, and the event of the
+    /// takeover.
+    id_owners: Table<Name, (Name, Option<Name>, EventId)>,
 }
 
 impl ProducerFencing {
-    /// A new process may take over from an old one. If the old one comes back for it, both mean to be there.
-    fn check_turns(&mut self, moment: &Moment, id: Name, findings: &mut Findings) {
-        findings.fact();
-        let (node, event) = (moment.event.node, moment.event.id);
-        match self.turns.get(&id).copied() {
+    /// Checks for a shared `transactional.id`. A new process may take over from an old one, but if the old one takes
+    /// the id back, both are in use.
+    fn check_shared_id(&mut self, ctx: &EventContext, id: Name, findings: &mut Findings) {
+        findings.count_check();
+        let (node, event) = (ctx.event.node, ctx.event.id);
+        match self.id_owners.get(&id).copied() {
             Some((last, ..)) if last == node => {}
             Some((last, before, proof)) => {
                 if before == Some(node) {
                     let summary = format!(
                         "{node} and {last} have the same transactional.id, `{id}`: each aborts what the other has begun"
                     );
-                    findings.raise(Charge::at(moment.event, None, "shared-id", summary).proven_by([proof]));
+                    findings.raise(ViolationDraft::at(ctx.event, None, "shared-id", summary).with_evidence([proof]));
                 }
-                self.turns.insert(id, (node, Some(last), event));
+                self.id_owners.insert(id, (node, Some(last), event));
             }
-            None => drop(self.turns.insert(id, (node, None, event))),
+            None => drop(self.id_owners.insert(id, (node, None, event))),
         }
     }
 }
 
 impl Oracle for ProducerFencing {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Appended
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        if let EventKind::TransactionBegan { id } = &moment.event.kind {
-            self.check_turns(moment, *id, findings);
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        if let EventKind::TransactionBegan { id } = &ctx.event.kind {
+            self.check_shared_id(ctx, *id, findings);
         }
-        let EventKind::Appended { leading: true, partition, .. } = &moment.event.kind else { return };
-        let (Some(place), Some(batch)) = (moment.place, appended(&moment.event.kind)) else { return };
+        let EventKind::Appended { leading: true, partition, .. } = &ctx.event.kind else { return };
+        let (Some(index), Some(batch)) = (ctx.partition_index, appended_batch(&ctx.event.kind)) else { return };
         if batch.producer_id < 0 {
             return;
         }
-        findings.fact();
-        let key = (place, batch.producer_id);
+        findings.count_check();
+        let key = (index, batch.producer_id);
         let known = self.newest.get(&key).copied().filter(|(epoch, offset, _)| {
-            let log = moment.world.replica(place, moment.event.node).map(|replica| &replica.log);
+            let log = ctx.world.replica(index, ctx.event.node).map(|replica| &replica.log);
             let held = log.map(|log| log.at(*offset));
-            matches!(held, Some(Held::Batch(it)) if (it.producer_id, it.producer_epoch) == (batch.producer_id, *epoch))
+            matches!(held, Some(BatchLookup::Batch(it)) if (it.producer_id, it.producer_epoch) == (batch.producer_id, *epoch))
         });
         match known {
             Some((epoch, _, event)) if batch.producer_epoch < epoch => {
                 let summary = format!(
                     "{partition}: {} appended something of producer id {} in epoch {}, after epoch {epoch} had begun there",
-                    moment.event.node, batch.producer_id, batch.producer_epoch
+                    ctx.event.node, batch.producer_id, batch.producer_epoch
                 );
-                let charge = Charge::at(moment.event, Some(*partition), "older-epoch", summary);
-                findings.raise(charge.proven_by([event]));
+                let draft = ViolationDraft::at(ctx.event, Some(*partition), "older-epoch", summary);
+                findings.raise(draft.with_evidence([event]));
             }
             Some((epoch, ..)) if batch.producer_epoch == epoch => {}
-            _ => drop(self.newest.insert(key, (batch.producer_epoch, batch.base, moment.event.id))),
+            _ => drop(self.newest.insert(key, (batch.producer_epoch, batch.base, ctx.event.id))),
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::transactional("producer-fencing")
+    fn new_run() -> TestRun {
+        TestRun::with_transactions("producer-fencing")
     }
 
     #[test]
-    fn epochs_of_a_producer_only_grow_in_a_partition() {
-        story().produce_as(1, 1, 9, 0, 0).produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 9, 1, 1).quiet();
-        story().produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 9, 0, 5).fires(&["older-epoch"]);
-        story().produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 8, 0, 0).quiet();
+    fn append_with_an_older_producer_epoch_is_reported() {
+        new_run().produce_as(1, 1, 9, 0, 0).produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 9, 1, 1).assert_passes();
+        new_run().produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 9, 0, 5).assert_violations(&["older-epoch"]);
+        new_run().produce_as(1, 1, 9, 1, 0).produce_as(1, 1, 8, 0, 0).assert_passes();
     }
 
     #[test]
-    fn two_producers_that_share_an_id_take_turns() {
-        let began = |story: &mut Story, node: &str| {
-            story.begins_as(node);
+    fn producers_that_alternate_under_one_transactional_id_are_reported() {
+        let began = |run: &mut TestRun, node: &str| {
+            run.begin_transaction_as(node);
         };
-        let mut story = story();
-        ["shop-0", "shop-1", "shop-1"].into_iter().for_each(|node| began(&mut story, node));
-        story.quiet();
-        began(&mut story, "shop-0");
-        story.fires(&["shared-id"]);
+        let mut run = new_run();
+        ["shop-0", "shop-1", "shop-1"].into_iter().for_each(|node| began(&mut run, node));
+        run.assert_passes();
+        began(&mut run, "shop-0");
+        run.assert_violations(&["shared-id"]);
     }
 
     #[test]
-    fn a_marker_of_a_newer_epoch_fences_too_and_one_that_is_gone_does_not() {
-        story().produce_as(1, 1, 9, 0, 0).produce_as(1, 1, 9, 1, -1).produce_as(1, 1, 9, 0, 1).fires(&["older-epoch"]);
-        let mut story = story();
-        story.produce_as(1, 1, 9, 0, 0).replicate(1, 2).produce_as(1, 1, 9, 1, 0).crash(1).elect(2, &[2]);
-        story.produce_as(2, 1, 9, 0, 1).quiet();
+    fn newer_epoch_fences_by_a_marker_too_but_not_once_it_is_lost() {
+        new_run()
+            .produce_as(1, 1, 9, 0, 0)
+            .produce_as(1, 1, 9, 1, -1)
+            .produce_as(1, 1, 9, 0, 1)
+            .assert_violations(&["older-epoch"]);
+        let mut run = new_run();
+        run.produce_as(1, 1, 9, 0, 0).replicate(1, 2).produce_as(1, 1, 9, 1, 0).crash(1).elect(2, &[2]);
+        run.produce_as(2, 1, 9, 0, 1).assert_passes();
     }
 }

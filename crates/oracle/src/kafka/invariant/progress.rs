@@ -1,19 +1,19 @@
-//! Part of liveness: after everything is healed, every producer that has something to send gets at least one record acknowledged.
+//! Part of `liveness`: checks that after healing, every producer with records to send gets at least one acknowledged.
 //!
-//! One that stands still sends nothing, so no record of its is missing: only its silence shows that its buffer leaked, or that it waits
-//! for what never comes. (A consumer that stands still lags, which liveness sees by itself.)
+//! A stuck producer sends nothing, so none of its records is missing. Only its silence reveals a leaked buffer or an
+//! endless wait. (A stuck consumer lags, which `liveness` checks directly.)
 
 use trace::{Event, EventId, EventKind, EventRange, Name};
 
 use crate::Context;
-use crate::finding::{Charge, Findings};
+use crate::finding::{Findings, ViolationDraft};
 use crate::kafka::fold::World;
 use crate::kafka::records::Records;
 use crate::sparse::Table;
 
 #[derive(Default)]
 pub(super) struct Progress {
-    /// When each producer last had a record acknowledged.
+    /// The time and event of each producer's last acknowledgement.
     acked: Table<Name, (u64, EventId)>,
 }
 
@@ -25,7 +25,7 @@ impl Progress {
         }
     }
 
-    /// The clients have stopped.
+    /// Checks every producer once the clients have stopped.
     pub fn conclude(
         &self,
         world: &World,
@@ -35,9 +35,9 @@ impl Progress {
         findings: &mut Findings,
     ) {
         let Some(settle) = world.settle_at else { return };
-        for (name, facts) in &context.clients {
+        for (name, spec) in &context.clients {
             // Services publish in the first half of settle.
-            let has_work = facts.interval_ns > 0 && facts.interval_ns.saturating_mul(2) <= context.bounds.settle_ns / 2;
+            let has_work = spec.interval_ns > 0 && spec.interval_ns.saturating_mul(2) <= context.bounds.settle_ns / 2;
             let runs = world.node(*name).is_some_and(|node| node.alive);
             let Some(sender) = records.senders.get(name).filter(|_| has_work && runs) else { continue };
             let used = sender.records.iter().filter(|(_, record)| record.sent != EventId::ROOT);
@@ -45,14 +45,14 @@ impl Progress {
             if used.all(|partition| world.is_deleted(partition)) {
                 continue;
             }
-            findings.fact();
+            findings.count_check();
             let last = self.acked.get(name).copied().unwrap_or((0, EventId::ROOT));
             if last.0 < settle {
                 let summary = format!(
                     "{name} got no record acknowledged since everything was healed; the last one was at {:.3} s",
                     last.0 as f64 / 1e9
                 );
-                findings.raise(Charge::at(event, None, "stands-still", summary).proven_by([last.1]));
+                findings.raise(ViolationDraft::at(event, None, "stands-still", summary).with_evidence([last.1]));
             }
         }
     }
@@ -60,21 +60,21 @@ impl Progress {
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
     #[test]
-    fn a_producer_goes_on_after_healing() {
+    fn producer_without_an_acknowledgement_after_healing_is_reported() {
         // buffer-memory-leak.
-        let story = || {
-            let mut story = Story::of("liveness");
-            story.publishes_every(1).sent(0).produce(1, 1).acked(0, 0).settle().wait(31);
-            story
+        let new_run = || {
+            let mut run = TestRun::new("liveness");
+            run.publishes_every(1).sent(0).produce(1, 1).acked(0, 0).settle().wait(31);
+            run
         };
-        story().verify().fires(&["stands-still"]);
-        story().sent(1).failed(1).verify().fires(&["stands-still"]);
-        story().sent(1).acked(1, 1).verify().quiet();
-        story().kill_client("order-service-0").verify().quiet();
-        // It publishes too seldom to have something to send.
-        story().publishes_every(20).verify().quiet();
+        new_run().verify().assert_violations(&["stands-still"]);
+        new_run().sent(1).failed(1).verify().assert_violations(&["stands-still"]);
+        new_run().sent(1).acked(1, 1).verify().assert_passes();
+        new_run().kill_client("order-service-0").verify().assert_passes();
+        // The producer publishes too seldom to have a record due.
+        new_run().publishes_every(20).verify().assert_passes();
     }
 }

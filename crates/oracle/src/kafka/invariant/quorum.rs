@@ -1,18 +1,21 @@
-//! O22: an epoch of KRaft's metadata log has one leader, a new leader has all that is committed, and every replica commits the same
-//! records at the same offsets, in order, and keeps them. Its leader decides as `fenced.rs` says.
+//! `quorum` (O22): checks KRaft's metadata log.
 //!
-//! From: Raft's Election Safety, Leader Completeness and State Machine Safety; KIP-595.
-//! Legal: a deposed leader that goes on writing what is never committed. A replica that lost its disk has broken its promises: from then
-//! on only the exits are reported that Kafka's own checks of the log cause.
-//! Not checked: what brokers make of the records (one-leader-per-epoch and isr-safety see that).
+//! - Each epoch has one leader, and a new leader has all committed records.
+//! - Every replica commits the same records at the same offsets, in order, and keeps them.
+//! - The controller relies on no fenced broker (see `fenced`).
+//!
+//! Sources: Raft's Election Safety, Leader Completeness and State Machine Safety; KIP-595.
+//! Legal: a deposed leader that keeps appending records that are never committed. A replica that loses its disk breaks
+//! Raft's assumptions; after that, only exits caused by Kafka's own checks of the log are reported.
+//! Not checked: how brokers apply the records (see `one-leader-per-epoch` and `isr-safety`).
 
 use scenario::FaultType;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, QuorumRole, broker_id};
 
-use super::fenced::Fenced;
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use super::fenced::FencedBrokers;
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 
 /// A batch of the log, without its offset.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,9 +25,9 @@ struct Batch {
     crc: u32,
 }
 
-/// A replica's log, and up to where it has applied it since its process started.
+/// A replica's metadata log, and the offset up to which its current process has applied it.
 #[derive(Default)]
-struct Copy {
+struct MetadataReplica {
     batches: Map<i64, Batch>,
     committed: i64,
 }
@@ -32,153 +35,154 @@ struct Copy {
 #[derive(Default)]
 pub(crate) struct Quorum {
     leaders: Map<i32, (Name, EventId)>,
-    copies: Map<Name, Copy>,
-    /// What any replica has committed, each with the event that first said so.
+    replicas: Map<Name, MetadataReplica>,
+    /// The batches that any replica has committed, each with the first event that committed it.
     committed: Map<i64, (Batch, EventId)>,
-    /// Whether a voter lost what it had promised to keep.
-    broken: bool,
-    fenced: Fenced,
+    /// Whether a fault destroyed synced data, which a voter must keep.
+    data_destroyed: bool,
+    fenced: FencedBrokers,
 }
 
 impl Oracle for Quorum {
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let event = moment.event;
-        if !self.broken {
-            self.fenced.observe(moment, findings);
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let event = ctx.event;
+        if !self.data_destroyed {
+            self.fenced.observe(ctx, findings);
         }
         match &event.kind {
             EventKind::FaultBegan { kind, .. } => {
-                self.broken |= FaultType::parse(kind.as_str()).is_some_and(FaultType::destroys_data);
+                self.data_destroyed |= FaultType::parse(kind.as_str()).is_some_and(FaultType::destroys_data);
             }
             EventKind::FatalError { error, message }
                 if matches!(error.as_str(), "metadata-lost" | "inconsistent-leader") =>
             {
                 let summary = format!("{} exited with {error}: {message}", event.node);
-                findings.raise(Charge::at(event, None, error.as_str(), summary));
+                findings.raise(ViolationDraft::at(event, None, error.as_str(), summary));
             }
             EventKind::NodeStarted { .. } => {
-                if let Some(copy) = self.copies.get_mut(&event.node) {
-                    copy.committed = 0;
+                if let Some(replica) = self.replicas.get_mut(&event.node) {
+                    replica.committed = 0;
                 }
             }
-            EventKind::QuorumRoleChanged { role: QuorumRole::Leader, epoch } if !self.broken => {
-                self.elected(event, *epoch, findings);
+            EventKind::QuorumRoleChanged { role: QuorumRole::Leader, epoch } if !self.data_destroyed => {
+                self.on_elected(event, *epoch, findings);
             }
             EventKind::MetadataAppended { offset, records, epoch, crc } => {
-                let copy = self.copies.entry(event.node).or_default();
-                copy.batches.split_off(offset);
-                copy.batches.insert(*offset, Batch { records: *records, epoch: *epoch, crc: *crc });
+                let replica = self.replicas.entry(event.node).or_default();
+                replica.batches.split_off(offset);
+                replica.batches.insert(*offset, Batch { records: *records, epoch: *epoch, crc: *crc });
             }
             EventKind::MetadataSnapshotLoaded { to } => {
-                let copy = self.copies.entry(event.node).or_default();
+                let replica = self.replicas.entry(event.node).or_default();
                 let before = self.committed.range(..to).map(|(offset, (batch, _))| (*offset, *batch));
-                copy.batches = before.collect();
+                replica.batches = before.collect();
             }
             EventKind::MetadataTruncated { to } => {
-                let copy = self.copies.entry(event.node).or_default();
-                copy.batches.split_off(to);
-                if *to < copy.committed && !self.broken {
+                let replica = self.replicas.entry(event.node).or_default();
+                replica.batches.split_off(to);
+                if *to < replica.committed && !self.data_destroyed {
                     let summary = format!(
                         "{} cut its metadata log to {to}, though it had applied it up to {}",
-                        event.node, copy.committed
+                        event.node, replica.committed
                     );
-                    findings.raise(Charge::at(event, None, "committed-cut", summary));
+                    findings.raise(ViolationDraft::at(event, None, "committed-cut", summary));
                 }
             }
-            EventKind::MetadataCommitted { to, .. } if !self.broken => self.committed(event, *to, findings),
+            EventKind::MetadataCommitted { to, .. } if !self.data_destroyed => self.on_committed(event, *to, findings),
             _ => {}
         }
     }
 }
 
 impl Quorum {
-    fn elected(&mut self, event: &Event, epoch: i32, findings: &mut Findings) {
-        findings.fact();
+    fn on_elected(&mut self, event: &Event, epoch: i32, findings: &mut Findings) {
+        findings.count_check();
         let (leader, first) = *self.leaders.entry(epoch).or_insert((event.node, event.id));
         if leader != event.node {
             let summary = format!("{} leads metadata epoch {epoch}, as {leader} did before", event.node);
-            findings.raise(Charge::at(event, None, "two-leaders", summary).proven_by([first]));
+            findings.raise(ViolationDraft::at(event, None, "two-leaders", summary).with_evidence([first]));
         }
-        let copy = self.copies.entry(event.node).or_default();
-        let missing = self.committed.iter().find(|(offset, (batch, _))| copy.batches.get(offset) != Some(batch));
+        let replica = self.replicas.entry(event.node).or_default();
+        let missing = self.committed.iter().find(|(offset, (batch, _))| replica.batches.get(offset) != Some(batch));
         if let Some((offset, (_, proof))) = missing {
             let summary = format!(
                 "{} leads metadata epoch {epoch} without the record at {offset}, which is committed",
                 event.node
             );
-            findings.raise(Charge::at(event, None, "leader-lacks-committed", summary).proven_by([*proof]));
+            findings.raise(ViolationDraft::at(event, None, "leader-lacks-committed", summary).with_evidence([*proof]));
         }
     }
 
-    fn committed(&mut self, event: &Event, to: i64, findings: &mut Findings) {
-        findings.fact();
-        let copy = self.copies.entry(event.node).or_default();
-        if to < copy.committed {
-            let summary = format!("{} takes back what it applied: {to} after {}", event.node, copy.committed);
-            findings.raise(Charge::at(event, None, "commitment-back", summary));
+    fn on_committed(&mut self, event: &Event, to: i64, findings: &mut Findings) {
+        findings.count_check();
+        let replica = self.replicas.entry(event.node).or_default();
+        if to < replica.committed {
+            let summary = format!("{} takes back what it applied: {to} after {}", event.node, replica.committed);
+            findings.raise(ViolationDraft::at(event, None, "commitment-back", summary));
         }
-        let new = copy.batches.range(copy.committed..to.max(copy.committed));
+        let new = replica.batches.range(replica.committed..to.max(replica.committed));
         for (offset, batch) in new {
             let (known, proof) = self.committed.entry(*offset).or_insert((*batch, event.id));
             if known != batch {
-                let who = if broker_id(event.node).is_some() { "applies" } else { "commits" };
+                let verb = if broker_id(event.node).is_some() { "applies" } else { "commits" };
                 let summary = format!(
-                    "{} {who} another record at {offset} of the metadata log than was committed there",
+                    "{} {verb} another record at {offset} of the metadata log than was committed there",
                     event.node
                 );
-                findings.raise(Charge::at(event, None, "committed-differently", summary).proven_by([*proof]));
+                findings
+                    .raise(ViolationDraft::at(event, None, "committed-differently", summary).with_evidence([*proof]));
             }
         }
-        copy.committed = to.max(copy.committed);
+        replica.committed = to.max(replica.committed);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
     /// The first controller leads epoch 1, and two of three have its first record.
-    fn story() -> Story {
-        let mut story = Story::of("quorum");
-        story.kraft().quorum_leads(1, 1).appends(1, 0, 1, 7).appends(2, 0, 1, 7).commits_metadata(1, 1);
-        story
+    fn new_run() -> TestRun {
+        let mut run = TestRun::new("quorum");
+        run.kraft().quorum_leads(1, 1).appends(1, 0, 1, 7).appends(2, 0, 1, 7).commits_metadata(1, 1);
+        run
     }
 
     #[test]
-    fn an_epoch_has_one_leader() {
-        story().quorum_leads(2, 2).quiet();
-        story().quorum_leads(2, 1).fires(&["two-leaders"]);
+    fn two_leaders_in_one_epoch_are_reported() {
+        new_run().quorum_leads(2, 2).assert_passes();
+        new_run().quorum_leads(2, 1).assert_violations(&["two-leaders"]);
     }
 
     #[test]
-    fn a_new_leader_has_all_that_is_committed() {
-        story().quorum_leads(3, 2).fires(&["leader-lacks-committed"]);
-        story().appends(3, 0, 2, 8).quorum_leads(3, 3).fires(&["leader-lacks-committed"]);
+    fn new_leader_without_a_committed_record_is_reported() {
+        new_run().quorum_leads(3, 2).assert_violations(&["leader-lacks-committed"]);
+        new_run().appends(3, 0, 2, 8).quorum_leads(3, 3).assert_violations(&["leader-lacks-committed"]);
     }
 
     #[test]
-    fn a_snapshot_stands_for_what_is_committed_before_it() {
-        story().loads_snapshot(3, 1).quorum_leads(3, 2).quiet();
-        story().loads_snapshot(3, 0).quorum_leads(3, 2).fires(&["leader-lacks-committed"]);
+    fn snapshot_covers_the_committed_records_before_its_offset() {
+        new_run().loads_snapshot(3, 1).quorum_leads(3, 2).assert_passes();
+        new_run().loads_snapshot(3, 0).quorum_leads(3, 2).assert_violations(&["leader-lacks-committed"]);
     }
 
     #[test]
-    fn every_replica_commits_the_same_records() {
-        story().commits_metadata(2, 1).quiet();
-        story().appends(3, 0, 2, 8).commits_metadata(3, 1).fires(&["committed-differently"]);
+    fn committing_a_different_record_is_reported() {
+        new_run().commits_metadata(2, 1).assert_passes();
+        new_run().appends(3, 0, 2, 8).commits_metadata(3, 1).assert_violations(&["committed-differently"]);
     }
 
     #[test]
     fn an_exit_is_a_violation_if_the_metadata_log_contradicts_itself() {
-        story().exits_with(1, "metadata-lost").fires(&["metadata-lost"]);
-        story().exits_with(1, "inconsistent-leader").fires(&["inconsistent-leader"]);
-        story().exits_with(1, "metadata-log-dir-failed").quiet();
+        new_run().exits_with(1, "metadata-lost").assert_violations(&["metadata-lost"]);
+        new_run().exits_with(1, "inconsistent-leader").assert_violations(&["inconsistent-leader"]);
+        new_run().exits_with(1, "metadata-log-dir-failed").assert_passes();
     }
 
     #[test]
-    fn only_what_is_not_committed_may_be_cut() {
-        story().appends(1, 1, 1, 9).cuts_metadata(1, 1).quiet();
-        story().cuts_metadata(1, 0).fires(&["committed-cut"]);
-        story().commits_metadata(1, 0).fires(&["commitment-back"]);
+    fn truncating_or_uncommitting_a_committed_record_is_reported() {
+        new_run().appends(1, 1, 1, 9).truncates_metadata(1, 1).assert_passes();
+        new_run().truncates_metadata(1, 0).assert_violations(&["committed-cut"]);
+        new_run().commits_metadata(1, 0).assert_violations(&["commitment-back"]);
     }
 }

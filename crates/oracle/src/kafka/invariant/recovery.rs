@@ -1,52 +1,53 @@
-//! O18: a log loaded after its process stopped is a prefix of what it was. A crash loses nothing (the page cache stays); a
-//! power loss loses nothing that was flushed, and, where every message is flushed, nothing that was acknowledged.
+//! `recovery` (O18): checks that a log loaded after a stop is a prefix of what it was. A crash loses nothing, since the
+//! page cache survives. A power loss loses nothing that was flushed and, if every message is flushed, nothing that was
+//! acknowledged.
 //!
-//! From: KAFKA-3968 (directories are fsynced too), KAFKA-10471 (the clean-shutdown marker), crash-consistency work such as
-//! ALICE (Pillai et al., OSDI 2014).
-//! Legal: an unsynced truncation may be undone by a power loss; disks that a fault replaced or let rot; a marker that was
-//! deleted but is back after a power loss; a marker that outlives a process which died before it loaded any log, or which was
-//! killed after it had closed its logs.
-//! Not checked: that the producer state equals a replay (no event tells it); checkpoint files.
+//! Sources: KAFKA-3968 (directories are fsynced too), KAFKA-10471 (the clean shutdown marker), crash-consistency work
+//! such as ALICE (Pillai et al., OSDI 2014).
+//! Legal: a power loss that undoes an unsynced truncation or the deletion of the clean shutdown marker; disks that a
+//! fault replaced or corrupted; a marker that outlives a process that died before it loaded any log, or was killed
+//! after it closed its logs.
+//! Not checked: that the producer state equals a replay (no event reports it); checkpoint files.
 
 use trace::EventKind;
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Moment, Oracle};
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, Oracle};
 use crate::sparse::{Slots, Table};
 use crate::traffic::Traffic;
 
 #[derive(Default)]
 pub(crate) struct Recovery {
-    /// The end of what each broker acknowledged and has not cut since.
+    /// By partition and broker: the end offset of the acknowledged records that have not been truncated since.
     acknowledged: Slots<Table<i32, i64>>,
 }
 
 impl Oracle for Recovery {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::ProduceAcked
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let Some(place) = moment.place else { return };
-        let event = moment.event;
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let Some(index) = ctx.partition_index else { return };
+        let event = ctx.event;
         match &event.kind {
-            EventKind::LogLoaded { log_end, clean, .. } => self.loaded(moment, *log_end, *clean, findings),
-            // A broker that found no log where one should be may say nothing of loading it.
+            EventKind::LogLoaded { log_end, clean, .. } => self.on_loaded(ctx, *log_end, *clean, findings),
+            // A broker whose log is missing may emit no `LogLoaded`.
             EventKind::BecameLeader { log_end, .. } | EventKind::BecameFollower { log_end, .. }
-                if moment.world.replica(place, event.node).is_some_and(|replica| !replica.loaded) =>
+                if ctx.world.replica(index, event.node).is_some_and(|replica| !replica.loaded) =>
             {
-                self.loaded(moment, *log_end, false, findings);
+                self.on_loaded(ctx, *log_end, false, findings);
             }
-            EventKind::ProduceAcked { base_offset, records, .. } if moment.context.flush_every_message => {
+            EventKind::ProduceAcked { base_offset, records, .. } if ctx.context.flush_every_message => {
                 let end = base_offset.saturating_add(i64::from(*records));
-                if let Some(broker) = moment.world.node(event.node).and_then(|node| node.broker) {
-                    let known = self.acknowledged.at(place).entry(broker).or_default();
+                if let Some(broker) = ctx.world.node(event.node).and_then(|node| node.broker) {
+                    let known = self.acknowledged.at(index).entry(broker).or_default();
                     *known = end.max(*known);
                 }
             }
             EventKind::Truncated { to, .. } => {
-                let broker = moment.world.node(event.node).and_then(|node| node.broker);
-                if let Some(known) = broker.and_then(|broker| self.acknowledged.at(place).get_mut(&broker)) {
+                let broker = ctx.world.node(event.node).and_then(|node| node.broker);
+                if let Some(known) = broker.and_then(|broker| self.acknowledged.at(index).get_mut(&broker)) {
                     *known = (*known).min(*to);
                 }
             }
@@ -56,124 +57,145 @@ impl Oracle for Recovery {
 }
 
 impl Recovery {
-    fn loaded(&mut self, moment: &Moment, end: i64, clean: bool, findings: &mut Findings) {
-        let place = moment.place.expect("in a partition");
-        let partition = moment.world.partitions[place].partition;
-        let name = moment.event.node;
-        let Some(node) = moment.world.node(name).filter(|node| !node.bad_disk) else { return };
-        let Some(replica) = moment.world.replica(place, name) else { return };
+    fn on_loaded(&mut self, ctx: &EventContext, end: i64, clean: bool, findings: &mut Findings) {
+        let index = ctx.partition_index.expect("the event has a partition");
+        let partition = ctx.world.partitions[index].partition;
+        let name = ctx.event.node;
+        let Some(node) = ctx.world.node(name).filter(|node| !node.bad_disk) else { return };
+        let Some(replica) = ctx.world.replica(index, name) else { return };
         if replica.log.end == 0 && node.last_stop.is_none() {
             return;
         }
-        findings.fact();
-        let mut charge = |kind: &str, what: String| {
-            let summary = format!("{partition}: {name} {what}");
-            findings.raise(Charge::at(moment.event, Some(partition), kind, summary));
+        findings.count_check();
+        let mut report = |kind: &str, problem: String| {
+            let summary = format!("{partition}: {name} {problem}");
+            findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary));
         };
         if clean && node.crashed_with_logs {
-            charge("recovery-skipped", "believed its shutdown clean after a crash and recovered nothing".to_owned());
+            report("recovery-skipped", "believed its shutdown clean after a crash and recovered nothing".to_owned());
         }
-        let (least, most) = replica.log.loadable(replica.power_lost);
+        let (min_end, max_end) = replica.log.loadable(replica.power_lost);
         let after = if replica.power_lost { "power-loss" } else { "restart" };
-        if end < least {
-            let why = if replica.power_lost { "was flushed" } else { "was written (the page cache stays)" };
-            charge(&format!("lost/after-{after}"), format!("loaded its log up to {end}, and all up to {least} {why}"));
-        } else if end > most {
-            charge(
+        if end < min_end {
+            let detail = if replica.power_lost { "was flushed" } else { "was written (the page cache stays)" };
+            report(
+                &format!("lost/after-{after}"),
+                format!("loaded its log up to {end}, and all up to {min_end} {detail}"),
+            );
+        } else if end > max_end {
+            report(
                 &format!("invented/after-{after}"),
-                format!("loaded its log up to {end}; it never had more than {most}"),
+                format!("loaded its log up to {end}; it never had more than {max_end}"),
             );
         }
         let broker = node.broker.unwrap_or(-1);
-        if replica.amnesiac {
-            // What it acknowledged went with the disk that was replaced.
-            self.acknowledged.at(place).swap_remove(&broker);
+        if replica.lost_data {
+            // The acknowledged records were lost with the replaced disk.
+            self.acknowledged.at(index).swap_remove(&broker);
         }
-        let acknowledged = self.acknowledged.at(place).get(&broker).copied().unwrap_or(0);
-        if (least..acknowledged).contains(&end) {
-            let what =
+        let acknowledged = self.acknowledged.at(index).get(&broker).copied().unwrap_or(0);
+        if (min_end..acknowledged).contains(&end) {
+            let problem =
                 format!("loaded its log up to {end}, and had acknowledged all up to {acknowledged}, each flushed");
-            charge("lost/acknowledged-unflushed", what);
-            self.acknowledged.at(place).insert(broker, end);
+            report("lost/acknowledged-unflushed", problem);
+            self.acknowledged.at(index).insert(broker, end);
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        Story::of("recovery")
+    fn new_run() -> TestRun {
+        TestRun::new("recovery")
     }
 
     #[test]
-    fn a_crash_loses_nothing() {
-        story().commit(3).crash(2).restart(2, 3).quiet();
-        story().commit(3).crash(2).restart(2, 2).fires(&["lost/after-restart"]);
-        story().commit(3).crash(2).restart(2, 4).fires(&["invented/after-restart"]);
+    fn log_end_that_changes_across_a_crash_is_reported() {
+        new_run().commit(3).crash(2).restart(2, 3).assert_passes();
+        new_run().commit(3).crash(2).restart(2, 2).assert_violations(&["lost/after-restart"]);
+        new_run().commit(3).crash(2).restart(2, 4).assert_violations(&["invented/after-restart"]);
     }
 
     #[test]
     fn a_process_that_is_killed_after_it_closed_its_logs_need_not_recover() {
-        story().commit(1).close_logs(2).crash(2).restart_clean(2, 1).quiet();
-        story()
+        new_run().commit(1).close_logs(2).crash(2).restart_clean(2, 1).assert_passes();
+        new_run()
             .commit(1)
             .close_logs(2)
             .crash(2)
             .restart_clean(2, 1)
             .crash(2)
             .restart_clean(2, 1)
-            .fires(&["recovery-skipped"]);
+            .assert_violations(&["recovery-skipped"]);
     }
 
     #[test]
-    fn a_power_loss_may_lose_what_was_not_flushed_only() {
-        story().commit(1).commit(1).flush(2, 1).power_loss(2).restart(2, 1).quiet();
-        story().commit(1).commit(1).flush(2, 1).power_loss(2).restart(2, 2).quiet();
-        story().commit(1).commit(1).flush(2, 1).power_loss(2).restart(2, 0).fires(&["lost/after-power-loss"]);
+    fn power_loss_may_lose_only_unflushed_records() {
+        new_run().commit(1).commit(1).flush(2, 1).power_loss(2).restart(2, 1).assert_passes();
+        new_run().commit(1).commit(1).flush(2, 1).power_loss(2).restart(2, 2).assert_passes();
+        new_run()
+            .commit(1)
+            .commit(1)
+            .flush(2, 1)
+            .power_loss(2)
+            .restart(2, 0)
+            .assert_violations(&["lost/after-power-loss"]);
     }
 
     #[test]
-    fn a_log_that_vanished_with_its_directory_is_a_loss_too() {
-        // no-dir-fsync, KAFKA-3968: the broker makes a new log when it is told to follow.
-        story()
+    fn log_lost_with_its_directory_is_reported() {
+        // no-dir-fsync, KAFKA-3968: the broker creates a new log when it becomes a follower.
+        new_run()
             .commit(1)
             .flush(2, 1)
             .power_loss(2)
             .restart_without_log(2)
             .follows_at(2, 0)
-            .fires(&["lost/after-power-loss"]);
+            .assert_violations(&["lost/after-power-loss"]);
     }
 
     #[test]
     fn an_unsynced_truncation_may_be_undone_by_a_power_loss() {
-        story().produce(1, 2).produce(1, 2).truncate(1, 2).power_loss(1).restart(1, 4).quiet();
-        story().produce(1, 2).produce(1, 2).truncate(1, 2).crash(1).restart(1, 4).fires(&["invented/after-restart"]);
+        new_run().produce(1, 2).produce(1, 2).truncate(1, 2).power_loss(1).restart(1, 4).assert_passes();
+        new_run()
+            .produce(1, 2)
+            .produce(1, 2)
+            .truncate(1, 2)
+            .crash(1)
+            .restart(1, 4)
+            .assert_violations(&["invented/after-restart"]);
     }
 
     #[test]
-    fn where_every_message_is_flushed_nothing_acknowledged_is_lost() {
-        let mut story = story();
-        story.flush_every_message().commit(1).produce_acked(1, 0).power_loss(1).restart(1, 0);
-        story.fires(&["lost/acknowledged-unflushed"]);
+    fn acknowledged_record_lost_despite_flush_every_message_is_reported() {
+        let mut run = new_run();
+        run.flush_every_message().commit(1).produce_acked(1, 0).power_loss(1).restart(1, 0);
+        run.assert_violations(&["lost/acknowledged-unflushed"]);
     }
 
     #[test]
-    fn a_crash_is_no_clean_shutdown() {
-        story().commit(1).crash(2).restart_clean(2, 1).fires(&["recovery-skipped"]);
+    fn skipping_recovery_after_a_crash_is_reported() {
+        new_run().commit(1).crash(2).restart_clean(2, 1).assert_violations(&["recovery-skipped"]);
     }
 
     #[test]
-    fn a_marker_outlives_a_process_that_died_before_it_loaded_a_log_and_no_other() {
-        story().commit(1).exit(2).restart_without_log(2).crash(2).restart_clean(2, 1).quiet();
+    fn clean_shutdown_marker_may_outlive_only_a_process_that_loaded_no_log() {
+        new_run().commit(1).exit(2).restart_without_log(2).crash(2).restart_clean(2, 1).assert_passes();
         // KAFKA-10471.
-        story().commit(1).exit(2).restart_clean(2, 1).crash(2).restart_clean(2, 1).fires(&["recovery-skipped"]);
+        new_run()
+            .commit(1)
+            .exit(2)
+            .restart_clean(2, 1)
+            .crash(2)
+            .restart_clean(2, 1)
+            .assert_violations(&["recovery-skipped"]);
     }
 
     #[test]
-    fn a_replaced_disk_owes_nothing() {
-        story()
+    fn replaced_disk_may_lose_flushed_records() {
+        new_run()
             .commit(1)
             .flush(2, 1)
             .crash(3)
@@ -181,6 +203,6 @@ mod tests {
             .crash(2)
             .fault("replace-disk", "broker-2")
             .restart(2, 0)
-            .quiet();
+            .assert_passes();
     }
 }

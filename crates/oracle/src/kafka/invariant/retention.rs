@@ -1,15 +1,20 @@
-//! O17: nothing above the high watermark is deleted or cleaned; a replica's log start does not go back; and where a log was
-//! cleaned, the record of each key that was acknowledged at the highest offset, or a later one of the key, is read at the end.
+//! `retention` (O17): checks retention and compaction.
 //!
-//! From: KAFKA-5634 (retention beyond the high watermark), KAFKA-3330 (a stale cleaner checkpoint), KIP-58.
-//! Legal: disks that a fault replaced or let rot; a log start that a power loss took back; after an unclean election, or when
-//! a leader began without the record, that it is gone (lost-write and committed-durability tell of that).
-//! Not checked: that a deleted key stays away (no service of a scenario writes tombstones); that a cleaner takes all it may.
+//! - Nothing above the high watermark is deleted or compacted.
+//! - A replica's log start offset does not decrease.
+//! - In a compacted log, the final read returns each key's acknowledged record with the highest offset, or a later one
+//!   of that key.
+//!
+//! Sources: KAFKA-5634 (retention beyond the high watermark), KAFKA-3330 (a stale cleaner checkpoint), KIP-58.
+//! Legal: disks that a fault replaced or corrupted; a log start offset that a power loss reverted; a record lost by an
+//! unclean election or to a leader that lacked it (`lost-write` and `committed-durability` report that).
+//! Not checked: that a deleted key stays deleted (no scenario's service writes tombstones); that compaction removes all
+//! that it may.
 
 use trace::{EventKind, Name};
 
-use crate::finding::{Charge, Findings, FreshRead};
-use crate::judge::{Ending, Moment, Oracle};
+use crate::finding::{Findings, FreshRead, ViolationDraft};
+use crate::judge::{EventContext, FinalContext, Oracle};
 use crate::kafka::fold::{PartitionFold, Replica};
 use crate::kafka::records::{Outcome, Record};
 use crate::sparse::Table;
@@ -18,61 +23,62 @@ use crate::sparse::Table;
 pub(crate) struct Retention;
 
 impl Oracle for Retention {
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let Some(place) = moment.place else { return };
-        let Some(replica) = moment.world.replica(place, moment.event.node) else { return };
-        let partition = moment.world.partitions[place].partition;
-        let broken = match &moment.event.kind {
-            EventKind::LogStartMoved { to, .. } => deleted(replica, *to),
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let Some(index) = ctx.partition_index else { return };
+        let Some(replica) = ctx.world.replica(index, ctx.event.node) else { return };
+        let partition = ctx.world.partitions[index].partition;
+        let problem = match &ctx.event.kind {
+            EventKind::LogStartMoved { to, .. } => log_start_problem(replica, *to),
             EventKind::LogLoaded { log_start, .. } if replica.log.start > 0 => {
-                let trusted = moment.world.node(moment.event.node).is_some_and(|node| !node.bad_disk);
+                let trusted = ctx.world.node(ctx.event.node).is_some_and(|node| !node.bad_disk);
                 (*log_start < replica.log.start && trusted && !replica.power_lost)
-                    .then(|| went_back(replica, *log_start))
+                    .then(|| log_start_decreased(replica, *log_start))
             }
             EventKind::LogCleaned { upto, .. } if *upto > replica.hw => {
-                let what = format!("cleaned its log up to {upto}, and its high watermark is {}", replica.hw);
-                Some(("cleaned/above-high-watermark", what))
+                let detail = format!("cleaned its log up to {upto}, and its high watermark is {}", replica.hw);
+                Some(("cleaned/above-high-watermark", detail))
             }
             EventKind::LogCleaned { .. } => None,
             _ => return,
         };
-        findings.fact();
-        if let Some((kind, what)) = broken {
-            let summary = format!("{partition}: {} {what}", moment.event.node);
-            findings.raise(Charge::at(moment.event, Some(partition), kind, summary));
+        findings.count_check();
+        if let Some((kind, detail)) = problem {
+            let summary = format!("{partition}: {} {detail}", ctx.event.node);
+            findings.raise(ViolationDraft::at(ctx.event, Some(partition), kind, summary));
         }
     }
 
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        for read in ending.end.reads.iter().filter(|read| read.error.is_none()) {
-            let fold = ending.world.partition(read.partition).filter(|fold| fold.cleaned > 0 && fold.unclean.is_none());
-            if let Some(fold) = fold.filter(|fold| !ending.world.is_deleted(fold.partition)) {
-                check_keys(ending, fold, read, findings);
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        for read in ctx.end.reads.iter().filter(|read| read.error.is_none()) {
+            let fold = ctx.world.partition(read.partition).filter(|fold| fold.cleaned > 0 && fold.unclean.is_none());
+            if let Some(fold) = fold.filter(|fold| !ctx.world.is_deleted(fold.partition)) {
+                check_keys(ctx, fold, read, findings);
             }
         }
     }
 }
 
-/// What is wrong with a move of the log start. A log that begins anew at its leader's start has moved already.
-fn deleted(replica: &Replica, to: i64) -> Option<(&'static str, String)> {
+/// Describes what is wrong with a move of the log start offset, if anything. After a full truncation to the leader's
+/// log start, the offset has already moved.
+fn log_start_problem(replica: &Replica, to: i64) -> Option<(&'static str, String)> {
     if to < replica.log.start {
-        return Some(went_back(replica, to));
+        return Some(log_start_decreased(replica, to));
     }
     (to > replica.log.start && to > replica.hw).then(|| {
-        let what = format!("deleted all below {to}, and its high watermark is {}", replica.hw);
-        ("deleted/above-high-watermark", what)
+        let detail = format!("deleted all below {to}, and its high watermark is {}", replica.hw);
+        ("deleted/above-high-watermark", detail)
     })
 }
 
-fn went_back(replica: &Replica, to: i64) -> (&'static str, String) {
+fn log_start_decreased(replica: &Replica, to: i64) -> (&'static str, String) {
     ("log-start/went-back", format!("says its log starts at {to}; it started at {}", replica.log.start))
 }
 
-/// Each key's latest acknowledged record below what was cleaned is there, or a later one of the key.
-fn check_keys(ending: &Ending, fold: &PartitionFold, read: &FreshRead, findings: &mut Findings) {
+/// Checks that each key's latest acknowledged record in the compacted range, or a later one of the key, was read.
+fn check_keys(ctx: &FinalContext, fold: &PartitionFold, read: &FreshRead, findings: &mut Findings) {
     let mut latest: Table<u32, (Name, u64, &Record)> = Table::default();
-    for (producer, sequence, record) in ending.records.iter() {
-        let here = ending.records.partition(record.partition) == fold.partition;
+    for (producer, sequence, record) in ctx.records.iter() {
+        let here = ctx.records.partition(record.partition) == fold.partition;
         if here && record.outcome == Outcome::Acked && record.offset >= 0 {
             let known = latest.entry(record.key).or_insert((producer, sequence, record));
             if record.offset > known.2.offset {
@@ -86,104 +92,116 @@ fn check_keys(ending: &Ending, fold: &PartitionFold, read: &FreshRead, findings:
         if !(start..fold.cleaned).contains(&record.offset) || elected_without {
             continue;
         }
-        findings.fact();
-        if last_read(ending, read, record.key).is_none_or(|offset| offset < record.offset) {
+        findings.count_check();
+        if last_read(ctx, read, record.key).is_none_or(|offset| offset < record.offset) {
             let summary = format!(
                 "{}: {producer}'s record {sequence} at offset {}, the latest acknowledged of its key, is gone from the cleaned log",
                 fold.partition, record.offset
             );
-            let charge = Charge::late(ending.end, Some(fold.partition), "latest-value/lost", summary);
-            findings.raise(charge.proven_by([record.sent, record.resolved]));
+            let draft = ViolationDraft::at_end(ctx.end, Some(fold.partition), "latest-value/lost", summary);
+            findings.raise(draft.with_evidence([record.sent, record.resolved]));
         }
     }
 }
 
 /// The highest offset at which a record of the key was read.
-fn last_read(ending: &Ending, read: &FreshRead, key: u32) -> Option<i64> {
-    let of_key =
-        |producer: Name, sequence: u64| ending.records.record(producer, sequence).is_some_and(|it| it.key == key);
+fn last_read(ctx: &FinalContext, read: &FreshRead, key: u32) -> Option<i64> {
+    let of_key = |producer: Name, sequence: u64| ctx.records.record(producer, sequence).is_some_and(|it| it.key == key);
     let offsets = read.records.iter().filter(|(_, producer, sequence)| of_key(*producer, *sequence));
     offsets.map(|(offset, ..)| *offset).max()
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::Story;
+    use crate::kafka::testing::TestRun;
 
-    fn story() -> Story {
-        let mut story = Story::of("retention");
-        story.compacted();
-        story
+    fn new_run() -> TestRun {
+        let mut run = TestRun::new("retention");
+        run.compacted();
+        run
     }
 
-    /// Records 0 and 1 of one key, 2 of another, all acknowledged; then the first two offsets are cleaned.
-    fn cleaned() -> Story {
-        let mut story = story();
-        story.sent_with_key(0, 7).sent_with_key(1, 7).sent_with_key(2, 8).commit(1).commit(1).commit(1);
-        story.acked(0, 0).acked(1, 1).acked(2, 2).clean(1, 2);
-        story
-    }
-
-    #[test]
-    fn what_is_committed_may_be_deleted_and_cleaned() {
-        story().commit(2).commit(1).log_start(1, 2).clean(1, 3).quiet();
+    /// Records 0 and 1 have one key and record 2 another, all acknowledged. Then the first two offsets are compacted.
+    fn cleaned() -> TestRun {
+        let mut run = new_run();
+        run.sent_with_key(0, 7).sent_with_key(1, 7).sent_with_key(2, 8).commit(1).commit(1).commit(1);
+        run.acked(0, 0).acked(1, 1).acked(2, 2).clean(1, 2);
+        run
     }
 
     #[test]
-    fn nothing_above_the_high_watermark_is_deleted() {
+    fn committed_records_may_be_deleted_and_compacted() {
+        new_run().commit(2).commit(1).log_start(1, 2).clean(1, 3).assert_passes();
+    }
+
+    #[test]
+    fn deletion_above_the_high_watermark_is_reported() {
         // KAFKA-5634.
-        story().commit(2).produce(1, 2).log_start(1, 4).fires(&["deleted/above-high-watermark"]);
+        new_run().commit(2).produce(1, 2).log_start(1, 4).assert_violations(&["deleted/above-high-watermark"]);
     }
 
     #[test]
-    fn nothing_above_the_high_watermark_is_cleaned() {
-        story().commit(2).produce(1, 2).clean(1, 4).fires(&["cleaned/above-high-watermark"]);
+    fn compaction_above_the_high_watermark_is_reported() {
+        new_run().commit(2).produce(1, 2).clean(1, 4).assert_violations(&["cleaned/above-high-watermark"]);
     }
 
     #[test]
-    fn a_log_start_does_not_go_back() {
-        story().commit(2).commit(1).log_start(1, 2).log_start(1, 0).fires(&["log-start/went-back"]);
-        story().commit(2).commit(1).log_start(1, 2).crash(1).restart(1, 3).fires(&["log-start/went-back"]);
+    fn decreasing_log_start_is_reported() {
+        new_run().commit(2).commit(1).log_start(1, 2).log_start(1, 0).assert_violations(&["log-start/went-back"]);
+        new_run()
+            .commit(2)
+            .commit(1)
+            .log_start(1, 2)
+            .crash(1)
+            .restart(1, 3)
+            .assert_violations(&["log-start/went-back"]);
     }
 
     #[test]
-    fn a_power_loss_and_a_replaced_disk_may_take_the_log_start_back() {
-        story().commit(2).commit(1).log_start(1, 2).power_loss(1).restart(1, 3).quiet();
-        let mut replaced = story();
-        replaced.commit(2).commit(1).log_start(1, 2).crash(1).fault("replace-disk", "broker-1").restart(1, 0).quiet();
+    fn log_start_may_decrease_after_a_power_loss_or_disk_replacement() {
+        new_run().commit(2).commit(1).log_start(1, 2).power_loss(1).restart(1, 3).assert_passes();
+        let mut replaced = new_run();
+        replaced
+            .commit(2)
+            .commit(1)
+            .log_start(1, 2)
+            .crash(1)
+            .fault("replace-disk", "broker-1")
+            .restart(1, 0)
+            .assert_passes();
     }
 
     #[test]
-    fn a_follower_that_begins_anew_at_its_leaders_log_start_deletes_nothing() {
-        story().commit(2).truncate(2, 9).log_start(2, 9).quiet();
+    fn full_truncation_to_the_leaders_log_start_is_no_deletion() {
+        new_run().commit(2).truncate(2, 9).log_start(2, 9).assert_passes();
     }
 
     #[test]
-    fn the_latest_value_of_a_key_survives_cleaning_and_earlier_ones_need_not() {
-        cleaned().read(&[(1, 1), (2, 2)]).quiet();
-        cleaned().read(&[(0, 0), (2, 2)]).fires(&["latest-value/lost"]);
-        cleaned().read(&[(2, 2)]).fires(&["latest-value/lost"]);
+    fn compaction_that_removes_the_latest_value_of_a_key_is_reported() {
+        cleaned().read(&[(1, 1), (2, 2)]).assert_passes();
+        cleaned().read(&[(0, 0), (2, 2)]).assert_violations(&["latest-value/lost"]);
+        cleaned().read(&[(2, 2)]).assert_violations(&["latest-value/lost"]);
     }
 
     #[test]
-    fn a_later_record_of_the_key_that_nobody_acknowledged_supersedes_it_too() {
-        let mut story = cleaned();
-        story.sent_with_key(3, 7).commit(1).unknown(3).read(&[(2, 2), (3, 3)]).quiet();
+    fn unacknowledged_later_record_also_supersedes_a_key() {
+        let mut run = cleaned();
+        run.sent_with_key(3, 7).commit(1).unknown(3).read(&[(2, 2), (3, 3)]).assert_passes();
     }
 
     #[test]
-    fn what_an_election_took_is_no_cleaners_doing() {
-        let mut story = cleaned();
-        story.power_loss(1).restart(1, 0).elect(1, &[1]).read(&[]).quiet();
+    fn record_lost_in_an_election_is_not_blamed_on_compaction() {
+        let mut run = cleaned();
+        run.power_loss(1).restart(1, 0).elect(1, &[1]).read(&[]).assert_passes();
     }
 
     #[test]
-    fn above_what_was_cleaned_other_oracles_judge() {
-        cleaned().read(&[(1, 1)]).quiet();
+    fn records_above_the_compacted_range_are_not_checked() {
+        cleaned().read(&[(1, 1)]).assert_passes();
     }
 
     #[test]
-    fn where_nothing_is_compacted_and_nothing_expires_it_does_not_judge() {
-        Story::of("retention").commit(2).vacuous();
+    fn run_without_compaction_or_expiry_is_vacuous() {
+        TestRun::new("retention").commit(2).assert_vacuous();
     }
 }

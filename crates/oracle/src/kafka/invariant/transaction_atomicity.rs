@@ -1,24 +1,28 @@
-//! O11: a transaction ends in the same way everywhere: its markers say what its coordinator decided, no marker ends what was written after
-//! that decision, and each record ends as its producer was told. One whose producer was told nothing is committed only as a whole.
+//! `transaction-atomicity` (O11): checks that a transaction ends in the same way everywhere.
 //!
-//! From: KIP-98, KIP-890; KAFKA-17754 (a delayed EndTxn decides the next transaction), KAFKA-10080 (a completion written twice).
-//! Legal: a marker that comes again and ends nothing; what a deposed leader appends; records that are gone from the log.
+//! - Markers match the coordinator's decision, and none ends records written after that decision.
+//! - Each record is committed or aborted as its producer saw it.
+//! - If the producer got no result, the transaction is committed entirely or not at all.
+//!
+//! Sources: KIP-98, KIP-890; KAFKA-17754 (a delayed EndTxn decides the next transaction), KAFKA-10080 (a completion
+//! written twice).
+//! Legal: a repeated marker that ends nothing; appends by a deposed leader; records that are no longer in the log.
 
 use trace::{EventId, EventKind, Name, Partition, TransactionState};
 
-use crate::finding::{Charge, Findings};
-use crate::judge::{Ending, Moment, Oracle};
-use crate::kafka::fold::Fate;
+use crate::finding::{Findings, ViolationDraft};
+use crate::judge::{EventContext, FinalContext, Oracle};
+use crate::kafka::fold::TransactionStatus;
 use crate::kafka::records::{Outcome, Record};
 use crate::sparse::Table;
 use crate::traffic::Traffic;
 
-/// A transaction as its producer has it.
-struct Told {
+/// A finished transaction as its producer saw it.
+struct ProducerTransaction {
     producer: Name,
-    /// The first record's number and the one after the last.
+    /// The sequence number of the first record, and the one after the last.
     records: (u64, u64),
-    /// None if the producer was not told, or it has ended before that.
+    /// `None` if the producer got no result, or stopped before it did.
     committed: Option<bool>,
     event: EventId,
     at: u64,
@@ -26,21 +30,21 @@ struct Told {
 
 #[derive(Default)]
 pub(crate) struct TransactionAtomicity {
-    /// The open transaction of each client.
+    /// The sequence numbers in each client's open transaction; `None` while it has no records.
     open: Table<Name, Option<(u64, u64)>>,
-    told: Vec<Told>,
+    transaction: Vec<ProducerTransaction>,
 }
 
 impl Oracle for TransactionAtomicity {
-    fn looks_at(&self, traffic: Traffic) -> bool {
+    fn subscribes_to(&self, traffic: Traffic) -> bool {
         traffic == Traffic::Sent
     }
 
-    fn observe(&mut self, moment: &Moment, findings: &mut Findings) {
-        let event = moment.event;
+    fn observe(&mut self, ctx: &EventContext, findings: &mut Findings) {
+        let event = ctx.event;
         match &event.kind {
             EventKind::TransactionBegan { .. } => {
-                self.end(moment, None);
+                self.end(ctx, None);
                 self.open.insert(event.node, None);
             }
             EventKind::RecordSent { sequence, .. } => {
@@ -49,108 +53,121 @@ impl Oracle for TransactionAtomicity {
                     *records = Some((first, sequence + 1));
                 }
             }
-            EventKind::TransactionEnded { committed, .. } => self.end(moment, Some(*committed)),
-            EventKind::NodeStopped { .. } => self.end(moment, None),
+            EventKind::TransactionEnded { committed, .. } => self.end(ctx, Some(*committed)),
+            EventKind::NodeStopped { .. } => self.end(ctx, None),
             EventKind::TransactionMarked { .. }
-                if moment.place.is_some_and(|place| !moment.world.is_deposed(place, event)) =>
+                if ctx.partition_index.is_some_and(|index| !ctx.world.is_deposed(index, event)) =>
             {
-                check_marker(moment, findings);
+                check_marker(ctx, findings);
             }
             _ => {}
         }
     }
 
-    fn finish(&mut self, ending: &Ending, findings: &mut Findings) {
-        let stored = stored(ending);
-        for told in &self.told {
-            findings.fact();
-            let Some(committed) = told.committed else {
-                check_whole(ending, &stored, told, findings);
+    fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
+        let stored = locate_records(ctx);
+        for transaction in &self.transaction {
+            findings.count_check();
+            let Some(committed) = transaction.committed else {
+                check_without_result(ctx, &stored, transaction, findings);
                 continue;
             };
-            let wanted = if committed { Fate::Committed } else { Fate::Aborted };
-            let mut others = (told.records.0..told.records.1).filter_map(|sequence| {
-                let (partition, offset) = *stored.get(&(told.producer, sequence))?;
-                let fate = ending.world.fate(partition, offset)?;
-                (fate != wanted).then_some((sequence, partition, offset))
+            let wanted = if committed { TransactionStatus::Committed } else { TransactionStatus::Aborted };
+            let mut others = (transaction.records.0..transaction.records.1).filter_map(|sequence| {
+                let (partition, offset) = *stored.get(&(transaction.producer, sequence))?;
+                let status = ctx.world.transaction_status(partition, offset)?;
+                (status != wanted).then_some((sequence, partition, offset))
             });
             let Some((first, partition, offset)) = others.next() else { continue };
             let count = others.count() as u64 + 1;
-            let what = if committed { "committed" } else { "aborted" };
+            let outcome_text = if committed { "committed" } else { "aborted" };
             let summary = format!(
-                "{partition}: {} was told that its transaction with the records {} to {} is {what}, and {count} of them are not, the first \
+                "{partition}: {} was told that its transaction with the records {} to {} is {outcome_text}, and {count} of them are not, the first \
                  one record {first} at offset {offset}",
-                told.producer,
-                told.records.0,
-                told.records.1 - 1,
+                transaction.producer,
+                transaction.records.0,
+                transaction.records.1 - 1,
             );
-            let charge = Charge::late(ending.end, Some(partition), format!("torn/{what}"), summary);
-            let record = ending.records.record(told.producer, first);
+            let draft = ViolationDraft::at_end(ctx.end, Some(partition), format!("torn/{outcome_text}"), summary);
+            let record = ctx.records.record(transaction.producer, first);
             let evidence = record.into_iter().flat_map(|record| [record.sent, record.resolved]);
-            findings.raise(charge.blaming(told.event, told.at).proven_by(evidence).times(count));
+            findings
+                .raise(draft.caused_by(transaction.event, transaction.at).with_evidence(evidence).with_count(count));
         }
     }
 }
 
 impl TransactionAtomicity {
-    /// The event's producer has done with its transaction.
-    fn end(&mut self, moment: &Moment, committed: Option<bool>) {
-        let event = moment.event;
+    /// Closes the open transaction of the event's producer.
+    fn end(&mut self, ctx: &EventContext, committed: Option<bool>) {
+        let event = ctx.event;
         if let Some(Some(records)) = self.open.swap_remove(&event.node) {
-            self.told.push(Told { producer: event.node, records, committed, event: event.id, at: event.at });
+            self.transaction.push(ProducerTransaction {
+                producer: event.node,
+                records,
+                committed,
+                event: event.id,
+                at: event.at,
+            });
         }
     }
 }
 
-/// A producer asks for a commit once all records are acknowledged. If some are committed and others were not even taken, no one has asked.
-fn check_whole(ending: &Ending, stored: &Stored, told: &Told, findings: &mut Findings) {
-    let numbers = || told.records.0..told.records.1;
-    let outcome = |sequence| ending.records.record(told.producer, sequence);
+/// Checks a transaction without a result. A producer commits only after all records are acknowledged, so a committed
+/// record next to an unacknowledged one means a commit that it did not request.
+fn check_without_result(
+    ctx: &FinalContext,
+    stored: &RecordLocations,
+    transaction: &ProducerTransaction,
+    findings: &mut Findings,
+) {
+    let numbers = || transaction.records.0..transaction.records.1;
+    let outcome = |sequence| ctx.records.record(transaction.producer, sequence);
     let is_acked = |record: &Record| matches!(record.outcome, Outcome::Acked | Outcome::AckedLate);
     let Some(missing) = numbers().find(|it| outcome(*it).is_some_and(|record| !is_acked(record))) else {
         return;
     };
     let mut committed = numbers().filter_map(|sequence| {
-        let (partition, offset) = *stored.get(&(told.producer, sequence))?;
-        (ending.world.fate(partition, offset) == Some(Fate::Committed)).then_some((sequence, partition, offset))
+        let (partition, offset) = *stored.get(&(transaction.producer, sequence))?;
+        (ctx.world.transaction_status(partition, offset) == Some(TransactionStatus::Committed))
+            .then_some((sequence, partition, offset))
     });
     let Some((first, partition, offset)) = committed.next() else { return };
     let count = committed.count() as u64 + 1;
     let summary = format!(
         "{partition}: half a transaction of {} is committed: {count} of its records {} to {}, the first one record {first} at offset \
          {offset}, and not record {missing}",
-        told.producer,
-        told.records.0,
-        told.records.1 - 1,
+        transaction.producer,
+        transaction.records.0,
+        transaction.records.1 - 1,
     );
-    let charge = Charge::late(ending.end, Some(partition), "torn/half", summary);
+    let draft = ViolationDraft::at_end(ctx.end, Some(partition), "torn/half", summary);
     let evidence = outcome(missing).into_iter().flat_map(|record| [record.sent, record.resolved]);
-    findings.raise(charge.blaming(told.event, told.at).proven_by(evidence).times(count));
+    findings.raise(draft.caused_by(transaction.event, transaction.at).with_evidence(evidence).with_count(count));
 }
 
-/// Where records are, by their producer and number.
-type Stored = Table<(Name, u64), (Partition, i64)>;
+/// The partition and offset of records, by producer and sequence number.
+type RecordLocations = Table<(Name, u64), (Partition, i64)>;
 
-/// Where the records of transactional producers are.
-fn stored(ending: &Ending) -> Stored {
-    let is_of_interest =
-        |producer: &Name| ending.context.clients.get(producer).is_some_and(|facts| facts.transactional);
-    let reads = ending.end.reads.iter().flat_map(|read| {
-        let own = read.records.iter().filter(|(_, producer, _)| is_of_interest(producer));
+/// Locates the records of transactional producers in the final read.
+fn locate_records(ctx: &FinalContext) -> RecordLocations {
+    let is_transactional = |producer: &Name| ctx.context.clients.get(producer).is_some_and(|spec| spec.transactional);
+    let reads = ctx.end.reads.iter().flat_map(|read| {
+        let own = read.records.iter().filter(|(_, producer, _)| is_transactional(producer));
         own.map(|(offset, producer, sequence)| ((*producer, *sequence), (read.partition, *offset)))
     });
     reads.collect()
 }
 
-/// A marker that ends records must say what was decided of them.
-fn check_marker(moment: &Moment, findings: &mut Findings) {
-    let EventKind::TransactionMarked { partition, offset, producer_id, committed, .. } = &moment.event.kind else {
+/// Checks that a marker that ends records matches the coordinator's decision.
+fn check_marker(ctx: &EventContext, findings: &mut Findings) {
+    let EventKind::TransactionMarked { partition, offset, producer_id, committed, .. } = &ctx.event.kind else {
         return;
     };
-    findings.fact();
-    let Some(stored) = moment.world.transactions.of(*producer_id) else { return };
+    findings.count_check();
+    let Some(stored) = ctx.world.transactions.get(*producer_id) else { return };
     let ends_records =
-        moment.place.and_then(|place| moment.world.replica(place, moment.event.node)).is_some_and(|it| {
+        ctx.partition_index.and_then(|index| ctx.world.replica(index, ctx.event.node)).is_some_and(|it| {
             let before = it.log.batches().iter().rev().skip_while(|batch| batch.base >= *offset);
             before.into_iter().find(|batch| batch.producer_id == *producer_id).is_some_and(|last| !last.is_control())
         });
@@ -161,49 +178,81 @@ fn check_marker(moment: &Moment, findings: &mut Findings) {
         S::Empty | S::Ongoing => None,
     };
     if ends_records && decided != Some(*committed) {
-        let what = if *committed { "committed" } else { "aborted" };
+        let outcome_text = if *committed { "committed" } else { "aborted" };
         let kind = if decided.is_none() { "marker/undecided" } else { "marker/otherwise" };
         let summary = format!(
-            "{partition}: the marker at offset {offset} says that the transaction of producer id {producer_id} is {what}, and its \
+            "{partition}: the marker at offset {offset} says that the transaction of producer id {producer_id} is {outcome_text}, and its \
              coordinator has not decided so"
         );
-        findings.raise(Charge::at(moment.event, Some(*partition), kind, summary).proven_by([stored.event]));
+        findings.raise(ViolationDraft::at(ctx.event, Some(*partition), kind, summary).with_evidence([stored.event]));
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::kafka::story::{PRODUCER, Story};
+    use crate::kafka::testing::{PRODUCER, TestRun};
 
-    fn story() -> Story {
-        let mut story = Story::transactional("transaction-atomicity");
-        story.begins().opens(&[0]).sent(0).produce_in_transaction(1, 1).replicate_all().acked(0, 0);
-        story
+    fn new_run() -> TestRun {
+        let mut run = TestRun::with_transactions("transaction-atomicity");
+        run.begin_transaction()
+            .adds_to_transaction(&[0])
+            .sent(0)
+            .produce_in_transaction(1, 1)
+            .replicate_all()
+            .acked(0, 0);
+        run
     }
 
     #[test]
-    fn a_transaction_ends_as_it_was_decided_and_told() {
-        story().decides(true).marks(true).ends(true).read(&[(0, 0)]).quiet();
-        story().decides(false).marks(false).ends(false).read(&[(0, 0)]).quiet();
+    fn marker_that_matches_the_decision_and_the_producers_result_passes() {
+        new_run().prepare_transaction(true).writes_marker(true).end_transaction(true).read(&[(0, 0)]).assert_passes();
+        new_run()
+            .prepare_transaction(false)
+            .writes_marker(false)
+            .end_transaction(false)
+            .read(&[(0, 0)])
+            .assert_passes();
     }
 
     #[test]
-    fn a_marker_that_no_one_decided_on_tears_it() {
-        story().marks(true).fires(&["marker/undecided"]);
-        story().decides(false).marks(true).fires(&["marker/otherwise"]);
-        story().decides(true).marks(true).marks(false).quiet();
+    fn marker_without_a_matching_decision_is_reported() {
+        new_run().writes_marker(true).assert_violations(&["marker/undecided"]);
+        new_run().prepare_transaction(false).writes_marker(true).assert_violations(&["marker/otherwise"]);
+        new_run().prepare_transaction(true).writes_marker(true).writes_marker(false).assert_passes();
     }
 
     #[test]
-    fn a_transaction_is_committed_as_a_whole_or_not_at_all() {
-        story().sent(1).decides(true).marks(true).client_exits(PRODUCER).read(&[(0, 0)]).fires(&["torn/half"]);
-        story().sent(1).decides(false).marks(false).client_exits(PRODUCER).read(&[(0, 0)]).quiet();
-        story().decides(true).marks(true).client_exits(PRODUCER).read(&[(0, 0)]).quiet();
+    fn partly_committed_transaction_is_reported() {
+        new_run()
+            .sent(1)
+            .prepare_transaction(true)
+            .writes_marker(true)
+            .client_exits(PRODUCER)
+            .read(&[(0, 0)])
+            .assert_violations(&["torn/half"]);
+        new_run()
+            .sent(1)
+            .prepare_transaction(false)
+            .writes_marker(false)
+            .client_exits(PRODUCER)
+            .read(&[(0, 0)])
+            .assert_passes();
+        new_run().prepare_transaction(true).writes_marker(true).client_exits(PRODUCER).read(&[(0, 0)]).assert_passes();
     }
 
     #[test]
-    fn a_producer_that_was_told_of_a_commit_finds_its_records_committed() {
-        story().decides(false).marks(false).ends(true).read(&[(0, 0)]).fires(&["torn/committed"]);
-        story().decides(true).marks(true).ends(false).read(&[(0, 0)]).fires(&["torn/aborted"]);
+    fn marker_that_contradicts_the_producers_result_is_reported() {
+        new_run()
+            .prepare_transaction(false)
+            .writes_marker(false)
+            .end_transaction(true)
+            .read(&[(0, 0)])
+            .assert_violations(&["torn/committed"]);
+        new_run()
+            .prepare_transaction(true)
+            .writes_marker(true)
+            .end_transaction(false)
+            .read(&[(0, 0)])
+            .assert_violations(&["torn/aborted"]);
     }
 }

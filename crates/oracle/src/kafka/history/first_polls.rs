@@ -1,0 +1,59 @@
+//! Tracks the offset at which each record of one producer was first polled in one partition.
+
+use trace::{EventId, EventRange};
+
+use crate::sparse::Table;
+
+/// The offset and event of a record's poll.
+pub(super) type Poll = (i64, EventId);
+
+/// The first poll of each record, by sequence number. Records nearly always arrive in the producer's order, and then a
+/// range needs only one entry.
+#[derive(Default)]
+pub(super) struct FirstPolls {
+    /// Sequence numbers in ascending order.
+    sequences: Vec<u64>,
+    /// The start of each range in `sequences`, and the poll of its first record.
+    ranges: Vec<(usize, Poll)>,
+    /// The range that a second reader will probably poll next.
+    expected: usize,
+    /// Records that were first polled after one with a higher sequence number.
+    out_of_order: Table<u64, Poll>,
+}
+
+impl FirstPolls {
+    /// Handles a range whose records are all new, or all at their known offsets. Returns false if the range must be
+    /// checked record by record.
+    pub fn try_add_range(&mut self, range: EventRange<'_>) -> bool {
+        let (event, offset, first) = range.records().next().expect("a range has at least one record");
+        let sequences = range.records().map(|(_, _, sequence)| sequence);
+        if self.is_newest(first) {
+            self.ranges.push((self.sequences.len(), (offset, event)));
+            self.sequences.extend(sequences);
+            return true;
+        }
+        let Some((start, (known, _))) = self.ranges.get(self.expected) else { return false };
+        self.expected += 1;
+        let end = self.ranges.get(self.expected).map_or(self.sequences.len(), |(next, _)| *next);
+        *known == offset && self.sequences[*start..end].iter().copied().eq(sequences)
+    }
+
+    /// Adds the poll of one record. Returns the record's first poll, which may be this one.
+    pub fn add(&mut self, sequence: u64, now: Poll) -> Poll {
+        if self.is_newest(sequence) {
+            self.ranges.push((self.sequences.len(), now));
+            self.sequences.push(sequence);
+            return now;
+        }
+        let Ok(index) = self.sequences.binary_search(&sequence) else {
+            return *self.out_of_order.entry(sequence).or_insert(now);
+        };
+        self.expected = self.ranges.partition_point(|(start, _)| *start <= index);
+        let (start, (offset, event)) = self.ranges[self.expected - 1];
+        (offset + (index - start) as i64, EventId(event.0 + (index - start) as u64))
+    }
+
+    fn is_newest(&self, sequence: u64) -> bool {
+        self.sequences.last().is_none_or(|last| *last < sequence)
+    }
+}

@@ -1,0 +1,127 @@
+//! Part of `liveness`: proves that a partition may stay unassigned in a group whose members are all alive. Only such a
+//! proof excuses that group's lag.
+//!
+//! A cooperative rebalance moves a partition in two steps (KIP-429): the owner revokes it and rejoins, and the next
+//! generation assigns it to the new owner. A static member that restarts between the steps returns to the generation
+//! that left the partition unassigned. It has nothing to revoke, and its return triggers no rebalance (KIP-345), so the
+//! partition is unread until the next one. KIP-814 fixes the similar case of a returning group leader, but not this
+//! one.
+//!
+//! The group leader also triggers a rebalance when a topic gets partitions. A static leader that restarts before it
+//! does so assumes that the assignment was based on the current metadata (`ConsumerCoordinator.onLeaderElected` with
+//! `skipAssignment`).
+
+use sorted::{Map, Set};
+use trace::{Event, EventId, EventKind, GroupState, Name, Partition};
+
+/// The last generation of each group.
+#[derive(Default)]
+pub(super) struct UnassignedPartitions(Map<Name, Generation>);
+
+#[derive(Default)]
+struct Generation {
+    owned: Set<Partition>,
+    /// The event at which all members had joined.
+    begun: Option<EventId>,
+    /// Every member id that the group's leader has had.
+    leaders: Set<Name>,
+    /// The old ids of static members that rejoined under a new one, with the event of the replacement.
+    replaced: Map<Name, EventId>,
+    /// Each partition's last owner, in this generation or an earlier one.
+    last_owner: Map<Partition, Name>,
+}
+
+impl UnassignedPartitions {
+    pub fn observe(&mut self, event: &Event) {
+        match &event.kind {
+            EventKind::GroupStateChanged { group, state: GroupState::CompletingRebalance, .. } => {
+                let known = self.0.entry(*group).or_default();
+                let last_owner = std::mem::take(&mut known.last_owner);
+                *known = Generation { last_owner, begun: Some(event.id), ..Generation::default() };
+            }
+            EventKind::GroupJoined { group, member, leads: true, .. } => {
+                self.0.entry(*group).or_default().leaders.insert(*member);
+            }
+            EventKind::MemberAssigned { group, member, partitions, .. } => {
+                let known = self.0.entry(*group).or_default();
+                known.owned.extend(partitions.iter().copied());
+                known.last_owner.extend(partitions.iter().map(|partition| (*partition, *member)));
+            }
+            EventKind::MemberLeft { group, member, reason, .. } if reason.as_str() == "replaced" => {
+                self.0.entry(*group).or_default().replaced.insert(*member, event.id);
+            }
+            _ => {}
+        }
+    }
+
+    /// The proof that no member of `group` can read `partition`; `None` if one should. `created` is the event that
+    /// recreated the partition, if any.
+    pub fn prove_unassigned(&self, group: Name, partition: Partition, created: Option<EventId>) -> Option<String> {
+        let Generation { owned, begun, leaders, replaced, last_owner } = self.0.get(&group)?;
+        if owned.contains(&partition) {
+            return None;
+        }
+        if last_owner.get(&partition).is_some_and(|owner| replaced.contains_key(owner)) {
+            let reason = "its former one, a static member, was restarted before it could give it up";
+            return Some(format!("{partition} has no owner in group {group}: {reason}"));
+        }
+        let is_new = created.is_some() && created > *begun;
+        let missed = is_new && leaders.iter().any(|leader| replaced.get(leader) > created.as_ref());
+        let reason =
+            "its topic was created again, and the group's leader, a static member, was restarted before it noticed";
+        missed.then(|| format!("{partition} has no owner in group {group}: {reason}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::kafka::testing::TestRun;
+
+    /// Static member `a-1` must revoke `email/0` for `b`, so it is unassigned. A second record is waiting there.
+    fn unassigned() -> TestRun {
+        let mut run = TestRun::with_group("liveness");
+        run.sent(0).commit(1).acked(0, 0).served_offset("a", -1).starts_by_reset("a", 0).polled(0, 0);
+        run.joins("a-1", "i").joins("b", "").generation(2, &[("a-1", &[0]), ("b", &[])]);
+        run.generation(3, &[("a-1", &[]), ("b", &[])]).sent(1).commit(1).acked(1, 1);
+        run
+    }
+
+    /// The signatures that all oracles report if the final read returns `records`.
+    fn found(run: &mut TestRun, records: &[(i64, u64)]) -> Vec<String> {
+        let findings = run.settle().wait(31).verify().read(records).findings();
+        findings.into_iter().map(|finding| finding.signature).collect()
+    }
+
+    #[test]
+    fn a_partition_without_an_owner_is_excused_only_if_its_static_owner_was_restarted() {
+        assert_eq!(found(&mut unassigned(), &[(0, 0), (1, 1)]), ["liveness/lag", "unseen/acked"]);
+        assert!(found(unassigned().leaves("a-1", "replaced").joins("a-2", "i"), &[(0, 0), (1, 1)]).is_empty());
+    }
+
+    #[test]
+    fn recreated_topic_may_be_unassigned_if_the_static_group_leader_restarted_before_noticing() {
+        let missed = |restarts: bool, first: bool| {
+            let mut run = TestRun::with_group("liveness");
+            run.joins("a-1", "i").generation(2, &[("a-1", &[])]);
+            run.leader_join_response("a-1", 2);
+            if restarts && first {
+                run.leaves("a-1", "replaced").joins("a-2", "i");
+            }
+            run.delete_topic().recreate().commit(1);
+            if restarts && !first {
+                run.leaves("a-1", "replaced").joins("a-2", "i");
+            }
+            run.settle().wait(31).verify();
+            run
+        };
+        missed(true, false).assert_passes();
+        missed(true, true).assert_violations(&["lag"]);
+        missed(false, false).assert_violations(&["lag"]);
+    }
+
+    #[test]
+    fn lost_write_is_reported_even_if_the_partition_is_unassigned() {
+        let found = found(unassigned().leaves("a-1", "replaced").joins("a-2", "i"), &[(0, 0)]);
+        assert!(found.iter().any(|signature| signature.starts_with("lost-write/")), "{found:?}");
+    }
+}
