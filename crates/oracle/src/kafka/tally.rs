@@ -243,7 +243,7 @@ impl Tally {
         };
         let index = self.records.partition_index(partition);
         self.records.on_sent(event, index, sequence, key);
-        self.blocked.slot((event.node, index), Blocked::default).sent(event.at);
+        self.blocked.slot((event.node, index), Blocked::default).on_sent(event.at);
     }
 
     fn observe_other(&mut self, range: EventRange<'_>) {
@@ -251,7 +251,7 @@ impl Tally {
         match event.kind {
             EventKind::RecordAcked { partition, .. } => {
                 self.records.on_acked(range);
-                self.blocked(event.node, partition).acked_together(event.at, count);
+                self.blocked(event.node, partition).on_batch_acked(event.at, count);
             }
             EventKind::RecordPolled { partition, producer, .. } => self.on_polled(range, partition, producer),
             EventKind::RecordProcessed { partition, producer, .. } => {
@@ -273,15 +273,15 @@ impl Tally {
         self.accounting.observe(event);
         match &event.kind {
             EventKind::RecordFailed { partition, error, .. } | EventKind::RecordUnknown { partition, error, .. } => {
-                self.blocked(event.node, *partition).given_up(event.at);
+                self.blocked(event.node, *partition).on_failed(event.at);
                 *self.failures.entry((partition.topic, *error)).or_default() += 1;
             }
-            EventKind::ProducerFull { .. } => self.blocked_at(event.node).for_each(|it| it.filled(event.at)),
-            EventKind::ProducerFreed { .. } => self.blocked_at(event.node).for_each(|it| it.freed(event.at)),
+            EventKind::ProducerFull { .. } => self.blocked_at(event.node).for_each(|it| it.on_buffer_full(event.at)),
+            EventKind::ProducerFreed { .. } => self.blocked_at(event.node).for_each(|it| it.on_buffer_freed(event.at)),
             EventKind::ProduceRefused { partition, error } => {
                 *self.refusals.entry((partition.topic, *error)).or_default() += 1;
             }
-            EventKind::NodeStopped { .. } => self.blocked_at(event.node).for_each(|it| it.stopped(event.at)),
+            EventKind::NodeStopped { .. } => self.blocked_at(event.node).for_each(|it| it.on_stopped(event.at)),
             _ => {}
         }
     }

@@ -257,6 +257,7 @@ pub(crate) fn appended_batch(kind: &EventKind) -> Option<Batch> {
 /// The partition that a cluster event concerns. Client and coordinator events are folded elsewhere, and a rejected
 /// Produce may name a partition that does not exist.
 fn partition_of(kind: &EventKind) -> Option<Partition> {
-    let elsewhere = kind.of_client() || kind.of_coordinator() || matches!(kind, EventKind::ProduceRefused { .. });
+    let elsewhere =
+        kind.is_client_event() || kind.is_coordinator_event() || matches!(kind, EventKind::ProduceRefused { .. });
     if elsewhere { None } else { kind.partition() }
 }

@@ -25,7 +25,7 @@ use crate::traffic::Traffic;
 #[derive(Default)]
 pub(crate) struct Duplicate {
     /// By producer and partition, since a record that a service resent may be in two partitions.
-    seen: Table<(Name, Partition), FirstPolls>,
+    first_polls: Table<(Name, Partition), FirstPolls>,
     /// By partition, producer id and producer epoch: the log end offset that the leader had loaded at its start, noted
     /// when that producer epoch began.
     before_start: Table<(Partition, i64, i16), i64>,

@@ -177,7 +177,7 @@ fn changes_health(kind: &EventKind) -> bool {
 /// The existing partitions of the scenario's topics, including those added during the run.
 fn expected_partitions(world: &World, context: &Context) -> Set<Partition> {
     let declared = context.topics.iter();
-    let declared = declared.flat_map(|(topic, spec)| (0..facts.partitions).map(|index| (*topic, index)));
+    let declared = declared.flat_map(|(topic, spec)| (0..spec.partitions).map(|index| (*topic, index)));
     let mut all: Set<Partition> = declared.map(|(topic, index)| Partition { topic, index }).collect();
     all.extend(world.current().map(|(_, fold)| fold.partition).filter(|p| context.topics.contains_key(&p.topic)));
     all.retain(|partition| !world.is_deleted(*partition));
