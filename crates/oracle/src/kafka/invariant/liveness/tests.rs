@@ -1,0 +1,250 @@
+//! Tests of the `liveness` oracle.
+
+use trace::GroupState;
+
+use crate::kafka::testing::TestRun;
+
+fn new_run() -> TestRun {
+    TestRun::new("liveness")
+}
+
+#[test]
+fn cluster_that_recovers_and_catches_up_passes() {
+    let mut run = new_run();
+    run.crash(1).elect(2, &[2, 3]).restart(1, 0).settle().wait(5).follows(1).sent(0).produce(2, 1);
+    run.replicate(2, 1)
+        .replicate(2, 3)
+        .hw(2, 1)
+        .acked(0, 0)
+        .isr(2, &[1, 2, 3])
+        .polled(0, 0)
+        .wait(60)
+        .verify()
+        .assert_passes();
+}
+
+#[test]
+fn partition_without_a_leader_is_reported() {
+    new_run().decide(-1, &[1]).settle().wait(31).verify().assert_violations(&["leaderless"]);
+    new_run().crash(1).settle().wait(31).verify().assert_violations(&["leaderless"]);
+}
+
+#[test]
+fn elected_leader_that_never_starts_leading_is_reported() {
+    new_run().decide(2, &[1, 2, 3]).settle().wait(31).verify().assert_violations(&["leader-unaware"]);
+}
+
+#[test]
+fn leader_may_apply_a_decision_that_its_controller_never_reported() {
+    new_run().leads_unreported(2, (1, 1), &[1, 2, 3]).follows(1).settle().wait(31).verify().assert_passes();
+    let mut late = new_run();
+    late.decide_as(3, 2, &[1, 2, 3], 2, 1).leads_unreported(2, (1, 1), &[1, 2, 3]).settle().wait(31).verify();
+    late.assert_violations(&["leader-unaware"]);
+}
+
+#[test]
+fn live_replica_outside_the_isr_is_reported_but_not_a_dead_one() {
+    new_run().isr(1, &[1, 2]).settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
+    new_run().crash(3).isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();
+}
+
+#[test]
+fn broker_exit_is_reported_after_healing_but_not_before() {
+    new_run().settle().exit(3).wait(31).verify().assert_violations(&["halted"]);
+    new_run().exit(3).isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();
+}
+
+#[test]
+fn requested_shutdown_may_finish_after_healing() {
+    let mut run = new_run();
+    run.fault("shutdown", "broker-3").settle().exits_on_request(3).isr(1, &[1, 2]).wait(31).verify().assert_passes();
+}
+
+#[test]
+fn recovery_after_the_deadline_is_reported() {
+    new_run().isr(1, &[1, 2]).settle().wait(31).isr(1, &[1, 2, 3]).verify().assert_violations(&["isr-incomplete"]);
+    new_run().isr(1, &[1, 2]).settle().wait(29).isr(1, &[1, 2, 3]).wait(9).verify().assert_passes();
+}
+
+#[test]
+fn partition_that_recovered_once_may_be_unhealthy_at_the_deadline() {
+    let mut run = new_run();
+    run.settle().wait(29).isr(1, &[1, 2]).wait(2).isr(1, &[1, 2, 3]).verify().assert_passes();
+}
+
+#[test]
+fn rebalance_that_waits_too_long_for_sync_group_is_reported() {
+    let waits = |seconds| {
+        let mut run = TestRun::with_group("liveness");
+        run.group_state(GroupState::CompletingRebalance, 2).wait(seconds);
+        run
+    };
+    waits(20).group_state(GroupState::Stable, 2).assert_violations(&["rebalance-stuck"]);
+    waits(20).assert_violations(&["rebalance-stuck"]);
+    waits(12).group_state(GroupState::Stable, 2).assert_passes();
+    let mut dead = waits(2);
+    dead.crash(1).wait(20).coordinator(2).group_state(GroupState::Stable, 2).assert_passes();
+}
+
+#[test]
+fn member_kept_too_long_without_sync_group_is_reported() {
+    let waits = |member: &str, seconds| {
+        let mut run = TestRun::with_group("liveness");
+        run.joins("a", "").joins("b", "").group_state(GroupState::CompletingRebalance, 2).syncs("a");
+        run.group_state(GroupState::Stable, 2).wait(seconds).leaves(member, "session-timeout");
+        run
+    };
+    waits("b", 20).assert_violations(&["member-unsynced"]);
+    waits("b", 12).assert_passes();
+    waits("a", 20).assert_passes();
+    let mut late = waits("a", 20);
+    late.syncs("b").assert_violations(&["member-unsynced"]);
+    let mut replaced = waits("a", 20);
+    replaced.leaves("b", "replaced").joins("c", "").leaves("c", "session-timeout").assert_passes();
+}
+
+#[test]
+fn lag_is_excused_if_the_static_owner_restarted_before_revoking() {
+    let restarts = |replaced: &str| {
+        let mut run = TestRun::with_group("liveness");
+        run.commit(1).joins("a", "a").joins("b", "b").generation(1, &[("a", &[0])]).acquires("a", 1, &[0]);
+        run.generation(2, &[("a", &[]), ("b", &[])]).leaves(replaced, "replaced").joins("c", "c").settle();
+        run
+    };
+    restarts("a").verify().assert_passes();
+    restarts("b").verify().assert_violations(&["lag"]);
+    restarts("a").generation(3, &[("b", &[0])]).verify().assert_violations(&["lag"]);
+    restarts("a").expect("liveness").verify().assert_violations(&["lag"]);
+}
+
+#[test]
+fn broker_that_cannot_reach_a_controller_outside_the_live_core_is_excused() {
+    let mut run = new_run();
+    run.kraft().core(&["broker-1", "broker-3"]).controller_returns(3).fault("isolate", "broker-3");
+    run.isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();
+    let mut reachable = new_run();
+    reachable.kraft().core(&["broker-1", "broker-3"]).controller_returns(3);
+    reachable.isr(1, &[1, 2]).settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
+}
+
+#[test]
+fn only_the_live_core_must_recover() {
+    let mut run = new_run();
+    run.core(&["broker-1", "broker-2"]).isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();
+    run = new_run();
+    run.core(&["broker-1", "broker-3"])
+        .isr(1, &[1, 2])
+        .settle()
+        .wait(31)
+        .verify()
+        .assert_violations(&["isr-incomplete"]);
+}
+
+#[test]
+fn partition_in_a_live_core_is_excused_only_with_a_proof() {
+    // Broker 1 is outside the core, keeps its ZooKeeper session, and is leader or controller, so it is never
+    // deposed.
+    let mut run = new_run();
+    run.core(&["broker-2", "broker-3"]).isr(1, &[1]).settle().wait(31).verify().assert_passes();
+    // Without a session it is deposed, so nothing blocks the core.
+    run = new_run();
+    run.core(&["broker-2", "broker-3"]).isr(2, &[2, 3]).controller(2, 2).elect(2, &[2]).crash(1);
+    run.settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
+}
+
+#[test]
+fn partition_that_is_unhealthy_again_at_verify_is_reported() {
+    new_run().settle().wait(31).isr(1, &[1, 2]).verify().assert_violations(&["relapsed/isr-incomplete"]);
+    new_run().settle().wait(31).isr(1, &[1, 2]).isr(1, &[1, 2, 3]).verify().assert_passes();
+}
+
+#[test]
+fn send_numbered_for_a_deleted_topic_may_stay_pending() {
+    new_run().recreate_kraft().sent(0).deletes_replica(1).follows(1).settle().verify().assert_passes();
+    new_run().sent(0).recreate_kraft().deletes_replica(1).follows(1).settle().verify().assert_passes();
+    new_run()
+        .recreate_kraft()
+        .deletes_replica(1)
+        .follows(1)
+        .sent(0)
+        .settle()
+        .verify()
+        .assert_violations(&["unresolved-sends"]);
+    // The producer's later records for the partition are blocked too.
+    new_run().sent(0).recreate_kraft().deletes_replica(1).follows(1).sent(1).settle().verify().assert_passes();
+}
+
+#[test]
+fn send_without_an_outcome_is_reported_unless_its_producer_died() {
+    new_run().sent(0).settle().verify().assert_violations(&["unresolved-sends"]);
+    new_run().sent(0).kill_client("order-service-0").settle().verify().assert_passes();
+    new_run().sent(0).unknown(0).settle().verify().assert_passes();
+}
+
+#[test]
+fn summary_distinguishes_a_recent_pending_send_from_a_stuck_one() {
+    let summary_after = |seconds| {
+        let findings = new_run().sent(0).settle().wait(seconds).verify().findings();
+        let open = findings.into_iter().find(|finding| finding.signature == "liveness/unresolved-sends");
+        open.expect("a send without an outcome").summary
+    };
+    assert!(summary_after(0).contains("still at work"), "{}", summary_after(0));
+    assert!(summary_after(5).contains("never learned"), "{}", summary_after(5));
+}
+
+#[test]
+fn consumer_lag_at_verify_is_reported() {
+    new_run().commit(2).settle().polled(0, 0).verify().assert_violations(&["lag"]);
+    new_run().commit(2).settle().polled(0, 0).polled(1, 1).verify().assert_passes();
+}
+
+#[test]
+fn recreated_topic_must_be_healthy_and_read_but_a_deleted_one_need_not() {
+    let gone = || {
+        let mut run = new_run();
+        run.commit(4).starts_by_reset("mail-service-0", 0).polled(0, 0).polled(1, 1).polled(2, 2).polled(3, 3);
+        run.delete_topic();
+        run
+    };
+    gone()
+        .deletes_replica(1)
+        .deletes_replica(2)
+        .deletes_replica(3)
+        .sent(4)
+        .settle()
+        .wait(31)
+        .verify()
+        .unreadable("no leader")
+        .assert_passes();
+    gone().recreate().settle().wait(31).verify().assert_passes();
+    gone().recreate().isr(1, &[1, 2]).settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
+    // The consumer's position is from the deleted topic, and beyond the end of the new one.
+    gone().recreate().commit(1).settle().wait(31).verify().assert_violations(&["lag"]);
+}
+
+#[test]
+fn recreated_topic_is_checked_even_if_its_creation_is_unreported() {
+    let recreated = || {
+        let mut run = new_run();
+        run.commit(1).polled(0, 0).recreate_unreported(2).settle().wait(31).verify();
+        run
+    };
+    recreated().assert_passes();
+    recreated().unreadable("no leader").assert_violations(&["unreadable"]);
+}
+
+#[test]
+fn a_topic_that_an_operator_failed_to_delete_must_be_healthy() {
+    let mut run = new_run();
+    run.fault("delete-topic", "email")
+        .isr(1, &[1, 2])
+        .settle()
+        .wait(31)
+        .verify()
+        .assert_violations(&["isr-incomplete"]);
+}
+
+#[test]
+fn unreadable_partition_is_reported() {
+    new_run().settle().verify().unreadable("no leader").assert_violations(&["unreadable"]);
+}
