@@ -7,7 +7,7 @@ use trace::Name;
 /// The configuration and expectations of a run, taken from its plan.
 #[derive(Clone, Debug, Default)]
 pub struct Context {
-    /// The topics of the scenario; internal topics are not listed.
+    /// The topics of the scenario, and the internal topics that its groups and transactions use.
     pub topics: Map<Name, TopicSpec>,
     /// Every client by its node name, such as `order-service-0`.
     pub clients: Map<Name, ClientSpec>,
