@@ -1,9 +1,9 @@
-//! Loading, seeking, every layout and whole frames over a large synthetic trace.
+//! Benchmarks loading, seeking, every layout and whole frames on a large synthetic trace.
 //!
-//! The number of events comes from `ODRADEK_BENCH_EVENTS` (default one million): `ODRADEK_BENCH_EVENTS=10000000 cargo bench
-//! -p odradek-benches --bench visualizer` measures a large trace. `ODRADEK_BENCH_FRAMES=1` measures
-//! frames only, and `ODRADEK_BENCH_TRACE=FILE` those of a trace. What loading and frames cost is also printed in CPU time, which other
-//! programs on the machine do not change.
+//! `ODRADEK_BENCH_EVENTS` sets the number of events (default: one million), as in `ODRADEK_BENCH_EVENTS=10000000 cargo
+//! bench -p odradek-benches --bench visualizer`. `ODRADEK_BENCH_FRAMES=1` measures only frames, and
+//! `ODRADEK_BENCH_TRACE=FILE` measures frames on that trace. The cost of loading and of frames is also printed as CPU
+//! time, which other programs on the machine do not affect.
 
 use std::hint::black_box;
 
@@ -16,14 +16,14 @@ use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::layout::{self, Axis, EventRows, LogView, View};
 use visualizer_ui::model::{Direction, Model, Query, RecordId, load, parse_bytes};
 
-/// The bundled run, over and over: the times, offsets, sequences and ids of each round follow those of the round before.
+/// Repeats part of the bundled run. Each round continues the times, offsets, sequences and ids of the previous one.
 fn events(count: usize) -> (Model, Vec<Event>) {
     let example = Model::example();
-    // Only steady traffic repeats without contradicting itself: the warm-up after the cluster is up.
+    // Only steady traffic can be repeated consistently, so use the warm-up after the cluster has started.
     let from = 4_000;
     let to = example.outline().faults[0].index;
     let mut round = example.events()[from..to].to_vec();
-    // Phases begin once in a run: something without an effect takes their place.
+    // A phase begins only once per run, so replace these events with one that has no effect.
     for event in round.iter_mut().filter(|event| matches!(event.kind, trace::EventKind::PhaseBegan { .. })) {
         event.kind = trace::EventKind::NodeResumed;
     }
@@ -80,8 +80,8 @@ fn resident_megabytes() -> u64 {
     line.and_then(|line| line.trim().trim_end_matches(" kB").parse::<u64>().ok()).unwrap_or(0) / 1024
 }
 
-/// What this process has used of the CPU so far, in seconds: user and system time, in the kernel's hundredths.
-fn processor_seconds() -> f64 {
+/// The user and system CPU time of this process in seconds, at a resolution of 10 ms.
+fn cpu_seconds() -> f64 {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
     let after_name = stat.rsplit_once(')').map_or("", |(_, rest)| rest);
     let ticks: f64 = after_name.split_whitespace().skip(11).take(2).filter_map(|ticks| ticks.parse::<f64>().ok()).sum();
@@ -90,25 +90,26 @@ fn processor_seconds() -> f64 {
 
 fn main() {
     if let Some(path) = std::env::var_os("ODRADEK_BENCH_TRACE") {
-        return frames(load(path.as_ref()).wait().expect("a trace").model);
+        return frames(load(path.as_ref()).wait().expect("failed to load ODRADEK_BENCH_TRACE").model);
     }
     let count = std::env::var("ODRADEK_BENCH_EVENTS").ok().and_then(|count| count.parse().ok()).unwrap_or(1_000_000);
     let mut criterion = Criterion::default().sample_size(10).configure_from_args();
     let (example, events) = events(count);
     let header = example.header().clone();
     let file = |compressed| {
-        let mut writer = TraceWriter::new(Vec::new(), &header, compressed).expect("memory");
-        events.iter().for_each(|event| writer.event(event).expect("memory"));
-        writer.finish().expect("memory")
+        let mut writer =
+            TraceWriter::new(Vec::new(), &header, compressed).expect("failed to write the trace to memory");
+        events.iter().for_each(|event| writer.event(event).expect("failed to write the trace to memory"));
+        writer.finish().expect("failed to write the trace to memory")
     };
     let (plain, compressed) = (file(false), file(true));
     drop(events);
-    let before = (resident_megabytes(), processor_seconds());
+    let before = (resident_megabytes(), cpu_seconds());
     let began = std::time::Instant::now();
-    let model = parse_bytes(&compressed).expect("sound");
+    let model = parse_bytes(&compressed).expect("failed to parse the generated trace");
     assert_eq!((model.len(), model.problem()), (count, None));
     let grown = resident_megabytes().saturating_sub(before.0);
-    let (wall, used) = (began.elapsed(), processor_seconds() - before.1);
+    let (wall, used) = (began.elapsed(), cpu_seconds() - before.1);
     println!("{count} events: opened once in {wall:.2?}, {used:.2} s of CPU, {grown} MB");
     if std::env::var_os("ODRADEK_BENCH_FRAMES").is_some() {
         return frames(model);
@@ -127,7 +128,8 @@ fn main() {
     frames(model);
 }
 
-/// Layout and tessellation of whole frames while the cursor is dragged along the timeline, at several zooms.
+/// Measures the layout and tessellation of whole frames while the cursor is dragged along the timeline, at several zoom
+/// levels.
 fn frames(model: Model) {
     const FRAMES: usize = 400;
     let count = model.len();
@@ -143,10 +145,10 @@ fn frames(model: Model) {
             app.run(Command::Scrub(count / 2));
             app.run(Command::Fit);
             app.run(Command::Zoom(factor));
-            app.run(Command::LogZoom(cell / app.view().expect("open").logs.cell));
+            app.run(Command::LogZoom(cell / app.view().expect("no trace is open").logs.cell));
             let context = egui::Context::default();
             visualizer_ui::app::fonts::install_builtin(&context);
-            // The cursor goes once over the timeline.
+            // The cursor crosses the visible range once.
             let shown = (count as f64 * factor) as usize;
             let mut draw = |frame: usize| {
                 app.run(Command::Scrub(count / 2 - shown / 2 + shown * frame / FRAMES));
@@ -164,9 +166,9 @@ fn frames(model: Model) {
             (0..10).for_each(|frame| {
                 black_box(draw(frame));
             });
-            let before = processor_seconds();
+            let before = cpu_seconds();
             let mut walls: Vec<f64> = (0..FRAMES).map(&mut draw).collect();
-            let used = (processor_seconds() - before) * 1e3 / FRAMES as f64;
+            let used = (cpu_seconds() - before) * 1e3 / FRAMES as f64;
             walls.sort_by(f64::total_cmp);
             let (median, slow) = (walls[FRAMES / 2], walls[FRAMES * 95 / 100]);
             println!(
@@ -178,13 +180,13 @@ fn frames(model: Model) {
 }
 
 fn seek(criterion: &mut Criterion, model: &Model) {
-    let mut place = 0usize;
+    let mut index = 0usize;
     let mut jump = move || {
-        place = (place * 7 + 1_234_567) % model.len();
-        place
+        index = (index * 7 + 1_234_567) % model.len();
+        index
     };
     criterion.bench_function("seek anywhere", |b| {
-        b.iter_batched(&mut jump, |place| black_box(model.state_at(place)), BatchSize::PerIteration);
+        b.iter_batched(&mut jump, |index| black_box(model.state_at(index)), BatchSize::PerIteration);
     });
     let mut step = 0;
     criterion.bench_function("step forward", |b| {
@@ -195,9 +197,9 @@ fn seek(criterion: &mut Criterion, model: &Model) {
     });
     let middle = model.len() / 2;
     criterion.bench_function("why", |b| b.iter(|| black_box(model.why(middle))));
-    let query: Query = "kind:Truncated".parse().expect("a query");
+    let query: Query = "kind:Truncated".parse().expect("invalid query");
     criterion.bench_function("find a kind", |b| b.iter(|| black_box(model.find(&query, 0, Direction::Forward))));
-    let query: Query = "node:broker-3 partition:orders/0".parse().expect("a query");
+    let query: Query = "node:broker-3 partition:orders/0".parse().expect("invalid query");
     criterion.bench_function("find all by field", |b| b.iter(|| black_box(model.find_all(&query, usize::MAX).len())));
 }
 
@@ -232,7 +234,7 @@ fn timeline(criterion: &mut Criterion, model: &Model) {
     criterion.bench_function("figures of the whole time", |b| {
         b.iter(|| black_box(layout::range_summary(model, model.span())));
     });
-    let record = model.events().iter().find_map(RecordId::of).expect("someone sent a record");
+    let record = model.events().iter().find_map(RecordId::of).expect("the trace has no record");
     criterion.bench_function("one record's life", |b| b.iter(|| black_box(model.life(record))));
     criterion.bench_function("space-time, whole", |b| {
         b.iter(|| black_box(layout::messages(model, &view, &lanes, 2_000)));

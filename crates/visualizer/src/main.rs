@@ -1,4 +1,4 @@
-//! `odradek-visualizer`: replay a trace, and see the cause.
+//! The command line of `odradek-visualizer`: opens a trace in a window, or renders it to a PNG or GIF.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -15,7 +15,7 @@ use visualizer::theme::Theme;
 /// Replay the trace of a run and see the cause of a violation.
 #[derive(Parser)]
 #[command(name = "odradek-visualizer", version, about, args_conflicts_with_subcommands = true)]
-struct Line {
+struct Cli {
     #[command(subcommand)]
     command: Option<Command>,
     #[command(flatten)]
@@ -95,14 +95,14 @@ fn scale(text: &str) -> Result<f32, String> {
     parsed.ok_or_else(|| "must be a number from 0.5 to 4".into())
 }
 
-/// Bad usage or input, as for `odradek`.
+/// Exit status for bad usage or input, as in `odradek`.
 const BAD_INPUT: u8 = 2;
-/// Something of ours, or of the machine, is broken.
-const BROKEN: u8 = 3;
+/// Exit status for a failure of the program or the machine.
+const INTERNAL_ERROR: u8 = 3;
 
 fn main() -> ExitCode {
-    let line = Line::parse();
-    let result = match line.command {
+    let cli = Cli::parse();
+    let result = match cli.command {
         Some(Command::Render { view, out, from, to, seconds, layout, theme, size, scale }) => {
             let preset = match layout {
                 LayoutName::Triage => Preset::Triage,
@@ -116,7 +116,7 @@ fn main() -> ExitCode {
             let screen = Screen::new(size.0, size.1, scale);
             render(view, from.zip(to), seconds, &out, settings, screen)
         }
-        None => open(line.view),
+        None => open(cli.view),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,
@@ -128,7 +128,7 @@ fn main() -> ExitCode {
 }
 
 fn open(view: ViewArguments) -> Result<(), (u8, String)> {
-    let begin = move |settings| {
+    let create_app = move |settings| {
         let mut app = App::new(settings, Start { at: view.at, focus: view.focus });
         match (&view.trace, &view.beside) {
             (Some(first), Some(second)) => app.open_both(first, second),
@@ -137,7 +137,7 @@ fn open(view: ViewArguments) -> Result<(), (u8, String)> {
         }
         app
     };
-    visualizer::window::run(begin).map_err(|message| (BROKEN, message))
+    visualizer::window::run(create_app).map_err(|message| (INTERNAL_ERROR, message))
 }
 
 fn render(
@@ -156,22 +156,22 @@ fn render(
     let second = view.beside.as_ref().map(read).transpose()?;
     let resolve = |at: At| model.resolve(at).ok_or_else(|| (BAD_INPUT, format!("the trace has no {at}")));
     view.at.map(resolve).transpose()?;
-    let range = range.map(|(from, to)| stretch(&model, from, to)).transpose()?;
-    let plays = out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gif"));
-    if plays && range.is_none() {
+    let range = range.map(|(from, to)| resolve_range(&model, from, to)).transpose()?;
+    let is_gif = out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gif"));
+    if is_gif && range.is_none() {
         return Err((BAD_INPUT, "a GIF needs --from and --to: the time that it plays".to_owned()));
     }
     let preset = settings.preset;
     let mut app = App::new(settings, Start { at: view.at, focus: view.focus });
     app.show(model, None);
-    view.trace.iter().for_each(|path| app.lies_at(&visualizer::app::trace_in(path)));
+    view.trace.iter().for_each(|path| app.set_trace_path(&visualizer::app::trace_in(path)));
     if let Some(second) = second {
         app.show_beside(second, view.beside.as_deref().map(visualizer::app::trace_in));
     }
     app.run(AppCommand::Layout(preset));
     let fail = |error: String| (BAD_INPUT, format!("{}: {error}", out.display()));
     match range {
-        Some((from, to)) if plays => {
+        Some((from, to)) if is_gif => {
             let film = Film { from, to, seconds };
             let progress = |frame, all| eprint!("\rframe {frame} of {all}{}", if frame == all { "\n" } else { "" });
             film::save(&mut app, &mut screen, film, out, progress).map_err(|error| fail(error.to_string()))
@@ -183,8 +183,8 @@ fn render(
     }
 }
 
-/// The simulated times (ns) of a stretch of the run.
-fn stretch(model: &Model, from: At, to: At) -> Result<(u64, u64), (u8, String)> {
+/// Resolves `--from` and `--to` to simulated times in ns.
+fn resolve_range(model: &Model, from: At, to: At) -> Result<(u64, u64), (u8, String)> {
     let time = |at: At| match at {
         At::Time(time) => Some(time),
         at => model.resolve(at).map(|event| model.at(event)),

@@ -1,4 +1,4 @@
-//! The app in a window.
+//! Runs the app in a native window.
 
 pub use visualizer_ui::no_window::advice;
 
@@ -6,7 +6,7 @@ use crate::app::{App, Settings};
 
 const SETTINGS: &str = "settings";
 
-/// The app as eframe sees it.
+/// Adapts the app to `eframe::App`.
 struct Window {
     app: App,
 }
@@ -24,11 +24,11 @@ impl eframe::App for Window {
     }
 }
 
-/// Opens the window and runs until it is closed. `begin` gets the settings that were kept and returns the app.
+/// Opens the window and runs until it is closed. `create_app` receives the saved settings.
 ///
 /// # Errors
-/// A message for people where no window can be opened: it says what is missing.
-pub fn run(begin: impl FnOnce(Settings) -> App + 'static) -> Result<(), String> {
+/// If no window can be opened. The message tells the user what is missing.
+pub fn run(create_app: impl FnOnce(Settings) -> App + 'static) -> Result<(), String> {
     let viewport = egui::ViewportBuilder::default()
         .with_title("Odradek")
         .with_app_id("odradek-visualizer")
@@ -41,10 +41,10 @@ pub fn run(begin: impl FnOnce(Settings) -> App + 'static) -> Result<(), String> 
         options,
         Box::new(move |creation| {
             crate::app::fonts::install(&creation.egui_ctx);
-            // What an older build kept may not fit any more: then the settings start anew.
-            let kept = creation.storage.and_then(|storage| storage.get_string(SETTINGS));
-            let settings = kept.and_then(|kept| serde_json::from_str(&kept).ok()).unwrap_or_default();
-            Ok(Box::new(Window { app: begin(settings) }))
+            // Settings saved by an older build may not parse. Use the defaults then.
+            let saved = creation.storage.and_then(|storage| storage.get_string(SETTINGS));
+            let settings = saved.and_then(|saved| serde_json::from_str(&saved).ok()).unwrap_or_default();
+            Ok(Box::new(Window { app: create_app(settings) }))
         }),
     );
     result.map_err(|error| advice(&error.to_string()))

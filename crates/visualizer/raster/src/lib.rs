@@ -1,37 +1,37 @@
-//! Pictures without a display or a GPU: a rasteriser for egui's triangles.
+//! Rasterises egui's triangles on the CPU, without a display or a GPU.
 //!
-//! The same input gives the same bytes on every machine: plain IEEE arithmetic, no library function, no threads. So
-//! pictures can be snapshot-tested, and `odradek-visualizer render` works in CI.
+//! The same input gives the same bytes on every machine: the code uses plain IEEE arithmetic, no math library and no
+//! threads. So images can be snapshot-tested, and `odradek-visualizer render` works in CI.
 
 use std::collections::BTreeMap;
 
 use egui::epaint::{ClippedPrimitive, ImageData, ImageDelta, Mesh, Primitive, Vertex};
 use egui::{Color32, FullOutput, Pos2, TextureId, TexturesDelta};
 
-/// A texture: premultiplied colours in rows.
+/// Premultiplied colours in row-major order.
 struct Texture {
     width: usize,
     height: usize,
     pixels: Vec<Color32>,
 }
 
-/// Keeps egui's textures and paints its frames.
+/// Holds egui's textures and paints its frames.
 #[derive(Default)]
 pub struct Rasteriser {
     textures: BTreeMap<TextureId, Texture>,
 }
 
 impl Rasteriser {
-    /// One that has no texture yet.
+    /// Creates a rasteriser without textures.
     pub fn new() -> Rasteriser {
         Rasteriser::default()
     }
 
-    /// Takes over what changed in egui's textures, and leaves `delta` empty.
+    /// Applies egui's texture changes and leaves `delta` empty.
     pub fn update(&mut self, delta: &mut TexturesDelta) {
         for (id, changes) in std::mem::take(&mut delta.set) {
             for change in changes {
-                self.change(id, &change);
+                self.update_texture(id, &change);
             }
         }
         for id in std::mem::take(&mut delta.free) {
@@ -40,7 +40,7 @@ impl Rasteriser {
         delta.clear();
     }
 
-    fn change(&mut self, id: TextureId, delta: &ImageDelta) {
+    fn update_texture(&mut self, id: TextureId, delta: &ImageDelta) {
         let ImageData::Color(image) = &delta.image;
         let [width, height] = image.size;
         let Some([left, top]) = delta.pos else {
@@ -55,7 +55,8 @@ impl Rasteriser {
         }
     }
 
-    /// Paints `output` on a picture of `size` pixels, over `ground`. Textures must be up to date: [`Rasteriser::update`].
+    /// Paints `output` over the background colour `ground` into an image of `size` pixels. Call [`Rasteriser::update`]
+    /// first.
     pub fn paint(
         &self,
         context: &egui::Context,
@@ -66,13 +67,13 @@ impl Rasteriser {
         let primitives = context.tessellate(output.shapes.clone(), output.pixels_per_point);
         let mut canvas = Canvas { width: size[0], height: size[1], pixels: vec![ground; size[0] * size[1]] };
         for primitive in &primitives {
-            self.primitive(&mut canvas, primitive, output.pixels_per_point);
+            self.paint_primitive(&mut canvas, primitive, output.pixels_per_point);
         }
         let bytes = canvas.pixels.iter().flat_map(|pixel| pixel.to_array()).collect();
         image::RgbaImage::from_raw(size[0] as u32, size[1] as u32, bytes).expect("4 bytes a pixel")
     }
 
-    fn primitive(&self, canvas: &mut Canvas, clipped: &ClippedPrimitive, scale: f32) {
+    fn paint_primitive(&self, canvas: &mut Canvas, clipped: &ClippedPrimitive, scale: f32) {
         let Primitive::Mesh(mesh) = &clipped.primitive else { return };
         let Some(texture) = self.textures.get(&mesh.texture_id) else { return };
         let edge = |value: f32, limit: usize| (value * scale + 0.5).clamp(0.0, limit as f32) as usize;
@@ -82,7 +83,7 @@ impl Rasteriser {
             top: edge(clipped.clip_rect.min.y, canvas.height),
             bottom: edge(clipped.clip_rect.max.y, canvas.height),
         };
-        mesh_triangles(mesh).for_each(|corners| triangle(canvas, &clip, texture, corners, scale));
+        mesh_triangles(mesh).for_each(|corners| fill_triangle(canvas, &clip, texture, corners, scale));
     }
 }
 
@@ -109,36 +110,37 @@ fn area(a: Pos2, b: Pos2, c: Pos2) -> f32 {
     (b.x - a.x) * (c.y - a.y) - (b.y - a.y) * (c.x - a.x)
 }
 
-/// Whether an edge owns the pixels whose centres lie on it: so two triangles never paint the same one twice.
+/// The top-left fill rule: whether an edge owns the pixels whose centres are on it. Keeps adjacent triangles from
+/// painting a pixel twice.
 fn is_top_or_left(from: Pos2, to: Pos2) -> bool {
     (from.y == to.y && to.x > from.x) || to.y < from.y
 }
 
-fn triangle(canvas: &mut Canvas, clip: &Clip, texture: &Texture, corners: [Vertex; 3], scale: f32) {
+fn fill_triangle(canvas: &mut Canvas, clip: &Clip, texture: &Texture, corners: [Vertex; 3], scale: f32) {
     let [a, mut b, mut c] = corners.map(|mut vertex| {
-        // Snapped to 1/256 pixel, as GPUs do: shared corners stay shared.
+        // Snap to 1/256 pixel, as GPUs do, so that shared vertices stay identical.
         vertex.pos = Pos2::new(snap(vertex.pos.x * scale), snap(vertex.pos.y * scale));
         vertex
     });
-    let mut whole = area(a.pos, b.pos, c.pos);
-    if whole < 0.0 {
+    let mut total_area = area(a.pos, b.pos, c.pos);
+    if total_area < 0.0 {
         std::mem::swap(&mut b, &mut c);
-        whole = -whole;
+        total_area = -total_area;
     }
-    if whole <= 0.0 || whole.is_nan() {
+    if total_area <= 0.0 || total_area.is_nan() {
         return;
     }
     let bounds = |values: [f32; 3], low: usize, high: usize| {
-        let least = values.iter().copied().fold(f32::INFINITY, f32::min);
-        let most = values.iter().copied().fold(f32::NEG_INFINITY, f32::max);
-        ((least.max(0.0) as usize).max(low), ((most.max(-1.0) + 1.0) as usize).min(high))
+        let min = values.iter().copied().fold(f32::INFINITY, f32::min);
+        let max = values.iter().copied().fold(f32::NEG_INFINITY, f32::max);
+        ((min.max(0.0) as usize).max(low), ((max.max(-1.0) + 1.0) as usize).min(high))
     };
     let (left, right) = bounds([a.pos.x, b.pos.x, c.pos.x], clip.left, clip.right);
     let (top, bottom) = bounds([a.pos.y, b.pos.y, c.pos.y], clip.top, clip.bottom);
     let edges = [(b.pos, c.pos), (c.pos, a.pos), (a.pos, b.pos)];
     let owned = edges.map(|(from, to)| is_top_or_left(from, to));
-    let plain = a.color == b.color && b.color == c.color && a.uv == b.uv && b.uv == c.uv;
-    let plain_colour = plain.then(|| modulate(a.color.to_array().map(f32::from), texture.sample(a.uv)));
+    let is_flat = a.color == b.color && b.color == c.color && a.uv == b.uv && b.uv == c.uv;
+    let flat_colour = is_flat.then(|| modulate(a.color.to_array().map(f32::from), texture.sample(a.uv)));
     for y in top..bottom {
         for x in left..right {
             let centre = Pos2::new(x as f32 + 0.5, y as f32 + 0.5);
@@ -147,8 +149,8 @@ fn triangle(canvas: &mut Canvas, clip: &Clip, texture: &Texture, corners: [Verte
             if !inside {
                 continue;
             }
-            let colour = plain_colour.unwrap_or_else(|| {
-                let [u, v, w] = weights.map(|weight| weight / whole);
+            let colour = flat_colour.unwrap_or_else(|| {
+                let [u, v, w] = weights.map(|weight| weight / total_area);
                 let uv = Pos2::new(a.uv.x * u + b.uv.x * v + c.uv.x * w, a.uv.y * u + b.uv.y * v + c.uv.y * w);
                 let (one, two, three) = (a.color.to_array(), b.color.to_array(), c.color.to_array());
                 let mixed =
@@ -156,24 +158,25 @@ fn triangle(canvas: &mut Canvas, clip: &Clip, texture: &Texture, corners: [Verte
                 modulate(mixed, texture.sample(uv))
             });
             let pixel = &mut canvas.pixels[y * canvas.width + x];
-            *pixel = over(*pixel, colour);
+            *pixel = blend(*pixel, colour);
         }
     }
 }
 
 fn snap(value: f32) -> f32 {
-    // Truncation of a non-negative number is the same everywhere; the offset keeps small negatives in order.
+    // Truncating a non-negative number gives the same result everywhere. The offset makes small negative values
+    // positive.
     const OFFSET: f32 = 4096.0;
     ((value.clamp(-OFFSET, 3.0 * OFFSET) + OFFSET) * 256.0 + 0.5).trunc() / 256.0 - OFFSET
 }
 
-/// A vertex colour times a texel, both premultiplied, 0 to 255.
+/// Multiplies a vertex colour by a texel. Both are premultiplied, with channels from 0 to 255.
 fn modulate(colour: [f32; 4], texel: [f32; 4]) -> [f32; 4] {
     std::array::from_fn(|i| colour[i] * texel[i] / 255.0)
 }
 
-/// Premultiplied alpha, in gamma space as egui's own painters do.
-fn over(below: Color32, above: [f32; 4]) -> Color32 {
+/// Blends with premultiplied alpha, in gamma space like egui's own painters.
+fn blend(below: Color32, above: [f32; 4]) -> Color32 {
     let below = below.to_array();
     let rest = 1.0 - above[3] / 255.0;
     let mixed: [u8; 4] = std::array::from_fn(|i| (above[i] + f32::from(below[i]) * rest + 0.5).min(255.0) as u8);
@@ -181,15 +184,15 @@ fn over(below: Color32, above: [f32; 4]) -> Color32 {
 }
 
 impl Texture {
-    /// Bilinear, clamped at the border.
+    /// Samples with bilinear filtering, clamped at the border.
     fn sample(&self, uv: Pos2) -> [f32; 4] {
-        let place = |value: f32, count: usize| {
+        let neighbours = |value: f32, count: usize| {
             let at = (value * count as f32 - 0.5).clamp(0.0, (count - 1) as f32);
             let low = at as usize;
             (low, (low + 1).min(count - 1), at - low as f32)
         };
-        let (left, right, along) = place(uv.x, self.width);
-        let (top, bottom, down) = place(uv.y, self.height);
+        let (left, right, along) = neighbours(uv.x, self.width);
+        let (top, bottom, down) = neighbours(uv.y, self.height);
         let texel = |x: usize, y: usize| self.pixels[y * self.width + x].to_array();
         let corners = [texel(left, top), texel(right, top), texel(left, bottom), texel(right, bottom)];
         std::array::from_fn(|i| {
@@ -204,7 +207,7 @@ impl Texture {
 mod tests {
     use super::*;
 
-    fn picture(shapes: impl Fn(&egui::Painter)) -> image::RgbaImage {
+    fn render(shapes: impl Fn(&egui::Painter)) -> image::RgbaImage {
         let context = egui::Context::default();
         let input = egui::RawInput {
             screen_rect: Some(egui::Rect::from_min_size(Pos2::ZERO, egui::vec2(64.0, 32.0))),
@@ -221,7 +224,7 @@ mod tests {
         let rect = egui::Rect::from_min_max(Pos2::new(8.0, 4.0), Pos2::new(24.0, 12.0));
         let mut mesh = Mesh::default();
         mesh.add_colored_rect(rect, Color32::RED);
-        let painted = picture(|painter| {
+        let painted = render(|painter| {
             painter.add(mesh.clone());
         });
         let red = painted.enumerate_pixels().filter(|(_, _, pixel)| pixel.0 == [255, 0, 0, 255]);
@@ -230,20 +233,20 @@ mod tests {
     }
 
     #[test]
-    fn half_transparent_marks_mix_once_where_two_triangles_meet() {
+    fn translucent_triangles_blend_once_along_their_shared_edge() {
         let rect = egui::Rect::from_min_max(Pos2::new(0.0, 0.0), Pos2::new(16.0, 16.0));
         let mut mesh = Mesh::default();
         mesh.add_colored_rect(rect, Color32::from_rgba_premultiplied(100, 0, 0, 128));
-        let painted = picture(|painter| {
+        let painted = render(|painter| {
             painter.add(mesh.clone());
         });
         assert!((0..16).all(|i| painted.get_pixel(i, i).0[0] == 100));
     }
 
     #[test]
-    fn words_show_and_the_same_frame_gives_the_same_bytes() {
+    fn text_is_painted_and_the_same_frame_gives_the_same_bytes() {
         let draw = || {
-            picture(|painter| {
+            render(|painter| {
                 painter.text(
                     Pos2::new(2.0, 2.0),
                     egui::Align2::LEFT_TOP,
@@ -260,7 +263,7 @@ mod tests {
 
     #[test]
     fn nothing_is_painted_outside_the_clip() {
-        let painted = picture(|painter| {
+        let painted = render(|painter| {
             let clip = egui::Rect::from_min_max(Pos2::new(0.0, 0.0), Pos2::new(10.0, 32.0));
             let clipped = painter.with_clip_rect(clip);
             clipped.rect_filled(egui::Rect::from_min_max(Pos2::ZERO, Pos2::new(64.0, 32.0)), 0.0, Color32::GREEN);

@@ -1,4 +1,4 @@
-//! A stretch of a run as a GIF: what the window would show while it plays.
+//! Renders the playback of a time range as a GIF.
 
 use std::path::Path;
 
@@ -9,19 +9,19 @@ use crate::app::command::Command;
 use crate::headless::Screen;
 use crate::palette::indexed;
 
-/// Frames a second: enough for messages to glide, and half the size of 20.
+/// Frames per second. Enough for messages to move smoothly, at half the file size of 20.
 pub const RATE: u32 = 10;
-/// The place in a frame's palette that shows the frame before.
+/// The transparent palette index, which lets the previous frame show through.
 const UNCHANGED: u8 = 255;
 
-/// What to film.
+/// The time range of a GIF and its playing time.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Film {
     /// Simulated time of the first frame, ns.
     pub from: u64,
     /// Simulated time of the last frame, ns.
     pub to: u64,
-    /// How long the film runs, seconds.
+    /// Playing time in seconds.
     pub seconds: u32,
 }
 
@@ -34,10 +34,10 @@ impl Film {
     }
 }
 
-/// Films `app`, and calls `progress` with each frame's number and how many there are.
+/// Writes the playback of `app` to `path`. Calls `progress` with each frame's number and the total.
 ///
 /// # Errors
-/// Those of the file.
+/// If the file cannot be written.
 pub fn save(
     app: &mut App,
     screen: &mut Screen,
@@ -49,7 +49,7 @@ pub fn save(
     let length = film.to.saturating_sub(film.from) as f64 / 1e9;
     app.run(Command::Speed(length / f64::from(film.seconds)));
     let (mut before, mut encoder): (Option<RgbaImage>, _) = (None, None);
-    for (place, time) in times.iter().enumerate() {
+    for (index, time) in times.iter().enumerate() {
         app.show_time(*time);
         let picture = screen.draw(app);
         let encoder = match &mut encoder {
@@ -57,23 +57,23 @@ pub fn save(
             None => {
                 let file = std::io::BufWriter::new(std::fs::File::create(path)?);
                 let (width, height) = (picture.width() as u16, picture.height() as u16);
-                let mut begun = gif::Encoder::new(file, width, height, &[])?;
-                begun.set_repeat(gif::Repeat::Infinite)?;
-                encoder.insert(begun)
+                let mut created = gif::Encoder::new(file, width, height, &[])?;
+                created.set_repeat(gif::Repeat::Infinite)?;
+                encoder.insert(created)
             }
         };
-        let mut frame = changed(before.as_ref(), &picture);
-        // The end stands for two seconds before the film begins again.
-        frame.delay = if place + 1 == times.len() { 200 } else { (100 / RATE) as u16 };
+        let mut frame = delta_frame(before.as_ref(), &picture);
+        // Show the last frame for two seconds before looping.
+        frame.delay = if index + 1 == times.len() { 200 } else { (100 / RATE) as u16 };
         encoder.write_frame(&frame)?;
         before = Some(picture);
-        progress(place + 1, times.len());
+        progress(index + 1, times.len());
     }
     Ok(())
 }
 
-/// The part of a picture that differs from the one before.
-fn changed(before: Option<&RgbaImage>, picture: &RgbaImage) -> gif::Frame<'static> {
+/// Encodes the part of `picture` that differs from the previous frame.
+fn delta_frame(before: Option<&RgbaImage>, picture: &RgbaImage) -> gif::Frame<'static> {
     let differs = |x: u32, y: u32| before.is_none_or(|before| before.get_pixel(x, y) != picture.get_pixel(x, y));
     let (mut left, mut top, mut right, mut bottom) = (picture.width(), picture.height(), 0, 0);
     for (x, y, _) in picture.enumerate_pixels().filter(|(x, y, _)| differs(*x, *y)) {
@@ -86,10 +86,10 @@ fn changed(before: Option<&RgbaImage>, picture: &RgbaImage) -> gif::Frame<'stati
         true => *picture.get_pixel(left + x, top + y),
         false => Rgba([0, 0, 0, 0]),
     });
-    let (palette, mut places) = indexed(&part, usize::from(UNCHANGED));
-    for (place, pixel) in places.iter_mut().zip(part.pixels()) {
+    let (palette, mut indexes) = indexed(&part, usize::from(UNCHANGED));
+    for (index, pixel) in indexes.iter_mut().zip(part.pixels()) {
         if pixel[3] == 0 {
-            *place = UNCHANGED;
+            *index = UNCHANGED;
         }
     }
     gif::Frame {
@@ -99,7 +99,7 @@ fn changed(before: Option<&RgbaImage>, picture: &RgbaImage) -> gif::Frame<'stati
         height: (bottom - top) as u16,
         palette: Some(palette.concat()),
         transparent: Some(UNCHANGED),
-        buffer: places.into(),
+        buffer: indexes.into(),
         dispose: gif::DisposalMethod::Keep,
         ..gif::Frame::default()
     }
@@ -110,27 +110,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_film_begins_and_ends_where_it_was_told_to() {
+    fn frame_times_span_the_requested_range() {
         let times: Vec<u64> = Film { from: 1_000, to: 2_000, seconds: 2 }.times().collect();
         assert_eq!((times.len(), times[0], times[19]), (20, 1_000, 2_000));
         assert!(times.is_sorted());
     }
 
     #[test]
-    fn a_frame_holds_only_what_has_changed() {
+    fn a_frame_encodes_only_changed_pixels() {
         let before = RgbaImage::from_pixel(20, 10, Rgba([9, 9, 9, 255]));
         let mut after = before.clone();
         after.put_pixel(4, 5, Rgba([200, 0, 0, 255]));
         after.put_pixel(6, 7, Rgba([0, 200, 0, 255]));
-        let frame = changed(Some(&before), &after);
+        let frame = delta_frame(Some(&before), &after);
         assert_eq!((frame.left, frame.top, frame.width, frame.height), (4, 5, 3, 3));
-        assert_eq!(frame.buffer.iter().filter(|place| **place != UNCHANGED).count(), 2);
-        let still = changed(Some(&after), &after);
+        assert_eq!(frame.buffer.iter().filter(|index| **index != UNCHANGED).count(), 2);
+        let still = delta_frame(Some(&after), &after);
         assert_eq!((still.width, still.height, still.buffer[0]), (1, 1, UNCHANGED));
     }
 
     #[test]
-    fn a_gif_that_is_played_ends_with_what_the_app_shows() {
+    fn the_last_decoded_gif_frame_matches_the_app() {
         let mut app = App::new(crate::app::Settings { tour_seen: true, ..Default::default() }, Default::default());
         app.show_example();
         let mut screen = Screen::new(640, 400, 1.0);
@@ -144,8 +144,8 @@ mod tests {
         while let Some(frame) = decoder.read_next_frame().unwrap() {
             frames += 1;
             let pixels = frame.buffer.chunks_exact(4).enumerate().filter(|(_, pixel)| pixel[3] != 0);
-            for (place, pixel) in pixels {
-                let (x, y) = (place as u32 % u32::from(frame.width), place as u32 / u32::from(frame.width));
+            for (index, pixel) in pixels {
+                let (x, y) = (index as u32 % u32::from(frame.width), index as u32 / u32::from(frame.width));
                 let pixel = Rgba([pixel[0], pixel[1], pixel[2], 255]);
                 shown.put_pixel(u32::from(frame.left) + x, u32::from(frame.top) + y, pixel);
             }

@@ -1,4 +1,4 @@
-//! The app without a window: one frame as a picture.
+//! Renders the app to an image, without a window.
 
 use std::path::Path;
 
@@ -7,41 +7,42 @@ use egui::{Pos2, RawInput, Rect, Vec2};
 use crate::app::App;
 use crate::raster::Rasteriser;
 
-/// How many frames settle a layout: panels learn their sizes in the first, text its wrapping in the second.
-const FRAMES: usize = 6;
+/// Frames to run until the layout is stable. Panels learn their sizes in the first frame, and text its wrapping in the
+/// second.
+const WARMUP_FRAMES: usize = 6;
 
-/// Writes a picture as PNG: with 256 colours, opaque, and as small as it gets, because pictures stand in repositories.
+/// Writes an opaque 256-colour PNG with high compression, because these images are committed to repositories.
 ///
 /// # Errors
-/// Those of the file.
+/// If the file cannot be written.
 pub fn save(picture: &image::RgbaImage, path: &Path) -> Result<(), png::EncodingError> {
-    let (palette, places) = crate::palette::indexed(picture, crate::palette::COLOURS);
+    let (palette, indexes) = crate::palette::indexed(picture, crate::palette::MAX_COLOURS);
     let file = std::io::BufWriter::new(std::fs::File::create(path)?);
     let mut encoder = png::Encoder::new(file, picture.width(), picture.height());
     encoder.set_color(png::ColorType::Indexed);
     encoder.set_depth(png::BitDepth::Eight);
     encoder.set_palette(palette.concat());
     encoder.set_compression(png::Compression::High);
-    // Neighbours on a palette have nothing to do with each other.
+    // Filters do not help, because adjacent palette indexes are unrelated colours.
     encoder.set_filter(png::Filter::NoFilter);
     let mut writer = encoder.write_header()?;
-    writer.write_image_data(&places)?;
+    writer.write_image_data(&indexes)?;
     writer.finish()?;
     Ok(())
 }
 
-/// A screen without a window.
+/// An off-screen render target.
 pub struct Screen {
     context: egui::Context,
     rasteriser: Rasteriser,
     size: Vec2,
     scale: f32,
-    /// Frames drawn.
+    /// Number of frames run so far.
     frames: u32,
 }
 
 impl Screen {
-    /// A screen of `width` and `height` points at `scale` pixels a point.
+    /// Creates a screen of `width` by `height` points, with `scale` pixels per point.
     pub fn new(width: u32, height: u32, scale: f32) -> Screen {
         let context = egui::Context::default();
         crate::app::fonts::install(&context);
@@ -50,10 +51,10 @@ impl Screen {
         Screen { context, rasteriser: Rasteriser::new(), size, scale, frames: 0 }
     }
 
-    /// What the app shows.
+    /// Renders the app's current state.
     pub fn draw(&mut self, app: &mut App) -> image::RgbaImage {
-        // The first picture settles the layout; afterwards little moves.
-        let frames = if self.frames == 0 { FRAMES } else { 2 };
+        // The layout needs several frames for the first image, and changes little afterwards.
+        let frames = if self.frames == 0 { WARMUP_FRAMES } else { 2 };
         let mut output = None;
         for _ in 0..frames {
             let input = RawInput {
@@ -73,7 +74,7 @@ impl Screen {
     }
 }
 
-/// The picture of `app` on a screen of `width` and `height` points at `scale` pixels a point.
+/// Renders `app` once at `width` by `height` points, with `scale` pixels per point.
 pub fn picture(app: &mut App, width: u32, height: u32, scale: f32) -> image::RgbaImage {
     Screen::new(width, height, scale).draw(app)
 }

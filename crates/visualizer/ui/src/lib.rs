@@ -1,9 +1,11 @@
-//! The desktop visualizer: replay a trace, and see the cause.
+//! The desktop visualizer, which replays a trace and shows the cause of a violation.
 //!
-//! `model` (the trace and the answers to all questions about it) and `layout` (what stands where) know no egui;
-//! `panels` paint what `layout` says and collect commands; `app` applies them in one place. `run` starts the program that runs scenarios.
+//! `model` indexes the trace and `layout` computes positions; neither uses egui. `panels` paint the layouts and collect
+//! commands, which `app` applies in one place. `run` starts the `odradek` program. Code that only Kafka needs is in a
+//! `kafka` module inside `model`, `layout` and `panels`.
 
 pub mod app;
+mod compat;
 pub mod film;
 pub mod headless;
 pub mod layout;

@@ -1,9 +1,10 @@
 //! The message for a machine on which no window can be opened.
 
-/// The reason from the window library, and the packages or the command that help.
+/// Formats the window library's error with the packages to install and an alternative command.
 pub fn advice(error: &str) -> String {
     // The library's source location is of no use to the user, so it is removed.
-    let reason = error.split_once(".rs:").and_then(|(_, after)| after.split_once(": ")).map_or(error, |(_, said)| said);
+    let reason =
+        error.split_once(".rs:").and_then(|(_, after)| after.split_once(": ")).map_or(error, |(_, message)| message);
     format!(
         "no window can be opened: {reason}\n\
          A display is needed (DISPLAY or WAYLAND_DISPLAY), with OpenGL. On Debian and Ubuntu install:\n\
@@ -16,10 +17,11 @@ pub fn advice(error: &str) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_missing_display_is_explained_with_what_to_install() {
+    fn a_missing_display_error_lists_the_packages_to_install() {
         let advice = super::advice("no display");
         assert!(advice.contains("libgl1") && advice.contains("odradek-visualizer render"));
-        let noticed = super::advice("winit EventLoopError: os error at /a/linux/mod.rs:788: no connection: refused");
-        assert!(noticed.starts_with("no window can be opened: no connection: refused\n"), "{noticed}");
+        let with_location =
+            super::advice("winit EventLoopError: os error at /a/linux/mod.rs:788: no connection: refused");
+        assert!(with_location.starts_with("no window can be opened: no connection: refused\n"), "{with_location}");
     }
 }

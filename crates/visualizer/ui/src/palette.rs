@@ -1,28 +1,28 @@
-//! A picture in 256 colours: a third of the size, and no one sees the difference in panels and words.
+//! Reduces an image to 256 colours. That cuts the file to a third, with no visible loss in panels and text.
 
 use std::collections::BTreeMap;
 
-/// How many colours a palette holds.
-pub const COLOURS: usize = 256;
+/// The maximum size of a palette.
+pub const MAX_COLOURS: usize = 256;
 
-/// A colour without its alpha.
+/// RGB without alpha.
 type Colour = [u8; 3];
 
-/// The palette of a picture with at most `most` colours, and each pixel's place in it. The most frequent colours are kept as they are; others become the
-/// nearest of these.
-pub fn indexed(picture: &image::RgbaImage, most: usize) -> (Vec<Colour>, Vec<u8>) {
+/// Returns a palette of at most `max_colours` and each pixel's index into it. The most frequent colours are kept
+/// exactly; the others map to the nearest of those.
+pub fn indexed(picture: &image::RgbaImage, max_colours: usize) -> (Vec<Colour>, Vec<u8>) {
     let colour = |pixel: &image::Rgba<u8>| [pixel[0], pixel[1], pixel[2]];
     let mut counts: BTreeMap<Colour, u32> = BTreeMap::new();
     picture.pixels().for_each(|pixel| *counts.entry(colour(pixel)).or_default() += 1);
     let mut frequent: Vec<(u32, Colour)> = counts.iter().map(|(colour, count)| (*count, *colour)).collect();
     frequent.sort_by_key(|(count, colour)| (std::cmp::Reverse(*count), *colour));
-    let palette: Vec<Colour> = frequent.iter().take(most.min(COLOURS)).map(|(_, colour)| *colour).collect();
-    let place = |colour: &Colour| {
-        let nearest = (0..palette.len()).min_by_key(|place| distance(&palette[*place], colour));
+    let palette: Vec<Colour> = frequent.iter().take(max_colours.min(MAX_COLOURS)).map(|(_, colour)| *colour).collect();
+    let index = |colour: &Colour| {
+        let nearest = (0..palette.len()).min_by_key(|index| distance(&palette[*index], colour));
         nearest.unwrap_or_default() as u8
     };
-    let places: BTreeMap<Colour, u8> = counts.keys().map(|colour| (*colour, place(colour))).collect();
-    (palette, picture.pixels().map(|pixel| places[&colour(pixel)]).collect())
+    let indexes: BTreeMap<Colour, u8> = counts.keys().map(|colour| (*colour, index(colour))).collect();
+    (palette, picture.pixels().map(|pixel| indexes[&colour(pixel)]).collect())
 }
 
 fn distance(one: &Colour, other: &Colour) -> i32 {
@@ -34,19 +34,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frequent_colours_stay_and_rare_ones_become_the_nearest() {
+    fn frequent_colours_are_kept_and_rare_ones_map_to_the_nearest() {
         // 16 rows of each of 256 greys, then one pixel each of two rare colours.
         let picture = image::RgbaImage::from_fn(256, 17, |x, y| match (x, y) {
             (0, 16) => image::Rgba([10, 11, 10, 255]),
             (1, 16) => image::Rgba([255, 250, 255, 255]),
             _ => image::Rgba([x as u8, x as u8, x as u8, 255]),
         });
-        let (palette, places) = indexed(&picture, COLOURS);
-        assert_eq!(palette.len(), COLOURS);
+        let (palette, indexes) = indexed(&picture, MAX_COLOURS);
+        assert_eq!(palette.len(), MAX_COLOURS);
         for (x, y, pixel) in picture.enumerate_pixels().filter(|(_, y, _)| *y < 16) {
-            assert_eq!(palette[usize::from(places[(y * 256 + x) as usize])], [pixel[0], pixel[1], pixel[2]]);
+            assert_eq!(palette[usize::from(indexes[(y * 256 + x) as usize])], [pixel[0], pixel[1], pixel[2]]);
         }
-        assert_eq!(palette[usize::from(places[16 * 256])], [10, 10, 10]);
-        assert_eq!(palette[usize::from(places[16 * 256 + 1])], [253, 253, 253]);
+        assert_eq!(palette[usize::from(indexes[16 * 256])], [10, 10, 10]);
+        assert_eq!(palette[usize::from(indexes[16 * 256 + 1])], [253, 253, 253]);
     }
 }

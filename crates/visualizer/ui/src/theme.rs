@@ -1,23 +1,23 @@
-//! Colours: the Okabe-Ito palette for both themes, in one place.
+//! Defines all colours of both themes, based on the Okabe-Ito palette.
 //!
-//! Every colour is a token with one meaning, so that a test can check contrast and colour vision once for all panels.
-//! Vermilion belongs to violations alone. Meaning never rests on colour only: panels add a glyph, a hatch or a word.
+//! Every colour is a token with one meaning, so tests can check contrast and colour vision once for all panels.
+//! Vermilion is reserved for violations. Colour never carries meaning alone: panels add a glyph, hatching or text.
 
 use egui::Color32;
 
-/// Light or dark.
+/// The colour scheme.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Theme {
-    /// Bright marks on a dark ground.
+    /// Bright marks on a dark background.
     #[default]
     Dark,
-    /// Dark marks on a light ground.
+    /// Dark marks on a light background.
     Light,
 }
 
 impl Theme {
-    /// The other one.
+    /// The opposite theme.
     pub fn other(self) -> Theme {
         match self {
             Theme::Dark => Theme::Light,
@@ -25,7 +25,7 @@ impl Theme {
         }
     }
 
-    /// Its colours.
+    /// The theme's colours.
     pub fn tokens(self) -> &'static Tokens {
         match self {
             Theme::Dark => &DARK,
@@ -37,41 +37,41 @@ impl Theme {
 /// The colours of a theme, by meaning.
 #[derive(Debug)]
 pub struct Tokens {
-    /// Behind everything.
+    /// The window's background.
     pub ground: Color32,
-    /// Behind a panel's content.
+    /// A panel's background.
     pub panel: Color32,
-    /// Behind what stands out of a panel: chips, rows under the pointer.
+    /// The background of highlighted elements, such as chips and hovered rows.
     pub raised: Color32,
-    /// Behind what is selected.
+    /// The background of selected elements.
     pub selected: Color32,
-    /// Thin lines between things. Never carries meaning.
+    /// Separator lines. Never carries meaning.
     pub line: Color32,
-    /// Words.
+    /// Normal text.
     pub text: Color32,
-    /// Words of less weight.
+    /// Secondary text.
     pub muted: Color32,
-    /// Words that can be clicked, and the focus.
+    /// Clickable text and the focus.
     pub link: Color32,
-    /// The instant that is shown, on every lane.
+    /// The timeline's cursor.
     pub cursor: Color32,
     /// Violations, and nothing else.
     pub violation: Color32,
-    /// Words about violations.
+    /// Text about violations.
     pub violation_text: Color32,
-    /// Faults.
+    /// Injected faults.
     pub fault: Color32,
-    /// What goes well: up, acknowledged, in sync.
+    /// Healthy states: up, acknowledged, in sync.
     pub good: Color32,
-    /// What is out of sync or waits.
+    /// Out of sync or waiting.
     pub waiting: Color32,
-    /// What is down or absent.
+    /// Down or absent.
     pub absent: Color32,
     /// Leader epochs, cycled; the number is always printed too.
     pub epochs: [Color32; 5],
     /// Kafka's frames.
     pub kafka: Color32,
-    /// ZooKeeper's frames, of clients and of the quorum.
+    /// ZooKeeper's client and quorum frames.
     pub zookeeper: Color32,
 }
 
@@ -134,7 +134,7 @@ impl Tokens {
     }
 }
 
-/// A colour thinned to `alpha` (0 to 1).
+/// Makes a colour translucent. `alpha` is from 0 to 1.
 pub fn thin(colour: Color32, alpha: f32) -> Color32 {
     colour.gamma_multiply(alpha)
 }
@@ -145,13 +145,13 @@ pub fn luminance(colour: Color32) -> f32 {
     0.2126 * linear.r() + 0.7152 * linear.g() + 0.0722 * linear.b()
 }
 
-/// WCAG 2's contrast, 1 to 21.
+/// WCAG 2's contrast ratio, 1 to 21.
 pub fn contrast(one: Color32, other: Color32) -> f32 {
     let (one, other) = (luminance(one), luminance(other));
     (one.max(other) + 0.05) / (one.min(other) + 0.05)
 }
 
-/// Makes egui's own widgets look as the theme says.
+/// Applies the theme to egui's built-in widgets.
 pub fn apply(context: &egui::Context, theme: Theme, reduced_motion: bool) {
     let tokens = theme.tokens();
     let mut visuals = match theme {
@@ -200,7 +200,7 @@ pub fn apply(context: &egui::Context, theme: Theme, reduced_motion: bool) {
 mod tests {
     use super::*;
 
-    fn grounds(tokens: &Tokens) -> [Color32; 3] {
+    fn backgrounds(tokens: &Tokens) -> [Color32; 3] {
         [tokens.ground, tokens.panel, tokens.raised]
     }
 
@@ -235,7 +235,7 @@ mod tests {
         [116.0 * y - 16.0, 500.0 * (x - y), 200.0 * (y - z)]
     }
 
-    fn seen(colour: Color32, deficiency: &[[f32; 3]; 3]) -> [f32; 3] {
+    fn perceived(colour: Color32, deficiency: &[[f32; 3]; 3]) -> [f32; 3] {
         let linear = egui::Rgba::from(colour);
         let channels = [linear.r(), linear.g(), linear.b()];
         let row = |row: &[f32; 3]| row.iter().zip(channels).map(|(a, b)| a * b).sum::<f32>().clamp(0.0, 1.0);
@@ -243,17 +243,17 @@ mod tests {
     }
 
     #[test]
-    fn words_have_a_contrast_of_4_5_on_every_ground() {
+    fn text_has_a_contrast_of_4_5_on_every_background() {
         for theme in [Theme::Dark, Theme::Light] {
             let tokens = theme.tokens();
-            let words = [
+            let text_colours = [
                 ("text", tokens.text),
                 ("muted", tokens.muted),
                 ("link", tokens.link),
                 ("violation", tokens.violation_text),
             ];
-            for (name, colour) in words {
-                for ground in grounds(tokens) {
+            for (name, colour) in text_colours {
+                for ground in backgrounds(tokens) {
                     let found = contrast(colour, ground);
                     assert!(found >= 4.5, "{theme:?} {name} on {ground:?}: {found:.2}");
                 }
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn words_on_filled_marks_have_a_contrast_of_4_5() {
+    fn text_on_filled_marks_has_a_contrast_of_4_5() {
         for theme in [Theme::Dark, Theme::Light] {
             for (name, colour) in marks(theme.tokens()) {
                 let found = contrast(Tokens::on(colour), colour);
@@ -287,9 +287,9 @@ mod tests {
         }
     }
 
-    /// Colours that stand side by side: consecutive epochs, and a violation among faults and epochs.
+    /// Checks colours that appear side by side, such as consecutive epochs, or a violation and a fault.
     #[test]
-    fn neighbours_stay_apart_for_protan_deutan_and_tritan_vision() {
+    fn adjacent_colours_are_distinct_for_protan_deutan_and_tritan_vision() {
         for theme in [Theme::Dark, Theme::Light] {
             let tokens = theme.tokens();
             let count = tokens.epochs.len();
@@ -302,7 +302,7 @@ mod tests {
             ]);
             for (one, other) in pairs {
                 for (i, deficiency) in DEFICIENCIES.iter().enumerate() {
-                    let (a, b) = (seen(one, deficiency), seen(other, deficiency));
+                    let (a, b) = (perceived(one, deficiency), perceived(other, deficiency));
                     let distance = a.iter().zip(b).map(|(a, b)| (a - b) * (a - b)).sum::<f32>().sqrt();
                     assert!(distance >= 10.0, "{theme:?} {one:?} {other:?} deficiency {i}: {distance:.1}");
                 }
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn vermilion_belongs_to_violations_alone() {
+    fn only_violations_use_the_violation_colour() {
         for theme in [Theme::Dark, Theme::Light] {
             let tokens = theme.tokens();
             let others = marks(tokens).into_iter().filter(|(name, _)| *name != "violation");

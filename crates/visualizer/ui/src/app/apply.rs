@@ -1,4 +1,4 @@
-//! Commands applied: the only place where the view changes.
+//! Applies commands to the view state.
 
 use crate::app::command::{Command, Stride};
 use crate::app::focus::Focus;
@@ -7,14 +7,14 @@ use crate::app::view::ViewState;
 use crate::layout::{Axis, Thing, View};
 use crate::model::{At, Direction, Jump, Model, Query, RecordSearch};
 
-/// The slowest and the fastest speed, simulated seconds a second.
+/// The minimum and maximum playback speed, in simulated seconds per second.
 pub const SPEEDS: (f64, f64) = (0.01, 1000.0);
 
-/// Applies a command about the view. Commands about files and layouts are the app's.
+/// Applies a command that changes the view. `App::run` handles the commands for files and layouts.
 pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
     view.notice = None;
     match command {
-        Command::Event(index) => go(view, model, Some(index), String::new),
+        Command::Event(index) => go_to_event(view, model, Some(index), String::new),
         Command::Node(node) => {
             jump(view, model, Focus { node: Some(node), thing: Some(Thing::Node(node)), ..view.focus });
         }
@@ -36,39 +36,41 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
             let (offset, thing) = (model.records().offset_of(model, record), Some(Thing::Record(record)));
             jump(view, model, Focus { partition, offset, thing, ..view.focus });
         }
-        Command::Scrub(index) => slide(view, model, index),
+        Command::Scrub(index) => scrub(view, model, index),
         Command::Step(stride, direction) => step(view, model, stride, direction),
-        Command::Jump(what, direction) => {
-            let found = model.next(what, view.focus.event, direction);
-            go(view, model, found, || format!("No {} {}.", place(direction), jump_name(what)));
+        Command::Jump(target, direction) => {
+            let found = model.next(target, view.focus.event, direction);
+            go_to_event(view, model, found, || format!("No {} {}.", direction_name(direction), jump_name(target)));
         }
         Command::Find(direction) => {
             let found = view.filter.query.as_ref().and_then(|query| model.find(query, view.focus.event, direction));
-            go(view, model, found, || format!("No {} event matches the search.", place(direction)));
+            go_to_event(view, model, found, || format!("No {} event matches the search.", direction_name(direction)));
         }
         Command::GoTo(At::Violation(number)) if model.resolve(At::Violation(number)).is_some() => {
             jump(view, model, view.focus.on_violation(model, number - 1));
         }
-        Command::GoTo(at) => go(view, model, model.resolve(at), || format!("The trace has no {}.", at_name(at))),
+        Command::GoTo(at) => {
+            go_to_event(view, model, model.resolve(at), || format!("The trace has no {}.", at_name(at)))
+        }
         Command::FirstDifference => {
             let found = view.parts_at;
-            go(view, model, found, || "No second trace is open that differs.".into());
+            go_to_event(view, model, found, || "No second trace is open that differs.".into());
         }
-        Command::First => slide(view, model, 0),
-        Command::Last => slide(view, model, model.len().saturating_sub(1)),
+        Command::First => scrub(view, model, 0),
+        Command::Last => scrub(view, model, model.len().saturating_sub(1)),
         Command::Back | Command::Forward => {
             let back = command == Command::Back;
             let found = if back { view.history.back(view.focus) } else { view.history.forward(view.focus) };
             if let Some(focus) = found {
-                settle(view, model, focus);
+                set_focus(view, model, focus);
             }
         }
-        Command::Play => play(view, model),
+        Command::Play => toggle_playback(view, model),
         Command::Speed(speed) => view.speed = speed.clamp(SPEEDS.0, SPEEDS.1),
-        Command::Filter(text) => filter(view, &text),
+        Command::Filter(text) => set_filter(view, &text),
         Command::Want(text) => view.wanted = text,
         Command::Search => view.filter.wants_keyboard = true,
-        Command::Slice => slice(view, model),
+        Command::Slice => toggle_slice(view, model),
         Command::Pin => toggle(&mut view.pinned, view.focus.partition),
         Command::Hide => toggle(&mut view.hidden, view.focus.node),
         Command::ShowAll => view.hidden.clear(),
@@ -147,7 +149,7 @@ fn apply_overlay(view: &mut ViewState, command: Command) {
         }
         Command::Clear if overlays.any() => *overlays = Default::default(),
         Command::Clear if view.range.is_some() => view.range = None,
-        Command::Clear => filter(view, ""),
+        Command::Clear => set_filter(view, ""),
         _ => {}
     }
 }
@@ -165,68 +167,68 @@ fn move_logs(view: &mut ViewState, command: &Command) {
     }
 }
 
-fn play(view: &mut ViewState, model: &Model) {
+fn toggle_playback(view: &mut ViewState, model: &Model) {
     view.playing = !view.playing;
     if view.playing && view.focus.event + 1 >= model.len() {
-        slide(view, model, 0);
+        scrub(view, model, 0);
         view.playing = true;
     }
 }
 
-/// What showed the end of a trace that grows, and is to show the new one.
+/// Whether the focus and the timeline were at the end of a growing trace, so that they can stay there.
 pub struct End {
     focus: bool,
     timeline: bool,
 }
 
 impl End {
-    /// What shows the end now.
+    /// Checks the view before new events are added.
     pub fn of(view: &ViewState, model: &Model) -> End {
         let whole = View::whole(model, view.timeline.axis, view.timeline.width);
         End { focus: view.focus.event + 1 >= model.len(), timeline: view.timeline.to >= whole.to }
     }
 
-    /// The trace has grown.
+    /// Moves the view to the new end after events were added.
     pub fn follow(&self, view: &mut ViewState, model: &Model) {
         if self.timeline {
             view.timeline.to = View::whole(model, view.timeline.axis, view.timeline.width).to;
         }
         if self.focus {
             let playing = view.playing;
-            slide(view, model, usize::MAX);
+            scrub(view, model, usize::MAX);
             view.playing = playing;
         }
     }
 }
 
-/// Lets time run for `seconds` of the viewer's time.
+/// Advances playback by `seconds` of wall-clock time.
 pub fn tick(view: &mut ViewState, model: &Model, seconds: f64) {
     if !view.playing {
         return;
     }
     let (_, end) = model.span();
     view.clock = (view.clock + seconds * view.speed * 1e9).min(end as f64);
-    // The focus never falls behind: of several events at one instant it may be any.
+    // Never move the focus backwards: it may be on any of several events with the same time.
     let index = model.index_at(view.clock as u64).max(view.focus.event);
-    view.focus = moved(view, model, index);
-    keep_in_sight(view, model);
+    view.focus = focus_at(view, model, index);
+    scroll_into_view(view, model);
     if view.clock >= end as f64 {
         view.playing = false;
     }
 }
 
-/// Shows an instant (ns) as it is while time runs.
+/// Shows `time` (ns) as during playback.
 pub fn show_time(view: &mut ViewState, model: &Model, time: u64) {
-    view.focus = moved(view, model, model.index_at(time));
-    keep_in_sight(view, model);
+    view.focus = focus_at(view, model, model.index_at(time));
+    scroll_into_view(view, model);
     (view.clock, view.playing) = (time as f64, true);
 }
 
-fn go(view: &mut ViewState, model: &Model, found: Option<usize>, otherwise: impl Fn() -> String) {
+fn go_to_event(view: &mut ViewState, model: &Model, found: Option<usize>, otherwise: impl Fn() -> String) {
     match found {
         Some(index) => {
-            // Who asks for a violation wants to see what it is about.
-            let focus = moved(view, model, index);
+            // Going to a violation also selects its partition and offset.
+            let focus = focus_at(view, model, index);
             let focus = focus.violation.map_or(focus, |_| view.focus.on_event(model, index));
             jump(view, model, Focus { thing: None, ..focus });
         }
@@ -234,34 +236,34 @@ fn go(view: &mut ViewState, model: &Model, found: Option<usize>, otherwise: impl
     }
 }
 
-/// A move that can be taken back.
+/// Moves the focus and records the move in the history.
 fn jump(view: &mut ViewState, model: &Model, focus: Focus) {
     if focus != view.focus {
         view.history.leave(view.focus);
     }
-    settle(view, model, focus);
+    set_focus(view, model, focus);
     view.logs.follows = true;
 }
 
-/// Time goes on, and what is selected stays, unless it is to follow the event.
-fn moved(view: &ViewState, model: &Model, index: usize) -> Focus {
+/// Returns the focus at the event `index`. The selection stays unless `view.follows` is set.
+fn focus_at(view: &ViewState, model: &Model, index: usize) -> Focus {
     if view.follows { view.focus.on_event(model, index) } else { view.focus.at_event(model, index) }
 }
 
-/// A move among many, such as scrubbing.
-fn slide(view: &mut ViewState, model: &Model, index: usize) {
+/// Moves the focus without a history entry, as in scrubbing.
+fn scrub(view: &mut ViewState, model: &Model, index: usize) {
     let index = index.min(model.len().saturating_sub(1));
-    settle(view, model, moved(view, model, index));
+    set_focus(view, model, focus_at(view, model, index));
 }
 
-fn settle(view: &mut ViewState, model: &Model, focus: Focus) {
+fn set_focus(view: &mut ViewState, model: &Model, focus: Focus) {
     view.focus = focus;
     view.clock = model.at(focus.event) as f64;
     view.playing = false;
-    keep_in_sight(view, model);
+    scroll_into_view(view, model);
 }
 
-/// The focus on the timeline's axis.
+/// The position of the focus on the timeline's axis.
 fn position(view: &ViewState, model: &Model) -> f64 {
     match view.timeline.axis {
         Axis::Time => model.at(view.focus.event) as f64,
@@ -269,7 +271,7 @@ fn position(view: &ViewState, model: &Model) -> f64 {
     }
 }
 
-fn keep_in_sight(view: &mut ViewState, model: &Model) {
+fn scroll_into_view(view: &mut ViewState, model: &Model) {
     let at = position(view, model);
     let width = view.timeline.to - view.timeline.from;
     if at < view.timeline.from || at > view.timeline.to {
@@ -289,12 +291,12 @@ fn step(view: &mut ViewState, model: &Model, stride: Stride, direction: Directio
         }),
     };
     match found {
-        Some(index) => slide(view, model, index),
-        None => view.notice = Some(format!("No {} event to go to.", place(direction))),
+        Some(index) => scrub(view, model, index),
+        None => view.notice = Some(format!("No {} event to go to.", direction_name(direction))),
     }
 }
 
-/// `count` rows of the event list on, or as far as there are.
+/// Returns the event `count` rows away in the event list, stopping at the first or last row.
 fn step_rows(view: &mut ViewState, model: &Model, count: usize, direction: Direction) -> Option<usize> {
     let rows = view.rows(model);
     if rows.is_empty() {
@@ -302,7 +304,7 @@ fn step_rows(view: &mut ViewState, model: &Model, count: usize, direction: Direc
     }
     let event = view.focus.event;
     let Some(row) = rows.row_of(event) else {
-        // All rows come later.
+        // All rows are after the focus.
         return (direction == Direction::Forward).then(|| rows.index((count - 1).min(rows.len() - 1))).flatten();
     };
     let on = rows.index(row) == Some(event);
@@ -314,7 +316,7 @@ fn step_rows(view: &mut ViewState, model: &Model, count: usize, direction: Direc
     (index != event).then_some(index)
 }
 
-fn filter(view: &mut ViewState, text: &str) {
+fn set_filter(view: &mut ViewState, text: &str) {
     view.filter.text = text.to_owned();
     let parsed = if text.trim().is_empty() { Ok(None) } else { text.parse::<Query>().map(Some) };
     match parsed {
@@ -323,12 +325,12 @@ fn filter(view: &mut ViewState, text: &str) {
             view.filter.problem = None;
             view.filter.rows = None;
         }
-        // What is half typed keeps the rows that were.
+        // Keep the previous rows while the query is incomplete.
         Err(problem) => view.filter.problem = Some(problem),
     }
 }
 
-fn slice(view: &mut ViewState, model: &Model) {
+fn toggle_slice(view: &mut ViewState, model: &Model) {
     view.slice = !view.slice;
     if view.slice {
         view.sliced = model.why(view.focus.event).into_iter().collect();
@@ -343,7 +345,7 @@ fn toggle<T: Ord>(set: &mut std::collections::BTreeSet<T>, value: Option<T>) {
     }
 }
 
-fn place(direction: Direction) -> &'static str {
+fn direction_name(direction: Direction) -> &'static str {
     match direction {
         Direction::Forward => "later",
         Direction::Backward => "earlier",

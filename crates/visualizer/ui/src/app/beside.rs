@@ -1,4 +1,4 @@
-//! A second trace beside the first: the same time of the same things, and what differs.
+//! Shows a second trace beside the first, with the same time and selection, and lists their differences.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,50 +12,52 @@ use crate::app::command::Command;
 use crate::app::layouts::{Pane, compared};
 use crate::app::session::{Panes, Session};
 use crate::layout::Axis;
-use crate::model::{Parting, parting};
+use crate::model::{Divergence, first_divergence};
 use crate::panels::{self, Scene};
 
-/// Differences that are listed: beyond, two runs have little in common.
-const MOST: usize = 500;
+/// The limit on listed differences. Runs with more have little in common.
+const MAX_DIFFERENCES: usize = 500;
 
-/// The second trace.
+/// The second trace of a comparison.
 pub(super) struct Beside {
     pub session: Session,
-    /// Where the two begin to differ.
-    pub parting: Option<Parting>,
-    /// What distinguishes the two for people.
+    /// The first difference between the traces.
+    pub divergence: Option<Divergence>,
+    /// Display names that distinguish the two traces.
     names: [String; 2],
     trees: [Tree<Pane>; 2],
-    /// What differs at the instant on screen, and the events of which that holds.
+    /// The cached differences, with the event index in each trace at which they were computed.
     now: Option<([usize; 2], Arc<Vec<Change>>)>,
 }
 
 impl Beside {
     /// Puts `session` beside `first`.
     pub fn new(first: &mut Session, mut session: Session) -> Beside {
-        let parting = parting(&first.model, &session.model);
-        if let Some(parting) = &parting {
-            let place = |event: Option<usize>, session: &Session| event.unwrap_or(session.model.index_at(parting.at));
-            first.view.parts_at = Some(place(parting.events[0], first));
-            session.view.parts_at = Some(place(parting.events[1], &session));
+        let divergence = first_divergence(&first.model, &session.model);
+        if let Some(divergence) = &divergence {
+            let index_in =
+                |event: Option<usize>, session: &Session| event.unwrap_or(session.model.index_at(divergence.at));
+            first.view.parts_at = Some(index_in(divergence.events[0], first));
+            session.view.parts_at = Some(index_in(divergence.events[1], &session));
         }
-        lock(first, &mut session);
+        sync_view(first, &mut session);
         let names = match [first.name(), session.name()] {
             [one, other] if one == other => [first.name_and_file(), session.name_and_file()],
             names => names,
         };
-        Beside { session, parting, names, trees: [compared("left"), compared("right")], now: None }
+        Beside { session, divergence, names, trees: [compared("left"), compared("right")], now: None }
     }
 
-    /// What differs now. While time runs, the last answer stands: it takes longer than a frame may.
+    /// Returns the differences at the focus. Reuses the last result during playback, because computing it takes longer
+    /// than a frame.
     fn differences(&mut self, first: &Scene) -> Arc<Vec<Change>> {
         let events = [first.view.focus.event, self.session.view.focus.event];
         match &self.now {
             Some((known, now)) if *known == events || first.view.playing => Arc::clone(now),
             _ => {
                 let mut all = difference(&first.state, &self.session.model.state_at(events[1]));
-                all.sort_by_key(|change| !matters(change));
-                all.truncate(MOST);
+                all.sort_by_key(|change| !is_significant(change));
+                all.truncate(MAX_DIFFERENCES);
                 let all = Arc::new(all);
                 self.now = Some((events, Arc::clone(&all)));
                 all
@@ -64,11 +66,17 @@ impl Beside {
     }
 
     /// Paints both traces. `commands` are for the first, `others` for the second.
-    pub fn ui(&mut self, first: &Scene, ui: &mut Ui, commands: &mut Vec<Command>, others: &mut Vec<Command>) -> Places {
+    pub fn ui(
+        &mut self,
+        first: &Scene,
+        ui: &mut Ui,
+        commands: &mut Vec<Command>,
+        others: &mut Vec<Command>,
+    ) -> PaneRects {
         let now = self.differences(first);
         let names = &self.names;
         egui::Panel::top("comparison").show(ui, |ui| {
-            panels::beside::parting(first, &self.session.model, self.parting.as_ref(), ui, commands);
+            panels::beside::first_difference(first, &self.session.model, self.divergence.as_ref(), ui, commands);
         });
         egui::Panel::bottom("differences").resizable(true).default_size(130.0).show(ui, |ui| {
             panels::beside::differences(first, names, &now, ui);
@@ -79,16 +87,16 @@ impl Beside {
             .show(ui, |ui| {
                 let (left, right) = ui.available_rect_before_wrap().split_left_right_at_fraction(0.5);
                 let [one, other] = &mut self.trees;
-                let places = half(first, one, left.with_max_x(left.right() - 2.0), &names[0], ui, commands);
+                let rects = show_side(first, one, left.with_max_x(left.right() - 2.0), &names[0], ui, commands);
                 let (scene, _) = self.session.scene();
-                let second = half(&scene, other, right.with_min_x(right.left() + 2.0), &names[1], ui, others);
-                self.session.painted(second);
-                places
+                let second = show_side(&scene, other, right.with_min_x(right.left() + 2.0), &names[1], ui, others);
+                self.session.set_pane_rects(second);
+                rects
             })
             .inner
     }
 
-    /// Runs the commands of the second trace's panels, and shows the same in the first.
+    /// Applies the commands from the second trace's panels and syncs the first trace's view.
     pub fn run(&mut self, first: &mut Session, others: Vec<Command>) {
         if others.is_empty() {
             return;
@@ -96,33 +104,33 @@ impl Beside {
         for command in others {
             apply::apply(&mut self.session.view, &self.session.model, command);
         }
-        lock(&self.session, first);
+        sync_view(&self.session, first);
     }
 }
 
-type Places = BTreeMap<Pane, Rect>;
+type PaneRects = BTreeMap<Pane, Rect>;
 
-fn half(
+fn show_side(
     scene: &Scene,
     tree: &mut Tree<Pane>,
     area: Rect,
     name: &str,
     ui: &mut Ui,
     commands: &mut Vec<Command>,
-) -> Places {
-    let mut places = Places::new();
+) -> PaneRects {
+    let mut rects = PaneRects::new();
     ui.scope_builder(UiBuilder::new().max_rect(area).id_salt(tree.id()), |ui| {
         ui.horizontal(|ui| {
             ui.add_space(6.0);
             ui.label(egui::RichText::new(name).strong());
         });
-        tree.ui(&mut Panes { scene, commands, places: &mut places }, ui);
+        tree.ui(&mut Panes { scene, commands, rects: &mut rects }, ui);
     });
-    places
+    rects
 }
 
-/// Whether people speak of it: offsets and counts differ all the time.
-fn matters(change: &Change) -> bool {
+/// Whether a change is listed first. Offsets and counts are not, because they differ all the time.
+fn is_significant(change: &Change) -> bool {
     let known = [
         "leader",
         "leader epoch",
@@ -138,8 +146,8 @@ fn matters(change: &Change) -> bool {
     known.contains(&change.field)
 }
 
-/// `to` shows the same time of the same things as `from`.
-pub(super) fn lock(from: &Session, to: &mut Session) {
+/// Copies the time, selection and view options of `from` to `to`.
+pub(super) fn sync_view(from: &Session, to: &mut Session) {
     let (shown, view) = (&from.view, &mut to.view);
     let time = if shown.playing { shown.clock as u64 } else { from.model.at(shown.focus.event) };
     if to.model.at(view.focus.event) != time || shown.playing {
@@ -152,7 +160,7 @@ pub(super) fn lock(from: &Session, to: &mut Session) {
     (view.theme, view.reduced_motion) = (shown.theme, shown.reduced_motion);
     (view.logs, view.pinned, view.hidden) = (shown.logs, shown.pinned.clone(), shown.hidden.clone());
     let (axis, width) = (shown.timeline.axis, view.timeline.width);
-    // The same seconds on both sides, also where one run is over.
+    // Show the same time range on both sides, even if one run has ended.
     let timeline = shown.timeline.on(&from.model, Axis::Time);
     view.timeline = crate::layout::View { width, ..timeline.on(&to.model, axis) };
 }

@@ -1,4 +1,5 @@
-//! What panels and keys ask for. They never change shared state themselves: the app applies commands in one place.
+//! The commands that panels and keys emit. They never change shared state themselves; the app applies commands in one
+//! place.
 
 use std::path::PathBuf;
 
@@ -8,10 +9,10 @@ use crate::app::layouts::Preset;
 use crate::model::{At, Direction, Jump, RecordId};
 use crate::run::Job;
 
-/// What a step goes over.
+/// The size of a step through the trace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Stride {
-    /// This many events that the filter shows.
+    /// This many rows of the filtered event list.
     Events(usize),
     /// To the next event of the same node.
     Node,
@@ -19,106 +20,106 @@ pub enum Stride {
     Partition,
 }
 
-/// A wish.
+/// A user action.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Command {
-    /// Look at this event.
+    /// Go to the event with this index.
     Event(usize),
-    /// Look at this node.
+    /// Select this node.
     Node(Name),
-    /// Look at this partition.
+    /// Select this partition.
     Partition(Partition),
-    /// Look at this consumer group.
+    /// Select this consumer group.
     Group(Name),
-    /// Look at this service of the user's.
+    /// Select this user service.
     Service(Name),
-    /// Look at this record's life.
+    /// Select this record and show its life.
     Record(RecordId),
-    /// Ask for a record by key, value or offset; this text is typed already.
+    /// Open the record search, prefilled with this text.
     FindRecord(String),
-    /// Let node and partition go with each event, or let them stay.
+    /// Toggle whether the selected node and partition follow the focused event.
     Follow,
-    /// Look at this offset of a partition, and at the life of the record that is seen there.
+    /// Select this offset of a partition and the record stored there.
     Offset(Partition, i64, Option<RecordId>),
-    /// Move the cursor without leaving a trace in the history: scrubbing.
+    /// Move the cursor to this event without a history entry.
     Scrub(usize),
-    /// One step.
+    /// Step forward or backward.
     Step(Stride, Direction),
-    /// To the next violation, leader change, fault.
+    /// Go to the next or previous violation, leader change, fault, note or severe event.
     Jump(Jump, Direction),
-    /// To the next event that the search finds.
+    /// Go to the next or previous search match.
     Find(Direction),
-    /// To a place in a deep link.
+    /// Go to the target of a deep link.
     GoTo(At),
-    /// To the first event.
+    /// Go to the first event.
     First,
-    /// To the last event.
+    /// Go to the last event.
     Last,
-    /// Back to the focus before.
+    /// Go back in the focus history.
     Back,
-    /// Forward again.
+    /// Go forward in the focus history.
     Forward,
     /// Play or pause.
     Play,
-    /// Simulated seconds a second.
+    /// Set the playback speed, in simulated seconds per second.
     Speed(f64),
     /// Show only events that match; an empty text shows all.
     Filter(String),
-    /// List only nodes, partitions and groups whose names contain this.
+    /// Filter the outline to nodes, partitions and groups whose names contain this text.
     Want(String),
-    /// Copy the command that opens this moment.
+    /// Copy the `odradek view` command that opens the current focus.
     CopyMoment,
-    /// Ask for a note at the event in focus.
+    /// Open the note dialog for the focused event.
     AskNote,
-    /// Note this at the event in focus; an empty text removes what was noted there.
+    /// Save a note at the focused event. An empty text deletes the note.
     Note(String),
-    /// Put the keyboard into the search field.
+    /// Give keyboard focus to the search field.
     Search,
-    /// Ask for a time.
+    /// Open the go-to-time dialog.
     AskTime,
-    /// Zoom the timeline.
+    /// Scale the timeline's visible range by this factor.
     Zoom(f64),
-    /// Pan the timeline by this share of its width.
+    /// Pan the timeline by this fraction of its width.
     Pan(f32),
-    /// Bring the focus to the middle of timeline and logs.
+    /// Centre the timeline and the logs on the focus.
     Centre,
     /// Show the whole run.
     Fit,
-    /// Time or rank on the timeline.
+    /// Toggle the timeline's axis between time and event rank.
     Axis,
-    /// Select a stretch of time, ns, or none.
+    /// Select a time range in ns, or clear the selection.
     Select(Option<(u64, u64)>),
-    /// The selected stretch of time begins here.
+    /// Start the selected time range at the focus.
     RangeFrom,
-    /// The selected stretch of time ends here.
+    /// End the selected time range at the focus.
     RangeTo,
-    /// The timeline shows the selected stretch of time.
+    /// Zoom the timeline to the selected time range.
     ZoomToRange,
-    /// Offsets in a cell's width: zoom of the replica logs.
+    /// Scale the cell width of the replica logs by this factor.
     LogZoom(f32),
-    /// The replica logs begin at this offset.
+    /// Scroll the replica logs to start at this offset.
     LogFrom(f64),
-    /// Show or hide what was truncated earlier.
+    /// Show or hide records that were truncated earlier.
     Graveyard,
-    /// Dim all that did not lead to the focus.
+    /// Toggle dimming of the events that did not lead to the focus.
     Slice,
     /// Pin or unpin the focused partition's lanes.
     Pin,
-    /// Hide the focused node on map and timeline, or show it again.
+    /// Hide or show the focused node on the map and the timeline.
     Hide,
     /// Show all nodes again.
     ShowAll,
-    /// Another layout.
+    /// Switch to this layout.
     Layout(Preset),
-    /// The layouts as they came.
+    /// Restore the default layouts.
     ResetLayouts,
-    /// Light or dark.
+    /// Toggle between the light and dark theme.
     Theme,
-    /// Draw everything larger (or smaller, where negative) by this many steps; 0 is 100 % again.
+    /// Zoom the UI in by this many steps, or out if negative. 0 resets to 100 %.
     Enlarge(i8),
-    /// Nothing glides or fades, or it does again.
+    /// Toggle animations.
     ReduceMotion,
-    /// The language of the scenario's notes.
+    /// Set the language of the scenario's notes.
     Language(String),
     /// Show or close the keys and the legend.
     Help,
@@ -126,34 +127,34 @@ pub enum Command {
     Palette,
     /// Start the tour, or go to its next step.
     TourNext,
-    /// The tour's step before.
+    /// Go to the tour's previous step.
     TourBack,
     /// End the tour.
     TourEnd,
-    /// Ask for a file.
+    /// Open the file dialog.
     AskFile,
     /// Open a trace.
     Open(PathBuf),
-    /// Ask for a scenario to run.
+    /// Open the dialog that runs a scenario.
     AskRun,
-    /// Ask for a fault that the same run is to have as well, from here on.
+    /// Open the dialog that reruns the plan with an extra fault at the focus.
     AskFork,
-    /// Find out from when on the run's failure was likely.
+    /// Run `odradek likelihood` to find when the failure became likely.
     AskLikelihood,
-    /// Start a run; one that is under way is stopped.
+    /// Start a job, stopping the current one.
     Run(Box<Job>),
-    /// Stop the run that is under way.
+    /// Stop the current job.
     StopRun,
-    /// Ask for a trace to put beside the one that is shown.
+    /// Open the file dialog for a second trace.
     AskBeside,
-    /// Open a trace beside the one that is shown.
+    /// Open a trace beside the current one.
     OpenBeside(PathBuf),
-    /// Go to where the two traces begin to differ.
+    /// Go to the first difference between the two traces.
     FirstDifference,
     /// Close the second trace.
     CloseBeside,
     /// Open the bundled example.
     OpenExample,
-    /// Close what lies over the panels, and clear the search.
+    /// Close the overlays, or else clear the selected time range, or else clear the search.
     Clear,
 }

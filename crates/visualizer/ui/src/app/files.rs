@@ -1,4 +1,4 @@
-//! What the dialog for opening a trace offers: recent files, runs, and the folder that is typed.
+//! Lists the entries of the file dialog: recent files, runs, and the contents of the typed folder.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -6,36 +6,36 @@ use std::time::SystemTime;
 use crate::app::trace_in;
 use crate::model::RunRecord;
 
-/// Where `odradek run` puts its runs.
-const RUNS: &str = "runs";
-/// Folders below [`RUNS`]: scenario, seed, variant, and one to spare.
-const DEPTH: usize = 4;
-/// Rows of a list: more would not be read.
-const MOST: usize = 200;
-/// Recent files that are kept.
-const RECENT: usize = 8;
+/// The output directory of `odradek run`.
+const RUNS_DIR: &str = "runs";
+/// The search depth below [`RUNS_DIR`]: scenario, seed, variant, and one spare level.
+const MAX_DEPTH: usize = 4;
+/// The limit on rows in one list.
+const MAX_ROWS: usize = 200;
+/// The number of recent files to remember.
+const MAX_RECENT: usize = 8;
 
-/// A trace, or a folder to look into.
+/// A row of the file dialog.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Entry {
-    /// The file, a run's folder, or another folder.
+    /// A trace file, a run directory or another folder.
     pub path: PathBuf,
-    /// What it holds: `mail, seed 1, eager: PASS: ...`; empty for a folder that holds no run.
+    /// A summary such as `mail, seed 1, eager: PASS: ...`. Empty for a folder without a run.
     pub detail: String,
-    /// Whether a click opens it; else it shows what is in it.
+    /// Whether a click opens a trace. Otherwise it lists the folder.
     pub opens: bool,
 }
 
-/// The dialog.
+/// The state of the dialog that opens a trace.
 #[derive(Clone, Default, Debug)]
 pub struct FileDialog {
-    /// What is typed.
+    /// The typed path or filter.
     pub text: String,
-    /// Whether the trace is to stand beside the one that is shown.
+    /// Whether the trace opens beside the current one.
     pub beside: bool,
     recent: Vec<Entry>,
     runs: Vec<Entry>,
-    /// The typed folder's contents, and the text that they belong to.
+    /// The cached listing of the typed folder, keyed by the typed text.
     folder: (String, Vec<Entry>),
 }
 
@@ -43,34 +43,35 @@ impl FileDialog {
     /// Looks for runs below `runs/` of the current folder.
     pub fn new(recent: &[PathBuf], beside: bool) -> FileDialog {
         let recent = recent.iter().filter(|path| path.exists()).map(|path| entry(path.clone())).collect();
-        FileDialog { beside, recent, runs: runs_below(Path::new(RUNS)), ..FileDialog::default() }
+        FileDialog { beside, recent, runs: runs_below(Path::new(RUNS_DIR)), ..FileDialog::default() }
     }
 
-    /// The lists with their names: what is typed narrows them, and a folder's path shows what is in it.
+    /// Returns the three lists with their titles: the typed folder's contents, and the recent files and runs that match
+    /// the typed text.
     pub fn lists(&mut self) -> [(&'static str, Vec<Entry>); 3] {
         let typed = self.text.trim().to_owned();
         if self.folder.0 != typed {
-            self.folder = (typed.clone(), contents(&typed));
+            self.folder = (typed.clone(), list_folder(&typed));
         }
-        let words = typed.to_lowercase();
+        let needle = typed.to_lowercase();
         let fits = |entry: &&Entry| {
             let shown = format!("{} {}", entry.path.display(), entry.detail).to_lowercase();
-            shown.contains(&words)
+            shown.contains(&needle)
         };
         let narrowed = |all: &[Entry]| all.iter().filter(fits).cloned().collect::<Vec<Entry>>();
         [("Folder", self.folder.1.clone()), ("Recent", narrowed(&self.recent)), ("Runs", narrowed(&self.runs))]
     }
 }
 
-/// Puts an opened file first among the recent ones.
+/// Moves an opened file to the front of the recent files.
 pub fn remember(recent: &mut Vec<PathBuf>, opened: &Path) {
     let path = std::path::absolute(opened).unwrap_or_else(|_| opened.to_owned());
     recent.retain(|other| *other != path);
     recent.insert(0, path);
-    recent.truncate(RECENT);
+    recent.truncate(MAX_RECENT);
 }
 
-/// What a trace or a run's folder is about, as far as the runner wrote it.
+/// Builds the entry for a trace or run directory, with the summary from its `verdict.json` if there is one.
 fn entry(path: PathBuf) -> Entry {
     let folder = if path.is_dir() { Some(path.as_path()) } else { path.parent() };
     let record = folder.and_then(RunRecord::in_folder);
@@ -82,7 +83,7 @@ fn entry(path: PathBuf) -> Entry {
     Entry { path, detail, opens: true }
 }
 
-/// The runs in a folder and below it, the newest first.
+/// Finds the runs in and below a folder, newest first.
 pub fn runs_below(folder: &Path) -> Vec<Entry> {
     let mut found: Vec<(SystemTime, PathBuf)> = Vec::new();
     let mut open = vec![(folder.to_owned(), 0)];
@@ -91,19 +92,19 @@ pub fn runs_below(folder: &Path) -> Vec<Entry> {
         if trace != folder {
             let written = trace.metadata().and_then(|metadata| metadata.modified()).unwrap_or(SystemTime::UNIX_EPOCH);
             found.push((written, folder));
-        } else if depth < DEPTH {
+        } else if depth < MAX_DEPTH {
             let inside = std::fs::read_dir(&folder).into_iter().flatten().flatten().map(|inside| inside.path());
-            // A run that is being written lies in a hidden folder.
+            // A run that is still being written is in a hidden folder.
             open.extend(inside.filter(|path| path.is_dir() && !is_hidden(path)).map(|path| (path, depth + 1)));
         }
     }
     found.sort_by(|a, b| b.cmp(a));
-    found.truncate(MOST);
+    found.truncate(MAX_ROWS);
     found.into_iter().map(|(_, folder)| entry(folder)).collect()
 }
 
-/// Traces and folders in the folder that is typed; nothing while the text names none.
-fn contents(typed: &str) -> Vec<Entry> {
+/// Lists the traces and folders in `typed`. Empty if that is not a folder.
+fn list_folder(typed: &str) -> Vec<Entry> {
     let Ok(inside) = std::fs::read_dir(typed) else { return Vec::new() };
     let mut entries: Vec<Entry> = inside
         .flatten()
@@ -116,7 +117,7 @@ fn contents(typed: &str) -> Vec<Entry> {
         })
         .collect();
     entries.sort_by(|a, b| (a.opens, &a.path).cmp(&(b.opens, &b.path)));
-    entries.truncate(MOST);
+    entries.truncate(MAX_ROWS);
     entries
 }
 
@@ -143,7 +144,7 @@ mod tests {
             r#"{"scenario":"storm","variant":"eager","seed":7,"verdict":"pass","reason":"PASS: all is well"}"#;
         std::fs::write(run.join("verdict.json"), verdict).unwrap();
         let runs = runs_below(&root);
-        let listed = contents(root.to_str().unwrap());
+        let listed = list_folder(root.to_str().unwrap());
         std::fs::remove_dir_all(&root).unwrap();
         assert_eq!(runs.len(), 1);
         assert_eq!(runs[0].detail, "storm, seed 7, eager: PASS: all is well");
@@ -151,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn the_file_opened_last_is_the_first_of_the_recent_ones() {
+    fn reopening_a_file_moves_it_to_the_front_of_the_recent_files() {
         let mut recent = Vec::new();
         ["/a", "/b", "/a"].into_iter().for_each(|path| remember(&mut recent, Path::new(path)));
         assert_eq!(recent, [PathBuf::from("/a"), PathBuf::from("/b")]);

@@ -1,29 +1,30 @@
-//! The one focus that every panel follows: an event, and the node, partition and offset that it is about.
+//! The focus that all panels follow: an event, and the selected node, partition and offset.
 
 use trace::{EventKind, Name, Partition};
 
 use crate::layout::{Thing, diverged, first_lost};
 use crate::model::Model;
 
-/// Where one looks.
+/// The current event and selection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Focus {
-    /// The event (its place in the trace): all panels show the cluster right after it.
+    /// The event's index in the trace. All panels show the cluster right after this event.
     pub event: usize,
-    /// The node.
+    /// The selected node.
     pub node: Option<Name>,
     /// The partition whose replica logs are shown.
     pub partition: Option<Partition>,
-    /// The offset that is marked in them.
+    /// The offset highlighted in the replica logs.
     pub offset: Option<i64>,
-    /// The violation whose evidence is shown: its place among all.
+    /// The violation whose evidence is shown, as an index into the outline's violations.
     pub violation: Option<usize>,
-    /// What was selected last: the inspector shows it.
+    /// The item selected last, which the inspector shows.
     pub thing: Option<Thing>,
 }
 
 impl Focus {
-    /// The same selection at the time of `event`. An offset is marked if the event names one of the chosen partition.
+    /// Moves to `event` and keeps the selection. If the event is about the selected partition, its offset is
+    /// highlighted.
     pub fn at_event(self, model: &Model, event: usize) -> Focus {
         let Some(found) = model.events().get(event) else { return self };
         let (partition, offset) = subject(&found.kind);
@@ -32,7 +33,7 @@ impl Focus {
         Focus { event, offset, violation, ..self }
     }
 
-    /// The focus on `event`: node, partition and offset follow where the event names them, and stay otherwise.
+    /// Moves to `event` and selects the node, partition and offset that it names. The others stay.
     pub fn on_event(self, model: &Model, event: usize) -> Focus {
         let Some(found) = model.events().get(event) else { return self };
         let (partition, offset) = subject(&found.kind);
@@ -44,13 +45,14 @@ impl Focus {
         violation.map_or(focus, |violation| focus.on_evidence(model, violation))
     }
 
-    /// The focus on a violation, by its place among all: on the event that committed it, and on what its sentence is about.
+    /// Moves to the event that committed a violation and selects the evidence. `violation` is an index into the
+    /// outline's violations.
     pub fn on_violation(self, model: &Model, violation: usize) -> Focus {
         let Some(item) = model.outline().violations.get(violation) else { return self };
         self.on_event(model, item.commits.unwrap_or(item.index)).on_evidence(model, violation)
     }
 
-    /// The focus on what a violation's sentence is about: where the logs begin to differ, or the record that was lost.
+    /// Selects the evidence in a violation's summary: the offset at which the logs diverge, or the lost record.
     fn on_evidence(self, model: &Model, violation: usize) -> Focus {
         let item = &model.outline().violations[violation];
         let summary = &item.summary;
@@ -58,32 +60,32 @@ impl Focus {
         let Some(partition) = partition_in(summary).or(self.partition) else { return focus };
         let named = offset_in(summary);
         if item.oracle.as_str() == "lost-write" && named.is_some() {
-            // It names the record itself.
+            // The summary names the lost record's offset.
             return Focus { partition: Some(partition), offset: named, ..focus };
         }
         let state = model.state_at(self.event);
-        let stretches = diverged(model, &state, partition);
-        // A sentence may name the last offset of a stretch, or the first one behind it.
-        let stretch = match named {
-            Some(named) => stretches.iter().find(|(from, to)| (*from..=*to).contains(&named)),
-            None => stretches.first(),
+        let ranges = diverged(model, &state, partition);
+        // A summary may name the last offset of a range or the first one after it.
+        let range = match named {
+            Some(named) => ranges.iter().find(|(from, to)| (*from..=*to).contains(&named)),
+            None => ranges.first(),
         };
         let lost = || first_lost(model, &state, self.event, partition);
-        let offset = stretch.map(|(from, _)| *from).or(named).or_else(lost).or(self.offset);
+        let offset = range.map(|(from, _)| *from).or(named).or_else(lost).or(self.offset);
         Focus { partition: Some(partition), offset, ..focus }
     }
 }
 
-/// The violations that an event committed or reports, by their place among all.
+/// The indexes of the violations that an event committed or reports.
 fn violations_of(model: &Model, event: usize) -> impl Iterator<Item = usize> {
     let all = model.outline().violations.iter().enumerate();
-    all.filter(move |(_, item)| item.index == event || item.commits == Some(event)).map(|(place, _)| place)
+    all.filter(move |(_, item)| item.index == event || item.commits == Some(event)).map(|(number, _)| number)
 }
 
-/// How many focuses one can go back.
-const HISTORY: usize = 200;
+/// The limit on back steps.
+const MAX_HISTORY: usize = 200;
 
-/// The focuses that were, for going back and forward.
+/// The navigation history of the focus.
 #[derive(Default, Debug)]
 pub struct History {
     past: Vec<Focus>,
@@ -91,25 +93,25 @@ pub struct History {
 }
 
 impl History {
-    /// Remembers `left`, which was just left by a jump.
+    /// Records the focus that a jump has just left.
     pub fn leave(&mut self, left: Focus) {
         if self.past.last() != Some(&left) {
             self.past.push(left);
         }
-        if self.past.len() > HISTORY {
+        if self.past.len() > MAX_HISTORY {
             self.past.remove(0);
         }
         self.future.clear();
     }
 
-    /// The focus before `current`.
+    /// Steps back from `current` and returns the previous focus.
     pub fn back(&mut self, current: Focus) -> Option<Focus> {
         let focus = self.past.pop()?;
         self.future.push(current);
         Some(focus)
     }
 
-    /// The focus that [`History::back`] left.
+    /// Undoes [`History::back`] and returns the restored focus.
     pub fn forward(&mut self, current: Focus) -> Option<Focus> {
         let focus = self.future.pop()?;
         self.past.push(current);
@@ -147,13 +149,13 @@ fn subject(kind: &EventKind) -> (Option<Partition>, Option<i64>) {
     (kind.partition(), offset)
 }
 
-/// The partition that a violation's sentence begins with: `orders/0: ...`.
+/// Parses the partition at the start of a violation's summary: `orders/0: ...`.
 fn partition_in(summary: &str) -> Option<Partition> {
     let (topic, index) = summary.split_once(": ")?.0.rsplit_once('/')?;
     Some(Partition::new(topic, index.parse().ok()?))
 }
 
-/// The first offset that a violation's sentence names: `... at offset 141 of ...`.
+/// Parses the first offset in a violation's summary: `... at offset 141 of ...`.
 fn offset_in(summary: &str) -> Option<i64> {
     let after = summary.split_once("offset ")?.1;
     let digits: String = after.chars().take_while(char::is_ascii_digit).collect();
@@ -165,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_violation_names_its_partition_and_offset() {
+    fn partition_and_offset_are_parsed_from_a_violation_summary() {
         let summary = "orders/0: broker-3 leads epoch 2 without 1 committed record, the first at offset 141 of epoch 0";
         assert_eq!(partition_in(summary), Some(Partition::new("orders", 0)));
         assert_eq!(offset_in(summary), Some(141));
@@ -173,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn going_back_and_forward_returns_to_where_one_was() {
+    fn back_then_forward_restores_the_focus() {
         let (one, two) = (Focus { event: 1, ..Focus::default() }, Focus { event: 2, ..Focus::default() });
         let mut history = History::default();
         history.leave(one);

@@ -1,11 +1,12 @@
-//! Fonts for what the built-in ones lack: keys and values may be Korean, Chinese or Japanese.
+//! Loads fallback fonts and shortens text. Keys and values may be Korean, Chinese or Japanese, which the built-in fonts
+//! lack.
 
 use std::borrow::Cow;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// Where systems keep a font with Korean, Chinese and Japanese, in order of preference.
-const PLACES: &[&str] = &[
+/// System paths of CJK fonts, in order of preference.
+const FONT_PATHS: &[&str] = &[
     "/usr/share/fonts/opentype/noto/NotoSansCJK-Regular.ttc",
     "/usr/share/fonts/truetype/noto/NotoSansCJK-Regular.ttc",
     "/usr/share/fonts/noto-cjk/NotoSansCJK-Regular.ttc",
@@ -22,14 +23,14 @@ const PLACES: &[&str] = &[
 /// The environment variable that names a font file to prefer.
 pub const VARIABLE: &str = "ODRADEK_FONT";
 
-/// The fallback font of this system, where there is one.
+/// Reads the first fallback font that exists on this system.
 fn fallback() -> Option<(PathBuf, Vec<u8>)> {
     let own = std::env::var_os(VARIABLE).map(PathBuf::from);
-    let places = own.into_iter().chain(PLACES.iter().map(PathBuf::from));
-    places.into_iter().find_map(|place| std::fs::read(&place).ok().map(|bytes| (place, bytes)))
+    let paths = own.into_iter().chain(FONT_PATHS.iter().map(PathBuf::from));
+    paths.into_iter().find_map(|path| std::fs::read(&path).ok().map(|bytes| (path, bytes)))
 }
 
-/// Sets the built-in fonts, with the signs of the monospaced one behind the others.
+/// Installs the built-in fonts, with the monospace font as a fallback for symbols.
 pub fn install_builtin(context: &egui::Context) {
     context.set_fonts(builtin());
 }
@@ -43,14 +44,14 @@ fn builtin() -> egui::FontDefinitions {
     fonts
 }
 
-/// Sets the built-in fonts and, behind them, the fallback font of this system.
+/// Installs the built-in fonts and this system's fallback font.
 pub fn install(context: &egui::Context) {
     let mut fonts = builtin();
-    let Some((place, bytes)) = fallback() else {
+    let Some((path, bytes)) = fallback() else {
         context.set_fonts(fonts);
         return;
     };
-    let name = place.display().to_string();
+    let name = path.display().to_string();
     fonts.font_data.insert(name.clone(), Arc::new(egui::FontData::from_owned(bytes)));
     for family in fonts.families.values_mut() {
         family.push(name.clone());
@@ -58,7 +59,7 @@ pub fn install(context: &egui::Context) {
     context.set_fonts(fonts);
 }
 
-/// `text` with a dot in the place of each character that no font has, and whether there was one.
+/// Replaces each character that no font has with a dot. Also returns whether any was replaced.
 pub fn readable<'a>(context: &egui::Context, text: &'a str) -> (Cow<'a, str>, bool) {
     if text.is_ascii() {
         return (Cow::Borrowed(text), false);
@@ -72,32 +73,32 @@ pub fn readable<'a>(context: &egui::Context, text: &'a str) -> (Cow<'a, str>, bo
     (Cow::Owned(replaced), true)
 }
 
-/// How many Latin letters a character takes the room of.
-fn breadth(character: char) -> usize {
-    // From Hangul on, scripts are about twice as wide.
+/// A character's width in Latin letters.
+fn char_width(character: char) -> usize {
+    // Scripts from Hangul (U+1100) on are about twice as wide.
     if character >= '\u{1100}' { 2 } else { 1 }
 }
 
-/// As much of a text's beginning as has room in the width of so many letters.
+/// Shortens a text to the width of `letters` Latin letters, keeping its start.
 pub fn start_of(text: &str, letters: usize) -> Cow<'_, str> {
-    shortened(text.chars(), text, letters, |kept| kept.iter().chain(&['\u{2026}']).collect())
+    shorten(text.chars(), text, letters, |kept| kept.iter().chain(&['\u{2026}']).collect())
 }
 
-/// As much of a text's end: of keys that is what differs.
+/// Shortens a text to the width of `letters` Latin letters, keeping its end, where keys usually differ.
 pub fn end_of(text: &str, letters: usize) -> Cow<'_, str> {
-    shortened(text.chars().rev(), text, letters, |kept| std::iter::once(&'\u{2026}').chain(kept.iter().rev()).collect())
+    shorten(text.chars().rev(), text, letters, |kept| std::iter::once(&'\u{2026}').chain(kept.iter().rev()).collect())
 }
 
-fn shortened<'a>(
+fn shorten<'a>(
     characters: impl Iterator<Item = char> + Clone,
     text: &'a str,
     letters: usize,
     join: impl Fn(&[char]) -> String,
 ) -> Cow<'a, str> {
-    // No more is looked at than has room, however long a value is.
+    // Read only as many characters as can fit, because a value may be very long.
     let mut room = letters;
     let fits = |character: &char| {
-        let left = room.checked_sub(breadth(*character));
+        let left = room.checked_sub(char_width(*character));
         room = left.unwrap_or(0);
         left.is_some()
     };
@@ -109,7 +110,7 @@ fn shortened<'a>(
     Cow::Owned(join(&kept[..last]))
 }
 
-/// What to do about characters that no font has.
+/// The hint shown when no font has a character.
 pub const ADVICE: &str =
     "No font here has all characters: install one, such as Debian's fonts-noto-cjk, or name a file in ODRADEK_FONT.";
 
@@ -118,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_text_keeps_its_start_or_its_end() {
+    fn shortening_keeps_the_start_or_the_end_of_a_text() {
         assert_eq!(start_of("order 284", 9), "order 284");
         assert_eq!(start_of("order 284", 6), "order\u{2026}");
         assert_eq!(end_of("member-14", 5), "\u{2026}r-14");

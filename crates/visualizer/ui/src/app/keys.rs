@@ -45,10 +45,10 @@ pub const TABLE: &[(&str, &str)] = &[
     ("Esc", "close what lies on top, clear the selected time, clear the search"),
 ];
 
-/// How long after one F a second one means "the whole run", in seconds.
-const DOUBLE: f64 = 0.4;
+/// The interval within which a second press of F shows the whole run, in seconds.
+const DOUBLE_PRESS_SECONDS: f64 = 0.4;
 
-/// The commands of the keys that went down.
+/// Returns the commands for the keys pressed in this frame.
 pub fn commands(context: &egui::Context, view: &ViewState) -> Vec<Command> {
     let mut commands = Vec::new();
     context.input_mut(|input| {
@@ -73,7 +73,7 @@ pub fn commands(context: &egui::Context, view: &ViewState) -> Vec<Command> {
     if context.input(|input| input.key_pressed(Key::Escape)) {
         commands.push(Command::Clear);
     }
-    // Plain keys belong to a text field while one has the keyboard.
+    // A focused text field receives the keys without modifiers.
     if context.text_edit_focused() || view.overlays.dialogs.palette.is_some() {
         return commands;
     }
@@ -96,7 +96,7 @@ fn is_second_press(context: &egui::Context) -> bool {
     let id = egui::Id::unique("last press of F");
     let last = context.data_mut(|data| data.get_temp::<f64>(id));
     context.data_mut(|data| data.insert_temp(id, now));
-    last.is_some_and(|last| now - last < DOUBLE)
+    last.is_some_and(|last| now - last < DOUBLE_PRESS_SECONDS)
 }
 
 fn by_key(key: Key, modifiers: Modifiers, view: &ViewState) -> Option<Command> {
@@ -144,7 +144,7 @@ fn by_key(key: Key, modifiers: Modifiers, view: &ViewState) -> Option<Command> {
     })
 }
 
-/// Keys that stand elsewhere on every keyboard are told by what they write.
+/// Matches punctuation by character, because its keys differ between keyboard layouts.
 fn by_character(character: char) -> Option<Command> {
     Some(match character {
         ',' => Command::Step(Stride::Node, Direction::Backward),

@@ -5,24 +5,24 @@ use egui_tiles::{Container, Linear, LinearDir, Tile, TileId, Tiles, Tree};
 /// A panel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
 pub enum Pane {
-    /// Violations, faults, nodes, topics.
+    /// The lists of violations, faults, nodes and topics.
     Outline,
     /// The map of nodes, links and messages.
     Cluster,
     /// The replicas of one partition.
     Logs,
-    /// All over time.
+    /// The lanes over time.
     Timeline,
     /// The list of events.
     Events,
-    /// What came of the run.
+    /// The run's verdict and totals.
     Result,
-    /// The event in focus, what it changed, and why it happened.
+    /// The focused event with its changes and causes.
     Inspector,
 }
 
 impl Pane {
-    /// Its title.
+    /// The title in the panel's heading.
     pub fn title(self) -> &'static str {
         match self {
             Pane::Outline => "Outline",
@@ -39,18 +39,18 @@ impl Pane {
 /// A saved arrangement.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub enum Preset {
-    /// All panels: from a violation to its cause.
+    /// All panels, for tracing a violation to its cause.
     #[default]
     Triage,
-    /// The replica logs large.
+    /// Gives the replica logs the full width.
     Log,
 }
 
 impl Preset {
-    /// Every one, in the order of the number keys.
+    /// All presets, in the order of their number keys.
     pub const ALL: [Preset; 2] = [Preset::Triage, Preset::Log];
 
-    /// Its name.
+    /// The display name.
     pub fn name(self) -> &'static str {
         match self {
             Preset::Triage => "Triage",
@@ -58,7 +58,7 @@ impl Preset {
         }
     }
 
-    /// Its panels as they come.
+    /// Builds the default arrangement.
     pub fn tree(self) -> Tree<Pane> {
         let mut tiles = Tiles::default();
         let root = match self {
@@ -88,7 +88,7 @@ impl Preset {
         Tree::new(egui::Id::unique(("layout", self.name())), root, tiles)
     }
 
-    /// Gives an arrangement that an older version kept the panels that it did not have: above the events.
+    /// Adds the result panel above the event list if a layout saved by an older version lacks it.
     pub fn complete(self, tree: &mut Tree<Pane>) {
         let find =
             |wanted: Pane| tree.tiles.iter().find(|(_, tile)| matches!(tile, Tile::Pane(pane) if *pane == wanted));
@@ -100,8 +100,8 @@ impl Preset {
         let result = tree.tiles.insert_pane(Pane::Result);
         match tree.tiles.get_mut(parent) {
             Some(Tile::Container(Container::Linear(linear))) => {
-                let place = linear.children.iter().position(|child| *child == events).unwrap_or(0);
-                linear.children.insert(place, result);
+                let index = linear.children.iter().position(|child| *child == events).unwrap_or(0);
+                linear.children.insert(index, result);
             }
             Some(Tile::Container(container)) => container.add_child(result),
             _ => {}
@@ -109,7 +109,7 @@ impl Preset {
     }
 }
 
-/// What one compares of two traces, one of them on this side.
+/// Builds the arrangement for one side of a comparison.
 pub fn compared(side: &str) -> Tree<Pane> {
     let mut tiles = Tiles::default();
     let result = tiles.insert_pane(Pane::Result);

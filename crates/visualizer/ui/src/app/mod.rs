@@ -1,4 +1,4 @@
-//! The app: a trace, a view of it, and the frame around both.
+//! The application: holds the open trace and its view state, runs each frame and applies commands.
 
 pub mod apply;
 mod beside;
@@ -25,55 +25,55 @@ use egui::Ui;
 use crate::app::beside::Beside;
 use crate::app::command::Command;
 use crate::app::files::FileDialog;
-use crate::app::session::{Around, Session};
-use crate::app::settings::enlarged;
+use crate::app::session::{AppContext, Session};
+use crate::app::settings::step_zoom;
 use crate::app::story::Story;
 use crate::app::view::{Dialogs, ViewState};
 use crate::app::welcome::Opening;
 use crate::model::{At, FocusLink, Follower, Likelihood, Model, OwnNotes, load};
-use crate::run::{Running, Wish, program};
+use crate::run::{RunOptions, Running, program};
 use crate::theme::{self, Theme};
 
-/// Where to look first, as the command line says.
+/// The initial position and selection, from `--at` and `--focus`.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Start {
-    /// The instant.
+    /// The point in the run to open at.
     pub at: Option<At>,
-    /// The node or partition.
+    /// The node, partition or offset to select.
     pub focus: Option<FocusLink>,
 }
 
-/// The app, without the window around it.
+/// The application, independent of a window.
 pub struct App {
     settings: Settings,
     session: Option<Session>,
     /// A second trace to compare with.
     beside: Option<Box<Beside>>,
     opening: Option<Opening>,
-    /// What is to open beside the first trace, once that is there.
+    /// The trace to open for comparison once the first one has loaded.
     second: Option<PathBuf>,
     failure: Option<String>,
     start: Start,
-    /// The dialogs while no trace is open.
-    asking: Dialogs,
-    /// The run that is under way.
+    /// The dialogs of the welcome screen. An open trace has its own.
+    welcome_dialogs: Dialogs,
+    /// The running `odradek` process.
     running: Option<Running>,
-    /// The run that was asked for last.
-    wish: Wish,
-    /// The program that runs scenarios.
+    /// The options of the last sweep, which prefill the run dialog.
+    last_options: RunOptions,
+    /// The path of the `odradek` program.
     program: PathBuf,
-    /// The theme and the motion that egui was told last.
+    /// The theme and reduced-motion setting last applied to egui.
     styled: Option<(Theme, bool)>,
-    /// The zoom that egui was told last.
+    /// The zoom last applied to egui, in percent.
     zoomed: u16,
-    /// What the next frame copies.
+    /// Text to copy to the clipboard at the end of the frame.
     copied: Option<String>,
-    /// Whether a film decides how time runs.
+    /// Whether GIF rendering controls the playback clock.
     filmed: bool,
 }
 
 impl App {
-    /// An app with nothing open.
+    /// Creates an app with no trace open.
     pub fn new(mut settings: Settings, start: Start) -> App {
         settings.layouts.iter_mut().for_each(|(preset, tree)| preset.complete(tree));
         App {
@@ -84,9 +84,9 @@ impl App {
             second: None,
             failure: None,
             start,
-            asking: Dialogs::default(),
+            welcome_dialogs: Dialogs::default(),
             running: None,
-            wish: Wish::default(),
+            last_options: RunOptions::default(),
             program: program(),
             styled: None,
             zoomed: 100,
@@ -95,13 +95,12 @@ impl App {
         }
     }
 
-    /// Has another program run scenarios.
+    /// Overrides the path of the program that runs scenarios.
     pub fn run_with(&mut self, program: PathBuf) {
         self.program = program;
     }
 
-    /// A trace as it opens.
-    fn begin(&self, model: Model, follower: Option<Follower>) -> Session {
+    fn new_session(&self, model: Model, follower: Option<Follower>) -> Session {
         let mut view = ViewState::open(&model, self.settings.theme);
         view.preset = self.settings.preset;
         view.reduced_motion = self.settings.reduced_motion;
@@ -110,22 +109,22 @@ impl App {
         Session { model, follower, view, story, file: None, notes: OwnNotes::default(), likelihood: None }
     }
 
-    /// Shows `model` beside the trace that is open; it lies at `file`, if anywhere.
+    /// Shows `model` beside the open trace. `file` is its path, if it has one.
     pub fn show_beside(&mut self, model: Model, file: Option<PathBuf>) {
-        let mut second = self.begin(model, None);
+        let mut second = self.new_session(model, None);
         second.file = file;
         if let Some(first) = &mut self.session {
             self.beside = Some(Box::new(Beside::new(first, second)));
         }
     }
 
-    /// Shows `model`.
+    /// Replaces the open trace with `model`.
     pub fn show(&mut self, model: Model, follower: Option<Follower>) {
-        let mut session = self.begin(model, follower);
+        let mut session = self.new_session(model, follower);
         let (view, model) = (&mut session.view, &session.model);
         let start = std::mem::take(&mut self.start);
         if let Some(at) = start.at {
-            // No one has chosen anything yet: show what the event is about.
+            // Nothing is selected yet, so select the event's node and partition.
             view.follows = !matches!(at, At::Time(_));
             apply::apply(view, model, Command::GoTo(at));
             view.follows = false;
@@ -140,13 +139,13 @@ impl App {
         }
         view.history = Default::default();
         self.failure = None;
-        self.asking = Dialogs::default();
+        self.welcome_dialogs = Dialogs::default();
         self.beside = None;
         self.session = Some(session);
     }
 
-    /// The trace that is shown lies here: its notes are beside it.
-    pub fn lies_at(&mut self, path: &Path) {
+    /// Sets the path of the open trace, and loads the notes and likelihood stored next to it.
+    pub fn set_trace_path(&mut self, path: &Path) {
         if let Some(session) = &mut self.session {
             session.notes = OwnNotes::beside(path);
             session.likelihood = Likelihood::beside(path);
@@ -155,7 +154,7 @@ impl App {
         }
     }
 
-    /// Shows the bundled example; on the first start with the tour.
+    /// Shows the bundled example, with the tour on the first start.
     pub fn show_example(&mut self) {
         self.show(Model::example(), None);
         if !self.settings.tour_seen {
@@ -166,7 +165,7 @@ impl App {
         }
     }
 
-    /// Shows an instant (ns) as it is while time runs: what is under way between two events as well.
+    /// Shows `time` (ns) as during playback, with messages in flight between two events.
     pub fn show_time(&mut self, time: u64) {
         self.filmed = true;
         if let Some(session) = &mut self.session {
@@ -174,12 +173,12 @@ impl App {
         }
     }
 
-    /// Begins to open a trace file, or the trace in a run's folder.
+    /// Starts loading a trace file, or the trace in a run directory.
     pub fn open(&mut self, path: &Path) {
         self.load(path, false);
     }
 
-    /// Begins to open two traces, one beside the other.
+    /// Starts loading two traces to show side by side.
     pub fn open_both(&mut self, first: &Path, second: &Path) {
         self.open(first);
         self.second = Some(second.to_owned());
@@ -190,12 +189,12 @@ impl App {
         self.opening = Some(Opening { loading: load(&path), path, beside });
     }
 
-    /// Says what went wrong, instead of or above the panels.
+    /// Shows an error on the welcome screen or above the panels.
     pub fn fail(&mut self, message: String) {
         self.failure = Some(message);
     }
 
-    /// The settings to keep.
+    /// The settings to persist.
     pub fn settings(&self) -> Settings {
         let mut settings = self.settings.clone();
         if let Some(session) = &self.session {
@@ -216,7 +215,7 @@ impl App {
         self.session.as_ref().map(|session| &session.model)
     }
 
-    /// Does what a key, a panel or a test asks for.
+    /// Applies a command from a key, a panel or a test.
     pub fn run(&mut self, command: Command) {
         match command {
             Command::Open(path) => self.open(&path),
@@ -233,7 +232,7 @@ impl App {
                 }
             }
             Command::ResetLayouts => self.settings.layouts.clear(),
-            Command::Enlarge(steps) => self.settings.zoom = enlarged(self.settings.zoom, steps),
+            Command::Enlarge(steps) => self.settings.zoom = step_zoom(self.settings.zoom, steps),
             Command::ReduceMotion => {
                 self.settings.reduced_motion = !self.settings.reduced_motion;
                 if let Some(session) = &mut self.session {
@@ -244,20 +243,20 @@ impl App {
                 let beside = command == Command::AskBeside;
                 self.dialogs().file = Some(FileDialog::new(&self.settings.recent, beside));
             }
-            Command::AskRun => self.ask_run(None),
+            Command::AskRun => self.open_run_dialog(None),
             Command::Run(job) => self.start_run(*job),
-            Command::AskLikelihood => self.ask_likelihood(),
+            Command::AskLikelihood => self.start_likelihood(),
             Command::StopRun => self.running = None,
             Command::CopyMoment => {
                 if let Some(session) = &mut self.session {
-                    let command = session.moment();
+                    let command = session.view_command();
                     session.view.notice = Some(format!("Copied: {command}"));
                     self.copied = Some(command);
                 }
             }
             Command::AskNote | Command::Note(_) => {
                 if let Some(session) = &mut self.session {
-                    session.note(command);
+                    session.handle_note(command);
                 }
             }
             command => {
@@ -267,31 +266,31 @@ impl App {
                 }
             }
         }
-        self.lock();
+        self.sync_beside();
     }
 
     fn dialogs(&mut self) -> &mut Dialogs {
-        self.session.as_mut().map_or(&mut self.asking, |session| &mut session.view.overlays.dialogs)
+        self.session.as_mut().map_or(&mut self.welcome_dialogs, |session| &mut session.view.overlays.dialogs)
     }
 
-    /// The second trace shows what the first does.
-    fn lock(&mut self) {
+    /// Syncs the second trace's view with the first one's.
+    fn sync_beside(&mut self) {
         if let (Some(first), Some(beside)) = (&self.session, &mut self.beside) {
-            beside::lock(first, &mut beside.session);
+            beside::sync_view(first, &mut beside.session);
         }
     }
 
-    /// One frame.
+    /// Runs one frame.
     pub fn ui(&mut self, ui: &mut Ui) {
-        self.attend_run(ui.ctx());
-        self.arrive(ui.ctx());
+        self.poll_job(ui.ctx());
+        self.poll_background(ui.ctx());
         let style = (self.settings.theme, self.settings.reduced_motion);
         if self.styled != Some(style) {
             self.styled = Some(style);
             theme::apply(ui.ctx(), self.settings.theme, self.settings.reduced_motion);
-            // The keys for zoom are the app's own: the steps are kept and bounded.
+            // The app handles the zoom keys itself, because its steps are bounded and persisted.
             ui.ctx().options_mut(|options| options.zoom_with_keyboard = false);
-            // What was styled before this frame began is styled again in the next.
+            // This `Ui` was styled before the theme changed. Restyle it and repaint.
             ui.set_style(ui.ctx().global_style());
             ui.ctx().request_repaint();
         }
@@ -306,16 +305,16 @@ impl App {
         match &mut self.session {
             Some(session) => {
                 commands.extend(keys::commands(ui.ctx(), &session.view));
-                let around = Around {
+                let app = AppContext {
                     settings: &mut self.settings,
                     beside: self.beside.as_deref_mut(),
                     opening: self.opening.as_ref(),
                     running: self.running.as_ref(),
                     failure: &mut self.failure,
                 };
-                session.ui(ui, around, &mut commands, &mut others);
+                session.ui(ui, app, &mut commands, &mut others);
             }
-            None => self.welcome(ui, &mut commands),
+            None => self.show_welcome(ui, &mut commands),
         }
         commands.into_iter().for_each(|command| self.run(command));
         if let (Some(beside), Some(first)) = (&mut self.beside, &mut self.session) {
@@ -326,8 +325,8 @@ impl App {
         }
     }
 
-    /// Takes what other threads have ready: a loaded file, new events of a growing one.
-    fn arrive(&mut self, context: &egui::Context) {
+    /// Picks up a finished load and new events of a growing trace, and advances playback.
+    fn poll_background(&mut self, context: &egui::Context) {
         if let Some(opening) = &mut self.opening {
             match opening.loading.poll() {
                 None => context.request_repaint_after(std::time::Duration::from_millis(30)),
@@ -338,7 +337,7 @@ impl App {
                         self.show_beside(loaded.model, Some(path));
                     } else {
                         self.show(loaded.model, loaded.follower);
-                        self.lies_at(&path);
+                        self.set_trace_path(&path);
                         self.second.take().iter().for_each(|second| self.load(second, true));
                     }
                 }
@@ -367,15 +366,15 @@ impl App {
         if session.view.playing && !self.filmed {
             let seconds = context.input(|input| f64::from(input.stable_dt));
             apply::tick(&mut session.view, &session.model, seconds);
-            // At the end of a growing trace there will be more.
+            // Keep playing at the end of a growing trace.
             session.view.playing |= session.follower.is_some();
             context.request_repaint();
-            self.lock();
+            self.sync_beside();
         }
     }
 }
 
-/// The trace of a run's folder; other paths stay as they are.
+/// Returns the trace file if `path` is a run directory, and otherwise `path` itself.
 pub fn trace_in(path: &Path) -> PathBuf {
     let names = ["trace.jsonl.zst", "trace.jsonl"];
     let inside = || names.iter().map(|name| path.join(name)).find(|file| file.is_file());

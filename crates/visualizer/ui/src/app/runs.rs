@@ -1,4 +1,4 @@
-//! Runs that the app starts: their dialogs' contents, and what happens when one is over.
+//! Starts runs from the app: holds the state of their dialogs, and handles finished jobs.
 
 use std::path::{Path, PathBuf};
 
@@ -7,25 +7,25 @@ use trace::{Name, Partition};
 
 use crate::app::App;
 use crate::model::Likelihood;
-use crate::run::{Job, Running, Scenarios, Wish, fault_template, variants};
+use crate::run::{Job, RunOptions, Running, Scenarios, fault_template, variants};
 
-/// The dialog that starts a run.
+/// The state of the dialog that starts a run.
 #[derive(Default)]
 pub struct RunDialog {
-    /// What is typed.
-    pub wish: Wish,
-    /// What the program knows.
+    /// The values of the dialog's fields.
+    pub wish: RunOptions,
+    /// The scenarios that `odradek scenarios` lists.
     pub scenarios: Scenarios,
-    /// What the last run came to, where it left no trace: an error, or that all seeds pass.
+    /// The result of the last job if it left no trace: an error, or that all seeds passed.
     pub answer: Option<String>,
-    /// Whether it was just opened: the keyboard belongs to its first field then.
+    /// Whether the dialog was just opened, so that its first field takes keyboard focus.
     pub opened: bool,
-    /// The variants of a scenario's file.
+    /// The cached variant names, keyed by the scenario's file.
     variants: (String, Vec<String>),
 }
 
 impl RunDialog {
-    /// The variants of the scenario that is typed.
+    /// The variants of the typed scenario.
     pub fn variants(&mut self) -> &[String] {
         if self.variants.0 != self.wish.scenario {
             self.variants = (self.wish.scenario.clone(), variants(&self.wish.scenario));
@@ -34,18 +34,18 @@ impl RunDialog {
     }
 }
 
-/// The dialog for another fault.
+/// The state of the dialog that reruns the plan with an extra fault.
 pub struct ForkDialog {
-    /// The kind chosen last.
+    /// The name of the fault kind chosen last.
     pub kind: &'static str,
-    /// The fault, as in a scenario.
+    /// The fault in the TOML of a scenario.
     pub text: String,
-    /// What is wrong with it.
+    /// The error from validating `text`.
     pub problem: Option<String>,
 }
 
 impl ForkDialog {
-    /// Begins with a crash of the selected node.
+    /// Prefills the dialog with a crash of the selected node.
     pub fn new(node: Option<Name>, partition: Option<Partition>) -> ForkDialog {
         let first = &FAULTS[0];
         ForkDialog { kind: first.name, text: fault_template(first, node, partition), problem: None }
@@ -53,15 +53,21 @@ impl ForkDialog {
 }
 
 impl App {
-    /// Opens the dialog that starts a run, with what was typed last.
-    pub(super) fn ask_run(&mut self, answer: Option<String>) {
-        let scenarios = Scenarios::ask(self.program.clone());
-        let dialog = RunDialog { wish: self.wish.clone(), scenarios, answer, opened: true, ..RunDialog::default() };
+    /// Opens the run dialog with the last options, and shows `message` in it.
+    pub(super) fn open_run_dialog(&mut self, message: Option<String>) {
+        let scenarios = Scenarios::fetch(self.program.clone());
+        let dialog = RunDialog {
+            wish: self.last_options.clone(),
+            scenarios,
+            answer: message,
+            opened: true,
+            ..RunDialog::default()
+        };
         self.dialogs().run = Some(dialog);
     }
 
-    /// Finds out from when on the failure of the run that is shown was likely: that of the violation in focus, else the main one.
-    pub(super) fn ask_likelihood(&mut self) {
+    /// Runs `odradek likelihood` for the focused violation of the open run, or else for its main one.
+    pub(super) fn start_likelihood(&mut self) {
         let Some(session) = &mut self.session else { return };
         let folder = session.file.as_deref().and_then(Path::parent).filter(|folder| folder.join("plan.toml").is_file());
         let (Some(trace), Some(folder)) = (&session.file, folder) else {
@@ -83,29 +89,29 @@ impl App {
         self.start_run(Job { title, arguments, about, ..Job::default() });
     }
 
-    /// Keeps what the program found out about a trace, and shows it if that is still open.
-    fn learn_likelihood(&mut self, trace: &Path, answer: &str) {
-        if let Err(problem) = Likelihood::keep(trace, answer) {
+    /// Saves the output of `odradek likelihood`, and shows it if its trace is still open.
+    fn save_likelihood(&mut self, trace: &Path, output: &str) {
+        if let Err(problem) = Likelihood::keep(trace, output) {
             self.failure = Some(format!("It is not kept: {problem}"));
         }
         if let Some(session) = self.session.as_mut().filter(|session| session.file.as_deref() == Some(trace)) {
-            session.likelihood = Likelihood::read(answer);
+            session.likelihood = Likelihood::read(output);
         }
     }
 
-    /// Starts a job in place of the one that is under way.
+    /// Starts a job, replacing the current one.
     pub(super) fn start_run(&mut self, job: Job) {
-        if let Some(wish) = &job.wish {
-            self.wish = wish.clone();
+        if let Some(options) = &job.wish {
+            self.last_options = options.clone();
         }
         match Running::start(&self.program, job) {
             Ok(running) => self.running = Some(running),
-            Err(problem) => self.ask_run(Some(problem)),
+            Err(problem) => self.open_run_dialog(Some(problem)),
         }
     }
 
-    /// Looks after the job that is under way, and opens what came of it.
-    pub(super) fn attend_run(&mut self, context: &egui::Context) {
+    /// Polls the current job, and opens its result when it has finished.
+    pub(super) fn poll_job(&mut self, context: &egui::Context) {
         let Some(running) = &mut self.running else { return };
         let Some(result) = running.poll() else {
             context.request_repaint_after(std::time::Duration::from_millis(100));
@@ -115,7 +121,7 @@ impl App {
         let (job, ran) = (&running.job, &running.ran);
         if let Some(trace) = &job.about {
             match (result, &running.answer) {
-                (Ok(()), Some(answer)) => self.learn_likelihood(trace, answer),
+                (Ok(()), Some(answer)) => self.save_likelihood(trace, answer),
                 (Ok(()), None) => {}
                 (Err(problem), _) => self.failure = Some(problem),
             }
@@ -123,18 +129,18 @@ impl App {
         }
         match (result, &job.sweep) {
             (Err(problem), _) if job.out.is_some() => self.failure = Some(problem),
-            (Err(problem), _) => self.ask_run(Some(problem)),
+            (Err(problem), _) => self.open_run_dialog(Some(problem)),
             (Ok(()), Some(_)) => match ran.iter().find(|run| run.verdict != "pass") {
                 Some(failed) => {
                     let variant = failed.variant.clone().unwrap_or_default();
-                    let wish = job.wish.clone().unwrap_or_default();
-                    let once = Wish { seeds: failed.seed.to_string(), variant, ..wish }.job();
+                    let options = job.wish.clone().unwrap_or_default();
+                    let once = RunOptions { seeds: failed.seed.to_string(), variant, ..options }.job();
                     once.into_iter().for_each(|job| self.start_run(job));
                 }
-                None => self.ask_run(Some(format!("All {} runs of {} pass.", ran.len(), job.title))),
+                None => self.open_run_dialog(Some(format!("All {} runs of {} pass.", ran.len(), job.title))),
             },
             (Ok(()), None) => {
-                let folders: Vec<PathBuf> = ran.iter().map(crate::run::Ran::folder).collect();
+                let folders: Vec<PathBuf> = ran.iter().map(crate::run::FinishedRun::folder).collect();
                 match (&job.out, folders.as_slice()) {
                     (Some(fork), _) => self.load(fork, self.session.is_some()),
                     (None, [first, second, ..]) => self.open_both(first, second),

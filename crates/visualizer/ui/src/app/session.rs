@@ -1,4 +1,4 @@
-//! An open trace and its frame: the bars, the panels in their tiles, and what lies over them.
+//! Draws an open trace: the bars, the tiled panels and the overlays.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -24,16 +24,16 @@ pub(super) struct Session {
     pub follower: Option<Follower>,
     pub view: ViewState,
     pub story: Story,
-    /// Where the trace lies; the bundled example lies nowhere.
+    /// The trace's path. `None` for the bundled example.
     pub file: Option<PathBuf>,
     pub notes: OwnNotes,
-    /// From when on the run's failure was likely, where that was asked.
+    /// The result of `odradek likelihood`, if it was run.
     pub likelihood: Option<Likelihood>,
 }
 
 impl Session {
-    /// The command that opens what is on screen.
-    pub fn moment(&self) -> String {
+    /// The `odradek view` command that opens the current focus.
+    pub fn view_command(&self) -> String {
         let event = self.model.events().get(self.view.focus.event).map(|event| At::Event(event.id));
         let at = event.map(|at| format!(" --at {at}"));
         let focus = match (self.view.focus.thing, self.view.focus.partition, self.view.focus.offset) {
@@ -41,13 +41,13 @@ impl Session {
             (Some(Thing::Record(_)), Some(partition), Some(offset)) => Some(FocusLink::Offset(partition, offset)),
             (_, partition, _) => partition.map(FocusLink::Partition),
         };
-        let focus = focus.map(|focus| format!(" --focus {}", quoted(&focus.to_string())));
-        let file = self.file.as_ref().map(|file| format!(" {}", quoted(&file.display().to_string())));
+        let focus = focus.map(|focus| format!(" --focus {}", shell_quote(&focus.to_string())));
+        let file = self.file.as_ref().map(|file| format!(" {}", shell_quote(&file.display().to_string())));
         ["odradek view".to_owned()].into_iter().chain(file).chain(at).chain(focus).collect()
     }
 
-    /// Asks for a note at the event in focus, or stores it.
-    pub fn note(&mut self, command: Command) {
+    /// Opens the note dialog for the focused event, or saves the note.
+    pub fn handle_note(&mut self, command: Command) {
         let Some(event) = self.model.events().get(self.view.focus.event) else { return };
         match command {
             Command::Note(text) => self.view.notice = self.notes.set(event, &text).err(),
@@ -58,7 +58,7 @@ impl Session {
         }
     }
 
-    /// What the panels read, and the story's sentence.
+    /// Builds the panels' input for this frame.
     pub fn scene(&mut self) -> (Scene<'_>, &Story) {
         let rows = self.view.rows(&self.model);
         let inspection = self.view.inspection(&self.model);
@@ -81,65 +81,65 @@ impl Session {
         (scene, &self.story)
     }
 
-    /// One frame. `commands` are for this trace and the app, `others` for the trace beside it.
-    pub fn ui(&mut self, ui: &mut Ui, around: Around, commands: &mut Vec<Command>, others: &mut Vec<Command>) {
-        let Around { settings, beside, opening, running, failure } = around;
+    /// Runs one frame. `commands` collects those for this trace and the app, `others` those for the second trace.
+    pub fn ui(&mut self, ui: &mut Ui, app: AppContext, commands: &mut Vec<Command>, others: &mut Vec<Command>) {
+        let AppContext { settings, beside, opening, running, failure } = app;
         let mut dialogs = std::mem::take(&mut self.view.overlays.dialogs);
         let covered = dialogs.any() || self.view.overlays.help;
         let before = commands.len();
         let preset = self.view.preset;
         let (scene, story) = self.scene();
-        frame(&scene, story, ui, (opening, running), failure, commands);
-        // No tip covers a dialog.
+        show_bars(&scene, story, ui, (opening, running), failure, commands);
+        // Suppress tooltips while a dialog is open.
         let delay = ui.style().interaction.tooltip_delay;
         if covered {
             ui.style_mut().interaction.tooltip_delay = f32::MAX;
         }
-        let places = match beside {
+        let rects = match beside {
             Some(beside) => beside.ui(&scene, ui, commands, others),
             None => {
                 let tree = settings.layouts.entry(preset).or_insert_with(|| preset.tree());
-                let mut places = BTreeMap::new();
+                let mut rects = BTreeMap::new();
                 let ground = egui::Frame::NONE.fill(scene.tokens.ground);
                 egui::CentralPanel::default().frame(ground).show(ui, |ui| {
-                    tree.ui(&mut Panes { scene: &scene, commands, places: &mut places }, ui);
+                    tree.ui(&mut Panes { scene: &scene, commands, rects: &mut rects }, ui);
                 });
-                places
+                rects
             }
         };
         ui.style_mut().interaction.tooltip_delay = delay;
         panels::overlays::ui(&scene, ui.ctx(), &mut dialogs, commands);
         self.view.overlays.dialogs = dialogs;
-        self.painted(places);
+        self.set_pane_rects(rects);
         if commands.len() == before {
             self.view.filter.wants_keyboard = false;
         }
     }
 
-    /// The panels were painted here.
-    pub fn painted(&mut self, places: BTreeMap<Pane, egui::Rect>) {
-        self.view.places = places;
+    /// Records where the panels were painted.
+    pub fn set_pane_rects(&mut self, rects: BTreeMap<Pane, egui::Rect>) {
+        self.view.places = rects;
         if let Some(timeline) = self.view.places.get(&Pane::Timeline) {
             self.view.timeline.width = panels::timeline::width(*timeline);
         }
     }
 
-    /// Which run it is: `mail, seed 1, eager`.
+    /// The run's display name, such as `mail, seed 1, eager`.
     pub fn name(&self) -> String {
         let variant = self.model.record().and_then(|record| record.variant.as_ref());
         let variant = variant.map_or(String::new(), |variant| format!(", {variant}"));
         format!("{}, seed {}{variant}", self.model.header().scenario, self.model.header().seed)
     }
 
-    /// The same with its folder, where two runs are called alike.
+    /// The display name with the run's folder, for two runs of the same name.
     pub fn name_and_file(&self) -> String {
         let folder = self.file.as_ref().and_then(|file| file.parent());
         folder.map_or(self.name(), |folder| format!("{}   {}", self.name(), folder.display()))
     }
 }
 
-/// What stands around an open trace.
-pub(super) struct Around<'a> {
+/// The parts of the app that a session needs for a frame.
+pub(super) struct AppContext<'a> {
     pub settings: &'a mut Settings,
     pub beside: Option<&'a mut Beside>,
     pub opening: Option<&'a Opening>,
@@ -147,8 +147,8 @@ pub(super) struct Around<'a> {
     pub failure: &'a mut Option<String>,
 }
 
-/// A word as a shell reads it.
-fn quoted(word: &str) -> String {
+/// Quotes an argument for a POSIX shell.
+fn shell_quote(word: &str) -> String {
     let plain = |c: char| c.is_alphanumeric() || "/._-:=+,@%".contains(c);
     match !word.is_empty() && word.chars().all(plain) {
         true => word.to_owned(),
@@ -156,8 +156,8 @@ fn quoted(word: &str) -> String {
     }
 }
 
-/// The bars above and below the panels.
-fn frame(
+/// Paints the bars above and below the panels.
+fn show_bars(
     scene: &Scene,
     story: &Story,
     ui: &mut Ui,
@@ -188,17 +188,17 @@ fn frame(
     egui::Panel::bottom("caption").show(ui, |ui| panels::shell::caption(scene, ui));
 }
 
-/// What the tiles ask about panels.
+/// Paints the panels for `egui_tiles`.
 pub(super) struct Panes<'a, 'b> {
     pub scene: &'a Scene<'b>,
     pub commands: &'a mut Vec<Command>,
-    pub places: &'a mut BTreeMap<Pane, egui::Rect>,
+    pub rects: &'a mut BTreeMap<Pane, egui::Rect>,
 }
 
 impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
     fn pane_ui(&mut self, ui: &mut Ui, _: egui_tiles::TileId, pane: &mut Pane) -> UiResponse {
         let rect = ui.max_rect();
-        self.places.insert(*pane, rect);
+        self.rects.insert(*pane, rect);
         ui.painter().rect_filled(rect, 0.0, self.scene.tokens.panel);
         let partition = self.scene.view.focus.partition.filter(|_| *pane == Pane::Logs);
         let detail = partition.map_or(String::new(), |partition| match health(&self.scene.state, partition) {
@@ -235,11 +235,11 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
 
 #[cfg(test)]
 mod tests {
-    use super::quoted;
+    use super::shell_quote;
 
     #[test]
-    fn a_path_with_spaces_or_quotes_stays_one_word_of_a_command() {
-        assert_eq!(quoted("runs/mail/1/trace.jsonl.zst"), "runs/mail/1/trace.jsonl.zst");
-        assert_eq!(quoted("it's mine"), r"'it'\''s mine'");
+    fn a_path_with_spaces_or_quotes_is_quoted_as_one_argument() {
+        assert_eq!(shell_quote("runs/mail/1/trace.jsonl.zst"), "runs/mail/1/trace.jsonl.zst");
+        assert_eq!(shell_quote("it's mine"), r"'it'\''s mine'");
     }
 }

@@ -1,4 +1,4 @@
-//! What the app keeps from one start to the next.
+//! The settings that persist between starts.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -8,28 +8,28 @@ use egui_tiles::Tree;
 use crate::app::layouts::{Pane, Preset};
 use crate::theme::Theme;
 
-/// How large everything is drawn, percent: the steps of Ctrl with + and -.
+/// The UI zoom levels in percent, which Ctrl with + and - steps through.
 pub const ZOOMS: [u16; 8] = [80, 90, 100, 110, 125, 150, 175, 200];
 
-/// What outlives a session: kept in the system's folder for settings.
+/// The settings saved in the system's settings folder.
 #[derive(Clone, serde::Serialize, serde::Deserialize)]
 #[serde(default)]
 pub struct Settings {
-    /// Light or dark.
+    /// The chosen colour scheme.
     pub theme: Theme,
     /// The chosen layout.
     pub preset: Preset,
-    /// The layouts as they were left.
+    /// The panel arrangement of each preset, as the user left it.
     pub layouts: BTreeMap<Preset, Tree<Pane>>,
     /// Whether the tour was shown.
     pub tour_seen: bool,
-    /// How large everything is drawn, one of [`ZOOMS`].
+    /// The UI zoom in percent, one of [`ZOOMS`].
     pub zoom: u16,
     /// The language of scenarios' notes.
     pub language: String,
-    /// Whether nothing glides: messages stand still between events, and nothing fades.
+    /// Whether animations are off: messages do not move between events, and nothing fades.
     pub reduced_motion: bool,
-    /// Traces that were opened, the last one first.
+    /// Recently opened traces, newest first.
     pub recent: Vec<PathBuf>,
 }
 
@@ -48,8 +48,8 @@ impl Default for Settings {
     }
 }
 
-/// The zoom this many steps on; 0 steps is back to 100 %.
-pub(super) fn enlarged(zoom: u16, steps: i8) -> u16 {
+/// Returns the zoom level `steps` away from `zoom`. 0 steps resets to 100 %.
+pub(super) fn step_zoom(zoom: u16, steps: i8) -> u16 {
     let at = ZOOMS.iter().position(|step| *step >= zoom).unwrap_or(ZOOMS.len() - 1);
     match steps {
         0 => 100,

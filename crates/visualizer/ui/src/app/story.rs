@@ -1,36 +1,38 @@
-//! The plain sentence with which the app opens: what went wrong, and the fault behind it.
+//! Builds the headline above the panels: the first violation and the fault that caused it.
 
 use trace::EventKind;
 
 use crate::layout::format_time;
 use crate::model::Model;
 
-/// What a trace is about.
+/// The headline of a trace.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Story {
-    /// One plain sentence.
+    /// The outcome in one sentence.
     pub sentence: String,
-    /// The violation it tells of.
+    /// The event index of the violation that the sentence describes.
     pub violation: Option<usize>,
-    /// The fault behind it, and how it reads.
+    /// The event index and description of the fault that caused the violation.
     pub fault: Option<(usize, String)>,
 }
 
 impl Story {
-    /// The story of a trace.
+    /// Builds the headline for a trace.
     pub fn of(model: &Model) -> Story {
         let outline = model.outline();
         let Some(violation) = outline.violations.first() else {
-            let what = match model.plan() {
+            let suffix = match model.plan() {
                 Some(plan) if !plan.intent.is_empty() => format!(" The scenario's intent: {}", plan.intent),
                 _ => String::new(),
             };
             let faults = outline.faults.len();
             let sentence = match (model.is_empty(), model.problem()) {
                 (true, _) => "The trace holds no events.".into(),
-                // What oracles found later is not in the file.
-                (_, Some(_)) => format!("The trace is cut off; no violation up to there, {}.{what}", count(faults)),
-                _ => format!("No oracle found a violation; {}.{what}", count(faults)),
+                // Violations found later are missing from the file.
+                (_, Some(_)) => {
+                    format!("The trace is cut off; no violation up to there, {}.{suffix}", describe_fault_count(faults))
+                }
+                _ => format!("No oracle found a violation; {}.{suffix}", describe_fault_count(faults)),
             };
             return Story { sentence, violation: None, fault: None };
         };
@@ -41,7 +43,7 @@ impl Story {
     }
 }
 
-fn count(faults: usize) -> String {
+fn describe_fault_count(faults: usize) -> String {
     match faults {
         0 => "no fault was injected".into(),
         1 => "one fault was injected".into(),
@@ -49,7 +51,7 @@ fn count(faults: usize) -> String {
     }
 }
 
-/// The fault nearest before a violation on its causal chain; without one there, the last that had begun.
+/// Finds the latest fault on a violation's causal chain, or else the last fault that began before the violation.
 fn fault_behind(model: &Model, violation: usize) -> Option<usize> {
     let began = |index: &usize| matches!(model.events()[*index].kind, EventKind::FaultBegan { .. });
     let on_chain = model.why(violation).into_iter().filter(began).max();

@@ -2,13 +2,13 @@
 
 use crate::app::layouts::Pane;
 
-/// One step: a panel and what it shows.
+/// One step of the tour, which explains a panel.
 pub struct Step {
-    /// Its heading.
+    /// The step's heading.
     pub title: &'static str,
     /// Two or three sentences.
     pub text: &'static str,
-    /// The panel it is about.
+    /// The panel to highlight.
     pub pane: Option<Pane>,
 }
 

@@ -1,4 +1,4 @@
-//! What one sees and how: all state that is not the trace.
+//! The view state: everything shown that is not part of the trace.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,16 +18,16 @@ use crate::layout::{
 use crate::model::{At, Life, Model, Query, RecordSearch};
 use crate::theme::{Theme, Tokens};
 
-/// The replica logs' camera.
+/// The scroll position and zoom of the replica logs.
 #[derive(Clone, Copy, Debug)]
 pub struct LogCamera {
-    /// Offset at the left edge, when it does not follow the focus.
+    /// The offset at the left edge, unless `follows` is set.
     pub first: f64,
     /// Width of an offset in points.
     pub cell: f32,
-    /// Whether it follows the focus.
+    /// Whether the logs scroll with the focus.
     pub follows: bool,
-    /// Whether what was truncated earlier is shown.
+    /// Whether records that were truncated earlier are shown.
     pub graveyard: bool,
 }
 
@@ -37,53 +37,53 @@ impl Default for LogCamera {
     }
 }
 
-/// The event list's filter, and what it finds.
+/// The event list's filter and its matches.
 #[derive(Default)]
 pub struct Filter {
-    /// What is typed.
+    /// The typed query.
     pub text: String,
-    /// What is wrong with it.
+    /// The error from parsing `text`.
     pub problem: Option<String>,
-    /// The query, when there is one.
+    /// The last valid query. `None` shows all events.
     pub query: Option<Query>,
-    /// The rows that match, and for how many events they were found.
+    /// The cached matches, keyed by the number of events in the trace.
     pub rows: Option<(usize, Arc<EventRows>)>,
-    /// Whether the field wants the keyboard now.
+    /// Whether the search field should take keyboard focus.
     pub wants_keyboard: bool,
 }
 
-/// What lies over the panels.
+/// The overlays that are open above the panels.
 #[derive(Default)]
 pub struct Overlays {
-    /// Keys and legend.
+    /// Whether the keys and legend are shown.
     pub help: bool,
-    /// The tour's step.
+    /// The tour's current step.
     pub tour: Option<usize>,
-    /// What one types into.
+    /// The overlays that take input.
     pub dialogs: Dialogs,
 }
 
-/// The dialogs, with what is typed.
+/// The input of each dialog. `None` means that the dialog is closed.
 #[derive(Default)]
 pub struct Dialogs {
-    /// The command palette: what is typed, and the chosen row.
+    /// The command palette's text and selected row.
     pub palette: Option<(String, usize)>,
-    /// The time field.
+    /// The text of the go-to-time dialog.
     pub time: Option<String>,
     /// The dialog for opening a trace.
     pub file: Option<FileDialog>,
-    /// The dialog for finding a record, and the chosen row.
+    /// The record search and its selected row.
     pub record: Option<(RecordSearch, usize)>,
-    /// The note for the event in focus.
+    /// The text of the note for the focused event.
     pub note: Option<String>,
     /// The dialog that starts a run.
     pub run: Option<RunDialog>,
-    /// The dialog for another fault.
+    /// The dialog that reruns the plan with an extra fault.
     pub fork: Option<ForkDialog>,
 }
 
 impl Dialogs {
-    /// Whether one is open.
+    /// Whether any dialog is open.
     pub fn any(&self) -> bool {
         let Dialogs { palette, time, file, record, note, run, fork } = self;
         let runs = run.is_some() || fork.is_some();
@@ -92,77 +92,75 @@ impl Dialogs {
 }
 
 impl Overlays {
-    /// Whether something is open.
+    /// Whether any overlay is open.
     pub fn any(&self) -> bool {
         self.help || self.tour.is_some() || self.dialogs.any()
     }
 }
 
-/// What an inspection is of: the event, the violation, and how many events there were.
-type Inspected = (usize, Option<usize>, usize);
+/// The cache key of an inspection: the event, the violation, and the number of events in the trace.
+type InspectionKey = (usize, Option<usize>, usize);
 
-/// What one sees and how.
+/// The focus, playback state, view options and cached layouts of an open trace.
 pub struct ViewState {
-    /// Where one looks.
+    /// The current event and selection.
     pub focus: Focus,
-    /// Whether node and partition go with each event.
+    /// Whether the selected node and partition follow the focused event.
     pub follows: bool,
-    /// Where one looked.
+    /// Earlier focuses, for going back and forward.
     pub history: History,
-    /// Whether time runs.
+    /// Whether playback is running.
     pub playing: bool,
-    /// Simulated seconds a second, 0.01 to 1000.
+    /// Simulated seconds per second, from 0.01 to 1000.
     pub speed: f64,
-    /// The instant that plays, ns; between two events while time runs.
+    /// The playback time in ns. May be between two events during playback.
     pub clock: f64,
-    /// The timeline's range.
+    /// The timeline's visible range.
     pub timeline: View,
-    /// The event with which this trace begins to differ from the one beside it.
+    /// The index of the first event at which this trace differs from the one beside it.
     pub parts_at: Option<usize>,
-    /// The selected stretch of time, ns: the inspector has its figures.
+    /// The selected time range in ns, for which the inspector shows statistics.
     pub range: Option<(u64, u64)>,
-    /// The replica logs' camera.
+    /// The scroll position and zoom of the replica logs.
     pub logs: LogCamera,
     /// The filter of the event list.
     pub filter: Filter,
-    /// What the outline's names must contain.
+    /// The outline's filter: text that names must contain.
     pub wanted: String,
-    /// Whether all that did not lead to the focus is dimmed.
+    /// Whether events that did not lead to the focus are dimmed.
     pub slice: bool,
     /// The events that led to the focus, while `slice` is on.
     pub sliced: BTreeSet<usize>,
-    /// Partitions whose lanes stand first.
+    /// Partitions whose lanes come first.
     pub pinned: BTreeSet<Partition>,
     /// Nodes that are not shown.
     pub hidden: BTreeSet<Name>,
     /// The current layout.
     pub preset: Preset,
-    /// Light or dark.
+    /// The current colour scheme.
     pub theme: Theme,
-    /// Whether nothing glides between two events.
+    /// Whether messages stay still between two events.
     pub reduced_motion: bool,
     /// The language of notes.
     pub language: String,
-    /// What lies over the panels.
+    /// The overlays that are open above the panels.
     pub overlays: Overlays,
-    /// Where each panel was painted last, for the tour's frame.
+    /// The last painted rectangle of each panel, for the tour's highlight.
     pub places: BTreeMap<Pane, egui::Rect>,
-    /// One line about what a command could not do.
+    /// A one-line status message, such as why a command failed.
     pub notice: Option<String>,
-    /// The inspection of the focused event and violation.
-    inspection: Option<(Inspected, Arc<Option<Inspection>>)>,
-    /// The result of the run, and for how many events it was found.
+    inspection: Option<(InspectionKey, Arc<Option<Inspection>>)>,
+    /// Keyed by the number of events in the trace, as are `life` and `figures`.
     result: Option<(usize, Arc<ResultTable>)>,
-    /// The life of the selected record, and for how many events it was found.
     life: Option<(usize, Arc<Life>)>,
-    /// The figures of the selected time, and for how many events they were found.
     figures: Option<(usize, Arc<RangeSummary>)>,
-    /// The timeline's lanes: for which view, and for how many events they were found.
+    /// Keyed by the visible range and the number of events in the trace.
     lanes: RefCell<Option<(View, usize, Rc<Lanes>)>>,
 }
 
 impl ViewState {
-    /// The view of a trace that was just opened: where its first violation was committed, or where its story begins.
+    /// Creates the view of a newly opened trace, focused where the first violation was committed, or else just before
+    /// the first fault.
     pub fn open(model: &Model, theme: Theme) -> ViewState {
         let mut view = ViewState {
             focus: Focus::default(),
@@ -202,7 +200,7 @@ impl ViewState {
         view
     }
 
-    /// The colours.
+    /// The current theme's colours.
     pub fn tokens(&self) -> &'static Tokens {
         self.theme.tokens()
     }
@@ -223,7 +221,7 @@ impl ViewState {
         rows
     }
 
-    /// The inspection of the focused event, kept while the focus stays.
+    /// The inspection of the focused event, cached until the focus moves.
     pub fn inspection(&mut self, model: &Model) -> Arc<Option<Inspection>> {
         let wanted = (self.focus.event, self.focus.violation, model.len());
         if let Some((known, inspection)) = &self.inspection
@@ -232,13 +230,13 @@ impl ViewState {
             return Arc::clone(inspection);
         }
         let violations = &model.outline().violations;
-        let report = self.focus.violation.and_then(|place| violations.get(place)).map(|item| item.index);
+        let report = self.focus.violation.and_then(|number| violations.get(number)).map(|item| item.index);
         let inspection = Arc::new(crate::layout::inspect(model, self.focus.event, report));
         self.inspection = Some((wanted, Arc::clone(&inspection)));
         inspection
     }
 
-    /// The result of the run, kept while the trace stays.
+    /// The result of the run, cached until the trace grows.
     pub fn result(&mut self, model: &Model) -> Arc<ResultTable> {
         if let Some((count, result)) = &self.result
             && *count == model.len()
@@ -250,7 +248,7 @@ impl ViewState {
         result
     }
 
-    /// The life of the selected record, kept while selection and trace stay.
+    /// The life of the selected record, cached until the selection changes or the trace grows.
     pub fn life(&mut self, model: &Model) -> Option<Arc<Life>> {
         let Some(Thing::Record(record)) = self.focus.thing else { return None };
         if let Some((count, life)) = &self.life
@@ -263,7 +261,7 @@ impl ViewState {
         Some(life)
     }
 
-    /// The figures of the selected time, kept while it and the trace stay.
+    /// The statistics of the selected time range, cached until the range changes or the trace grows.
     pub fn figures(&mut self, model: &Model) -> Option<Arc<RangeSummary>> {
         let range = self.range?;
         if let Some((count, figures)) = &self.figures
@@ -276,7 +274,7 @@ impl ViewState {
         Some(figures)
     }
 
-    /// The timeline's lanes as `view` shows them, kept while it and the trace stay.
+    /// The timeline's lanes for `view`, cached until the view changes or the trace grows.
     pub fn lanes(&self, model: &Model, view: View) -> Rc<Lanes> {
         let mut known = self.lanes.borrow_mut();
         if let Some((of, count, lanes)) = &*known
@@ -289,13 +287,13 @@ impl ViewState {
         lanes
     }
 
-    /// Whether an event is dimmed: the causal slice is shown, and it is not part of it.
+    /// Whether an event is dimmed because it is outside the causal slice being shown.
     pub fn dimmed(&self, event: usize) -> bool {
         self.slice && !self.sliced.contains(&event)
     }
 }
 
-/// Where a run without a violation begins to be interesting: just before its first fault.
+/// The initial event for a run without a violation: the one before the first fault.
 fn story_start(model: &Model) -> usize {
     model.outline().faults.first().map_or(0, |fault| fault.index.saturating_sub(1))
 }

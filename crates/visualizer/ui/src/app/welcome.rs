@@ -1,4 +1,4 @@
-//! What one sees while no trace is open, and how far one is that opens.
+//! Draws the welcome screen and the progress of a loading trace.
 
 use std::path::PathBuf;
 
@@ -9,16 +9,16 @@ use crate::app::command::Command;
 use crate::model::Loading;
 use crate::panels;
 
-/// A trace that is being read.
+/// A trace that is loading.
 pub(super) struct Opening {
     pub path: PathBuf,
     pub loading: Loading,
-    /// Whether it is to stand beside the one that is shown.
+    /// Whether the trace opens beside the current one.
     pub beside: bool,
 }
 
 impl Opening {
-    /// How far it is, and a way to stop it.
+    /// Shows a progress bar and a cancel button.
     pub fn progress(&self, ui: &mut Ui) {
         let progress = self.loading.progress();
         ui.label(format!("Opening {}", self.path.display()));
@@ -31,8 +31,8 @@ impl Opening {
 }
 
 impl App {
-    /// What one sees while no trace is open.
-    pub(super) fn welcome(&mut self, ui: &mut Ui, commands: &mut Vec<Command>) {
+    /// Draws the screen shown while no trace is open.
+    pub(super) fn show_welcome(&mut self, ui: &mut Ui, commands: &mut Vec<Command>) {
         let tokens = self.settings.theme.tokens();
         egui::CentralPanel::default().show(ui, |ui| {
             ui.vertical_centered(|ui| {
@@ -67,7 +67,7 @@ impl App {
                 }
             });
         });
-        panels::overlays::file_field(ui.ctx(), &mut self.asking.file, commands);
-        panels::run::start(ui.ctx(), &mut self.asking.run, commands);
+        panels::overlays::file_field(ui.ctx(), &mut self.welcome_dialogs.file, commands);
+        panels::run::start(ui.ctx(), &mut self.welcome_dialogs.run, commands);
     }
 }

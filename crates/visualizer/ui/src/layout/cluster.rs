@@ -1,4 +1,4 @@
-//! The cluster as a ring of nodes: links, cuts, and messages under way. A node's place never changes.
+//! Lays out the cluster map: nodes on rings, links, cuts and messages in flight. A node's position never changes.
 
 use std::collections::BTreeSet;
 
@@ -9,72 +9,71 @@ use trace::{Name, StopReason, broker_id};
 use super::is_controller;
 use crate::model::{Fate, Model, NodeRole};
 
-/// A node's radius in points, where there is room.
+/// A node's maximum radius, in points.
 const RADIUS: f32 = 11.0;
-/// More brokers than this stand in rows: a ring would be a heap.
-const MOST_IN_RING: usize = 12;
-/// More clients than this have no room for names.
-const MOST_NAMED: usize = 10;
-/// Messages drawn at most.
-const MOST_MESSAGES: usize = 500;
+/// With more brokers than this, they are arranged in a grid, because they would overlap on a ring.
+const MAX_IN_RING: usize = 12;
+/// With more nodes than this in a group on the outer ring, there is no room for their names.
+const MAX_NAMED: usize = 10;
+const MAX_MESSAGES: usize = 500;
 
-/// The ring.
+/// The layout of the cluster map.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Ring {
-    /// Brokers inside, ensemble and clients outside.
+    /// Brokers on the inner ring, the ensemble and clients on the outer one.
     pub nodes: Vec<RingNode>,
     /// Links between nodes that a fault cuts or that carry a message.
     pub links: Vec<Link>,
-    /// Messages under way.
+    /// Messages in flight.
     pub messages: Vec<Flight>,
     /// The sides of each cut.
     pub hulls: Vec<Hull>,
 }
 
-/// What a node suffers from.
+/// An active fault on a node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Badge {
     /// The fault's id.
     pub fault: Name,
-    /// Its kind.
+    /// The name of the fault's kind.
     pub kind: Name,
 }
 
-/// A node.
+/// A node on the map.
 #[derive(Clone, PartialEq, Debug)]
 pub struct RingNode {
-    /// Its name.
+    /// The node's name, such as `broker-1`.
     pub name: Name,
-    /// What it is.
+    /// Determines the node's ring and shape.
     pub role: NodeRole,
-    /// Its centre.
+    /// The x of the centre, in points.
     pub x: f32,
-    /// Its centre.
+    /// The y of the centre, in points.
     pub y: f32,
-    /// How large it is drawn: smaller where many stand together.
+    /// In points. Smaller if there are many nodes.
     pub radius: f32,
-    /// Whether there is room for its name.
+    /// Whether there is room for the node's name.
     pub named: bool,
-    /// Whether its process runs.
+    /// Whether the process is running.
     pub up: bool,
-    /// Whether it stands still.
+    /// Whether the process is paused.
     pub paused: bool,
-    /// Whether it does not run and is not meant to: not started yet, or ended by itself.
+    /// Whether the process is down without having failed: it has not started yet, or has exited normally.
     pub absent: bool,
-    /// Active faults that hit it.
+    /// The active faults on the node.
     pub badges: Vec<Badge>,
-    /// Whether it is the controller.
+    /// Whether the node is the active controller.
     pub controller: bool,
-    /// Whether it leads the ensemble.
+    /// Whether the node leads the ZooKeeper ensemble.
     pub zk_leader: bool,
-    /// How many partitions it leads, by the stored state.
+    /// The number of partitions that the node leads according to the stored metadata.
     pub leads: usize,
-    /// How many of those it believes to lead it does not lead by the stored state.
+    /// The number of partitions that the node believes it leads, contrary to the stored metadata.
     pub believes_to_lead: usize,
 }
 
 impl RingNode {
-    /// What a screen reader says.
+    /// The label for screen readers.
     pub fn label(&self) -> String {
         let mut label = self.name.to_string();
         for (holds, word) in [
@@ -98,80 +97,81 @@ impl RingNode {
     }
 }
 
-/// A pair of nodes.
+/// A line between two nodes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Link {
-    /// The lower place in [`Ring::nodes`].
+    /// The lower index into [`Ring::nodes`].
     pub a: usize,
-    /// The higher one.
+    /// The higher index into [`Ring::nodes`].
     pub b: usize,
-    /// Whether frames from a to b vanish.
+    /// Whether frames from `a` to `b` are dropped.
     pub cut_ab: bool,
-    /// Whether frames from b to a vanish.
+    /// Whether frames from `b` to `a` are dropped.
     pub cut_ba: bool,
 }
 
-/// A message under way.
+/// A message in flight.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Flight {
-    /// The sender's place in [`Ring::nodes`].
+    /// The sender's index into [`Ring::nodes`].
     pub from: usize,
-    /// The receiver's.
+    /// The receiver's index into [`Ring::nodes`].
     pub to: usize,
-    /// How far it is, 0 to 1.
+    /// The elapsed fraction of the flight, from 0 to 1.
     pub progress: f32,
-    /// Where it is.
+    /// The current x, in points.
     pub x: f32,
-    /// Where it is.
+    /// The current y, in points.
     pub y: f32,
-    /// Its API.
+    /// The API's name, such as `Fetch`.
     pub api: Name,
-    /// Whether it answers a request.
+    /// Whether the message is a response.
     pub response: bool,
-    /// What becomes of it.
+    /// Whether the message will be delivered, dropped or held.
     pub fate: Fate,
-    /// Its `FrameSent`.
+    /// The index of the `FrameSent` event.
     pub index: usize,
 }
 
 /// One side of a cut.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hull {
-    /// The fault that cuts.
+    /// The id of the fault that cuts the links.
     pub fault: Name,
-    /// What it says.
+    /// The fault's id and kind, for display.
     pub label: String,
-    /// Places in [`Ring::nodes`].
+    /// Indexes into [`Ring::nodes`].
     pub nodes: Vec<usize>,
 }
 
-/// The cluster after the event `index`, at its time.
+/// Lays out the cluster right after the event `index`.
 pub fn cluster(model: &Model, state: &ClusterState, index: usize, width: f32, height: f32) -> Ring {
     cluster_at(model, state, index, model.at(index), width, height)
 }
 
-/// The cluster at a time (ns), `index` being the last event at or before it: messages move between events.
+/// Lays out the cluster at `time` (ns), so that messages move between events. `index` is the last event at or before
+/// `time`.
 pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, width: f32, height: f32) -> Ring {
-    let mut ring = Ring { nodes: places(model, width, height), ..Ring::default() };
+    let mut ring = Ring { nodes: position_nodes(model, width, height), ..Ring::default() };
     ring.nodes.iter_mut().for_each(|node| describe_node(node, state));
     let mut cuts: BTreeSet<(usize, usize)> = BTreeSet::new();
     for (fault, active) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
-        let sides = Sides::of(model.plan(), &ring.nodes, *fault, active.kind.as_str(), active.target.as_str());
-        for place in sides.hit {
-            ring.nodes[place].badges.push(Badge { fault: *fault, kind: active.kind });
+        let effect = FaultEffect::of(model.plan(), &ring.nodes, *fault, active.kind.as_str(), active.target.as_str());
+        for index in effect.hit {
+            ring.nodes[index].badges.push(Badge { fault: *fault, kind: active.kind });
         }
-        cuts.extend(&sides.cuts);
-        for nodes in sides.hulls {
+        cuts.extend(&effect.cuts);
+        for nodes in effect.hulls {
             ring.hulls.push(Hull { fault: *fault, label: format!("{}: {}", fault, active.kind), nodes });
         }
     }
     let mut pairs: BTreeSet<(usize, usize)> = cuts.iter().map(|(a, b)| (*a.min(b), *a.max(b))).collect();
-    for flying in model.flying(index, time).into_iter().take(MOST_MESSAGES) {
-        let place = |name: Name| ring.nodes.iter().position(|node| node.name == name);
-        let (Some(from), Some(to)) = (place(flying.from), place(flying.to)) else { continue };
+    for flying in model.flying(index, time).into_iter().take(MAX_MESSAGES) {
+        let node_index = |name: Name| ring.nodes.iter().position(|node| node.name == name);
+        let (Some(from), Some(to)) = (node_index(flying.from), node_index(flying.to)) else { continue };
         pairs.insert((from.min(to), from.max(to)));
         let (start, end) = (&ring.nodes[from], &ring.nodes[to]);
-        // A lost message stops half way.
+        // A dropped message stops halfway.
         let reach = if flying.fate == Fate::Dropped { flying.progress * 0.5 } else { flying.progress };
         ring.messages.push(Flight {
             from,
@@ -190,15 +190,15 @@ pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, 
     ring
 }
 
-/// Brokers on an inner ring; the ensemble above and the clients below, on an outer one.
-fn places(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
+/// Puts brokers on an inner ring. On the outer ring, the ensemble is at the top and clients are at the bottom.
+fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
     let nodes = &model.outline().nodes;
     let count = |role: NodeRole| nodes.iter().filter(|node| node.role == role).count();
     let mut seen = [0usize; 3];
     let (centre_x, centre_y) = (width / 2.0, height / 2.0);
     let radius = (width.min(height) / 2.0 - 36.0).max(10.0);
-    let stretch = ((width / 2.0 - 40.0) / radius).clamp(1.0, 1.8);
-    let place = |item: &crate::model::NodeItem| {
+    let x_scale = ((width / 2.0 - 40.0) / radius).clamp(1.0, 1.8);
+    let position = |item: &crate::model::NodeItem| {
         let (role, tau) = (item.role, std::f32::consts::TAU);
         let nth = seen[role as usize] as f32;
         seen[role as usize] += 1;
@@ -209,18 +209,18 @@ fn places(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
             NodeRole::ZooKeeper => (-tau / 4.0 + tau * 0.36 * ((nth + 0.5) / of - 0.5), 1.0),
             NodeRole::Client => (tau / 4.0 - tau * 0.44 * ((nth + 0.5) / of - 0.5), 1.0),
         };
-        let (mut x, mut y) = (radius * ring * angle.cos() * stretch, radius * ring * angle.sin());
+        let (mut x, mut y) = (radius * ring * angle.cos() * x_scale, radius * ring * angle.sin());
         let mut size = RADIUS;
-        if role == NodeRole::Broker && all > MOST_IN_RING {
-            // As many columns as make the cells square, on the ground of the inner ring.
-            let (wide, high) = (radius * stretch * 1.3, radius * 1.0);
+        if role == NodeRole::Broker && all > MAX_IN_RING {
+            // Use a grid over the area of the inner ring, with enough columns to make the cells square.
+            let (wide, high) = (radius * x_scale * 1.3, radius * 1.0);
             let columns = (of * wide / high).sqrt().ceil().max(1.0);
             let rows = (of / columns).ceil();
             (x, y) = ((nth % columns + 0.5) / columns - 0.5, ((nth / columns).floor() + 0.5) / rows - 0.5);
             (x, y) = (x * wide, y * high);
             size = (wide / columns).min(high / rows) * 0.42;
         } else if role == NodeRole::Client {
-            size = radius * stretch * tau * 0.44 / of * 0.42;
+            size = radius * x_scale * tau * 0.44 / of * 0.42;
         }
         RingNode {
             name: item.name,
@@ -228,7 +228,7 @@ fn places(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
             x: centre_x + x,
             y: centre_y + y,
             radius: size.clamp(2.0, RADIUS),
-            named: all <= if role == NodeRole::Broker { MOST_IN_RING } else { MOST_NAMED },
+            named: all <= if role == NodeRole::Broker { MAX_IN_RING } else { MAX_NAMED },
             up: false,
             paused: false,
             absent: true,
@@ -239,7 +239,7 @@ fn places(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
             believes_to_lead: 0,
         }
     };
-    nodes.iter().map(place).collect()
+    nodes.iter().map(position).collect()
 }
 
 fn describe_node(node: &mut RingNode, state: &ClusterState) {
@@ -258,35 +258,35 @@ fn describe_node(node: &mut RingNode, state: &ClusterState) {
     node.believes_to_lead = if node.up { believes.count() } else { 0 };
 }
 
-/// What a fault does to the ring.
+/// The nodes that a fault targets, the links that it cuts, and the sides of the cut.
 #[derive(Default)]
-struct Sides {
+struct FaultEffect {
     hit: Vec<usize>,
     cuts: Vec<(usize, usize)>,
     hulls: Vec<Vec<usize>>,
 }
 
-impl Sides {
-    fn of(plan: Option<&Plan>, nodes: &[RingNode], fault: Name, kind: &str, target: &str) -> Sides {
+impl FaultEffect {
+    fn of(plan: Option<&Plan>, nodes: &[RingNode], fault: Name, kind: &str, target: &str) -> FaultEffect {
         let arrow = [" <-> ", " -> ", " <- "].into_iter().find(|arrow| target.contains(arrow));
         let (first, second) = arrow.and_then(|arrow| target.split_once(arrow)).unwrap_or((target, ""));
         let named = |text: &str| -> Vec<usize> {
             let names: Vec<&str> = text.split(',').map(str::trim).collect();
-            let places = nodes.iter().enumerate().filter(|(_, node)| names.contains(&node.name.as_str()));
-            places.map(|(place, _)| place).collect()
+            let matching = nodes.iter().enumerate().filter(|(_, node)| names.contains(&node.name.as_str()));
+            matching.map(|(index, _)| index).collect()
         };
         let (first, mut second) = (named(first), named(second));
         let cuts_links = matches!(kind, "partition" | "isolate" | "flap" | "swizzle");
         if !cuts_links {
             let hit = first.into_iter().chain(second).collect();
-            return Sides { hit, ..Sides::default() };
+            return FaultEffect { hit, ..FaultEffect::default() };
         }
         if arrow.is_none() {
-            let stays = excepted(plan, fault);
-            let other = |(place, node): &(usize, &RingNode)| {
-                !first.contains(place) && !stays.iter().any(|name| *name == node.name.as_str())
+            let stays = reachable_nodes(plan, fault);
+            let other = |(index, node): &(usize, &RingNode)| {
+                !first.contains(index) && !stays.iter().any(|name| *name == node.name.as_str())
             };
-            second = nodes.iter().enumerate().filter(other).map(|(place, _)| place).collect();
+            second = nodes.iter().enumerate().filter(other).map(|(index, _)| index).collect();
         }
         let mut cuts = Vec::new();
         for a in &first {
@@ -299,12 +299,12 @@ impl Sides {
                 }
             }
         }
-        Sides { hit: first.clone(), cuts, hulls: vec![first, second] }
+        FaultEffect { hit: first.clone(), cuts, hulls: vec![first, second] }
     }
 }
 
-/// The nodes that an isolated node still reaches: the plan names them as a group of nodes, or as one node.
-fn excepted(plan: Option<&Plan>, fault: Name) -> Vec<String> {
+/// The nodes that an isolated node can still reach. The plan's `except` names a group of nodes or a single node.
+fn reachable_nodes(plan: Option<&Plan>, fault: Name) -> Vec<String> {
     let Some(plan) = plan else { return Vec::new() };
     let Some(fault) = plan.faults.iter().find(|known| known.id == fault.as_str()) else { return Vec::new() };
     let scenario::FaultKind::Isolate { except: Some(except), .. } = &fault.kind else { return Vec::new() };

@@ -1,8 +1,8 @@
-//! Consumer groups over time: generations, the owner of each partition, and lag.
+//! Lays out the timeline lanes of consumer groups: generations and the owner of each partition.
 
 use trace::{Name, Partition};
 
-use super::spans::{free_row, odd_ones};
+use super::spans::{free_row, gaps_and_overlaps};
 use super::timeline::bounds;
 use super::{Span, View};
 use crate::model::{Generation, GroupHistory, Model};
@@ -10,50 +10,50 @@ use crate::model::{Generation, GroupHistory, Model};
 /// A generation of a group, or the rebalance before the next one.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rebalance {
-    /// Where and how long.
+    /// The position on the timeline, and the duration.
     pub span: Span,
-    /// The generation and whether it was stable.
+    /// The generation, and whether it was stable.
     pub generation: Generation,
 }
 
-/// A time in which a client owned a partition, as it saw it itself.
+/// A period in which a client believed it owned a partition.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct OwnerBlock {
-    /// The client.
+    /// The owner's node.
     pub client: Name,
-    /// Its place among all that ever were members, by name.
+    /// The client's index among all members that the group ever had, sorted by name.
     pub place: usize,
-    /// 0, or more where others own the partition at the same time, as they see it.
+    /// 0, or higher if other clients believe they own the partition at the same time.
     pub row: usize,
-    /// Where and how long.
+    /// The position on the timeline, and the duration.
     pub span: Span,
 }
 
-/// Who owned a partition.
+/// The owners of a partition over time.
 #[derive(Clone, PartialEq, Debug)]
 pub struct OwnerLane {
-    /// The partition.
+    /// The topic and partition number.
     pub partition: Partition,
-    /// Owners in view.
+    /// The visible periods of ownership.
     pub blocks: Vec<OwnerBlock>,
-    /// When no member owned it, after one had.
+    /// Periods without an owner, after the first assignment.
     pub gaps: Vec<Span>,
-    /// When several did at once.
+    /// Periods with several owners.
     pub overlaps: Vec<Span>,
 }
 
-/// A group over time.
+/// The lanes of one consumer group.
 #[derive(Clone, PartialEq, Debug)]
 pub struct GroupLanes {
-    /// The group.
+    /// The group id.
     pub group: Name,
-    /// Its generations in view.
+    /// The visible generations and rebalances.
     pub generations: Vec<Rebalance>,
-    /// Its partitions, in order.
+    /// One lane per partition, in order.
     pub partitions: Vec<OwnerLane>,
 }
 
-/// The lanes of all groups.
+/// Lays out the lanes of all groups.
 pub fn group_lanes(model: &Model, view: &View) -> Vec<GroupLanes> {
     let stopped = model.groups().stopped;
     let groups = model.groups().all.iter();
@@ -62,8 +62,8 @@ pub fn group_lanes(model: &Model, view: &View) -> Vec<GroupLanes> {
 
 fn lanes(model: &Model, view: &View, group: Name, history: &GroupHistory, stopped: Option<usize>) -> GroupLanes {
     let all = &history.generations;
-    let generation = |(place, generation): (usize, &Generation)| {
-        let end = all.get(place + 1).map(|next| next.from).or(stopped);
+    let generation = |(index, generation): (usize, &Generation)| {
+        let end = all.get(index + 1).map(|next| next.from).or(stopped);
         Some(Rebalance { span: Span::of(model, view, generation.from, end)?, generation: *generation })
     };
     let mut members: Vec<Name> = history.owners.values().flatten().map(|owned| owned.client).collect();
@@ -79,7 +79,7 @@ fn lanes(model: &Model, view: &View, group: Name, history: &GroupHistory, stoppe
             let span = Span::of(model, view, owned.from, to);
             lane.blocks.extend(span.map(|span| OwnerBlock { client: owned.client, place, row, span }));
         }
-        for (from, to, owners) in odd_ones(spans.iter().map(|owned| (owned.from, owned.to.or(stopped)))) {
+        for (from, to, owners) in gaps_and_overlaps(spans.iter().map(|owned| (owned.from, owned.to.or(stopped)))) {
             if stopped.is_none_or(|stopped| from < stopped) {
                 let list = if owners == 0 { &mut lane.gaps } else { &mut lane.overlaps };
                 list.extend(Span::of(model, view, from, to.or(stopped)));
@@ -91,25 +91,25 @@ fn lanes(model: &Model, view: &View, group: Name, history: &GroupHistory, stoppe
     GroupLanes { group, generations: all.iter().enumerate().filter_map(generation).collect(), partitions }
 }
 
-/// How many records a reader had still to process.
+/// A reader's lag over time: the number of records that it had yet to process.
 #[derive(Clone, PartialEq, Debug)]
 pub struct LagLane {
-    /// The group, or the consumer without one.
+    /// The group, or the consumer if it has no group.
     pub reader: Name,
-    /// The most in view.
+    /// The maximum lag in the visible range.
     pub most: i64,
-    /// By columns of equal width: the most in each.
+    /// The maximum lag in each of the equally wide columns.
     pub columns: Vec<i64>,
 }
 
-/// The lag of all readers, by name.
+/// Lays out the lag of all readers, sorted by name.
 pub fn lag_lanes(model: &Model, view: &View, columns: usize) -> Vec<LagLane> {
     let bounds: Vec<u64> =
         bounds(model, view, columns.clamp(1, 8_192)).into_iter().map(|bound| model.at(bound)).collect();
     let lane = |(name, reader): (&Name, &crate::model::Reader)| {
-        let places: Vec<usize> = bounds.iter().map(|time| reader.lag.partition_point(|(at, _)| at <= time)).collect();
-        let columns = places.windows(2).map(|pair| {
-            // What was so when the column began counts as well.
+        let samples: Vec<usize> = bounds.iter().map(|time| reader.lag.partition_point(|(at, _)| at <= time)).collect();
+        let columns = samples.windows(2).map(|pair| {
+            // Include the sample that was current at the start of the column.
             let range = pair[0].saturating_sub(1)..pair[1];
             reader.lag[range].iter().map(|(_, lag)| *lag).max().unwrap_or(0)
         });

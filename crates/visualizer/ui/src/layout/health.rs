@@ -1,4 +1,4 @@
-//! How a partition stands at an instant: who leads it, who reads it, and what keeps them from it.
+//! Summarizes a partition's health at an instant: its leader, its ISR, its consumer groups, and what blocks them.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -8,37 +8,37 @@ use trace::{Name, Partition};
 
 use crate::model::{Model, Severity};
 
-/// A partition at an instant.
+/// A partition's health at an instant.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Health {
-    /// Who leads it, or for how long no one has: `no leader for 3.0 s`.
+    /// The leader, or how long there has been none: `no leader for 3.0 s`.
     pub leader: String,
-    /// How large its ISR is: `2 of 3 in sync`.
+    /// The size of the ISR: `2 of 3 in sync`.
     pub isr: String,
-    /// How bad it is.
+    /// `Error` without a leader, `Warning` if the partition or one of its groups is blocked.
     pub severity: Severity,
-    /// What keeps it from working, where something does.
+    /// The reason why the partition is not working, if there is one.
     pub because: Option<String>,
-    /// Its groups.
+    /// The groups that consume the partition.
     pub readers: Vec<ReaderHealth>,
 }
 
-/// A group's reading of a partition.
+/// The health of one group's consumption of a partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReaderHealth {
-    /// The group.
+    /// The group id.
     pub group: Name,
-    /// Who owns the partition, and what is wrong: `mail-service-0, which owns it, is down`.
+    /// The partition's owner and its problem, if any: `its owner mail-service-0 is down`.
     pub owner: String,
-    /// Whether no one can read it.
+    /// Whether the partition has no working owner.
     pub unread: bool,
-    /// Committed records that the group has not committed to have processed.
+    /// The leader's high watermark minus the group's committed offset.
     pub lag: i64,
 }
 
 impl Health {
-    /// The worst of it, the longest words first: for where there is little room.
-    pub fn words(&self) -> [String; 2] {
+    /// A long and a short label for the worst problem, for use in narrow panels.
+    pub fn labels(&self) -> [String; 2] {
         match self.readers.iter().find(|reader| reader.unread) {
             Some(reader) if self.severity < Severity::Error => {
                 [format!("{}, lag {}", reader.owner, reader.lag), format!("unread, lag {}", reader.lag)]
@@ -50,7 +50,7 @@ impl Health {
         }
     }
 
-    /// All of it in a sentence.
+    /// Describes the leader, the ISR and every group in one sentence.
     pub fn sentence(&self) -> String {
         let reader = |reader: &ReaderHealth| format!("; {}: {}, lag {}", reader.group, reader.owner, reader.lag);
         let readers: String = self.readers.iter().map(reader).collect();
@@ -60,7 +60,7 @@ impl Health {
     }
 }
 
-/// How a partition stands; `None` where it does not exist.
+/// Returns a partition's health, or `None` if the partition does not exist.
 pub fn health(state: &ClusterState, partition: Partition) -> Option<Health> {
     let own = state.partitions.get(&partition).filter(|own| !own.deleted)?;
     let leader = match (own.leaderless_since, own.leader) {
@@ -103,7 +103,7 @@ fn severity(partition: &PartitionState, troubled: bool) -> Severity {
     }
 }
 
-/// Puts the unhealthy partitions first, the worst of them at the top. One look at all groups serves a thousand partitions.
+/// Sorts partitions by severity, worst first. Scans the groups only once, so that it scales to thousands of partitions.
 pub fn worst_first(state: &ClusterState, partitions: &mut [Partition]) {
     let mut unread: BTreeSet<Partition> = BTreeSet::new();
     for group in state.groups.values() {
@@ -120,17 +120,18 @@ pub fn worst_first(state: &ClusterState, partitions: &mut [Partition]) {
     });
 }
 
-/// The partitions in the order of the lanes: pinned ones, then those that ever had trouble, the brokers' own topics last.
+/// Returns the partitions in lane order: pinned ones first, internal topics last, and otherwise those whose leader or
+/// ISR changed first.
 pub fn partitions_by_need(model: &Model, pinned: &BTreeSet<Partition>) -> Vec<Partition> {
     let history = model.history();
-    let calm = |partition: &Partition| {
+    let is_stable = |partition: &Partition| {
         let leaders = history.leaders.get(partition).map_or(0, Vec::len);
         let steps = history.isr.get(partition).map_or(0, Vec::len);
         leaders <= 1 && steps <= 1
     };
     let mut all = model.partitions();
     all.sort_by_cached_key(|partition| {
-        (!pinned.contains(partition), is_internal(partition.topic), calm(partition), *partition)
+        (!pinned.contains(partition), is_internal(partition.topic), is_stable(partition), *partition)
     });
     all
 }

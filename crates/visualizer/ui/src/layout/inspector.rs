@@ -1,4 +1,4 @@
-//! One event in full: fields, what it changed, why it happened.
+//! Builds the inspector's contents for one event: its fields, state changes, causes and effects.
 
 use state::{Change, describe, difference};
 use trace::{EventId, EventKind, Name};
@@ -6,73 +6,74 @@ use trace::{EventId, EventKind, Name};
 use super::format_time;
 use crate::model::{Model, Severity};
 
-/// Steps of a why-chain that are listed; what lies between its ends is folded.
-const MOST_STEPS: usize = 400;
+/// The limit on listed steps of a causal chain. Further steps are folded, except for the last.
+const MAX_STEPS: usize = 400;
 
-/// An event in full.
+/// The details of an event.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Inspection {
-    /// The event.
+    /// The event's index in the trace.
     pub index: usize,
-    /// Its id.
+    /// The event's id.
     pub id: EventId,
-    /// Its time.
+    /// The formatted time.
     pub time: String,
-    /// Where it happened.
+    /// The node on which the event happened.
     pub node: Name,
-    /// Its kind.
+    /// The name of the event's kind.
     pub kind: &'static str,
-    /// What happened.
+    /// A one-line description of the event.
     pub text: String,
-    /// How much it matters.
+    /// The severity, as classified by kind.
     pub severity: Severity,
-    /// Its line in the trace file.
+    /// The event's line in the trace file.
     pub raw: String,
-    /// Its fields, by name.
+    /// Field names and values.
     pub fields: Vec<(String, String)>,
-    /// The event that caused it.
+    /// The index of the event's cause.
     pub cause: Option<usize>,
-    /// What it caused.
+    /// The indexes of the event's direct effects.
     pub effects: Vec<usize>,
-    /// What it changed.
+    /// The changes to the cluster's state.
     pub changes: Vec<Change>,
-    /// From itself back to what began it.
+    /// The causal chain, from the event itself back to its root cause.
     pub why: Vec<WhyStep>,
 }
 
-/// A step back.
+/// One step of a causal chain.
 #[derive(Clone, PartialEq, Debug)]
 pub struct WhyStep {
-    /// The event.
+    /// The event's index in the trace.
     pub index: usize,
-    /// Its time.
+    /// The formatted time.
     pub time: String,
-    /// Where it happened.
+    /// The node on which the event happened.
     pub node: Name,
-    /// What happened.
+    /// A one-line description of the event.
     pub text: String,
-    /// What the step is to the one before.
+    /// The relation to the previous step.
     pub link: Link,
-    /// Trivial steps between the step before in this list and this one: frames that simply arrived.
+    /// The number of steps omitted since the previous one, such as frames that were delivered normally.
     pub folded: usize,
-    /// Whether a fault begins here.
+    /// Whether the event is the start of a fault.
     pub fault: bool,
-    /// How much it matters.
+    /// The severity, as classified by kind.
     pub severity: Severity,
 }
 
-/// What a step back is to the one before it.
+/// The relation of a step to the previous step of a causal chain.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Link {
-    /// Its cause.
+    /// The cause of the previous step.
     Cause,
-    /// The last fault before it: no chain of causes leads to any.
+    /// The last fault that began earlier, shown if the chain leads to no fault.
     Suspect,
-    /// Another proof of the violation.
+    /// Further evidence for the violation.
     Proof,
 }
 
-/// All there is to say of an event; `violation` is the report of one that it committed, whose reasons are wanted then.
+/// Collects the details of an event. If `violation` is the index of a report that the event caused, the causal chain
+/// explains that report.
 pub fn inspect(model: &Model, index: usize, violation: Option<usize>) -> Option<Inspection> {
     let event = model.events().get(index)?;
     let value = serde_json::to_value(event).unwrap_or_default();
@@ -110,10 +111,11 @@ fn flatten(path: &str, value: &serde_json::Value, fields: &mut Vec<(String, Stri
     }
 }
 
-/// The chain with frames that simply arrived folded away: they say only that two nodes talked.
+/// Builds the causal chain. Frames that were delivered normally are folded, because they only show that two nodes
+/// communicated.
 fn why(model: &Model, index: usize, violation: Option<usize>) -> Vec<WhyStep> {
     let mut explanation = model.explain(violation.unwrap_or(index));
-    // The report itself is not among the reasons of what it reports.
+    // A report is not a cause of the event that it reports.
     if violation.is_some_and(|report| report != index) {
         explanation.steps.retain(|step| Some(*step) != violation);
     }
@@ -121,14 +123,14 @@ fn why(model: &Model, index: usize, violation: Option<usize>) -> Vec<WhyStep> {
     let mut steps = Vec::new();
     let mut folded = 0;
     let last = chain.len().saturating_sub(1);
-    for (place, index) in chain.iter().enumerate() {
+    for (position, index) in chain.iter().enumerate() {
         let event = &model.events()[*index];
-        let lost_next = place.checked_sub(1).is_some_and(|before| {
+        let lost_next = position.checked_sub(1).is_some_and(|before| {
             matches!(model.events()[chain[before]].kind, EventKind::FrameDropped(_) | EventKind::FrameHeld(_))
         });
         let plain = matches!(event.kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_)) && !lost_next;
-        let too_many = steps.len() >= MOST_STEPS;
-        if place != 0 && place != last && (plain || too_many) {
+        let too_many = steps.len() >= MAX_STEPS;
+        if position != 0 && position != last && (plain || too_many) {
             folded += 1;
             continue;
         }

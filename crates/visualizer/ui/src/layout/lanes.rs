@@ -1,4 +1,4 @@
-//! Lanes that depend on the view alone: they stay as they are while the cursor moves.
+//! Groups the lanes that depend only on the visible range, so that they can be cached while the cursor moves.
 
 use super::{
     DensityColumn, GroupLanes, LagLane, OperationColumn, ServiceLane, TransactionLane, View, density, group_lanes,
@@ -6,39 +6,39 @@ use super::{
 };
 use crate::model::Model;
 
-/// The width of a column of events, points.
-const EVENTS: f32 = 2.0;
-/// The width of a column of what clients did, points.
-const CLIENTS: f32 = 3.0;
+/// In points.
+const DENSITY_COLUMN_WIDTH: f32 = 2.0;
+/// The column width of the service, lag and operation lanes, in points.
+const CLIENT_COLUMN_WIDTH: f32 = 3.0;
 
-/// See the module.
+/// The timeline lanes that do not depend on the focus.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Lanes {
-    /// How many events, and how bad the worst is.
+    /// The event count and worst severity of each column.
     pub density: Vec<DensityColumn>,
-    /// What each service sent and got, and when it waited.
+    /// Each service's sent and received records, and its waits.
     pub services: Vec<ServiceLane>,
     /// Each group's generations and owners.
     pub groups: Vec<GroupLanes>,
-    /// How far readers are behind.
+    /// Each reader's lag.
     pub lags: Vec<LagLane>,
     /// Each producer's transactions.
     pub transactions: Vec<TransactionLane>,
-    /// What became of what clients sent.
+    /// The outcomes of sent records.
     pub operations: Vec<OperationColumn>,
 }
 
 impl Lanes {
-    /// The lanes of a view.
+    /// Lays out the lanes for a visible range.
     pub fn of(model: &Model, view: &View) -> Lanes {
         let columns = |width: f32| (view.width / width) as usize;
         Lanes {
-            density: density(model, view, columns(EVENTS)),
-            services: service_lanes(model, view, columns(CLIENTS)),
+            density: density(model, view, columns(DENSITY_COLUMN_WIDTH)),
+            services: service_lanes(model, view, columns(CLIENT_COLUMN_WIDTH)),
             groups: group_lanes(model, view),
-            lags: lag_lanes(model, view, columns(CLIENTS)),
+            lags: lag_lanes(model, view, columns(CLIENT_COLUMN_WIDTH)),
             transactions: transaction_lanes(model, view),
-            operations: operations(model, view, columns(CLIENTS)),
+            operations: operations(model, view, columns(CLIENT_COLUMN_WIDTH)),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The logs of one partition's replicas, side by side on one scale of offsets.
+//! Lays out the logs of a partition's replicas, side by side on one offset scale.
 
 use std::collections::BTreeMap;
 
@@ -8,28 +8,28 @@ use trace::{BrokerList, EventKind, Name, Partition, broker_name};
 use super::{Detail, format_time};
 use crate::model::{Joined, Model, text_of};
 
-/// Epoch runs and ghosts a row shows at most: more cannot be told apart.
-const MOST_RUNS: usize = 2_000;
-/// How long a removal counts as fresh, ns.
-const FRESH: u64 = 1_000_000_000;
+/// The limit on epoch runs, ghosts and diverged ranges in a row. More could not be distinguished on screen.
+const MAX_RUNS: usize = 2_000;
+/// How long a removal counts as fresh, in ns.
+const FRESH_NANOS: u64 = 1_000_000_000;
 
-/// Which part of which logs.
+/// The visible part of a partition's logs.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct LogView {
-    /// The partition.
+    /// The topic and partition number.
     pub partition: Partition,
     /// The offset at the left edge.
     pub first: f64,
-    /// Points an offset.
+    /// The width of one offset, in points.
     pub cell: f32,
-    /// Points in all.
+    /// The total width, in points.
     pub width: f32,
-    /// Whether old removals are shown too.
+    /// Whether removals older than a second are shown too.
     pub graveyard: bool,
 }
 
 impl LogView {
-    /// The ends of the logs, in cells that text fits into.
+    /// Shows the ends of the logs, with cells wide enough for text.
     pub fn tail(state: &ClusterState, partition: Partition, width: f32) -> LogView {
         let end = end_of(state, partition);
         let cell = 56.0;
@@ -37,7 +37,7 @@ impl LogView {
         LogView { partition, first: (end as f64 + 1.0 - shown).max(0.0), cell, width, graveyard: false }
     }
 
-    /// The whole logs.
+    /// Shows the whole logs.
     pub fn fit(state: &ClusterState, partition: Partition, width: f32) -> LogView {
         let start = state.partitions.get(&partition).into_iter().flat_map(|state| state.replicas.values());
         let first = start.map(|replica| replica.log_start).min().unwrap_or(0).max(0);
@@ -46,12 +46,12 @@ impl LogView {
         LogView { partition, first: first as f64, cell, width, graveyard: false }
     }
 
-    /// Where an offset's cell begins.
+    /// The left edge of an offset's cell.
     pub fn x(&self, offset: i64) -> f32 {
         ((offset as f64 - self.first) * f64::from(self.cell)) as f32
     }
 
-    /// The offset at an X.
+    /// The offset at `x`.
     pub fn offset_at(&self, x: f32) -> i64 {
         (self.first + f64::from(x / self.cell.max(1e-6))).floor() as i64
     }
@@ -60,7 +60,7 @@ impl LogView {
         (self.offset_at(0.0).max(0), self.offset_at(self.width).saturating_add(1).max(0))
     }
 
-    /// X and width of `from..to`, clipped.
+    /// The x and width of the visible part of `from..to`.
     fn clip(&self, from: i64, to: i64) -> Option<(f32, f32)> {
         let (begin, end) = (self.x(from).max(0.0), self.x(to).min(self.width));
         (end > begin).then_some((begin, end - begin))
@@ -72,21 +72,21 @@ fn end_of(state: &ClusterState, partition: Partition) -> i64 {
     replicas.map(|replica| replica.log_end).max().unwrap_or(0)
 }
 
-/// What a replica is in its partition.
+/// A replica's status in its partition.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Standing {
-    /// The stored leader.
+    /// The leader according to the stored metadata.
     Leader,
     /// In the stored ISR.
     InSync,
     /// Not in the stored ISR.
     OutOfSync,
-    /// Its process does not run, or it was stopped.
+    /// The broker is down, or the replica was stopped.
     Offline,
 }
 
 impl Standing {
-    /// Its name for people.
+    /// The display name.
     pub fn name(self) -> &'static str {
         match self {
             Standing::Leader => "leader",
@@ -97,12 +97,12 @@ impl Standing {
     }
 }
 
-/// The replicas of a partition.
+/// The layout of a partition's replica logs.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ReplicaLogs {
-    /// The partition.
+    /// The topic and partition number.
     pub partition: Partition,
-    /// How much a cell can show.
+    /// The level of detail that fits into a cell.
     pub detail: Detail,
     /// The first offset in view.
     pub first: i64,
@@ -110,107 +110,107 @@ pub struct ReplicaLogs {
     pub last: i64,
     /// The largest log end offset.
     pub end: i64,
-    /// The stored leader.
+    /// The leader according to the stored metadata.
     pub leader: Option<i32>,
     /// The stored leader epoch.
     pub leader_epoch: i32,
     /// The stored ISR.
     pub isr: BrokerList,
-    /// The brokers that believe to lead and run: more than one is a split brain.
+    /// The running brokers that believe they lead. More than one is a split brain.
     pub believed_leaders: Vec<i32>,
     /// The leader's high watermark, in view or not.
     pub full_hw: Option<i64>,
-    /// Where the first open transaction begins: who reads committed records gets nothing from there on.
+    /// The first offset of the oldest open transaction. `read_committed` consumers cannot read from there on.
     pub first_open: Option<i64>,
     /// Leader first, then in sync, out of sync, offline.
     pub rows: Vec<ReplicaRow>,
-    /// Acknowledged records in view that the leader's log does not hold.
+    /// Visible acknowledged records that are missing from the leader's log.
     pub lost: Vec<LostCell>,
     /// The consumers of the partition.
     pub consumers: Vec<ConsumerFlag>,
 }
 
-/// A replica.
+/// One replica's row.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ReplicaRow {
-    /// Its broker.
+    /// The broker id.
     pub broker: i32,
-    /// Its broker's node.
+    /// The broker's node name.
     pub node: Name,
-    /// What it is.
+    /// Whether the replica is the leader, in sync, out of sync or offline.
     pub standing: Standing,
-    /// Whether it is the preferred leader: the first one of the assignment.
+    /// Whether the replica is the preferred leader, the first in the assignment.
     pub preferred: bool,
-    /// Whether it runs and believes to lead.
+    /// Whether the broker is running and believes it leads.
     pub believes_leader: bool,
-    /// The highest leader epoch it knows.
+    /// The highest leader epoch that the replica knows.
     pub leader_epoch: i32,
     /// Log start offset.
     pub log_start: i64,
     /// Log end offset.
     pub log_end: i64,
-    /// Its own high watermark.
+    /// The replica's own high watermark.
     pub high_watermark: i64,
-    /// Below, all is fsynced.
+    /// All offsets below this one are fsynced.
     pub recovery_point: i64,
-    /// The stretches in which it holds something else than the reference log (the leader's, else the newest one), in order.
+    /// The offset ranges that differ from the reference log (the leader's, or else the newest one), in order.
     pub diverged: Vec<(i64, i64)>,
     /// The cells in view, with [`Detail::Text`] only.
     pub cells: Vec<Cell>,
-    /// Stretches of one leader epoch in view.
+    /// The visible ranges with one leader epoch each.
     pub runs: Vec<EpochRun>,
-    /// What it removed, in view.
+    /// The visible ranges that the replica has removed.
     pub ghosts: Vec<Ghost>,
 }
 
 /// An offset of a replica's log.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Cell {
-    /// The offset.
+    /// The offset in the partition.
     pub offset: i64,
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// Its batch's leader epoch.
+    /// The leader epoch of the batch.
     pub epoch: i32,
-    /// Its batch's CRC.
+    /// The CRC of the batch.
     pub crc: u32,
-    /// Whether its batch begins here.
+    /// Whether this is the batch's first offset.
     pub batch_first: bool,
-    /// Whether it differs from the reference log.
+    /// Whether the record differs from the reference log.
     pub diverged: bool,
-    /// Whether it was acknowledged, and the leader's log does not hold it.
+    /// Whether the record was acknowledged and is missing from the leader's log.
     pub lost: bool,
-    /// Whether it lies below the replica's high watermark.
+    /// Whether the offset is below the replica's high watermark.
     pub committed: bool,
-    /// Whether its transaction was aborted.
+    /// Whether the record's transaction was aborted.
     pub aborted: bool,
-    /// Whether it is no record but the end of a transaction, and if so whether that was committed.
+    /// For a transaction marker, whether it commits. `None` for a data record.
     pub marker: Option<bool>,
-    /// What lies there, where the trace tells.
+    /// The record's contents, if the trace has them.
     pub text: Option<CellText>,
 }
 
-/// A record as people read it.
+/// A record's contents and origin, for display.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CellText {
-    /// Its key.
+    /// The record's key.
     pub key: String,
-    /// Its value.
+    /// The record's value.
     pub value: String,
-    /// Its CreateTime, ms.
+    /// The CreateTime, in ms.
     pub timestamp: i64,
-    /// The client that sent it.
+    /// The client that sent the record.
     pub producer: Name,
-    /// The client's own number for it.
+    /// The client's own number for the record.
     pub sequence: u64,
-    /// Its `RecordSent`.
+    /// The index of the `RecordSent` event.
     pub sent: usize,
-    /// Its `RecordAcked`, if that has happened.
+    /// The index of the `RecordAcked` event, if that has happened.
     pub acked: Option<usize>,
 }
 
 impl Cell {
-    /// What a screen reader says.
+    /// The label for screen readers.
     pub fn label(&self, node: Name) -> String {
         let mut label = format!("{node} offset {} epoch {}", self.offset, self.epoch);
         if let Some(text) = &self.text {
@@ -222,19 +222,19 @@ impl Cell {
         label + &self.flaws()
     }
 
-    /// How the transaction ended whose marker this is.
+    /// `commit` or `abort` if the cell is a transaction marker.
     pub fn end_of_transaction(&self) -> Option<&'static str> {
         self.marker.map(|committed| if committed { "commit" } else { "abort" })
     }
 
-    /// What is wrong with it, as the end of a sentence.
+    /// Lists the cell's problems as a suffix for a label, such as `, diverged`.
     pub fn flaws(&self) -> String {
-        let words = [
+        let problems = [
             (self.diverged, ", diverged"),
             (self.lost, ", acknowledged but lost"),
             (self.aborted, ", its transaction was aborted"),
         ];
-        words.into_iter().filter(|(holds, _)| *holds).map(|(_, word)| word).collect()
+        problems.into_iter().filter(|(holds, _)| *holds).map(|(_, word)| word).collect()
     }
 }
 
@@ -245,11 +245,11 @@ pub struct EpochRun {
     pub from: i64,
     /// The offset after the last.
     pub to: i64,
-    /// The leader epoch.
+    /// The leader epoch of the batches.
     pub epoch: i32,
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
 }
 
@@ -262,49 +262,49 @@ pub struct Ghost {
     pub to: i64,
     /// The leader epoch of the first batch removed.
     pub epoch: i32,
-    /// When, ns.
+    /// The time of the removal, in ns.
     pub at: u64,
-    /// The event.
+    /// The index of the event that removed the offsets.
     pub index: usize,
-    /// Whether it was removed within the last second.
+    /// Whether the removal happened within the last second.
     pub fresh: bool,
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// What a tip says.
+    /// The tooltip.
     pub label: String,
 }
 
-/// An acknowledged record that the leader's log does not hold.
+/// An acknowledged record that is missing from the leader's log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LostCell {
-    /// Where it was acknowledged.
+    /// The acknowledged offset.
     pub offset: i64,
-    /// In which leader epoch.
+    /// The leader epoch of the acknowledgement.
     pub epoch: i32,
-    /// Its `RecordSent`, where the trace holds it.
+    /// The index of the `RecordSent` event, if the trace has it.
     pub sent: Option<usize>,
-    /// Its `RecordAcked`.
+    /// The index of the `RecordAcked` event.
     pub acked: usize,
-    /// The brokers that still hold it.
+    /// The brokers that still have the record.
     pub on: Vec<i32>,
 }
 
-/// A consumer's place in the log.
+/// A consumer's position in the log.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct ConsumerFlag {
-    /// The client.
+    /// The consumer's node.
     pub client: Name,
-    /// The next offset it polls.
+    /// The next offset to poll.
     pub position: Option<i64>,
-    /// The offset after the last record it processed.
+    /// The offset after the last processed record.
     pub processed_to: i64,
-    /// Records below the leader's high watermark that it has not processed.
+    /// The number of unprocessed records below the leader's high watermark.
     pub lag: i64,
 }
 
-/// Lays out the replicas of a partition; `state` is the one after the event `index`.
+/// Lays out the replicas of a partition. `state` is the state after the event `index`.
 pub fn replica_logs(model: &Model, state: &ClusterState, index: usize, view: &LogView) -> ReplicaLogs {
     let (first, last) = view.shown();
     let empty = PartitionState::default();
@@ -314,18 +314,18 @@ pub fn replica_logs(model: &Model, state: &ClusterState, index: usize, view: &Lo
     let reference = reference(partition);
     let none = BTreeMap::new();
     let disagreements = model.history().disagreements.get(&view.partition).unwrap_or(&none);
-    // Cells too small for a mark each are judged one a mark.
+    // If cells are narrower than a marker, check only one offset per marker.
     let step = if view.cell >= 3.0 { 1 } else { ((3.0 / view.cell.max(1e-9)) as i64).max(1) };
     let lost = lost_cells(model, partition, index, view.partition, step, (first, last));
     let mut rows: Vec<ReplicaRow> = brokers(partition)
         .map(|broker| {
             let none = ReplicaState::default();
             let replica = partition.replicas.get(&broker).unwrap_or(&none);
-            let mut row = row(partition, broker, replica, runs(broker));
+            let mut row = empty_row(partition, broker, replica, runs(broker));
             if let Some(reference) = reference {
-                row.diverged = joined(differences(disagreements, reference, replica));
+                row.diverged = merge_ranges(differences(disagreements, reference, replica));
             }
-            fill(&mut row, model, replica, index, view, &lost);
+            fill_row(&mut row, model, replica, index, view, &lost);
             row
         })
         .collect();
@@ -354,7 +354,7 @@ fn brokers(partition: &PartitionState) -> impl Iterator<Item = i32> {
     partition.assignment.iter().chain(others)
 }
 
-fn row(partition: &PartitionState, broker: i32, replica: &ReplicaState, runs: bool) -> ReplicaRow {
+fn empty_row(partition: &PartitionState, broker: i32, replica: &ReplicaState, runs: bool) -> ReplicaRow {
     let standing = match () {
         () if !runs || (replica.role == ReplicaRole::Offline && partition.replicas.contains_key(&broker)) => {
             Standing::Offline
@@ -381,43 +381,43 @@ fn row(partition: &PartitionState, broker: i32, replica: &ReplicaState, runs: bo
     }
 }
 
-/// The stretches in which a log differs from the reference, in order. Behind the reference's end, what an older leader wrote
-/// differs too: it will be truncated.
+/// The offset ranges in which a log differs from the reference, in order. Batches of an older epoch past the
+/// reference's end also count, because they will be truncated.
 fn differences<'a>(
     disagreements: &'a BTreeMap<i64, i64>,
     reference: &'a ReplicaState,
     replica: &'a ReplicaState,
 ) -> impl Iterator<Item = (i64, i64)> + 'a {
-    // Below, whoever copied a cleaned log has what is left of its batches.
+    // Below this offset, a replica that copied a compacted log has only the remains of its batches.
     let cleaned = reference.cleaned.max(replica.cleaned);
     let differs = move |batch: &&BatchState| {
         (cleaned..reference.log_end).contains(&batch.base_offset)
             && reference.batch_at(batch.base_offset).is_some_and(|held| !held.is_same(batch))
     };
     let within = disagreements.iter().flat_map(|(from, to)| replica.batches.range(*from, *to));
-    let behind =
+    let past_end =
         replica.batches.range(reference.log_end, i64::MAX).find(|batch| batch.base_offset >= reference.log_end);
-    let overtaken =
+    let is_stale =
         |batch: &&BatchState| reference.role == ReplicaRole::Leader && batch.leader_epoch < reference.leader_epoch;
     let within = within.filter(differs).map(|batch| (batch.base_offset, batch.end()));
-    within.chain(behind.filter(overtaken).map(|batch| (batch.base_offset, replica.log_end)))
+    within.chain(past_end.filter(is_stale).map(|batch| (batch.base_offset, replica.log_end)))
 }
 
-/// The same, with adjacent stretches as one, at most [`MOST_RUNS`].
-fn joined(stretches: impl Iterator<Item = (i64, i64)>) -> Vec<(i64, i64)> {
+/// Merges adjacent or overlapping ranges, and keeps at most [`MAX_RUNS`].
+fn merge_ranges(ranges: impl Iterator<Item = (i64, i64)>) -> Vec<(i64, i64)> {
     let mut joined: Vec<(i64, i64)> = Vec::new();
-    for (from, to) in stretches {
+    for (from, to) in ranges {
         let count = joined.len();
         match joined.last_mut() {
             Some(last) if from <= last.1 => last.1 = last.1.max(to),
-            _ if count == MOST_RUNS => break,
+            _ if count == MAX_RUNS => break,
             _ => joined.push((from, to)),
         }
     }
     joined
 }
 
-/// The stretches in which any replica of a partition differs from its leader, in order of their beginning.
+/// Returns the offset ranges in which any replica of a partition differs from its leader, sorted by start.
 pub fn diverged(model: &Model, state: &ClusterState, partition: Partition) -> Vec<(i64, i64)> {
     let none = BTreeMap::new();
     let disagreements = model.history().disagreements.get(&partition).unwrap_or(&none);
@@ -425,18 +425,25 @@ pub fn diverged(model: &Model, state: &ClusterState, partition: Partition) -> Ve
     let Some(reference) = reference(partition) else { return Vec::new() };
     let replicas = partition.replicas.values();
     let mut all: Vec<(i64, i64)> =
-        replicas.flat_map(|replica| joined(differences(disagreements, reference, replica))).collect();
+        replicas.flat_map(|replica| merge_ranges(differences(disagreements, reference, replica))).collect();
     all.sort_unstable();
-    joined(all.into_iter())
+    merge_ranges(all.into_iter())
 }
 
-/// What the others are compared with: the stored leader's log, else the newest one.
+/// The log to compare the others with: the stored leader's, or else the newest one.
 fn reference(partition: &PartitionState) -> Option<&ReplicaState> {
     let newest = || partition.replicas.values().max_by_key(|replica| (replica.leader_epoch, replica.log_end));
     partition.leading_replica().or_else(newest)
 }
 
-fn fill(row: &mut ReplicaRow, model: &Model, replica: &ReplicaState, index: usize, view: &LogView, lost: &[LostCell]) {
+fn fill_row(
+    row: &mut ReplicaRow,
+    model: &Model,
+    replica: &ReplicaState,
+    index: usize,
+    view: &LogView,
+    lost: &[LostCell],
+) {
     let (first, last) = view.shown();
     let diverged = |offset: i64| {
         let next = row.diverged.partition_point(|(_, to)| *to <= offset);
@@ -445,7 +452,7 @@ fn fill(row: &mut ReplicaRow, model: &Model, replica: &ReplicaState, index: usiz
     let mut runs: Vec<EpochRun> = Vec::new();
     for (from, to, epoch) in epochs(replica, first, last, view.cell) {
         if let Some((x, width)) = view.clip(from.max(replica.log_start), to)
-            && runs.len() < MOST_RUNS
+            && runs.len() < MAX_RUNS
         {
             runs.push(EpochRun { from, to, epoch, x, width });
         }
@@ -474,8 +481,8 @@ fn fill(row: &mut ReplicaRow, model: &Model, replica: &ReplicaState, index: usiz
     row.ghosts = ghosts(model, row.broker, index, view);
 }
 
-/// Stretches of one epoch in `first..last`. Cells under 3 points are read at the places that fill one point each: a log of a
-/// million batches costs no more than the width of the panel.
+/// Splits `first..last` into ranges of one epoch. If cells are under 3 points wide and batches are many, samples one
+/// offset per point, so that the cost depends on the panel's width and not on the log's size.
 fn epochs(replica: &ReplicaState, first: i64, last: i64, cell: f32) -> Vec<(i64, i64, i32)> {
     let mut runs: Vec<(i64, i64, i32)> = Vec::new();
     let mut add = |from: i64, to: i64, epoch: i32| match runs.last_mut() {
@@ -524,14 +531,14 @@ fn ghosts(model: &Model, broker: i32, index: usize, view: &LogView) -> Vec<Ghost
     let mut ghosts = Vec::new();
     for removal in past.iter().rev().filter(|one| one.partition == view.partition && one.broker == broker) {
         let at = model.at(removal.index);
-        let fresh = now.saturating_sub(at) <= FRESH;
+        let fresh = now.saturating_sub(at) <= FRESH_NANOS;
         if !fresh && !view.graveyard {
             break;
         }
         let (Some(first), Some(last)) = (removal.batches.first(), removal.batches.last()) else { continue };
         let (from, to) = (first.base_offset, last.end());
         if let Some((x, width)) = view.clip(from, to)
-            && ghosts.len() < MOST_RUNS
+            && ghosts.len() < MAX_RUNS
         {
             let label =
                 format!("broker-{broker} removed {from}..{to} (epoch {}) at {}", first.leader_epoch, format_time(at));
@@ -551,8 +558,8 @@ fn ghosts(model: &Model, broker: i32, index: usize, view: &LogView) -> Vec<Ghost
     ghosts
 }
 
-/// Acknowledged records at `first..last` that the stored leader's log does not hold; of those so near to each other that a
-/// mark each has no room, one in `step` offsets.
+/// Finds the acknowledged records in `first..last` that are missing from the stored leader's log. Checks one in `step`
+/// offsets, because denser markers would not fit.
 fn lost_cells(
     model: &Model,
     partition: &PartitionState,
@@ -583,7 +590,7 @@ fn lost_cells(
     found
 }
 
-/// The first record of a partition that was acknowledged and that its leader does not have.
+/// Returns the first acknowledged offset of a partition that is missing from its leader's log.
 pub fn first_lost(model: &Model, state: &ClusterState, index: usize, partition: Partition) -> Option<i64> {
     let replicas = state.partitions.get(&partition)?;
     let lost = lost_cells(model, replicas, index, partition, 1, (0, i64::MAX));

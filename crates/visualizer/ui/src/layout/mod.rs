@@ -1,4 +1,5 @@
-//! What stands where: the model and a view to plain structs, in points from the panel's own top left. No egui.
+//! Computes plain layout structs from the model and a view, in points from the panel's top left corner. Does not use
+//! egui.
 
 mod cluster;
 mod controllers;
@@ -30,10 +31,10 @@ pub use logs::{
     first_lost, replica_logs,
 };
 pub use range::{RangeSummary, range_summary};
-pub use record::{FateWords, fate_words};
+pub use record::{FateLabel, describe_fates};
 pub use result::{ResultRow, ResultTable, result_table};
 pub use rows::{EventRow, EventRows, event_rows};
-pub use services::{Activity, ServiceLane, WaitBar, service_lanes, wait_words};
+pub use services::{Activity, ServiceLane, WaitBar, describe_waits, service_lanes};
 pub use spans::Span;
 pub use subject::{Subject, Thing, subject};
 pub use timeline::{
@@ -43,6 +44,9 @@ pub use timeline::{
 pub use traffic::{Arrow, Burst, CutOff, SpaceTime, messages};
 pub use transactions::{TransactionBlock, TransactionLane, transaction_lanes};
 pub use view::{Axis, Detail, Tick, View, format_time, grouped, ticks};
+
+#[allow(deprecated)]
+pub use crate::compat::{FateWords, fate_words, wait_words};
 
 #[cfg(test)]
 mod tests;

@@ -1,46 +1,46 @@
-//! What became of a record, in the words of a run's report.
+//! Describes a record's fate in the terms of a run's report.
 
 use oracle::Fate;
 
-use crate::model::{Happened, Life, ReaderFate};
+use crate::model::{Life, LifeEvent, ReaderFate};
 
-/// What became of a record, for one reader or for all.
+/// A line that describes a record's fate, for one reader or for all.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct FateWords {
-    /// `for group mail: processed once`
+pub struct FateLabel {
+    /// The text, such as `for group mail: processed once`.
     pub words: String,
-    /// Whether its service would complain.
+    /// Whether the fate is a problem for the service.
     pub bad: bool,
 }
 
-/// What became of a record: a line for each reader; one line where none reads it, or where it was not acknowledged.
-pub fn fate_words(life: &Life) -> Vec<FateWords> {
+/// Returns one line per reader, or a single line if the record has no readers or was not acknowledged.
+pub fn describe_fates(life: &Life) -> Vec<FateLabel> {
     let last = life.steps.iter().rev().map(|step| step.what);
-    let outcome = last.clone().find(|what| matches!(what, Happened::Failed(_) | Happened::Unknown(_)));
-    let line = |words: &str, bad| vec![FateWords { words: words.to_owned(), bad }];
+    let outcome = last.clone().find(|event| matches!(event, LifeEvent::Failed(_) | LifeEvent::Unknown(_)));
+    let line = |text: &str, bad| vec![FateLabel { words: text.to_owned(), bad }];
     match (outcome, life.fates.is_empty()) {
-        (Some(Happened::Failed(_)), _) => line("not written", true),
+        (Some(LifeEvent::Failed(_)), _) => line("not written", true),
         (Some(_), _) => line("of unknown outcome", true),
         (None, _) if life.aborted && life.fates.iter().all(|it| it.fate == Fate::Unread) => {
             line("its transaction was aborted: it counts for no one", false)
         }
         (None, false) => life.fates.iter().map(of_reader).collect(),
         (None, true) if life.lost => line("lost", true),
-        (None, true) if last.clone().any(|what| what == Happened::Acknowledged) => {
+        (None, true) if last.clone().any(|event| event == LifeEvent::Acknowledged) => {
             line("acknowledged; no one reads it", false)
         }
         (None, true) => line("not acknowledged", true),
     }
 }
 
-fn of_reader(fate: &ReaderFate) -> FateWords {
-    let words = match fate.fate {
-        // The report speaks of many.
+fn of_reader(fate: &ReaderFate) -> FateLabel {
+    let text = match fate.fate {
+        // The report's wording for these two fates is plural.
         Fate::Superseded => "replaced by a newer value of its key",
         Fate::TopicDeleted => "deleted with its topic",
         fate => fate.words(),
     };
     let group = if fate.is_group { "group " } else { "" };
     let good = matches!(fate.fate, Fate::Processed | Fate::Unread | Fate::Superseded | Fate::TopicDeleted);
-    FateWords { words: format!("for {group}{}: {words}", fate.reader), bad: !good }
+    FateLabel { words: format!("for {group}{}: {text}", fate.reader), bad: !good }
 }

@@ -1,32 +1,32 @@
-//! The result of the run in a table: a row for each service and each group.
+//! Builds the result table of a run, with a row for each service and each group.
 
-use super::services::wait_words;
+use super::services::describe_waits;
 use super::{Axis, GroupLanes, Thing, View, group_lanes, grouped};
 use crate::model::{Model, service_of};
 
-/// One row.
+/// The result of one service or group.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ResultRow {
-    /// The service or the group.
+    /// The service or group that a click selects.
     pub thing: Thing,
-    /// Its name.
+    /// The display name.
     pub name: String,
-    /// What it did: `sent 2,082, acknowledged 2,082`.
+    /// The totals, such as `sent 2,082, acknowledged 2,082`.
     pub did: String,
-    /// The longest it had to wait: `no records from email/0 for 8.0 s`; empty if it never did.
+    /// The longest wait, such as `no records from email/0 for 8.0 s`. Empty if there was none.
     pub waited: String,
 }
 
-/// What came of the run.
+/// The result of a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ResultTable {
-    /// The verdict in a sentence, where the runner wrote one.
+    /// The reason from `verdict.json`, if that file exists.
     pub verdict: Option<String>,
     /// Services, then groups, by name.
     pub rows: Vec<ResultRow>,
 }
 
-/// The result of the run, as far as the trace goes.
+/// Builds the result table from the events loaded so far.
 pub fn result_table(model: &Model) -> ResultTable {
     let last = model.last_state();
     let mut rows = Vec::new();
@@ -44,11 +44,11 @@ pub fn result_table(model: &Model) -> ResultTable {
         let did: Vec<String> = counts
             .into_iter()
             .filter(|(_, count)| *count > 0)
-            .map(|(what, count)| format!("{what} {}", grouped(count)))
+            .map(|(label, count)| format!("{label} {}", grouped(count)))
             .collect();
         let waits = model.waits(service);
         let longest = waits.iter().max_by_key(|wait| wait.lasted()).copied();
-        let waited = longest.map_or(String::new(), |longest| wait_words(&[longest]));
+        let waited = longest.map_or(String::new(), |longest| describe_waits(&[longest]));
         rows.push(ResultRow { thing: Thing::Service(service), name: service.to_string(), did: did.join(", "), waited });
     }
     let whole = View::whole(model, Axis::Time, 1.0);

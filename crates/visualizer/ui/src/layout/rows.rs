@@ -1,4 +1,4 @@
-//! The list of events: only the rows in view are ever made.
+//! Builds the rows of the event list. Only visible rows are built.
 
 use state::describe;
 use trace::{EventId, Name};
@@ -6,82 +6,82 @@ use trace::{EventId, Name};
 use super::format_time;
 use crate::model::{Class, Model, Query, Severity};
 
-/// Which events the list holds.
+/// The events in the list.
 #[derive(Clone, PartialEq, Debug)]
 pub enum EventRows {
-    /// All of this many.
+    /// All events of a trace of this length.
     All(usize),
-    /// Those that a search found, in order.
+    /// The indexes of the events that match a search, in order.
     Some(Vec<u32>),
 }
 
 impl EventRows {
-    /// All events.
+    /// Lists all events.
     pub fn all(model: &Model) -> EventRows {
         EventRows::All(model.len())
     }
 
-    /// The events that a search finds.
+    /// Lists the events that match a query.
     pub fn filtered(model: &Model, query: &Query) -> EventRows {
         EventRows::Some(model.find_all(query, usize::MAX))
     }
 
-    /// How many rows there are.
+    /// The number of rows.
     pub fn len(&self) -> usize {
         match self {
             EventRows::All(count) => *count,
-            EventRows::Some(places) => places.len(),
+            EventRows::Some(indexes) => indexes.len(),
         }
     }
 
-    /// Whether there is none.
+    /// Whether the list has no rows.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The event in a row.
+    /// The index of the event in a row.
     pub fn index(&self, row: usize) -> Option<usize> {
         match self {
             EventRows::All(count) => (row < *count).then_some(row),
-            EventRows::Some(places) => places.get(row).map(|place| *place as usize),
+            EventRows::Some(indexes) => indexes.get(row).map(|event| *event as usize),
         }
     }
 
-    /// The row of an event, or of the last one before it that the list holds.
+    /// The row of an event, or else of the last listed event before it.
     pub fn row_of(&self, index: usize) -> Option<usize> {
         match self {
             EventRows::All(count) => count.checked_sub(1).map(|last| index.min(last)),
-            EventRows::Some(places) => places.partition_point(|place| *place as usize <= index).checked_sub(1),
+            EventRows::Some(indexes) => indexes.partition_point(|event| *event as usize <= index).checked_sub(1),
         }
     }
 }
 
-/// A row.
+/// A row of the event list.
 #[derive(Clone, PartialEq, Debug)]
 pub struct EventRow {
-    /// The event.
+    /// The event's index in the trace.
     pub index: usize,
-    /// Its id.
+    /// The event's id.
     pub id: EventId,
-    /// Its time, ns.
+    /// The simulated time, in ns.
     pub at: u64,
-    /// Its time as people read it.
+    /// The formatted time.
     pub time: String,
-    /// Where it happened.
+    /// The node on which the event happened.
     pub node: Name,
-    /// Its kind.
+    /// The name of the event's kind.
     pub kind: &'static str,
-    /// What happened.
+    /// A one-line description of the event.
     pub text: String,
-    /// The group of its kind.
+    /// The class of the event's kind.
     pub class: Class,
-    /// How much it matters.
+    /// The severity, as classified by kind.
     pub severity: Severity,
 }
 
-/// The rows from `first` on, `count` of them.
+/// Builds up to `count` rows, starting at row `first`.
 pub fn event_rows(model: &Model, rows: &EventRows, first: usize, count: usize) -> Vec<EventRow> {
-    let places = (first..first.saturating_add(count).min(rows.len())).filter_map(|row| rows.index(row));
+    let indexes = (first..first.saturating_add(count).min(rows.len())).filter_map(|row| rows.index(row));
     let row = |index: usize| {
         let event = model.events().get(index)?;
         Some(EventRow {
@@ -96,5 +96,5 @@ pub fn event_rows(model: &Model, rows: &EventRows, first: usize, count: usize) -
             severity: model.severity(index),
         })
     };
-    places.filter_map(row).collect()
+    indexes.filter_map(row).collect()
 }

@@ -1,4 +1,4 @@
-//! What each service sent and got over time, and when it waited.
+//! Lays out the timeline lanes of user services: records sent and received, waits, and lag.
 
 use trace::{Name, Partition};
 
@@ -6,50 +6,50 @@ use super::View;
 use super::timeline::bounds;
 use crate::model::{Awaited, Model, Wait};
 
-/// What a service did in a stretch of time.
+/// A service's activity in one column.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Activity {
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// Records sent.
+    /// The number of records sent.
     pub sent: u32,
-    /// Records got.
+    /// The number of records polled.
     pub got: u32,
 }
 
-/// A time in which a service waited for the same thing at one partition or several.
+/// Overlapping waits of one kind, on one or more partitions.
 #[derive(Clone, PartialEq, Debug)]
 pub struct WaitBar {
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// The event with which it begins.
+    /// The index of the event at which the period starts.
     pub index: usize,
-    /// For what.
+    /// Whether the service waited for acknowledgements or for records.
     pub awaited: Awaited,
-    /// Every wait in it, in order of their beginning.
+    /// The merged waits, sorted by start.
     pub waits: Vec<Wait>,
 }
 
 impl WaitBar {
-    /// In words: `no records from email/0 for 8.0 s`.
-    pub fn words(&self) -> String {
-        wait_words(&self.waits)
+    /// A label such as `no records from email/0 for 8.0 s`.
+    pub fn label(&self) -> String {
+        describe_waits(&self.waits)
     }
 
-    /// The longest wait in it, ns.
+    /// The duration of the longest wait, in ns.
     pub fn longest(&self) -> u64 {
         self.waits.iter().map(Wait::lasted).max().unwrap_or(0)
     }
 }
 
-/// Waits for one thing in words.
-pub fn wait_words(waits: &[Wait]) -> String {
+/// Describes waits of one kind by their partitions and the longest duration.
+pub fn describe_waits(waits: &[Wait]) -> String {
     let Some(longest) = waits.iter().max_by_key(|wait| wait.lasted()) else { return String::new() };
-    let what = match longest.awaited {
+    let prefix = match longest.awaited {
         Awaited::Acknowledgement => "no acknowledgement from",
         Awaited::Records => "no records from",
     };
@@ -58,33 +58,33 @@ pub fn wait_words(waits: &[Wait]) -> String {
     partitions.dedup();
     let seconds = longest.lasted() as f64 / 1e9;
     match partitions.as_slice() {
-        [one] if waits.len() == 1 => format!("{what} {one} for {seconds:.1} s"),
-        [one] => format!("{what} {one} for up to {seconds:.1} s"),
-        many => format!("{what} {} partitions for up to {seconds:.1} s", many.len()),
+        [one] if waits.len() == 1 => format!("{prefix} {one} for {seconds:.1} s"),
+        [one] => format!("{prefix} {one} for up to {seconds:.1} s"),
+        many => format!("{prefix} {} partitions for up to {seconds:.1} s", many.len()),
     }
 }
 
-/// A service over time.
+/// The lane of one service.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ServiceLane {
-    /// The service.
+    /// The service's name.
     pub service: Name,
-    /// What it did, by columns.
+    /// One entry per column.
     pub activity: Vec<Activity>,
-    /// When it waited, in view.
+    /// The visible waits.
     pub waits: Vec<WaitBar>,
 }
 
-/// The lanes of all services, by name.
+/// Lays out the lanes of all services, sorted by name.
 pub fn service_lanes(model: &Model, view: &View, columns: usize) -> Vec<ServiceLane> {
     let columns = columns.clamp(1, 8_192);
     let bounds = bounds(model, view, columns);
     let width = view.width / columns as f32;
     let lane = |(service, work): (&Name, &crate::model::Work)| {
-        let places = |all: &[u32]| -> Vec<usize> {
-            bounds.iter().map(|bound| all.partition_point(|place| (*place as usize) < *bound)).collect()
+        let indexes = |all: &[u32]| -> Vec<usize> {
+            bounds.iter().map(|bound| all.partition_point(|index| (*index as usize) < *bound)).collect()
         };
-        let (sent, got) = (places(&work.sent), places(&work.got));
+        let (sent, got) = (indexes(&work.sent), indexes(&work.got));
         let activity = (0..columns).map(|column| Activity {
             x: width * column as f32,
             width,
@@ -97,7 +97,7 @@ pub fn service_lanes(model: &Model, view: &View, columns: usize) -> Vec<ServiceL
     model.services().work.iter().map(lane).collect()
 }
 
-/// Waits for the same thing that overlap are one bar.
+/// Merges overlapping waits of the same kind into bars.
 fn bars(model: &Model, view: &View, waits: &[Wait]) -> Vec<WaitBar> {
     let mut bars = Vec::new();
     for awaited in [Awaited::Acknowledgement, Awaited::Records] {

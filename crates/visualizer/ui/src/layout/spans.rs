@@ -1,23 +1,24 @@
-//! Stretches of the timeline, and where none or several of them lie.
+//! Positions intervals on the timeline, and finds their gaps and overlaps.
 
 use super::View;
 use crate::model::Model;
 
-/// A stretch of a lane.
+/// The visible part of an interval on a lane.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Span {
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// The event with which it begins.
+    /// The index of the event at which the period starts.
     pub index: usize,
-    /// How long it lasts, ns, in view or not.
+    /// The full duration in ns, including any part that is not visible.
     pub lasted: u64,
 }
 
 impl Span {
-    /// From one event to another (to the end where `None`), if any of it is in view.
+    /// Positions the interval between two events, or returns `None` if it is not visible. Without `to`, it extends to
+    /// the end of the trace.
     pub(super) fn of(model: &Model, view: &View, from: usize, to: Option<usize>) -> Option<Span> {
         let (x, width) = view.clip(model, from, to)?;
         let end = to.map_or(model.span().1, |to| model.at(to));
@@ -25,27 +26,27 @@ impl Span {
     }
 }
 
-/// Where not exactly one stretch lies, after the first has begun: from, to, and how many there are.
-pub(super) fn odd_ones(
-    stretches: impl Iterator<Item = (usize, Option<usize>)>,
+/// Yields `(from, to, count)` for each period, after the first start, that is covered by no interval or by several.
+pub(super) fn gaps_and_overlaps(
+    intervals: impl Iterator<Item = (usize, Option<usize>)>,
 ) -> impl Iterator<Item = (usize, Option<usize>, i32)> {
     let mut changes: Vec<(usize, i32)> = Vec::new();
-    for (from, to) in stretches {
+    for (from, to) in intervals {
         changes.push((from, 1));
         changes.extend(to.map(|to| (to, -1)));
     }
-    // At one event an end comes before a beginning: what follows on another one is neither gap nor overlap.
+    // Ends sort before starts at the same event, so that back-to-back intervals have neither a gap nor an overlap.
     changes.sort_unstable();
     let mut count = 0;
-    (0..changes.len()).filter_map(move |place| {
-        let (from, step) = changes[place];
+    (0..changes.len()).filter_map(move |index| {
+        let (from, step) = changes[index];
         count += step;
-        let next = changes.get(place + 1).map(|(next, _)| *next);
+        let next = changes.get(index + 1).map(|(next, _)| *next);
         (next != Some(from) && count != 1).then_some((from, next, count))
     })
 }
 
-/// The first row that is free at `from`; it is taken until `to` then.
+/// Returns the first row that is free at `from`, and reserves it until `to`.
 pub(super) fn free_row(rows: &mut Vec<usize>, from: usize, to: Option<usize>) -> usize {
     let row = rows.iter().position(|until| *until <= from).unwrap_or(rows.len());
     if row == rows.len() {

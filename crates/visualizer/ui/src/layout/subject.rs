@@ -1,48 +1,48 @@
-//! What is selected, as it stands at an instant: a node, a partition, a group or a service.
+//! Describes the selected node, partition, group, service or record at an instant, for the inspector.
 
 use state::{ClusterState, is_internal};
 use trace::{EventId, Name, Partition, broker_id};
 
-use super::{format_time, grouped, health, is_controller, wait_words};
+use super::{describe_waits, format_time, grouped, health, is_controller};
 use crate::model::{Model, RecordId, service_of, text_of};
 
-/// Partitions of a broker that are listed by name.
-const LISTED: usize = 8;
+/// The limit on names in one list.
+const MAX_LISTED: usize = 8;
 
-/// A thing that can be selected.
+/// An item that can be selected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Thing {
-    /// A machine or a client.
+    /// A cluster node or a client.
     Node(Name),
-    /// A partition.
+    /// A topic partition.
     Partition(Partition),
     /// A consumer group.
     Group(Name),
-    /// A service of the user's, with all its nodes.
+    /// A user service, with all its nodes.
     Service(Name),
-    /// A record, wherever it lies.
+    /// A record, independent of its offset.
     Record(RecordId),
 }
 
-/// A thing in full.
+/// The description of a selected item.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Subject {
-    /// What it is: `partition email/0`.
+    /// A heading such as `partition email/0`.
     pub title: String,
-    /// What keeps it from working, and the event that made it so.
+    /// The reason why the item is not working, and the index of the event that caused it.
     pub trouble: Option<(String, Option<usize>)>,
-    /// Its facts, by name.
+    /// Property names and values.
     pub facts: Vec<(String, String)>,
 }
 
-/// A thing in full; `state` is the cluster at the instant.
+/// Describes `thing` as it is in `state`.
 pub fn subject(model: &Model, state: &ClusterState, thing: Thing) -> Subject {
     match thing {
-        Thing::Node(node) => of_node(model, state, node),
-        Thing::Partition(partition) => of_partition(model, state, partition),
-        Thing::Group(group) => of_group(model, state, group),
-        Thing::Service(service) => of_service(model, state, service),
-        Thing::Record(record) => of_record(model, record),
+        Thing::Node(node) => describe_node(model, state, node),
+        Thing::Partition(partition) => describe_partition(model, state, partition),
+        Thing::Group(group) => describe_group(model, state, group),
+        Thing::Service(service) => describe_service(model, state, service),
+        Thing::Record(record) => describe_record(model, record),
     }
 }
 
@@ -56,16 +56,16 @@ fn fact(name: &str, value: impl Into<String>) -> (String, String) {
     (name.to_owned(), value.into())
 }
 
-fn list<T: ToString>(all: impl Iterator<Item = T>) -> String {
+fn format_list<T: ToString>(all: impl Iterator<Item = T>) -> String {
     let all: Vec<String> = all.map(|one| one.to_string()).collect();
     match all.len() {
         0 => "none".to_owned(),
-        count if count > LISTED => format!("{} and {} more", all[..LISTED].join(", "), count - LISTED),
+        count if count > MAX_LISTED => format!("{} and {} more", all[..MAX_LISTED].join(", "), count - MAX_LISTED),
         _ => all.join(", "),
     }
 }
 
-fn of_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
+fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
     let mut facts = Vec::new();
     let standing = match state.nodes.get(&node) {
         None => "not started".to_owned(),
@@ -88,21 +88,21 @@ fn of_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
     if let Some(id) = broker_id(node) {
         let users = state.partitions.iter().filter(|(partition, own)| !is_internal(partition.topic) && !own.deleted);
         let leads = users.clone().filter(|(_, own)| own.leader == Some(id)).map(|(partition, _)| partition);
-        facts.push(fact("leads", list(leads)));
+        facts.push(fact("leads", format_list(leads)));
         let missing = users.filter(|(_, own)| own.assignment.contains(id) && !own.isr.contains(id));
-        facts.push(fact("out of sync", list(missing.map(|(partition, _)| partition))));
+        facts.push(fact("out of sync", format_list(missing.map(|(partition, _)| partition))));
     }
     if let Some(client) = state.clients.get(&node) {
         facts.extend(counts(std::iter::once(client)));
         if let Some(group) = client.membership.group {
             facts.push(fact("group", format!("{group}, generation {}", client.membership.generation)));
-            facts.push(fact("owns", list(client.membership.owned.iter())));
+            facts.push(fact("owns", format_list(client.membership.owned.iter())));
         }
     }
     Subject { title: format!("node {node}"), trouble: trouble(model, state.obstacle_of_node(node)), facts }
 }
 
-/// What clients sent and got until now; zeros are left out.
+/// Sums the clients' record counts, omitting zeros.
 fn counts<'a>(clients: impl Iterator<Item = &'a state::ClientState>) -> Vec<(String, String)> {
     let mut sums = [0; 6];
     for client in clients {
@@ -114,7 +114,7 @@ fn counts<'a>(clients: impl Iterator<Item = &'a state::ClientState>) -> Vec<(Str
     counted.map(|(name, count)| fact(name, grouped(count))).collect()
 }
 
-fn of_partition(model: &Model, state: &ClusterState, partition: Partition) -> Subject {
+fn describe_partition(model: &Model, state: &ClusterState, partition: Partition) -> Subject {
     let title = format!("partition {partition}");
     let Some(health) = health(state, partition) else {
         return Subject { title, facts: vec![fact("leader", "does not exist at this time")], ..Subject::default() };
@@ -122,7 +122,7 @@ fn of_partition(model: &Model, state: &ClusterState, partition: Partition) -> Su
     let mut facts = vec![fact("leader", health.leader), fact("replicas", health.isr)];
     if let Some(own) = state.partitions.get(&partition) {
         facts.push(fact("leader epoch", own.leader_epoch.to_string()));
-        facts.push(fact("in sync", list(own.isr.sorted().iter().map(trace::broker_name))));
+        facts.push(fact("in sync", format_list(own.isr.sorted().iter().map(trace::broker_name))));
     }
     for reader in health.readers {
         let lag = grouped(reader.lag.unsigned_abs());
@@ -131,14 +131,14 @@ fn of_partition(model: &Model, state: &ClusterState, partition: Partition) -> Su
     Subject { title, trouble: trouble(model, state.obstacle_of_partition(partition, 0)), facts }
 }
 
-fn of_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
+fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
     let title = format!("group {group}");
     let Some(own) = state.groups.get(&group) else {
         return Subject { title, facts: vec![fact("members", "none yet")], ..Subject::default() };
     };
-    let words = format!("{:?}", own.state).to_lowercase();
+    let state_name = format!("{:?}", own.state).to_lowercase();
     let mut facts = vec![
-        fact("state", format!("{words}, generation {}", own.generation)),
+        fact("state", format!("{state_name}, generation {}", own.generation)),
         fact("coordinator", own.coordinator.as_str()),
     ];
     for member in own.members.values() {
@@ -148,7 +148,7 @@ fn of_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
     Subject { title, trouble: trouble(model, state.obstacle_of_group(group)), facts }
 }
 
-fn of_record(model: &Model, record: RecordId) -> Subject {
+fn describe_record(model: &Model, record: RecordId) -> Subject {
     let mut facts = Vec::new();
     let sent = model.records().sent(record).map(|sent| &model.events()[sent]);
     if let Some(text) = sent.and_then(text_of) {
@@ -161,13 +161,13 @@ fn of_record(model: &Model, record: RecordId) -> Subject {
     Subject { title: record.to_string(), trouble: None, facts }
 }
 
-fn of_service(model: &Model, state: &ClusterState, service: Name) -> Subject {
+fn describe_service(model: &Model, state: &ClusterState, service: Name) -> Subject {
     let own = state.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
-    let mut facts = vec![fact("nodes", list(own.clone().map(|(node, _)| node)))];
+    let mut facts = vec![fact("nodes", format_list(own.clone().map(|(node, _)| node)))];
     facts.extend(counts(own.map(|(_, client)| client)));
     let waits = model.waits(service);
     for wait in &waits {
-        facts.push((format!("at {}", format_time(wait.from)), wait_words(&[*wait])));
+        facts.push((format!("at {}", format_time(wait.from)), describe_waits(&[*wait])));
     }
     if waits.is_empty() {
         facts.push(fact("waited", "never for more than a second"));

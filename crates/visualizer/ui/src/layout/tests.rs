@@ -1,7 +1,7 @@
-//! Claims about layouts, over small hand-made stories and the bundled trace.
+//! Tests of the layouts, on small synthetic traces and the bundled trace.
 
 use super::*;
-use crate::model::tests::{Story, frame, orders};
+use crate::model::tests::{TraceBuilder, frame, orders};
 use crate::model::{Fate, Model, Query, Severity};
 use trace::{EventKind, Name, StopReason};
 
@@ -13,47 +13,47 @@ fn view(first: f64, cell: f32) -> LogView {
     LogView { partition: orders(), first, cell, width: 600.0, graveyard: false }
 }
 
-/// Broker 1 leads and is cut off with two records of its own; broker 2 leads on.
-fn split() -> Story {
-    let mut story = Story::new();
+/// Broker 1 leads and is cut off with two unreplicated records. Broker 2 takes over.
+fn split() -> TraceBuilder {
+    let mut builder = TraceBuilder::new();
     for broker in 1..=3 {
-        story.tell(&format!("broker-{broker}"), 0, EventKind::NodeStarted { incarnation: 0 });
+        builder.emit(&format!("broker-{broker}"), 0, EventKind::NodeStarted { incarnation: 0 });
     }
-    story.tell(
+    builder.emit(
         "broker-1",
         0,
         EventKind::PartitionCreated { partition: orders(), replicas: trace::BrokerList::new([1, 2, 3]) },
     );
-    story.decide(1, 0, &[1, 2, 3]);
-    story.lead(1, 0);
-    story.follow(2, 0, 1);
-    story.follow(3, 0, 1);
+    builder.decide(1, 0, &[1, 2, 3]);
+    builder.lead(1, 0);
+    builder.follow(2, 0, 1);
+    builder.follow(3, 0, 1);
     for broker in 1..=3 {
-        story.append(broker, 0, 4, 0, 40);
+        builder.append(broker, 0, 4, 0, 40);
     }
-    story.append(1, 4, 1, 0, 41);
-    story.append(1, 5, 1, 0, 42);
-    story.lead(2, 1);
-    story.decide(2, 1, &[2, 3]);
-    story.follow(3, 1, 2);
-    story.append(2, 4, 2, 1, 50);
-    story.append(3, 4, 2, 1, 50);
-    story
+    builder.append(1, 4, 1, 0, 41);
+    builder.append(1, 5, 1, 0, 42);
+    builder.lead(2, 1);
+    builder.decide(2, 1, &[2, 3]);
+    builder.follow(3, 1, 2);
+    builder.append(2, 4, 2, 1, 50);
+    builder.append(3, 4, 2, 1, 50);
+    builder
 }
 
 #[test]
 fn rows_come_leader_first_then_in_sync_then_out_of_sync_then_offline() {
-    let mut story = split();
-    story.tell("broker-3", 0, EventKind::NodeStopped { reason: StopReason::Crash });
-    let model = story.model();
+    let mut builder = split();
+    builder.emit("broker-3", 0, EventKind::NodeStopped { reason: StopReason::Crash });
+    let model = builder.model();
     let logs = logs_at(&model, model.len() - 1, &view(0.0, 20.0));
-    let told: Vec<_> = logs.rows.iter().map(|row| (row.broker, row.standing)).collect();
-    assert_eq!(told, [(2, Standing::Leader), (1, Standing::OutOfSync), (3, Standing::Offline)]);
+    let actual: Vec<_> = logs.rows.iter().map(|row| (row.broker, row.standing)).collect();
+    assert_eq!(actual, [(2, Standing::Leader), (1, Standing::OutOfSync), (3, Standing::Offline)]);
     assert!(logs.rows[1].preferred && !logs.rows[0].preferred);
 }
 
 #[test]
-fn two_believed_leaders_and_the_first_difference_are_shown() {
+fn a_split_brain_shows_both_leaders_and_the_diverged_offsets() {
     let model = split().model();
     let logs = logs_at(&model, model.len() - 1, &view(0.0, 20.0));
     assert_eq!((logs.leader, logs.believed_leaders.as_slice()), (Some(2), &[1, 2][..]));
@@ -67,37 +67,37 @@ fn two_believed_leaders_and_the_first_difference_are_shown() {
 
 #[test]
 fn a_shorter_or_a_longer_log_that_agrees_does_not_diverge() {
-    let mut story = Story::new();
-    story.decide(1, 0, &[1, 2, 3]);
+    let mut builder = TraceBuilder::new();
+    builder.decide(1, 0, &[1, 2, 3]);
     for (broker, batches) in [(1, 100), (2, 60), (3, 140)] {
         (0..batches).for_each(|n| {
-            story.append(broker, n, 1, 0, n as u32);
+            builder.append(broker, n, 1, 0, n as u32);
         });
     }
-    let model = story.model();
+    let model = builder.model();
     let logs = logs_at(&model, model.len() - 1, &view(0.0, 1.0));
     assert!(logs.rows.iter().all(|row| row.diverged.is_empty()), "{:?}", logs.rows);
 }
 
-/// What a flaw can do: logs agree again behind a stretch in which they differ. Halving would miss it.
+/// With a flaw, logs can agree again after a range in which they differ. A binary search would miss that range.
 #[test]
 fn logs_that_agree_again_diverge_only_in_between() {
-    let mut story = Story::new();
-    story.decide(1, 2, &[1, 2]);
+    let mut builder = TraceBuilder::new();
+    builder.decide(1, 2, &[1, 2]);
     for broker in [1, 2] {
         (0..10).for_each(|n| {
-            story.append(broker, n, 1, 0, n as u32);
+            builder.append(broker, n, 1, 0, n as u32);
         });
         (10..13).for_each(|n| {
-            story.append(broker, n, 1, broker - 1, 100 * broker as u32);
+            builder.append(broker, n, 1, broker - 1, 100 * broker as u32);
         });
         (13..40).for_each(|n| {
-            story.append(broker, n, 1, 2, n as u32);
+            builder.append(broker, n, 1, 2, n as u32);
         });
     }
-    story.lead(1, 2);
-    story.follow(2, 2, 1);
-    let model = story.model();
+    builder.lead(1, 2);
+    builder.follow(2, 2, 1);
+    let model = builder.model();
     let last = model.len() - 1;
     let logs = logs_at(&model, last, &view(0.0, 20.0));
     assert!(logs.rows[0].diverged.is_empty());
@@ -108,12 +108,12 @@ fn logs_that_agree_again_diverge_only_in_between() {
 }
 
 #[test]
-fn runs_are_stretches_of_one_epoch_clipped_to_the_view() {
+fn epoch_runs_are_clipped_to_the_view() {
     let model = split().model();
     let logs = logs_at(&model, model.len() - 1, &view(2.0, 100.0));
     let leader = &logs.rows[0];
-    let told: Vec<_> = leader.runs.iter().map(|run| (run.from, run.to, run.epoch, run.x, run.width)).collect();
-    assert_eq!(told, [(0, 4, 0, 0.0, 200.0), (4, 6, 1, 200.0, 200.0)]);
+    let actual: Vec<_> = leader.runs.iter().map(|run| (run.from, run.to, run.epoch, run.x, run.width)).collect();
+    assert_eq!(actual, [(0, 4, 0, 0.0, 200.0), (4, 6, 1, 200.0, 200.0)]);
     assert_eq!(leader.cells.iter().map(|cell| cell.offset).collect::<Vec<_>>(), [2, 3, 4, 5]);
     assert!(!leader.cells[0].batch_first && leader.cells[2].batch_first);
 }
@@ -130,12 +130,12 @@ fn small_cells_have_no_text_and_tiny_ones_are_only_runs() {
 }
 
 #[test]
-fn truncated_batches_stay_as_ghosts_for_a_second_and_in_the_graveyard_for_good() {
-    let mut story = split();
-    let cut = story.tell("broker-1", 0, EventKind::Truncated { partition: orders(), to: 4, from: 6 }) as usize - 1;
-    story.follow(1, 1, 2);
-    story.append(1, 4, 2, 1, 50);
-    let model = story.model();
+fn truncated_batches_show_for_a_second_unless_old_removals_are_enabled() {
+    let mut builder = split();
+    let cut = builder.emit("broker-1", 0, EventKind::Truncated { partition: orders(), to: 4, from: 6 }) as usize - 1;
+    builder.follow(1, 1, 2);
+    builder.append(1, 4, 2, 1, 50);
+    let model = builder.model();
     let ghosts = |index: usize, graveyard: bool| {
         let logs = logs_at(&model, index, &LogView { graveyard, ..view(0.0, 20.0) });
         logs.rows.iter().find(|row| row.broker == 1).unwrap().ghosts.clone()
@@ -148,7 +148,7 @@ fn truncated_batches_stay_as_ghosts_for_a_second_and_in_the_graveyard_for_good()
 }
 
 #[test]
-fn the_bundled_trace_shows_text_in_cells_and_what_was_acknowledged_and_lost() {
+fn the_bundled_trace_shows_record_text_and_lost_acknowledged_records() {
     let model = Model::example();
     let healed = model.outline().faults[0].ended.unwrap().0;
     let logs = logs_at(&model, healed, &view(280.0, 60.0));
@@ -165,7 +165,7 @@ fn the_bundled_trace_shows_text_in_cells_and_what_was_acknowledged_and_lost() {
 }
 
 #[test]
-fn nothing_is_lost_while_all_is_well() {
+fn no_record_is_lost_or_diverged_before_the_first_fault() {
     let model = Model::example();
     for index in (0..model.outline().faults[0].index).step_by(500) {
         let state = model.state_at(index);
@@ -176,7 +176,7 @@ fn nothing_is_lost_while_all_is_well() {
 }
 
 #[test]
-fn density_columns_hold_every_event_in_view_once_on_both_axes() {
+fn density_columns_count_every_visible_event_once_on_both_axes() {
     let model = Model::example();
     for axis in [Axis::Time, Axis::Rank] {
         let mut view = View::whole(&model, axis, 1000.0);
@@ -197,7 +197,7 @@ fn density_columns_hold_every_event_in_view_once_on_both_axes() {
 }
 
 #[test]
-fn zooming_keeps_what_is_under_the_pointer_and_stays_inside_the_run() {
+fn zooming_keeps_the_pointer_position_and_stays_inside_the_run() {
     let model = Model::example();
     let mut view = View::whole(&model, Axis::Time, 1000.0);
     let under = view.value_at(300.0);
@@ -215,46 +215,46 @@ fn zooming_keeps_what_is_under_the_pointer_and_stays_inside_the_run() {
 }
 
 #[test]
-fn overlapping_faults_take_rows_and_unhealed_ones_reach_the_end() {
-    let mut story = Story::new();
-    story.fault("a", "crash", "broker-1");
-    story.fault("b", "pause", "broker-2");
-    story.tell("world", 0, EventKind::FaultEnded { fault: Name::new("a") });
-    story.fault("c", "crash", "broker-3");
-    let model = story.model();
+fn overlapping_faults_get_separate_rows_and_unhealed_ones_reach_the_end() {
+    let mut builder = TraceBuilder::new();
+    builder.fault("a", "crash", "broker-1");
+    builder.fault("b", "pause", "broker-2");
+    builder.emit("world", 0, EventKind::FaultEnded { fault: Name::new("a") });
+    builder.fault("c", "crash", "broker-3");
+    let model = builder.model();
     let view = View::whole(&model, Axis::Rank, 400.0);
-    let told: Vec<_> =
+    let actual: Vec<_> =
         fault_bars(&model, &view).iter().map(|bar| (bar.fault.as_str(), bar.row, bar.x, bar.width, bar.open)).collect();
-    assert_eq!(told, [("a", 0, 0.0, 200.0, false), ("b", 1, 100.0, 300.0, true), ("c", 0, 300.0, 100.0, true)]);
+    assert_eq!(actual, [("a", 0, 0.0, 200.0, false), ("b", 1, 100.0, 300.0, true), ("c", 0, 300.0, 100.0, true)]);
 }
 
 #[test]
-fn the_controller_lane_shows_who_it_was_and_when_no_one_was() {
-    let mut story = Story::new();
-    story.tell("controller-1", 0, EventKind::ControllerElected { epoch: 1 });
-    story.tell("controller-1", 0, EventKind::NodeStopped { reason: StopReason::Crash });
-    story.tell("controller-2", 0, EventKind::ControllerElected { epoch: 2 });
-    story.tell("controller-3", 0, EventKind::ControllerElected { epoch: 3 });
-    story.tell("controller-2", 0, EventKind::ControllerResigned { epoch: 2 });
-    let model = story.model();
+fn the_controller_lane_shows_terms_gaps_and_overlaps() {
+    let mut builder = TraceBuilder::new();
+    builder.emit("controller-1", 0, EventKind::ControllerElected { epoch: 1 });
+    builder.emit("controller-1", 0, EventKind::NodeStopped { reason: StopReason::Crash });
+    builder.emit("controller-2", 0, EventKind::ControllerElected { epoch: 2 });
+    builder.emit("controller-3", 0, EventKind::ControllerElected { epoch: 3 });
+    builder.emit("controller-2", 0, EventKind::ControllerResigned { epoch: 2 });
+    let model = builder.model();
     let lane = controller_lane(&model, &View::whole(&model, Axis::Rank, 1_000.0));
-    let who: Vec<_> = lane.blocks.iter().map(|(controller, _)| (controller.node.as_str(), controller.to)).collect();
-    assert_eq!(who, [("controller-1", Some(1)), ("controller-2", Some(4)), ("controller-3", None)]);
+    let terms: Vec<_> = lane.blocks.iter().map(|(controller, _)| (controller.node.as_str(), controller.to)).collect();
+    assert_eq!(terms, [("controller-1", Some(1)), ("controller-2", Some(4)), ("controller-3", None)]);
     let begin = |spans: &[Span]| spans.iter().map(|span| span.index).collect::<Vec<_>>();
     assert_eq!((begin(&lane.gaps), begin(&lane.overlaps)), (vec![1], vec![3]));
 }
 
 #[test]
 fn leader_lanes_show_gaps_and_split_brain() {
-    let mut story = Story::new();
-    story.lead(1, 0);
-    story.lead(2, 1);
-    story.follow(1, 1, 2);
-    story.tell("broker-2", 0, EventKind::NodeStopped { reason: StopReason::Crash });
-    story.lead(1, 2);
-    story.lead(1, 3);
-    story.append(1, 0, 1, 3, 1);
-    let model = story.model();
+    let mut builder = TraceBuilder::new();
+    builder.lead(1, 0);
+    builder.lead(2, 1);
+    builder.follow(1, 1, 2);
+    builder.emit("broker-2", 0, EventKind::NodeStopped { reason: StopReason::Crash });
+    builder.lead(1, 2);
+    builder.lead(1, 3);
+    builder.append(1, 0, 1, 3, 1);
+    let model = builder.model();
     let view = View::whole(&model, Axis::Rank, 70.0);
     let lane = &leader_lanes(&model, &view, &[orders()])[0];
     let blocks: Vec<_> = lane.blocks.iter().map(|block| (block.broker, block.epoch, block.row, block.x)).collect();
@@ -266,7 +266,7 @@ fn leader_lanes_show_gaps_and_split_brain() {
 }
 
 #[test]
-fn isr_steps_follow_each_other_without_a_hole() {
+fn isr_segments_are_contiguous() {
     let model = Model::example();
     let view = View::whole(&model, Axis::Time, 900.0);
     let lane = &isr_lanes(&model, &view, &[orders()])[0];
@@ -296,7 +296,7 @@ fn operations_phases_downtimes_and_markers_cover_the_run() {
 }
 
 #[test]
-fn arrows_end_where_frames_arrive_and_a_crowd_is_folded_into_columns() {
+fn frames_are_arrows_below_the_limit_and_columns_above_it() {
     let model = Model::example();
     let lanes: Vec<Name> = model.outline().nodes.iter().map(|node| node.name).collect();
     let mut view = View::whole(&model, Axis::Time, 900.0);
@@ -338,15 +338,15 @@ fn the_ring_marks_the_cut_node_its_links_and_messages() {
 }
 
 #[test]
-fn one_way_cuts_are_cut_one_way_and_messages_move() {
-    let mut story = Story::new();
+fn a_one_way_cut_marks_one_direction_and_drops_its_message() {
+    let mut builder = TraceBuilder::new();
     for broker in 1..=2 {
-        story.tell(&format!("broker-{broker}"), 0, EventKind::NodeStarted { incarnation: 0 });
+        builder.emit(&format!("broker-{broker}"), 0, EventKind::NodeStarted { incarnation: 0 });
     }
-    let sent = story.frame("broker-1", "broker-2", 1, 0);
-    let cut = story.fault("cut", "partition", "broker-1 -> broker-2");
-    story.tell("broker-1", cut, EventKind::FrameDropped(frame("broker-2", 1)));
-    let model = story.model();
+    let sent = builder.frame("broker-1", "broker-2", 1, 0);
+    let cut = builder.fault("cut", "partition", "broker-1 -> broker-2");
+    builder.emit("broker-1", cut, EventKind::FrameDropped(frame("broker-2", 1)));
+    let model = builder.model();
     let ring = cluster(&model, &model.state_at(3), 3, 300.0, 300.0);
     assert_eq!(ring.links.iter().map(|link| (link.cut_ab, link.cut_ba)).collect::<Vec<_>>(), [(true, false)]);
     let message = ring.messages[0];
@@ -355,7 +355,7 @@ fn one_way_cuts_are_cut_one_way_and_messages_move() {
 }
 
 #[test]
-fn event_rows_are_made_only_where_asked_and_find_their_place() {
+fn event_rows_cover_the_requested_range_and_map_back_to_events() {
     let model = Model::example();
     let all = EventRows::all(&model);
     let rows = event_rows(&model, &all, 100, 5);
@@ -371,7 +371,7 @@ fn event_rows_are_made_only_where_asked_and_find_their_place() {
 }
 
 #[test]
-fn the_inspector_shows_fields_what_changed_and_why() {
+fn the_inspector_shows_fields_changes_and_causes() {
     let model = Model::example();
     let change = model.history().leader_changes[0] as usize;
     let seen = inspect(&model, change, None).unwrap();
@@ -387,13 +387,13 @@ fn the_inspector_shows_fields_what_changed_and_why() {
 }
 
 #[test]
-fn times_read_as_seconds() {
+fn times_are_formatted_as_seconds() {
     assert_eq!(format_time(12_482_000_999), "12.482s");
     assert_eq!(format_time(0), "0.000s");
 }
 
 #[test]
-fn counts_have_their_thousands_apart() {
+fn counts_are_formatted_with_thousands_separators() {
     assert_eq!(grouped(999), "999");
     assert_eq!(grouped(1_204_811), "1,204,811");
 }

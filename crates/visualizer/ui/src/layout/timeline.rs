@@ -1,36 +1,36 @@
-//! The timeline's lanes: density and severity, faults, leaders, ISRs, downtimes, operations.
+//! Lays out the timeline's general lanes: event density, faults, phases, downtimes, operations and markers.
 
 use std::ops::Range;
 
 use trace::{BrokerList, Name, Partition, Phase, StopReason};
 
-use super::spans::{free_row, odd_ones};
+use super::spans::{free_row, gaps_and_overlaps};
 use super::{Span, View};
 use crate::model::{CaptionKind, Class, Model, Severity};
 
 /// A column of the density lane.
 #[derive(Clone, PartialEq, Debug)]
 pub struct DensityColumn {
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// Its events by class, in the order of `Class::ALL`.
+    /// Event counts by class, in the order of `Class::ALL`.
     pub counts: [u32; Class::COUNT],
-    /// The worst of its events.
+    /// The highest severity in the column.
     pub worst: Severity,
-    /// Its events.
+    /// The indexes of the column's events.
     pub events: Range<usize>,
 }
 
 impl DensityColumn {
-    /// All its events.
+    /// The number of events in the column.
     pub fn total(&self) -> u32 {
         self.counts.iter().sum()
     }
 }
 
-/// The indexes at which `columns` equal columns of a view begin, and where the last one ends.
+/// Splits a view into equal columns. Returns the first event index of each, followed by the end of the last.
 pub(super) fn bounds(model: &Model, view: &View, columns: usize) -> Vec<usize> {
     let range = view.range(model);
     let step = (view.to - view.from) / columns as f64;
@@ -42,7 +42,7 @@ pub(super) fn bounds(model: &Model, view: &View, columns: usize) -> Vec<usize> {
     bounds
 }
 
-/// Exact counts and the worst severity of each column, however far the view is zoomed out.
+/// Computes the exact counts and the worst severity of each column, at any zoom.
 pub fn density(model: &Model, view: &View, columns: usize) -> Vec<DensityColumn> {
     let columns = columns.clamp(1, 8_192);
     let width = view.width / columns as f32;
@@ -59,25 +59,25 @@ pub fn density(model: &Model, view: &View, columns: usize) -> Vec<DensityColumn>
 /// A fault's bar.
 #[derive(Clone, PartialEq, Debug)]
 pub struct FaultBar {
-    /// Its id in the plan.
+    /// The fault's id in the plan.
     pub fault: Name,
-    /// Its kind in the grammar.
+    /// The fault's kind as written in a scenario.
     pub kind: Name,
-    /// What it hit.
+    /// The fault's target, such as `broker-1 <-> broker-2`.
     pub target: Name,
-    /// Its begin.
+    /// The index of the event that began the fault.
     pub index: usize,
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is; 0 for what hit nothing.
+    /// Width, in points. 0 for a fault without effect.
     pub width: f32,
-    /// Whether the trace ends before it was healed.
+    /// Whether the trace ends before the fault is healed.
     pub open: bool,
-    /// The row, so that bars in one do not overlap.
+    /// The row, chosen so that bars do not overlap.
     pub row: usize,
 }
 
-/// The faults in view, in as few rows as they fit into.
+/// Lays out the visible faults in as few rows as possible.
 pub fn fault_bars(model: &Model, view: &View) -> Vec<FaultBar> {
     let mut rows: Vec<usize> = Vec::new();
     let mut bars = Vec::new();
@@ -100,37 +100,37 @@ pub fn fault_bars(model: &Model, view: &View) -> Vec<FaultBar> {
     bars
 }
 
-/// A time in which a broker believed to lead.
+/// A period in which a broker believed it led a partition.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct LeaderBlock {
-    /// The broker.
+    /// The broker id.
     pub broker: i32,
     /// The leader epoch.
     pub epoch: i32,
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// 0, or more where others believe to lead at the same time.
+    /// 0, or higher if other brokers believe they lead at the same time.
     pub row: usize,
-    /// The event with which it begins.
+    /// The index of the event at which the period starts.
     pub index: usize,
 }
 
-/// Who led a partition.
+/// The leaders of a partition over time.
 #[derive(Clone, PartialEq, Debug)]
 pub struct LeaderLane {
-    /// The partition.
+    /// The topic and partition number.
     pub partition: Partition,
-    /// Leaderships in view.
+    /// The visible periods of leadership.
     pub blocks: Vec<LeaderBlock>,
-    /// When no broker believed to lead, after one had.
+    /// Periods in which no broker believed it led, after the first leader.
     pub gaps: Vec<Span>,
-    /// When several did: split brain.
+    /// Periods in which several brokers believed they led (split brain).
     pub overlaps: Vec<Span>,
 }
 
-/// The leader lanes of these partitions.
+/// Lays out the leader lanes of these partitions.
 pub fn leader_lanes(model: &Model, view: &View, partitions: &[Partition]) -> Vec<LeaderLane> {
     partitions.iter().map(|partition| leader_lane(model, view, *partition)).collect()
 }
@@ -145,43 +145,43 @@ fn leader_lane(model: &Model, view: &View, partition: Partition) -> LeaderLane {
             lane.blocks.push(LeaderBlock { broker: span.broker, epoch: span.epoch, x, width, row, index: span.from });
         }
     }
-    for (from, to, leaders) in odd_ones(spans.iter().map(|span| (span.from, span.to))) {
+    for (from, to, leaders) in gaps_and_overlaps(spans.iter().map(|span| (span.from, span.to))) {
         let list = if leaders == 0 { &mut lane.gaps } else { &mut lane.overlaps };
         list.extend(Span::of(model, view, from, to));
     }
     lane
 }
 
-/// A time in which an ISR was stored.
+/// A period with one stored ISR.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct IsrSegment {
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// The ISR.
+    /// The in-sync replicas.
     pub isr: BrokerList,
-    /// The event that stored it.
+    /// The index of the event that stored the ISR.
     pub index: usize,
 }
 
 /// A partition's ISR over time.
 #[derive(Clone, PartialEq, Debug)]
 pub struct IsrLane {
-    /// The partition.
+    /// The topic and partition number.
     pub partition: Partition,
-    /// The largest ISR there was: the height of the staircase.
+    /// The size of the largest ISR, which is drawn at the lane's full height.
     pub replication: usize,
-    /// Its steps in view.
+    /// The visible segments.
     pub steps: Vec<IsrSegment>,
 }
 
-/// The ISR lanes of these partitions.
+/// Lays out the ISR lanes of these partitions.
 pub fn isr_lanes(model: &Model, view: &View, partitions: &[Partition]) -> Vec<IsrLane> {
     let lane = |partition: &Partition| {
         let all = model.history().isr.get(partition).map_or(&[][..], Vec::as_slice);
-        let segment = |(place, step): (usize, &crate::model::IsrStep)| {
-            let end = all.get(place + 1).map(|next| next.index);
+        let segment = |(position, step): (usize, &crate::model::IsrStep)| {
+            let end = all.get(position + 1).map(|next| next.index);
             let (x, width) = view.clip(model, step.index, end)?;
             Some(IsrSegment { x, width, isr: step.isr, index: step.index })
         };
@@ -191,52 +191,52 @@ pub fn isr_lanes(model: &Model, view: &View, partitions: &[Partition]) -> Vec<Is
     partitions.iter().map(lane).collect()
 }
 
-/// A phase.
+/// A phase of the run on the timeline.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct PhaseBand {
-    /// Which.
+    /// Warm-up, chaos, settle or verify.
     pub phase: Phase,
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// The event with which it begins.
+    /// The index of the event at which the period starts.
     pub index: usize,
 }
 
-/// The phases in view.
+/// Lays out the visible phases.
 pub fn phases(model: &Model, view: &View) -> Vec<PhaseBand> {
     let all = &model.history().phases;
-    let bands = all.iter().enumerate().filter_map(|(place, (index, phase))| {
-        let (x, width) = view.clip(model, *index, all.get(place + 1).map(|(next, _)| *next))?;
+    let bands = all.iter().enumerate().filter_map(|(position, (index, phase))| {
+        let (x, width) = view.clip(model, *index, all.get(position + 1).map(|(next, _)| *next))?;
         Some(PhaseBand { phase: *phase, x, width, index: *index })
     });
     bands.collect()
 }
 
-/// A time in which a process did not run.
+/// A period in which a process was down or paused.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Downed {
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
-    /// Why it ended; `None` while it was only paused.
+    /// The reason why the process stopped. `None` if it was only paused.
     pub reason: Option<StopReason>,
-    /// The event with which it begins.
+    /// The index of the event at which the period starts.
     pub index: usize,
 }
 
 /// A node's downtimes.
 #[derive(Clone, PartialEq, Debug)]
 pub struct NodeLane {
-    /// The node.
+    /// The node's name.
     pub node: Name,
-    /// Its downtimes in view.
+    /// The visible downtimes.
     pub down: Vec<Downed>,
 }
 
-/// The downtimes of all nodes, in the outline's order.
+/// Lays out the downtimes of all nodes, in the outline's order.
 pub fn node_lanes(model: &Model, view: &View) -> Vec<NodeLane> {
     let lane = |item: &crate::model::NodeItem| {
         let all = model.history().downtimes.get(&item.name).map_or(&[][..], Vec::as_slice);
@@ -249,32 +249,32 @@ pub fn node_lanes(model: &Model, view: &View) -> Vec<NodeLane> {
     model.outline().nodes.iter().map(lane).collect()
 }
 
-/// What became of records in a stretch of time.
+/// The outcomes of sent records in one column.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct OperationColumn {
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
     /// Records acknowledged.
     pub acked: u32,
-    /// Records surely not written.
+    /// Records that were definitely not written.
     pub failed: u32,
     /// Records of unknown outcome.
     pub unknown: u32,
 }
 
-/// Outcomes of client operations by column.
+/// Counts the outcomes of client operations by column.
 pub fn operations(model: &Model, view: &View, columns: usize) -> Vec<OperationColumn> {
     let columns = columns.clamp(1, 8_192);
     let width = view.width / columns as f32;
     let bounds = bounds(model, view, columns);
-    let places = |of: usize| -> Vec<usize> {
+    let indexes = |of: usize| -> Vec<usize> {
         let all = &model.history().operations[of];
-        bounds.iter().map(|bound| all.partition_point(|place| (*place as usize) < *bound)).collect()
+        bounds.iter().map(|bound| all.partition_point(|position| (*position as usize) < *bound)).collect()
     };
-    let [acked, failed, unknown] = [places(0), places(1), places(2)];
-    let count = |places: &[usize], column: usize| (places[column + 1] - places[column]) as u32;
+    let [acked, failed, unknown] = [indexes(0), indexes(1), indexes(2)];
+    let count = |indexes: &[usize], column: usize| (indexes[column + 1] - indexes[column]) as u32;
     let column = |column: usize| OperationColumn {
         x: width * column as f32,
         width,
@@ -285,20 +285,20 @@ pub fn operations(model: &Model, view: &View, columns: usize) -> Vec<OperationCo
     (0..columns).map(column).collect()
 }
 
-/// A moment of the story on the scale.
+/// A caption's position on the timeline.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Marker {
-    /// Where.
+    /// The position, in points.
     pub x: f32,
-    /// Its event.
+    /// The index of the marked event.
     pub index: usize,
-    /// What it tells of.
+    /// The kind of event that is marked.
     pub kind: CaptionKind,
-    /// Its caption.
+    /// The caption's text.
     pub text: String,
 }
 
-/// The moments in view. A violation stands where it was committed, not where it was found.
+/// Lays out the visible captions. A violation is marked where it was committed, not where it was detected.
 pub fn markers(model: &Model, view: &View, language: &str) -> Vec<Marker> {
     let committed = |index: usize| {
         let item = model.outline().violations.iter().find(|item| item.index == index);

@@ -1,4 +1,4 @@
-//! Frames between nodes over time: the space-time diagram.
+//! Lays out the space-time diagram of the frames between nodes.
 
 use trace::{EventKind, Name};
 
@@ -6,7 +6,7 @@ use super::View;
 use super::timeline::bounds;
 use crate::model::{Fate, Model};
 
-/// The width of a column in which frames are folded together, in points.
+/// The width of a column of aggregated frames, in points.
 const COLUMN: f32 = 3.0;
 
 /// A frame between two lanes.
@@ -16,58 +16,58 @@ pub struct Arrow {
     pub from: usize,
     /// The receiver's lane.
     pub to: usize,
-    /// Where it was sent.
+    /// The x at which the frame was sent.
     pub x0: f32,
-    /// Where it arrived or was lost; the edge of the view where the trace does not tell.
+    /// The x at which the frame was delivered or dropped, or the right edge if the trace has neither.
     pub x1: f32,
-    /// Its API.
+    /// The API's name, such as `Fetch`.
     pub api: Name,
-    /// Whether it answers a request.
+    /// Whether the frame is a response.
     pub response: bool,
-    /// What became of it.
+    /// Whether the frame was delivered, dropped or held.
     pub fate: Fate,
-    /// Its `FrameSent`.
+    /// The index of the `FrameSent` event.
     pub index: usize,
 }
 
-/// What a node sent in a column: it stands for arrows that would be a cloud.
+/// A node's frames in one column. Replaces arrows when there are too many to draw.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Burst {
-    /// Where the column begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
     /// Frames that the node sent.
     pub sent: u32,
-    /// Frames of its own that were lost.
+    /// Frames from the node that were dropped.
     pub lost: u32,
 }
 
-/// A time in which a fault cuts a node off.
+/// A period in which a fault cuts a node off.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct CutOff {
     /// The node's lane.
     pub lane: usize,
-    /// Where it begins.
+    /// Left edge, in points.
     pub x: f32,
-    /// How wide it is.
+    /// Width, in points.
     pub width: f32,
 }
 
-/// The frames in view.
+/// The space-time diagram of the visible frames.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct SpaceTime {
     /// The arrows, unless there are too many.
     pub arrows: Vec<Arrow>,
-    /// What each lane sent by columns, where there are too many for arrows.
+    /// Each lane's columns, if there are too many frames for arrows.
     pub folded: Vec<Vec<Burst>>,
-    /// When nodes were cut off.
+    /// The periods in which nodes were cut off.
     pub cuts: Vec<CutOff>,
     /// Frames sent from lane to lane: `traffic[from][to]`.
     pub traffic: Vec<Vec<u32>>,
 }
 
-/// The frames sent in view between these lanes; more than `limit` are folded.
+/// Lays out the visible frames between these lanes. More than `limit` frames are aggregated into columns.
 pub fn messages(model: &Model, view: &View, lanes: &[Name], limit: usize) -> SpaceTime {
     let (range, tallies) = (view.range(model), model.tallies());
     let link = |from: &Name, to: &Name| tallies.link(*from, *to, &range);
@@ -105,13 +105,13 @@ fn arrow(model: &Model, view: &View, index: usize, from: usize, to: usize) -> Op
     })
 }
 
-/// The columns in which something happened.
+/// Converts the non-empty columns to bursts.
 fn bursts(counts: Vec<(u32, u32)>, width: f32) -> Vec<Burst> {
     let columns = counts.into_iter().enumerate().filter(|(_, counts)| *counts != (0, 0));
     columns.map(|(column, (sent, lost))| Burst { x: width * column as f32, width, sent, lost }).collect()
 }
 
-/// When faults cut these nodes off: those that a fault names first.
+/// Finds the periods in which faults cut these nodes off. Only the first side of a fault's target counts.
 fn cuts(model: &Model, view: &View, lanes: &[Name]) -> Vec<CutOff> {
     let faults = model.outline().faults.iter();
     let cutting = faults.filter(|fault| matches!(fault.kind.as_str(), "partition" | "isolate" | "flap" | "swizzle"));

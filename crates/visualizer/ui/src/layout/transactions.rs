@@ -1,27 +1,27 @@
-//! Transactions over time, by `transactional.id`.
+//! Lays out the timeline lanes of transactions, one per `transactional.id`.
 
 use trace::Name;
 
 use super::{Span, View};
 use crate::model::{Model, Transaction};
 
-/// Narrower ones that were committed are drawn as one, points.
+/// Adjacent committed transactions narrower than this many points are merged into one block.
 const NARROW: f32 = 3.0;
 
-/// Transactions that are drawn as one.
+/// One transaction, or several narrow committed ones.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct TransactionBlock {
-    /// Where and how long.
+    /// The position on the timeline, and the duration.
     pub span: Span,
-    /// How it ended; none while that is open.
+    /// Whether the transaction committed. `None` while that is undecided.
     pub committed: Option<bool>,
-    /// How many there are.
+    /// The number of transactions in the block.
     pub count: usize,
 }
 
 impl TransactionBlock {
-    /// What became of them.
-    pub fn words(&self) -> String {
+    /// Describes the outcome, such as `aborted after 1.5 s`.
+    pub fn label(&self) -> String {
         let seconds = self.span.lasted as f64 / 1e9;
         match (self.committed, self.count) {
             (Some(true), 1) => format!("committed after {seconds:.1} s"),
@@ -35,18 +35,18 @@ impl TransactionBlock {
 /// The transactions of one producer.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TransactionLane {
-    /// Its `transactional.id`.
+    /// The producer's `transactional.id`.
     pub id: Name,
-    /// Those in view.
+    /// The visible transactions.
     pub blocks: Vec<TransactionBlock>,
 }
 
-/// The lanes of all transactional producers, by name.
+/// Lays out the lanes of all transactional producers, sorted by id.
 pub fn transaction_lanes(model: &Model, view: &View) -> Vec<TransactionLane> {
     let range = view.range(model);
     let lane = |(id, all): (&Name, &Vec<Transaction>)| {
         let mut blocks: Vec<TransactionBlock> = Vec::new();
-        // A producer has one at a time.
+        // A producer's transactions do not overlap, so their ends are sorted too.
         let first = all.partition_point(|transaction| transaction.to.is_some_and(|to| to < range.start));
         for transaction in all[first..].iter().take_while(|transaction| transaction.from < range.end) {
             let Some(span) = Span::of(model, view, transaction.from, transaction.to) else { continue };

@@ -2,19 +2,19 @@
 
 use crate::model::Model;
 
-/// What X means.
+/// The unit of the horizontal axis.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 pub enum Axis {
     /// Simulated time, ns.
     Time,
-    /// One step an event: silence takes no room.
+    /// One unit per event, so that idle time takes no space.
     Rank,
 }
 
-/// How much of an item can be shown.
+/// The level of detail that fits into an item's width.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Detail {
-    /// Under 3 points an item: only how much there is.
+    /// Under 3 points per item: only density.
     Density,
     /// From 3 points: a filled rectangle.
     Quads,
@@ -23,7 +23,7 @@ pub enum Detail {
 }
 
 impl Detail {
-    /// For items of this width in points.
+    /// Returns the level for items that are `width` points wide.
     pub fn of(width: f32) -> Detail {
         if width >= 14.0 {
             Detail::Text
@@ -35,21 +35,21 @@ impl Detail {
     }
 }
 
-/// A part of the run and the width it is drawn on.
+/// The visible range of the run, and the width on which it is drawn.
 #[derive(Clone, Copy, PartialEq, Debug, serde::Serialize, serde::Deserialize)]
 pub struct View {
-    /// What X means.
+    /// The unit of `from` and `to`.
     pub axis: Axis,
-    /// Where it begins: ns, or an event's index.
+    /// The left edge, in ns or as an event index.
     pub from: f64,
-    /// Where it ends.
+    /// The right edge, in ns or as an event index.
     pub to: f64,
-    /// Points it is drawn on.
+    /// The width, in points.
     pub width: f32,
 }
 
-/// The narrowest view: a microsecond, or two events.
-fn narrowest(axis: Axis) -> f64 {
+/// The shortest visible range: a microsecond, or two events.
+fn min_length(axis: Axis) -> f64 {
     match axis {
         Axis::Time => 1_000.0,
         Axis::Rank => 2.0,
@@ -57,7 +57,7 @@ fn narrowest(axis: Axis) -> f64 {
 }
 
 impl View {
-    /// The whole run.
+    /// Shows the whole run.
     pub fn whole(model: &Model, axis: Axis, width: f32) -> View {
         let (from, to) = View::bounds(model, axis);
         View { axis, from, to, width }
@@ -68,24 +68,24 @@ impl View {
             Axis::Time => (model.span().0 as f64, model.span().1 as f64),
             Axis::Rank => (0.0, model.len() as f64),
         };
-        (from, to.max(from + narrowest(axis)))
+        (from, to.max(from + min_length(axis)))
     }
 
     fn scale(&self) -> f64 {
         f64::from(self.width.max(1.0)) / (self.to - self.from).max(f64::MIN_POSITIVE)
     }
 
-    /// Where a value of the axis lies; outside 0 to width where it is not in view.
+    /// The x of an axis value. Outside `0..=width` if the value is not visible.
     pub fn x(&self, value: f64) -> f32 {
         ((value - self.from) * self.scale()) as f32
     }
 
-    /// The value of the axis at an X.
+    /// The axis value at `x`.
     pub fn value_at(&self, x: f32) -> f64 {
         self.from + f64::from(x) / self.scale()
     }
 
-    /// Where an event lies.
+    /// The x of an event.
     pub fn x_of(&self, model: &Model, index: usize) -> f32 {
         match self.axis {
             Axis::Time => self.x(model.at(index) as f64),
@@ -93,7 +93,7 @@ impl View {
         }
     }
 
-    /// Where a time (ns) lies.
+    /// The x of a time in ns.
     pub fn x_at_time(&self, model: &Model, time: u64) -> f32 {
         match self.axis {
             Axis::Time => self.x(time as f64),
@@ -101,7 +101,7 @@ impl View {
         }
     }
 
-    /// The last event at or before an X.
+    /// The index of the last event at or before `x`.
     pub fn index_at_x(&self, model: &Model, x: f32) -> usize {
         let value = self.value_at(x).max(0.0);
         let index = match self.axis {
@@ -111,7 +111,7 @@ impl View {
         index.min(model.len().saturating_sub(1))
     }
 
-    /// The first event at or after a value of the axis; the number of events where none is.
+    /// The index of the first event at or after an axis value, or the number of events if there is none.
     pub(crate) fn first_at(&self, model: &Model, value: f64) -> usize {
         let index = match self.axis {
             Axis::Time if value <= 0.0 => 0,
@@ -121,24 +121,24 @@ impl View {
         index.min(model.len())
     }
 
-    /// The events in view.
+    /// The indexes of the visible events.
     pub fn range(&self, model: &Model) -> std::ops::Range<usize> {
         let from = self.first_at(model, self.from);
         from..self.first_at(model, self.to.next_up()).max(from)
     }
 
-    /// Clips a stretch from `from` to `to` events (to the end where `None`): X and width, if any of it is in view.
+    /// Returns the x and width of the visible part between two events. Without `to`, the interval extends to the end.
     pub(crate) fn clip(&self, model: &Model, from: usize, to: Option<usize>) -> Option<(f32, f32)> {
         let end = to.map_or(f32::INFINITY, |to| self.x_of(model, to)).min(self.width);
         let begin = self.x_of(model, from).max(0.0);
         (end >= begin && begin <= self.width).then_some((begin, end - begin))
     }
 
-    /// Makes the view `factor` times as wide in what it shows, with what lies at `x` kept in place. Under 1 zooms in.
+    /// Scales the visible range by `factor`, keeping the value at `x` fixed. A factor below 1 zooms in.
     pub fn zoom(&mut self, model: &Model, factor: f64, x: f32) {
         let fixed = self.value_at(x);
         let (low, high) = View::bounds(model, self.axis);
-        let length = ((self.to - self.from) * factor).clamp(narrowest(self.axis), high - low);
+        let length = ((self.to - self.from) * factor).clamp(min_length(self.axis), high - low);
         let part = f64::from(x / self.width.max(1.0)).clamp(0.0, 1.0);
         self.from = fixed - part * length;
         self.to = self.from + length;
@@ -165,15 +165,15 @@ impl View {
         self.clamp(model);
     }
 
-    /// Keeps it inside the run.
+    /// Keeps the visible range inside the run.
     pub fn clamp(&mut self, model: &Model) {
         let (low, high) = View::bounds(model, self.axis);
-        let length = (self.to - self.from).clamp(narrowest(self.axis), high - low);
+        let length = (self.to - self.from).clamp(min_length(self.axis), high - low);
         self.from = self.from.clamp(low, high - length);
         self.to = self.from + length;
     }
 
-    /// A stretch of time (ns) with a little room at both sides.
+    /// Returns a view of a time range (ns), with a small margin on both sides.
     pub fn showing(&self, model: &Model, (from, to): (u64, u64)) -> View {
         let (from, to) = match self.axis {
             Axis::Time => (from as f64, to as f64),
@@ -185,7 +185,7 @@ impl View {
         view
     }
 
-    /// The time (ns) at an X.
+    /// The time at `x`, in ns.
     pub fn time_at_x(&self, model: &Model, x: f32) -> u64 {
         let (first, last) = model.span();
         match self.axis {
@@ -194,7 +194,7 @@ impl View {
         }
     }
 
-    /// The same part of the run on the other axis.
+    /// Converts the view to another axis, keeping the same part of the run visible.
     pub fn on(&self, model: &Model, axis: Axis) -> View {
         if axis == self.axis {
             return *self;
@@ -204,31 +204,31 @@ impl View {
             Axis::Time => (model.at(range.start) as f64, model.at(range.end) as f64),
             Axis::Rank => (range.start as f64, range.end as f64),
         };
-        let mut view = View { axis, from, to: to.max(from + narrowest(axis)), width: self.width };
+        let mut view = View { axis, from, to: to.max(from + min_length(axis)), width: self.width };
         view.clamp(model);
         view
     }
 }
 
-/// A mark of the scale.
+/// A tick of the ruler.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Tick {
-    /// Where.
+    /// The position, in points.
     pub x: f32,
-    /// Its text.
+    /// The formatted axis value.
     pub label: String,
 }
 
-/// Marks at round values, about 90 points apart.
+/// Lays out ticks at round values, about 90 points apart.
 pub fn ticks(view: &View) -> Vec<Tick> {
-    let least = (view.to - view.from) / f64::from((view.width / 90.0).max(1.0));
+    let min_step = (view.to - view.from) / f64::from((view.width / 90.0).max(1.0));
     let mut step = match view.axis {
         Axis::Time => 1_000.0,
         Axis::Rank => 1.0,
     };
     // 1, 2, 5, 10, 20, 50 and so on.
     for factor in [2.0, 2.5, 2.0].into_iter().cycle() {
-        if step >= least {
+        if step >= min_step {
             break;
         }
         step *= factor;
@@ -252,12 +252,12 @@ pub fn ticks(view: &View) -> Vec<Tick> {
     values.map(|value| Tick { x: view.x(value), label: label(value) }).collect()
 }
 
-/// A time in ns as people read it: `12.482s`.
+/// Formats a time in ns as seconds: `12.482s`.
 pub fn format_time(ns: u64) -> String {
     format!("{}.{:03}s", ns / 1_000_000_000, ns / 1_000_000 % 1_000)
 }
 
-/// A count with thousands separated.
+/// Formats a count with thousands separators.
 pub fn grouped(count: u64) -> String {
     let digits = count.to_string();
     let mut text = String::new();

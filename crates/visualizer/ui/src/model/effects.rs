@@ -1,25 +1,25 @@
-//! Forward causality: which events an event caused.
+//! Indexes the direct effects of each event.
 
-/// No event.
+/// The end of a list.
 const NONE: u32 = u32::MAX;
 
-/// The events by cause, as linked lists in two arrays: 8 bytes an event, whatever the shape of the tree.
+/// The effects of each event, as linked lists in two arrays. Takes 8 bytes per event for any shape of tree.
 #[derive(Default)]
 pub struct Effects {
     /// The newest effect of each event.
     newest: Vec<u32>,
-    /// The effect of the same cause before this one.
+    /// For each event, the previous effect of the same cause.
     before: Vec<u32>,
 }
 
 impl Effects {
-    /// The next event has this cause.
+    /// Adds the next event, which has this cause.
     pub fn push(&mut self, cause: Option<usize>) {
-        let place = self.newest.len();
+        let index = self.newest.len();
         self.newest.push(NONE);
         let before = cause.map_or(NONE, |cause| {
-            assert!(cause < place, "a cause lies in the past");
-            std::mem::replace(&mut self.newest[cause], place as u32)
+            assert!(cause < index, "a cause must precede its effect");
+            std::mem::replace(&mut self.newest[cause], index as u32)
         });
         self.before.push(before);
     }
@@ -33,8 +33,8 @@ impl Effects {
 
     /// The effects of an event, the newest first.
     pub fn newest_first(&self, index: usize) -> impl Iterator<Item = usize> {
-        let step = |place: u32| (place != NONE).then_some(place);
+        let step = |event: u32| (event != NONE).then_some(event);
         let first = self.newest.get(index).copied().and_then(step);
-        std::iter::successors(first, move |place| step(self.before[*place as usize])).map(|place| place as usize)
+        std::iter::successors(first, move |event| step(self.before[*event as usize])).map(|event| event as usize)
     }
 }

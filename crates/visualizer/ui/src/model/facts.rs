@@ -1,8 +1,8 @@
-//! What a single event says by its kind alone.
+//! Classifies an event by its kind alone: class, severity and offsets.
 
 use trace::{EventKind, QuorumRole, StopReason, ZabRole};
 
-/// A group of kinds: what density columns count apart.
+/// A category of event kinds. Density columns count each class separately.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Class {
     /// Phases, notes, marks, violations.
@@ -26,10 +26,10 @@ pub enum Class {
 }
 
 impl Class {
-    /// How many there are.
+    /// The number of classes.
     pub const COUNT: usize = 9;
 
-    /// All, in the order of [`Class::place`].
+    /// All classes, in the order of [`Class::index`].
     pub const ALL: [Class; Class::COUNT] = [
         Class::World,
         Class::Fault,
@@ -42,12 +42,12 @@ impl Class {
         Class::Client,
     ];
 
-    /// Its place in [`Class::ALL`].
-    pub fn place(self) -> usize {
+    /// The position in [`Class::ALL`].
+    pub fn index(self) -> usize {
         self as usize
     }
 
-    /// Its name for people.
+    /// The display name, which `class:` in a search also matches.
     pub fn name(self) -> &'static str {
         match self {
             Class::World => "run",
@@ -63,16 +63,16 @@ impl Class {
     }
 }
 
-/// How much an event matters to who looks for a cause.
+/// An event's importance for finding the cause of a failure.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Severity {
-    /// The daily traffic.
+    /// Routine internal traffic.
     Trace,
-    /// What the cluster is there for.
+    /// Normal work, such as sending and reading records.
     Normal,
-    /// A change of who does what.
+    /// A change of role or phase.
     Notice,
-    /// What should not be, and heals.
+    /// An abnormal but recoverable condition.
     Warning,
     /// Something broke or was lost.
     Error,
@@ -81,11 +81,11 @@ pub enum Severity {
 }
 
 impl Severity {
-    /// All, the least first.
+    /// All severities, lowest first.
     pub const ALL: [Severity; 6] =
         [Severity::Trace, Severity::Normal, Severity::Notice, Severity::Warning, Severity::Error, Severity::Violation];
 
-    /// Its name for people.
+    /// The display name, which `severity:` in a search also matches.
     pub fn name(self) -> &'static str {
         match self {
             Severity::Trace => "trace",
@@ -98,7 +98,8 @@ impl Severity {
     }
 }
 
-/// The group and the weight of a kind.
+/// Returns the class and severity of an event. The match has no wildcard arm, so a new kind does not compile until it
+/// is classified here.
 pub fn classify(kind: &EventKind) -> (Class, Severity) {
     use EventKind as K;
     use Severity as S;
@@ -185,7 +186,7 @@ fn classify_data(kind: &EventKind) -> (Class, Severity) {
     }
 }
 
-/// The offsets an event is about, the second one excluded.
+/// The half-open range of offsets that an event is about.
 pub(crate) fn offsets_of(kind: &EventKind) -> Option<(i64, i64)> {
     use EventKind as K;
     let batch = |base: i64, records: u32| Some((base, base.saturating_add(i64::from(records))));

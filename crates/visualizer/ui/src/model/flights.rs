@@ -1,4 +1,4 @@
-//! Frames under way at an instant.
+//! Indexes the frames in flight at any instant.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -6,69 +6,70 @@ use trace::{Event, EventKind, FrameInfo, Name};
 
 use super::Model;
 
-/// Events in a block: what is under way when a block begins is noted, so that an instant scans one block only.
+/// Events per block. The frames in flight at the start of each block are recorded, so that a query scans only one
+/// block.
 const BLOCK: usize = 4096;
-/// Blocks that a frame may cross; a frame held longer is no longer drawn as under way.
-const MOST_BLOCKS: usize = 64;
-/// Frames without fate that are remembered of each connection.
-const MOST_PENDING: usize = 256;
-/// How long a frame that never arrives is drawn, ns.
-const UNKNOWN_SHOWN: u64 = 1_000_000_000;
+/// A frame that is held for more blocks than this is no longer drawn as in flight.
+const MAX_BLOCKS: usize = 64;
+/// The limit on undelivered frames remembered per connection.
+const MAX_PENDING: usize = 256;
+/// How long a frame with an unknown outcome is drawn, in ns.
+const UNKNOWN_SHOWN_NANOS: u64 = 1_000_000_000;
 
-/// What becomes of a frame.
+/// The outcome of a sent frame.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fate {
-    /// It arrives.
+    /// The frame arrives.
     Delivered,
-    /// It is lost.
+    /// The frame is lost.
     Dropped,
-    /// A fault holds it back, and it arrives later.
+    /// A fault delays the frame, and it arrives later.
     Held,
-    /// The trace does not say.
+    /// The trace has neither a delivery nor a drop.
     Unknown,
 }
 
-/// A frame under way.
+/// A frame in flight.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Flying {
-    /// Its `FrameSent`.
+    /// The index of the `FrameSent` event.
     pub sent: usize,
-    /// Its delivery or loss, where the trace holds it.
+    /// The index of the delivery or drop, if the trace has it.
     pub ends: Option<usize>,
     /// The sender.
     pub from: Name,
     /// The receiver.
     pub to: Name,
-    /// What the frame is.
+    /// The frame's connection, API and size.
     pub frame: FrameInfo,
-    /// How far it is, 0 to 1.
+    /// The elapsed fraction of the flight, from 0 to 1.
     pub progress: f32,
-    /// What becomes of it.
+    /// Whether the frame will be delivered, dropped or held.
     pub fate: Fate,
 }
 
-/// The index of frames under way.
+/// The index of frames in flight.
 #[derive(Default)]
 pub struct Flights {
-    /// Frames sent before a block began and settled in it or later, by block.
+    /// For each block, the frames that were in flight when it began.
     carried: BTreeMap<usize, Vec<u32>>,
-    /// Frames without fate so far, by connection.
+    /// The frames not yet delivered or dropped, by connection.
     pending: BTreeMap<u32, VecDeque<u32>>,
-    /// The drop of a sent frame, and its first hold.
+    /// Maps a `FrameSent` to its `FrameDropped`. `held` maps it to its first `FrameHeld`.
     dropped: BTreeMap<u32, u32>,
     held: BTreeMap<u32, u32>,
 }
 
 impl Flights {
-    /// Notes the event at `place`, the next after `events`.
-    pub fn push(&mut self, events: &[Event], place: usize, event: &Event, cause: Option<usize>) {
+    /// Indexes the event that follows `events`.
+    pub fn push(&mut self, events: &[Event], index: usize, event: &Event, cause: Option<usize>) {
         match &event.kind {
             EventKind::FrameSent(info) => {
                 let pending = self.pending.entry(info.connection).or_default();
-                if pending.len() == MOST_PENDING {
+                if pending.len() == MAX_PENDING {
                     pending.pop_front();
                 }
-                pending.push_back(place as u32);
+                pending.push_back(index as u32);
             }
             EventKind::FrameDelivered(info) => {
                 let Some(sent) = cause.filter(|sent| matches!(events[*sent].kind, EventKind::FrameSent(_))) else {
@@ -78,24 +79,24 @@ impl Flights {
                 if let Some(at) = pending.iter().position(|waiting| *waiting == sent as u32) {
                     pending.remove(at);
                 }
-                self.carry(sent, place);
+                self.carry(sent, index);
             }
             EventKind::FrameDropped(info) | EventKind::FrameHeld(info) => {
-                let is_it = |sent: &u32| {
+                let is_same_frame = |sent: &u32| {
                     let sent = &events[*sent as usize];
                     matches!(&sent.kind, EventKind::FrameSent(other) if sent.node == event.node
                         && other.correlation == info.correlation && other.response == info.response)
                 };
                 let pending = self.pending.entry(info.connection).or_default();
-                let Some(at) = pending.iter().position(is_it) else { return };
+                let Some(at) = pending.iter().position(is_same_frame) else { return };
                 if matches!(event.kind, EventKind::FrameHeld(_)) {
-                    self.held.entry(pending[at]).or_insert(place as u32);
+                    self.held.entry(pending[at]).or_insert(index as u32);
                 } else if let Some(sent) = pending.remove(at) {
-                    self.dropped.insert(sent, place as u32);
-                    self.carry(sent as usize, place);
+                    self.dropped.insert(sent, index as u32);
+                    self.carry(sent as usize, index);
                 }
             }
-            // Both sides close; what the second one had pending was noted with the first.
+            // Both sides emit a close event. The second side's pending frames were recorded with the first.
             EventKind::ConnectionClosed { connection, .. }
                 if self.pending.get(connection).is_some_and(VecDeque::is_empty) =>
             {
@@ -106,41 +107,41 @@ impl Flights {
     }
 
     fn carry(&mut self, sent: usize, end: usize) {
-        for block in (sent / BLOCK + 1..=end / BLOCK).take(MOST_BLOCKS) {
+        for block in (sent / BLOCK + 1..=end / BLOCK).take(MAX_BLOCKS) {
             self.carried.entry(block).or_default().push(sent as u32);
         }
     }
 
-    /// The end of a sent frame.
+    /// The event that delivered or dropped a sent frame.
     pub fn fate(&self, model: &Model, sent: usize) -> Option<(usize, Fate)> {
         if let Some(dropped) = self.dropped.get(&(sent as u32)) {
             return Some((*dropped as usize, Fate::Dropped));
         }
-        let delivered = |place: &usize| matches!(model.events()[*place].kind, EventKind::FrameDelivered(_));
+        let delivered = |index: &usize| matches!(model.events()[*index].kind, EventKind::FrameDelivered(_));
         let end = model.effects.newest_first(sent).filter(delivered).last()?;
         let held = self.held.contains_key(&(sent as u32));
         Some((end, if held { Fate::Held } else { Fate::Delivered }))
     }
 
-    /// The frames under way at a time (ns), `index` being the last event at or before it.
+    /// The frames in flight at `time` (ns). `index` is the last event at or before that time.
     pub fn at(&self, model: &Model, index: usize, time: u64) -> Vec<Flying> {
         let index = index.min(model.len().saturating_sub(1));
         let block = index / BLOCK;
         let carried = self.carried.get(&block).into_iter().flatten().map(|sent| *sent as usize);
         let own = block * BLOCK..(index + 1).min(model.len());
-        carried.chain(own).filter_map(|sent| self.one(model, sent, index, time)).collect()
+        carried.chain(own).filter_map(|sent| self.in_flight(model, sent, index, time)).collect()
     }
 
-    fn one(&self, model: &Model, sent: usize, index: usize, time: u64) -> Option<Flying> {
+    fn in_flight(&self, model: &Model, sent: usize, index: usize, time: u64) -> Option<Flying> {
         let event = &model.events()[sent];
         let EventKind::FrameSent(frame) = &event.kind else { return None };
         let (ends, fate) = match self.fate(model, sent) {
             Some((end, _)) if end <= index => return None,
             Some((end, fate)) => (Some(end), fate),
-            None if time.saturating_sub(event.at) > UNKNOWN_SHOWN => return None,
+            None if time.saturating_sub(event.at) > UNKNOWN_SHOWN_NANOS => return None,
             None => (None, Fate::Unknown),
         };
-        let lasts = ends.map_or(UNKNOWN_SHOWN, |end| model.at(end).saturating_sub(event.at)).max(1);
+        let lasts = ends.map_or(UNKNOWN_SHOWN_NANOS, |end| model.at(end).saturating_sub(event.at)).max(1);
         let progress = (time.saturating_sub(event.at) as f32 / lasts as f32).min(1.0);
         Some(Flying { sent, ends, from: event.node, to: frame.peer, frame: *frame, progress, fate })
     }

@@ -1,32 +1,32 @@
-//! Following a trace file that a run is still writing.
+//! Follows a trace file that a run is still writing.
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::PathBuf;
 
 use super::Model;
-use super::load::{End, LoadError, append_lines};
+use super::load::{LoadError, ReadPosition, append_lines};
 
-/// Bytes taken in at once: a frame is not to wait for more.
-const MOST_AT_ONCE: u64 = 1 << 20;
+/// Limits one poll, so that it does not delay a UI frame.
+const MAX_BYTES_PER_POLL: u64 = 1 << 20;
 
-/// A plain trace file and how far it was read.
+/// An uncompressed trace file and the position up to which it was read.
 pub struct Follower {
     path: PathBuf,
-    end: End,
+    end: ReadPosition,
     broken: bool,
 }
 
 impl Follower {
-    pub(crate) fn new(path: PathBuf, end: End) -> Follower {
+    pub(crate) fn new(path: PathBuf, end: ReadPosition) -> Follower {
         Follower { path, end, broken: false }
     }
 
-    /// Adds what the file has gained since; how many events. Call it a few times a second.
+    /// Appends the file's new events to `model` and returns their number. Call it a few times per second.
     ///
     /// # Errors
-    /// When the file is gone, or shorter than before: it was replaced, and must be opened anew. Broken lines become the
-    /// model's problem, as in a load.
+    /// If the file is missing, or is shorter than before, which means that it was replaced and must be reopened. An
+    /// invalid line becomes [`Model::problem`], as in the initial load.
     pub fn poll(&mut self, model: &mut Model) -> Result<usize, LoadError> {
         if self.broken {
             return Ok(0);
@@ -40,7 +40,7 @@ impl Follower {
         }
         file.seek(SeekFrom::Start(self.end.byte)).map_err(fail)?;
         let mut bytes = Vec::new();
-        file.take(MOST_AT_ONCE).read_to_end(&mut bytes).map_err(fail)?;
+        file.take(MAX_BYTES_PER_POLL).read_to_end(&mut bytes).map_err(fail)?;
         let lines = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
         if lines == 0 {
             return Ok(0);

@@ -1,55 +1,56 @@
-//! Consumer groups over time: their generations, and who owned each partition.
+//! Indexes consumer groups over time: their generations and the owners of each partition.
 
 use std::collections::BTreeMap;
 
 use state::ClusterState;
 use trace::{Event, EventKind, GroupState, Name, Partition, Phase};
 
-/// A time in which a client owned a partition, as it saw it itself: another may have got it before it noticed.
+/// A period in which a client believed it owned a partition. Another client may have been assigned the partition before
+/// this one noticed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Owned {
-    /// The client.
+    /// The owner's node.
     pub client: Name,
-    /// The event with which it began.
+    /// The index of the event at which the period starts.
     pub from: usize,
-    /// The event with which it ended.
+    /// The index of the event that ended the period. `None` if it lasts to the end of the trace.
     pub to: Option<usize>,
 }
 
-/// A time in which a group was stable, or was sharing its partitions out again.
+/// A period in which a group was stable, or was rebalancing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Generation {
-    /// Its number.
+    /// The generation id.
     pub number: i32,
-    /// How many members it had.
+    /// The number of members.
     pub members: u32,
-    /// Whether it was stable: all members knew what they own.
+    /// Whether all members had received their assignment.
     pub stable: bool,
-    /// The event with which it began; it ends with the next one.
+    /// The index of the event at which the period starts. The next period ends it.
     pub from: usize,
 }
 
-/// A group over time.
+/// The history of one consumer group.
 #[derive(Default, Debug)]
 pub struct GroupHistory {
-    /// Its generations and the rebalances between them, in order.
+    /// The generations and the rebalances between them, in order.
     pub generations: Vec<Generation>,
-    /// Owners by partition, in order of their beginning.
+    /// Each partition's owners, sorted by start.
     pub owners: BTreeMap<Partition, Vec<Owned>>,
 }
 
-/// All groups over time.
+/// The history of all consumer groups.
 #[derive(Default)]
 pub struct Groups {
-    /// By name.
+    /// Keyed by group id.
     pub all: BTreeMap<Name, GroupHistory>,
-    /// The event with which the clients stopped: from here on it means nothing that no one owns a partition.
+    /// The index of the event at which the clients stopped. Partitions without an owner are expected from there on.
     pub stopped: Option<usize>,
 }
 
 impl Groups {
-    /// Notes the event at `place`; `before` is the state without it.
-    pub fn push(&mut self, place: usize, event: &Event, before: &ClusterState) {
+    /// Indexes an event. `before` is the state before it.
+    pub fn push(&mut self, index: usize, event: &Event, before: &ClusterState) {
         if self.stopped.is_some() {
             return;
         }
@@ -57,36 +58,36 @@ impl Groups {
             EventKind::GroupStateChanged { group, state, generation, members } => {
                 let (number, members, stable) = (*generation, *members, *state == GroupState::Stable);
                 let generations = &mut self.all.entry(*group).or_default().generations;
-                // A rebalance has two states, and is one time.
+                // A rebalance passes through two states but counts as one period.
                 if stable || generations.last().is_none_or(|last| last.stable) {
-                    generations.push(Generation { number, members, stable, from: place });
+                    generations.push(Generation { number, members, stable, from: index });
                 }
             }
             EventKind::PartitionsAssigned { group, partitions, .. } => {
                 let owners = &mut self.all.entry(*group).or_default().owners;
                 for partition in partitions {
-                    let owned = Owned { client: event.node, from: place, to: None };
+                    let owned = Owned { client: event.node, from: index, to: None };
                     owners.entry(*partition).or_default().push(owned);
                 }
             }
             EventKind::PartitionsRevoked { group, partitions, .. } => {
-                partitions.iter().for_each(|partition| self.end(*group, *partition, event.node, place));
+                partitions.iter().for_each(|partition| self.end(*group, *partition, event.node, index));
             }
             EventKind::NodeStopped { .. } => {
                 let Some(client) = before.clients.get(&event.node) else { return };
                 let Some(group) = client.membership.group else { return };
-                client.membership.owned.iter().for_each(|partition| self.end(group, *partition, event.node, place));
+                client.membership.owned.iter().for_each(|partition| self.end(group, *partition, event.node, index));
             }
-            EventKind::PhaseBegan { phase: Phase::Verify } => self.stopped = Some(place),
+            EventKind::PhaseBegan { phase: Phase::Verify } => self.stopped = Some(index),
             _ => {}
         }
     }
 
-    fn end(&mut self, group: Name, partition: Partition, client: Name, place: usize) {
+    fn end(&mut self, group: Name, partition: Partition, client: Name, index: usize) {
         let owners = self.all.get_mut(&group).and_then(|group| group.owners.get_mut(&partition));
         let open = owners.into_iter().flatten().rev().find(|owned| owned.client == client && owned.to.is_none());
         if let Some(owned) = open {
-            owned.to = Some(place);
+            owned.to = Some(index);
         }
     }
 }
@@ -96,10 +97,10 @@ mod tests {
     use trace::StopReason;
 
     use super::*;
-    use crate::model::tests::{Story, orders};
+    use crate::model::tests::{TraceBuilder, orders};
 
     #[test]
-    fn a_partition_has_an_owner_until_it_gives_it_up_or_its_process_ends() {
+    fn ownership_ends_on_revocation_or_when_the_owner_stops() {
         let (group, member) = (Name::new("mail"), Name::new("m"));
         let partitions = || vec![orders()].into_boxed_slice();
         let assigned = || EventKind::PartitionsAssigned { group, member, generation: 1, partitions: partitions() };
@@ -107,16 +108,16 @@ mod tests {
             let (leads, protocol) = (true, Name::new("range"));
             EventKind::GroupJoined { group, member, generation, leads, protocol }
         };
-        let mut story = Story::new();
-        story.tell("mail-0", 0, joined(1));
-        story.tell("mail-0", 0, assigned());
+        let mut builder = TraceBuilder::new();
+        builder.emit("mail-0", 0, joined(1));
+        builder.emit("mail-0", 0, assigned());
         let revoked =
             EventKind::PartitionsRevoked { group, member, generation: 1, lost: false, partitions: partitions() };
-        story.tell("mail-0", 0, revoked);
-        story.tell("mail-1", 0, joined(2));
-        story.tell("mail-1", 0, assigned());
-        story.tell("mail-1", 0, EventKind::NodeStopped { reason: StopReason::Crash });
-        let model = story.model();
+        builder.emit("mail-0", 0, revoked);
+        builder.emit("mail-1", 0, joined(2));
+        builder.emit("mail-1", 0, assigned());
+        builder.emit("mail-1", 0, EventKind::NodeStopped { reason: StopReason::Crash });
+        let model = builder.model();
         let owners = &model.groups().all[&group].owners[&orders()];
         let spans: Vec<_> = owners.iter().map(|owned| (owned.client.as_str(), owned.from, owned.to)).collect();
         assert_eq!(spans, [("mail-0", 1, Some(2)), ("mail-1", 4, Some(5))]);

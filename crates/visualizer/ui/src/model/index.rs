@@ -1,7 +1,7 @@
-//! Kinds, counts and severities of all events, for any range at once.
+//! Indexes the kinds, counts and severities of events for fast range queries.
 //!
-//! Counts are sums before each block of events, so that a range costs two look-ups and its two edges: exact at every zoom.
-//! The worst severity comes from a pyramid over the blocks: a violation never vanishes when zoomed out.
+//! Counts are prefix sums per block of events, so an exact count for any range costs two look-ups and two partial
+//! blocks. The worst severity comes from a pyramid of maxima over the blocks, so a violation stays visible at any zoom.
 
 use std::mem::{Discriminant, discriminant};
 use std::ops::Range;
@@ -10,55 +10,55 @@ use trace::{Event, EventKind};
 
 use super::facts::{Class, Severity, classify};
 
-/// Events in a block.
+/// The number of events per block.
 pub const BLOCK: usize = 256;
 
 /// The index of kinds, counts and severities.
 #[derive(Default)]
 pub struct Index {
-    /// The kind of each event, as a place in `learned`.
+    /// The kind of each event, as an index into `seen_kinds`.
     kinds: Vec<u8>,
-    /// The kinds seen so far: the frequent ones come early, so that finding one is cheap.
-    learned: Vec<(Discriminant<EventKind>, &'static str)>,
+    /// In order of first appearance. Frequent kinds come early, so a linear search is cheap.
+    seen_kinds: Vec<(Discriminant<EventKind>, &'static str)>,
     /// Class and severity of each event: `class | severity << 4`.
     tags: Vec<u8>,
     /// Counts by class before each block.
     totals: Vec<[u32; Class::COUNT]>,
     running: [u32; Class::COUNT],
-    /// The worst severity of each block; then of each pair, and so on.
+    /// Level 0 has the worst severity of each block, level 1 of each pair of blocks, and so on.
     worst: Vec<Vec<u8>>,
     /// The time of each event.
     times: Vec<u64>,
-    /// The time of each block's first event: these fit into a processor's cache where the others do not.
-    firsts: Vec<u64>,
+    /// The time of each block's first event. Unlike `times`, this fits into the CPU cache.
+    block_start_times: Vec<u64>,
 }
 
 impl Index {
-    /// Notes the next event.
+    /// Indexes the next event.
     pub fn push(&mut self, event: &Event) {
-        let place = self.tags.len();
-        if place.is_multiple_of(BLOCK) {
+        let index = self.tags.len();
+        if index.is_multiple_of(BLOCK) {
             self.totals.push(self.running);
-            self.firsts.push(event.at);
+            self.block_start_times.push(event.at);
         }
         self.times.push(event.at);
         let (class, severity) = classify(&event.kind);
-        self.running[class.place()] += 1;
+        self.running[class.index()] += 1;
         self.tags.push(class as u8 | (severity as u8) << 4);
         let which = discriminant(&event.kind);
-        let kind = self.learned.iter().position(|(known, _)| *known == which).unwrap_or_else(|| {
-            self.learned.push((which, event.kind.name()));
-            self.learned.len() - 1
+        let kind = self.seen_kinds.iter().position(|(known, _)| *known == which).unwrap_or_else(|| {
+            self.seen_kinds.push((which, event.kind.name()));
+            self.seen_kinds.len() - 1
         });
-        self.kinds.push(u8::try_from(kind).expect("under 256 kinds"));
-        self.raise(place / BLOCK, severity as u8);
+        self.kinds.push(u8::try_from(kind).expect("more than 256 event kinds"));
+        self.raise(index / BLOCK, severity as u8);
     }
 
     fn raise(&mut self, block: usize, severity: u8) {
         let mut level = 0;
         loop {
             if self.worst.len() == level {
-                // A new top level starts with what the one below says so far.
+                // A new top level starts with the maximum of the level below.
                 let below = level.checked_sub(1).map(|below| &self.worst[below]);
                 let first = below.and_then(|below| below.iter().max().copied()).unwrap_or(0);
                 self.worst.push(vec![first]);
@@ -86,14 +86,14 @@ impl Index {
         Severity::ALL[usize::from(self.tags.get(index).copied().unwrap_or(0) >> 4)]
     }
 
-    /// A number for the kind of each event; its name is [`Index::kind_names`] at that place.
+    /// The kind of each event, as an index into [`Index::kind_names`].
     pub fn kinds(&self) -> &[u8] {
         &self.kinds
     }
 
     /// The names of the kinds that occur.
     pub fn kind_names(&self) -> impl Iterator<Item = &'static str> {
-        self.learned.iter().map(|(_, name)| *name)
+        self.seen_kinds.iter().map(|(_, name)| *name)
     }
 
     fn before(&self, index: usize) -> [u32; Class::COUNT] {
@@ -106,7 +106,7 @@ impl Index {
         counts
     }
 
-    /// How many events of each class lie in a range: exact.
+    /// The exact number of events of each class in a range.
     pub fn counts(&self, range: Range<usize>) -> [u32; Class::COUNT] {
         let (mut counts, before) = (self.before(range.end.max(range.start)), self.before(range.start));
         counts.iter_mut().zip(before).for_each(|(count, before)| *count -= before);
@@ -157,31 +157,31 @@ impl Index {
     }
 
     /// The first event in a range that is at least this severe.
-    pub fn first_of(&self, range: Range<usize>, least: Severity) -> Option<usize> {
-        let mut place = range.start;
+    pub fn first_of(&self, range: Range<usize>, min_severity: Severity) -> Option<usize> {
+        let mut index = range.start;
         let end = range.end.min(self.tags.len());
-        while place < end {
-            let block_end = (place / BLOCK + 1) * BLOCK;
-            if self.worst[0][place / BLOCK] >= least as u8 {
-                let tags = &self.tags[place..block_end.min(end)];
-                if let Some(found) = tags.iter().position(|tag| tag >> 4 >= least as u8) {
-                    return Some(place + found);
+        while index < end {
+            let block_end = (index / BLOCK + 1) * BLOCK;
+            if self.worst[0][index / BLOCK] >= min_severity as u8 {
+                let tags = &self.tags[index..block_end.min(end)];
+                if let Some(found) = tags.iter().position(|tag| tag >> 4 >= min_severity as u8) {
+                    return Some(index + found);
                 }
             }
-            place = block_end;
+            index = block_end;
         }
         None
     }
 
     /// The last event in a range that is at least this severe.
-    pub fn last_of(&self, range: Range<usize>, least: Severity) -> Option<usize> {
+    pub fn last_of(&self, range: Range<usize>, min_severity: Severity) -> Option<usize> {
         let mut end = range.end.min(self.tags.len());
         while end > range.start {
             let block = (end - 1) / BLOCK;
             let start = (block * BLOCK).max(range.start);
-            if self.worst[0][block] >= least as u8 {
+            if self.worst[0][block] >= min_severity as u8 {
                 let tags = &self.tags[start..end];
-                if let Some(found) = tags.iter().rposition(|tag| tag >> 4 >= least as u8) {
+                if let Some(found) = tags.iter().rposition(|tag| tag >> 4 >= min_severity as u8) {
                     return Some(start + found);
                 }
             }
@@ -190,17 +190,17 @@ impl Index {
         None
     }
 
-    /// The first of `events`, which this is the index of, later than a time (ns).
+    /// The index of the first event after `time` (ns). `events` must be the indexed events.
     pub fn first_after(&self, events: &[Event], time: u64) -> usize {
-        assert_eq!(events.len(), self.times.len(), "each event has its time here");
-        let block = self.firsts.partition_point(|first| *first <= time);
+        assert_eq!(events.len(), self.times.len(), "`events` differs from the indexed events");
+        let block = self.block_start_times.partition_point(|first| *first <= time);
         let Some(start) = block.checked_sub(1).map(|block| block * BLOCK) else { return 0 };
         let end = (start + BLOCK).min(self.times.len());
         start + self.times[start..end].partition_point(|at| *at <= time)
     }
 
-    /// The time of an event, ns; of the last one where the place lies beyond.
-    pub fn at(&self, place: usize) -> u64 {
-        self.times.get(place).or(self.times.last()).copied().unwrap_or(0)
+    /// The time of an event in ns, or of the last event if `index` is out of range.
+    pub fn at(&self, index: usize) -> u64 {
+        self.times.get(index).or(self.times.last()).copied().unwrap_or(0)
     }
 }

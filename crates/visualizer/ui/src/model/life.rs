@@ -1,14 +1,14 @@
-//! One record's life: every step from its service to its readers, or to where it ended.
+//! The life of one record: every step from its producer to its readers, or to its loss.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use oracle::Fate;
 use trace::{Event, EventKind, Name, Partition, broker_name};
 
-use super::{Happened, Model, RecordId, service_of};
+use super::{LifeEvent, Model, RecordId, service_of};
 
-/// Kinds of events that can be a step.
-const WATCHED: &[&str] = &[
+/// The kinds of events that can be a step.
+const STEP_KINDS: &[&str] = &[
     "RecordSent",
     "Appended",
     "HighWatermarkMoved",
@@ -27,44 +27,44 @@ const WATCHED: &[&str] = &[
     "ReplicaStopped",
 ];
 
-/// One step.
+/// One step of a record's life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LifeStep {
-    /// The event.
+    /// The event's index in the trace.
     pub index: usize,
-    /// What happened to the record.
-    pub what: Happened,
+    /// The event's effect on the record.
+    pub what: LifeEvent,
 }
 
-/// What became of a record for one reader.
+/// A record's fate for one reader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReaderFate {
-    /// The group, or the consumer without one.
+    /// The group, or the consumer if it has no group.
     pub reader: Name,
-    /// Whether it is a group.
+    /// Whether `reader` is a group.
     pub is_group: bool,
-    /// Its fate, as in the report of a run.
+    /// The fate, as in a run's report.
     pub fate: Fate,
 }
 
-/// A record's life, as far as the trace has it.
+/// A record's life, as far as the trace covers it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Life {
-    /// The record.
+    /// The record's producer and number.
     pub record: RecordId,
-    /// Its steps in order.
+    /// The steps in trace order.
     pub steps: Vec<LifeStep>,
-    /// Its fate for every reader of its partition; none while it is not acknowledged.
+    /// The fate for each reader of the partition. Empty unless the record was acknowledged.
     pub fates: Vec<ReaderFate>,
-    /// Whether it was acknowledged, and its leader does not have it.
+    /// Whether the record was acknowledged and is missing from the leader.
     pub lost: bool,
-    /// Whether its transaction was aborted.
+    /// Whether the record's transaction was aborted.
     pub aborted: bool,
-    /// The step that decided a bad end, and the fault behind it.
+    /// For a bad outcome, the event indexes of the decisive step and of the fault that caused it.
     pub blame: Option<(usize, usize)>,
 }
 
-/// What one reader did with the record.
+/// One reader's handling of the record.
 #[derive(Clone, Copy, Default)]
 struct Reading {
     processed: u32,
@@ -75,10 +75,10 @@ struct Reading {
 struct Tracker<'a> {
     model: &'a Model,
     record: RecordId,
-    /// Where it was stored.
-    places: Vec<(Partition, i64, i32)>,
+    /// Each partition, offset and leader epoch at which the record was stored.
+    locations: Vec<(Partition, i64, i32)>,
     steps: Vec<LifeStep>,
-    /// The brokers that have it, with its offset there.
+    /// The brokers that have the record, each with its offset there.
     holders: BTreeMap<Name, i64>,
     readers: BTreeMap<Name, Reading>,
     groups: BTreeSet<Name>,
@@ -86,21 +86,21 @@ struct Tracker<'a> {
     acked: bool,
     is_committed: bool,
     expired: bool,
-    /// Below, a cleaner removed what has a newer value.
+    /// The log is compacted below this offset.
     cleaned: i64,
 }
 
 impl Model {
-    /// The life of a record: one look at every event since it was sent.
+    /// Builds a record's life by scanning all events since it was sent.
     pub fn life(&self, record: RecordId) -> Life {
-        let places = self.records().places(self, record);
+        let locations = self.records().locations(self, record);
         let sent = self.records().sent(record);
-        let partition = places.first().map(|(partition, _, _)| *partition);
+        let partition = locations.first().map(|(partition, _, _)| *partition);
         let partition = partition.or_else(|| self.partition_of(record));
         let mut tracker = Tracker {
             model: self,
             record,
-            places,
+            locations,
             steps: Vec::new(),
             holders: BTreeMap::new(),
             readers: partition.map_or_else(BTreeMap::new, |partition| self.readers_of(partition)),
@@ -111,7 +111,7 @@ impl Model {
             expired: false,
             cleaned: 0,
         };
-        let watched: Vec<bool> = self.index().kind_names().map(|name| WATCHED.contains(&name)).collect();
+        let watched: Vec<bool> = self.index().kind_names().map(|name| STEP_KINDS.contains(&name)).collect();
         let kinds = self.index().kinds().iter().enumerate().skip(sent.unwrap_or(0));
         for (index, _) in kinds.filter(|(_, kind)| watched[usize::from(**kind)]) {
             if let Some(what) = tracker.step(&self.events()[index]) {
@@ -121,7 +121,7 @@ impl Model {
         tracker.conclude(partition)
     }
 
-    /// The groups and the consumers without one that read a partition.
+    /// The groups and standalone consumers that read a partition.
     fn readers_of(&self, partition: Partition) -> BTreeMap<Name, Reading> {
         let clients = self.last_state().clients.iter().filter(|(node, _)| service_of(**node).is_some());
         let reads = clients.filter(|(_, client)| {
@@ -137,7 +137,7 @@ impl Model {
         self.events()[self.records().sent(record)?].kind.partition()
     }
 
-    /// The fault behind an event; where no chain leads to one, the last that had begun.
+    /// The fault on an event's causal chain, or else the last fault that had begun.
     pub fn fault_behind(&self, index: usize) -> Option<usize> {
         let explanation = self.explain(index);
         let is_fault = |step: &usize| matches!(self.events()[*step].kind, EventKind::FaultBegan { .. });
@@ -151,10 +151,10 @@ impl Model {
 }
 
 impl Tracker<'_> {
-    /// What an event means for the record.
-    fn step(&mut self, event: &Event) -> Option<Happened> {
+    /// Applies an event and returns its effect on the record, if any.
+    fn step(&mut self, event: &Event) -> Option<LifeEvent> {
         if let Some(id) = RecordId::of(event) {
-            return (id == self.record).then(|| self.of_client(event)).flatten();
+            return (id == self.record).then(|| self.on_client_event(event)).flatten();
         }
         match &event.kind {
             EventKind::Appended { partition, base_offset, records, leader_epoch, leading, .. } => {
@@ -162,91 +162,91 @@ impl Tracker<'_> {
                 let holds = |(of, offset, epoch): &&(Partition, i64, i32)| {
                     covered.contains(offset) && (*epoch < 0 || epoch == leader_epoch) && of == partition
                 };
-                let (_, offset, _) = *self.places.iter().find(holds)?;
+                let (_, offset, _) = *self.locations.iter().find(holds)?;
                 self.holders.insert(event.node, offset);
-                Some(if *leading { Happened::Appended(offset, *leader_epoch) } else { Happened::Replicated })
+                Some(if *leading { LifeEvent::Appended(offset, *leader_epoch) } else { LifeEvent::Replicated })
             }
             EventKind::HighWatermarkMoved { partition, to, leading: true, .. } => {
-                let commits = !self.is_committed && self.has(event, *partition, *to);
+                let commits = !self.is_committed && self.holds_below(event, *partition, *to);
                 self.is_committed |= commits;
-                commits.then_some(Happened::Committed)
+                commits.then_some(LifeEvent::Committed)
             }
             EventKind::OffsetCommitted { group, partition, offset, .. } => {
                 let leader = self.leader.filter(|leader| self.holders.contains_key(leader))?;
-                let behind = self.is_at(*partition) && self.holders[&leader] < *offset;
-                (behind && self.groups.insert(*group)).then_some(Happened::OffsetCommitted(*group))
+                let behind = self.is_in(*partition) && self.holders[&leader] < *offset;
+                (behind && self.groups.insert(*group)).then_some(LifeEvent::OffsetCommitted(*group))
             }
             EventKind::PositionReset { partition, from, to, reason } => {
-                let offset = *self.holders.values().next().filter(|_| self.is_at(*partition))?;
+                let offset = *self.holders.values().next().filter(|_| self.is_in(*partition))?;
                 let reader = self.readers.get_mut(&self.model.reader(event.node))?;
                 let passes = (*from..*to).contains(&offset) && reason.as_str() != "committed" && reader.processed == 0;
-                passes.then(|| Happened::Skipped(*reader.skipped.insert(*reason)))
+                passes.then(|| LifeEvent::Skipped(*reader.skipped.insert(*reason)))
             }
-            EventKind::BecameLeader { partition, .. } if self.is_at(*partition) => {
+            EventKind::BecameLeader { partition, .. } if self.is_in(*partition) => {
                 self.leader = Some(event.node);
                 let without = !self.holders.is_empty() && !self.holders.contains_key(&event.node);
-                without.then_some(Happened::LedWithout)
+                without.then_some(LifeEvent::LedWithout)
             }
-            EventKind::Truncated { partition, to, .. } => self.gone(event, *partition, *to, Happened::Truncated),
+            EventKind::Truncated { partition, to, .. } => self.on_log_cut(event, *partition, *to, LifeEvent::Truncated),
             EventKind::LogLoaded { partition, log_end, .. } => {
-                self.gone(event, *partition, *log_end, Happened::NotOnDisk)
+                self.on_log_cut(event, *partition, *log_end, LifeEvent::NotOnDisk)
             }
             EventKind::ReplicaStopped { partition, deleted: true } => {
-                self.gone(event, *partition, i64::MIN, Happened::ReplicaDeleted)
+                self.on_log_cut(event, *partition, i64::MIN, LifeEvent::ReplicaDeleted)
             }
-            EventKind::LogCleaned { partition, upto, .. } if self.is_at(*partition) => {
+            EventKind::LogCleaned { partition, upto, .. } if self.is_in(*partition) => {
                 self.cleaned = self.cleaned.max(*upto);
                 None
             }
-            EventKind::LogStartMoved { partition, to } if self.has(event, *partition, *to) => {
+            EventKind::LogStartMoved { partition, to } if self.holds_below(event, *partition, *to) => {
                 self.expired = true;
-                self.holders.remove(&event.node).map(|_| Happened::Expired)
+                self.holders.remove(&event.node).map(|_| LifeEvent::Expired)
             }
             _ => None,
         }
     }
 
-    fn of_client(&mut self, event: &Event) -> Option<Happened> {
-        // The runner's own reader looks at the logs when all is over.
+    fn on_client_event(&mut self, event: &Event) -> Option<LifeEvent> {
+        // Ignore the auditor, which reads all logs at the end of the run.
         let reader = service_of(event.node).map(|_| self.model.reader(event.node));
         Some(match &event.kind {
-            EventKind::RecordSent { .. } => Happened::Sent,
+            EventKind::RecordSent { .. } => LifeEvent::Sent,
             EventKind::RecordAcked { .. } => {
                 self.acked = true;
-                Happened::Acknowledged
+                LifeEvent::Acknowledged
             }
-            EventKind::RecordFailed { error, .. } => Happened::Failed(*error),
-            EventKind::RecordUnknown { error, .. } => Happened::Unknown(*error),
-            EventKind::RecordPolled { .. } => reader.map(|_| Happened::Polled)?,
+            EventKind::RecordFailed { error, .. } => LifeEvent::Failed(*error),
+            EventKind::RecordUnknown { error, .. } => LifeEvent::Unknown(*error),
+            EventKind::RecordPolled { .. } => reader.map(|_| LifeEvent::Polled)?,
             _ => {
                 self.readers.entry(reader?).or_default().processed += 1;
-                Happened::Processed
+                LifeEvent::Processed
             }
         })
     }
 
-    fn is_at(&self, partition: Partition) -> bool {
-        self.places.first().is_some_and(|(of, _, _)| *of == partition)
+    fn is_in(&self, partition: Partition) -> bool {
+        self.locations.first().is_some_and(|(of, _, _)| *of == partition)
     }
 
-    /// Whether the event's broker has the record below this offset of the partition.
-    fn has(&self, event: &Event, partition: Partition, below: i64) -> bool {
-        self.is_at(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset < below)
+    /// Whether the event's broker has the record at an offset lower than `below`.
+    fn holds_below(&self, event: &Event, partition: Partition, below: i64) -> bool {
+        self.is_in(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset < below)
     }
 
-    /// A broker's log ends at `end` now.
-    fn gone(&mut self, event: &Event, partition: Partition, end: i64, what: Happened) -> Option<Happened> {
-        let holds = self.is_at(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset >= end);
-        holds.then(|| self.holders.remove(&event.node)).flatten().map(|_| what)
+    /// Handles a broker's log being cut to `end`. Returns `step` if that removed the record.
+    fn on_log_cut(&mut self, event: &Event, partition: Partition, end: i64, step: LifeEvent) -> Option<LifeEvent> {
+        let holds = self.is_in(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset >= end);
+        holds.then(|| self.holders.remove(&event.node)).flatten().map(|_| step)
     }
 
-    /// Whether a cleaner removed it, because its key has a newer value.
+    /// Whether compaction removed the record because its key has a newer value.
     fn is_superseded(&self) -> bool {
         let key = |sent: usize| match self.model.events()[sent].kind {
             EventKind::RecordSent { key, .. } => Some(key),
             _ => None,
         };
-        let (Some(own), Some((partition, offset, _))) = (self.model.records().sent(self.record), self.places.last())
+        let (Some(own), Some((partition, offset, _))) = (self.model.records().sent(self.record), self.locations.last())
         else {
             return false;
         };
@@ -285,7 +285,7 @@ impl Tracker<'_> {
         let decisive = self.steps.iter().find(|step| step.what.is_loss()).filter(|_| !ended_well);
         let blame = decisive.and_then(|step| Some((step.index, self.model.fault_behind(step.index)?)));
         let transactions = self.model.transactions();
-        let aborted = self.places.last().is_some_and(|(partition, offset, _)| {
+        let aborted = self.locations.last().is_some_and(|(partition, offset, _)| {
             transactions.is_aborted(*partition, *offset, self.model.events().len())
         });
         Life { record: self.record, steps: self.steps, fates, lost, aborted, blame }
@@ -297,24 +297,24 @@ mod tests {
     use trace::Text;
 
     use super::*;
-    use crate::model::tests::{Story, orders};
+    use crate::model::tests::{TraceBuilder, orders};
 
-    fn life(model: &Model, sequence: u64) -> (Vec<(&str, Happened)>, Life) {
+    fn life(model: &Model, sequence: u64) -> (Vec<(&str, LifeEvent)>, Life) {
         let life = model.life(RecordId { producer: Name::new("order-service-0"), sequence });
         let steps = life.steps.iter().map(|step| (model.events()[step.index].node.as_str(), step.what));
         (steps.collect(), life)
     }
 
     #[test]
-    fn a_record_that_a_cut_off_leader_acknowledged_ends_when_another_one_leads_without_it() {
+    fn a_record_acknowledged_by_an_isolated_leader_is_lost_at_the_next_election() {
         let model = Model::example();
         let (steps, life) = life(&model, 283);
         let expected = [
-            ("order-service-0", Happened::Sent),
-            ("broker-1", Happened::Appended(283, 0)),
-            ("order-service-0", Happened::Acknowledged),
-            ("broker-2", Happened::LedWithout),
-            ("broker-1", Happened::Truncated),
+            ("order-service-0", LifeEvent::Sent),
+            ("broker-1", LifeEvent::Appended(283, 0)),
+            ("order-service-0", LifeEvent::Acknowledged),
+            ("broker-2", LifeEvent::LedWithout),
+            ("broker-1", LifeEvent::Truncated),
         ];
         assert_eq!(steps, expected);
         assert!(life.lost && life.fates.iter().all(|fate| fate.fate == Fate::Lost), "{life:?}");
@@ -324,34 +324,35 @@ mod tests {
     }
 
     #[test]
-    fn a_record_that_went_well_is_on_every_replica_and_was_processed_once() {
+    fn a_healthy_record_is_on_every_replica_and_processed_once() {
         let model = Model::example();
         let (steps, life) = life(&model, 100);
-        let count = |what: Happened| steps.iter().filter(|(_, happened)| *happened == what).count();
-        let once = [Happened::Sent, Happened::Committed, Happened::Acknowledged, Happened::Polled, Happened::Processed];
-        assert!(once.into_iter().all(|what| count(what) == 1), "{steps:?}");
-        assert_eq!(count(Happened::Replicated), 2);
+        let count = |wanted: LifeEvent| steps.iter().filter(|(_, event)| *event == wanted).count();
+        let once =
+            [LifeEvent::Sent, LifeEvent::Committed, LifeEvent::Acknowledged, LifeEvent::Polled, LifeEvent::Processed];
+        assert!(once.into_iter().all(|event| count(event) == 1), "{steps:?}");
+        assert_eq!(count(LifeEvent::Replicated), 2);
         assert_eq!((life.lost, life.blame), (false, None));
         assert_eq!(life.fates.iter().map(|fate| fate.fate).collect::<Vec<_>>(), [Fate::Processed]);
     }
 
     #[test]
-    fn a_record_that_failed_has_no_fate_and_names_the_fault_before_it() {
-        let mut story = Story::new();
-        let fault = story.fault("cut", "isolate", "broker-1");
+    fn a_failed_record_has_no_fate_and_blames_the_preceding_fault() {
+        let mut builder = TraceBuilder::new();
+        let fault = builder.fault("cut", "isolate", "broker-1");
         let (partition, sequence) = (orders(), 0);
-        story.tell("order-service-0", 0, EventKind::RecordSent { partition, sequence, key: 0, text: Text(None) });
+        builder.emit("order-service-0", 0, EventKind::RecordSent { partition, sequence, key: 0, text: Text(None) });
         let error = Name::new("TIMED_OUT");
-        story.tell("order-service-0", 0, EventKind::RecordFailed { partition, sequence, error });
-        let model = story.model();
+        builder.emit("order-service-0", 0, EventKind::RecordFailed { partition, sequence, error });
+        let model = builder.model();
         let (steps, life) = life(&model, 0);
-        assert_eq!(steps.last(), Some(&("order-service-0", Happened::Failed(error))));
+        assert_eq!(steps.last(), Some(&("order-service-0", LifeEvent::Failed(error))));
         assert!(life.fates.is_empty() && !life.lost);
         assert_eq!(life.blame, Some((2, fault as usize - 1)));
     }
 
     #[test]
-    fn a_record_that_no_one_sent_has_no_life() {
+    fn an_unsent_record_has_no_steps() {
         let model = Model::example();
         let (steps, life) = life(&model, 1_000_000);
         assert!(steps.is_empty() && life.fates.is_empty() && !life.lost && life.blame.is_none());

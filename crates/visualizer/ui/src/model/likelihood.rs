@@ -1,75 +1,75 @@
-//! From when on a failure was likely, as `odradek likelihood --json` finds it. Its answer is kept beside the trace.
+//! Reads and saves the output of `odradek likelihood --json`, which shows when a failure became likely. It is stored
+//! next to the trace.
 
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-/// The file's name.
 const FILE: &str = "likelihood.json";
 
-/// Two curves over time, and where they rise.
+/// The probability of a failure over time, with and without later faults.
 #[derive(Clone, PartialEq, Debug, Deserialize)]
 pub struct Likelihood {
-    /// What failed.
+    /// The signature of the violation.
     pub signature: String,
-    /// How many other runs each instant of a curve got.
+    /// The number of reruns behind each point of a curve.
     pub tails: u64,
-    /// The curves.
+    /// The points of both curves.
     pub points: Vec<LikelyPoint>,
-    /// Their largest rises.
+    /// The largest increases of the curves.
     pub jumps: Vec<LikelyJump>,
 }
 
-/// How likely the failure is from one instant on, where what follows is drawn by chance again.
+/// The probability of the failure if everything after one instant is randomized again.
 #[derive(Clone, Copy, PartialEq, Debug, Deserialize)]
 pub struct LikelyPoint {
     /// The instant, ns since the start of the run.
     pub at_ns: u64,
-    /// The share of runs that fail where later faults begin as planned.
+    /// The fraction of runs that fail if later faults begin as planned.
     pub with_later_faults: f64,
-    /// The share of runs that fail where no fault begins any more.
+    /// The fraction of runs that fail if no further fault begins.
     pub without_later_faults: f64,
 }
 
-/// The largest rise of a curve.
+/// The largest increase of a curve.
 #[derive(Clone, PartialEq, Debug, Deserialize)]
 pub struct LikelyJump {
-    /// The instant before, ns since the start of the run.
+    /// The instant before the increase, in ns since the start of the run.
     pub from_ns: u64,
-    /// The instant after.
+    /// The instant after the increase, in ns since the start of the run.
     pub to_ns: u64,
-    /// The share of failing runs before.
+    /// The fraction of failing runs at `from_ns`.
     pub before: f64,
-    /// And after.
+    /// The fraction of failing runs at `to_ns`.
     pub after: f64,
     /// Faults that began or ended in between.
     pub faults: Vec<String>,
 }
 
 impl Likelihood {
-    /// Reads the program's answer; none for another object.
+    /// Parses the program's output. Returns `None` for any other type or schema version.
     pub fn read(text: &str) -> Option<Likelihood> {
         let object: serde_json::Value = serde_json::from_str(text).ok()?;
         let is_known = object["type"] == "likelihood" && object["schema"] == 1;
         is_known.then(|| serde_json::from_value(object).ok()).flatten()
     }
 
-    /// The one that is kept beside a trace.
+    /// Loads the result saved next to a trace.
     pub fn beside(trace: &Path) -> Option<Likelihood> {
-        Likelihood::read(&std::fs::read_to_string(place(trace)).ok()?)
+        Likelihood::read(&std::fs::read_to_string(file_path(trace)).ok()?)
     }
 
-    /// Keeps the program's answer beside a trace.
+    /// Saves the program's output next to a trace.
     ///
     /// # Errors
     /// When the file cannot be written.
     pub fn keep(trace: &Path, text: &str) -> Result<(), String> {
-        let file = place(trace);
+        let file = file_path(trace);
         std::fs::write(&file, text).map_err(|error| format!("{}: {error}", file.display()))
     }
 }
 
-fn place(trace: &Path) -> PathBuf {
+fn file_path(trace: &Path) -> PathBuf {
     trace.with_file_name(FILE)
 }
 
@@ -78,14 +78,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_answer_of_a_known_version_is_read() {
-        let answer = |schema: u32| {
+    fn output_of_another_type_or_schema_is_rejected() {
+        let output = |schema: u32| {
             format!(
                 r#"{{"type":"likelihood","schema":{schema},"signature":"lost-write","tails":8,"points":[{{"at_ns":5,"with_later_faults":0.5,"without_later_faults":0.25}}],"jumps":[],"more":1}}"#
             )
         };
-        assert_eq!(Likelihood::read(&answer(1)).unwrap().points[0].with_later_faults, 0.5);
-        assert_eq!(Likelihood::read(&answer(2)), None);
+        assert_eq!(Likelihood::read(&output(1)).unwrap().points[0].with_later_faults, 0.5);
+        assert_eq!(Likelihood::read(&output(2)), None);
         assert_eq!(Likelihood::read(r#"{"type":"run","seed":1}"#), None);
         assert_eq!(Likelihood::read("{"), None);
     }

@@ -1,14 +1,14 @@
-//! Deep links: `--at violation:1`, `--at 12.5s`, `--at event:48211`, `--focus orders/0`, `--focus orders/0:283`.
+//! Parses deep links: `--at violation:1`, `--at 12.5s`, `--at event:48211`, `--focus orders/0`, `--focus orders/0:283`.
 
 use std::fmt;
 use std::str::FromStr;
 
 use trace::{EventId, Name, Partition};
 
-/// An instant of a run, as people write it.
+/// A point in a run, as given to `--at`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum At {
-    /// The event that committed the n-th violation, from 1.
+    /// The event that committed the n-th violation, counted from 1.
     Violation(usize),
     /// A simulated time, ns.
     Time(u64),
@@ -20,14 +20,14 @@ impl FromStr for At {
     type Err = String;
 
     fn from_str(text: &str) -> Result<At, String> {
-        let wanted = || format!("`{text}` is not an instant: write violation:1, event:48211 or a time such as 12.5s");
+        let invalid = || format!("`{text}` is not an instant: write violation:1, event:48211 or a time such as 12.5s");
         match text.trim().split_once(':') {
             Some(("violation", number)) => {
-                number.parse().ok().filter(|number| *number > 0).map(At::Violation).ok_or_else(wanted)
+                number.parse().ok().filter(|number| *number > 0).map(At::Violation).ok_or_else(invalid)
             }
-            Some(("event", id)) => id.parse().map(|id| At::Event(EventId(id))).map_err(|_| wanted()),
-            Some(_) => Err(wanted()),
-            None => scenario::Duration::parse(text.trim()).map(|time| At::Time(time.nanos())).map_err(|_| wanted()),
+            Some(("event", id)) => id.parse().map(|id| At::Event(EventId(id))).map_err(|_| invalid()),
+            Some(_) => Err(invalid()),
+            None => scenario::Duration::parse(text.trim()).map(|time| At::Time(time.nanos())).map_err(|_| invalid()),
         }
     }
 }
@@ -45,14 +45,14 @@ impl fmt::Display for At {
     }
 }
 
-/// What to look at, as people write it.
+/// A selection, as given to `--focus`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FocusLink {
-    /// `orders/0`
+    /// A partition: `orders/0`.
     Partition(Partition),
-    /// `orders/0:283`, an offset, and the record there
+    /// An offset and the record stored there: `orders/0:283`.
     Offset(Partition, i64),
-    /// `broker-1`
+    /// A node: `broker-1`.
     Node(Name),
 }
 
@@ -62,8 +62,8 @@ impl FromStr for FocusLink {
     fn from_str(text: &str) -> Result<FocusLink, String> {
         let text = text.trim();
         match text.rsplit_once('/') {
-            Some((topic, place)) if !topic.is_empty() => {
-                let (index, offset) = place.split_once(':').map_or((place, None), |(index, at)| (index, Some(at)));
+            Some((topic, suffix)) if !topic.is_empty() => {
+                let (index, offset) = suffix.split_once(':').map_or((suffix, None), |(index, at)| (index, Some(at)));
                 let partition =
                     index.parse().ok().filter(|index| *index >= 0).map(|index| Partition::new(topic, index));
                 let offset = offset.map(|offset| offset.parse().ok().filter(|offset| *offset >= 0));

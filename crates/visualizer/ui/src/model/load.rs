@@ -1,4 +1,4 @@
-//! Loading: off the caller's thread, in chunks of lines, parsed by two threads, indexed by a third.
+//! Loads a trace in the background. One thread reads chunks of lines, two parse them, and another builds the model.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -13,16 +13,15 @@ use trace::{Event, EventId, Header, TraceError, TraceReader};
 
 use super::{Follower, Model, RunRecord};
 
-/// Bytes of lines in a chunk: large enough that handing it over costs nothing, small enough for smooth progress.
-const CHUNK: usize = 1 << 20;
-/// Threads that parse.
-const PARSERS: usize = 2;
-/// Chunks waiting between two threads: bounds the memory.
-const WAITING: usize = 4;
-/// The longest line that is looked at: longer ones are no events.
-const LONGEST_LINE: usize = 64 << 20;
+/// Large enough that passing a chunk between threads is cheap, and small enough for smooth progress.
+const CHUNK_BYTES: usize = 1 << 20;
+const PARSER_THREADS: usize = 2;
+/// The number of chunks queued between two threads, which bounds memory use.
+const QUEUE_CAPACITY: usize = 4;
+/// A longer line cannot be an event, and ends reading.
+const MAX_LINE_BYTES: usize = 64 << 20;
 
-/// Why a file cannot be shown at all.
+/// The reason why a file cannot be opened at all.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LoadError(pub String);
 
@@ -34,19 +33,19 @@ impl std::fmt::Display for LoadError {
 
 impl std::error::Error for LoadError {}
 
-/// How far loading is.
+/// The progress of a load.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Progress {
-    /// Bytes of the file read.
+    /// Bytes read from the file.
     pub bytes: u64,
-    /// Bytes it has; 0 where unknown.
+    /// The file's size in bytes, or 0 if unknown.
     pub total: u64,
     /// Events read.
     pub events: u64,
 }
 
 impl Progress {
-    /// 0 to 1.
+    /// The fraction of the file that was read, from 0 to 1.
     pub fn fraction(&self) -> f32 {
         if self.total == 0 { 0.0 } else { (self.bytes as f32 / self.total as f32).min(1.0) }
     }
@@ -60,15 +59,15 @@ struct Counters {
     cancelled: AtomicBool,
 }
 
-/// What loading gives.
+/// The result of a load.
 pub struct Loaded {
-    /// The trace.
+    /// The indexed trace.
     pub model: Model,
-    /// Follows the file as it grows; only plain JSON lines can be followed.
+    /// Follows the file as it grows. `None` for a compressed file.
     pub follower: Option<Follower>,
 }
 
-/// A file being loaded. Dropping it cancels.
+/// A load in progress. Dropping it cancels the load.
 pub struct Loading {
     counters: Arc<Counters>,
     result: Mutex<Receiver<Result<Loaded, LoadError>>>,
@@ -80,20 +79,20 @@ pub fn load(path: &Path) -> Loading {
     let (sender, receiver) = channel();
     let (own, path) = (Arc::clone(&counters), path.to_owned());
     thread::spawn(move || {
-        // Nobody listens after a cancel.
+        // The receiver is gone if the load was dropped.
         let _ = sender.send(load_file(&path, &own));
     });
     Loading { counters, result: Mutex::new(receiver) }
 }
 
 impl Loading {
-    /// How far it is.
+    /// The bytes and events read so far.
     pub fn progress(&self) -> Progress {
         let of = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         Progress { bytes: of(&self.counters.bytes), total: of(&self.counters.total), events: of(&self.counters.events) }
     }
 
-    /// The result, once; `None` while it is not there.
+    /// Takes the result, or returns `None` if the load is still running.
     pub fn poll(&mut self) -> Option<Result<Loaded, LoadError>> {
         let receiver = self.result.get_mut().unwrap_or_else(std::sync::PoisonError::into_inner);
         match receiver.try_recv() {
@@ -106,13 +105,13 @@ impl Loading {
     /// Waits for the result.
     ///
     /// # Errors
-    /// When the file cannot be read, or is no trace that this build knows.
+    /// If the file cannot be read, or is not a trace that this build supports.
     pub fn wait(self) -> Result<Loaded, LoadError> {
         let receiver = self.result.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         receiver.recv().unwrap_or_else(|_| Err(LoadError("loading stopped unexpectedly".into())))
     }
 
-    /// Stops it; what was read so far is the result.
+    /// Stops the load. The result contains the events read so far.
     pub fn cancel(&self) {
         self.counters.cancelled.store(true, Ordering::Relaxed);
     }
@@ -124,10 +123,10 @@ impl Drop for Loading {
     }
 }
 
-/// Reads a whole trace that lies in memory.
+/// Parses a whole trace from memory.
 ///
 /// # Errors
-/// When it is no trace that this build knows.
+/// If `bytes` is not a trace that this build supports.
 pub fn parse_bytes(bytes: &[u8]) -> Result<Model, LoadError> {
     let counters = Counters::default();
     counters.total.store(bytes.len() as u64, Ordering::Relaxed);
@@ -148,24 +147,24 @@ fn load_file(path: &PathBuf, counters: &Counters) -> Result<Loaded, LoadError> {
     Ok(Loaded { model, follower })
 }
 
-/// Where a plain file was read to.
+/// The position up to which an uncompressed file was read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct End {
+pub(crate) struct ReadPosition {
     /// The byte after the last whole line.
     pub(crate) byte: u64,
-    /// How many lines that are.
+    /// The number of lines read.
     pub(crate) line: u64,
-    /// The last event.
+    /// The id of the last event read.
     pub(crate) last: EventId,
 }
 
-/// Counts what is read.
-struct Counted<'a, R> {
+/// Counts the bytes read.
+struct CountingReader<'a, R> {
     inner: R,
     counters: &'a Counters,
 }
 
-impl<R: Read> Read for Counted<'_, R> {
+impl<R: Read> Read for CountingReader<'_, R> {
     fn read(&mut self, into: &mut [u8]) -> std::io::Result<usize> {
         let count = self.inner.read(into)?;
         self.counters.bytes.fetch_add(count as u64, Ordering::Relaxed);
@@ -173,69 +172,69 @@ impl<R: Read> Read for Counted<'_, R> {
     }
 }
 
-/// Whole lines.
+/// A run of whole lines.
 struct Chunk {
-    place: usize,
+    index: usize,
     bytes: Vec<u8>,
-    /// Whether the file ends here, and with an error.
+    /// `Some` for the last chunk, with the read error if there was one.
     end: Option<Option<std::io::Error>>,
 }
 
-/// What a chunk holds, up to the first line that is broken.
-struct Parsed {
+/// A chunk's events, up to the first invalid line.
+struct ParsedChunk {
     events: Vec<Event>,
     bytes: usize,
-    problem: Option<Wrong>,
+    problem: Option<LineError>,
 }
 
-/// What is wrong with a line, wherever in the file it is.
-enum Wrong {
-    /// The file ends in it.
+/// An error in a line whose number is not known yet.
+enum LineError {
+    /// The file ends in the middle of the line.
     Cut,
-    /// It is no event.
+    /// The line is not a valid event.
     Line { column: usize, reason: String },
-    /// It could not be read.
+    /// Reading the line failed.
     Unreadable(std::io::Error),
 }
 
-impl Wrong {
+impl LineError {
     fn at(self, line: u64, complete: u64) -> TraceError {
         match self {
-            Wrong::Cut => TraceError::Truncated { line, complete },
-            Wrong::Line { column, reason } => TraceError::Line { line, column, reason },
-            Wrong::Unreadable(source) => TraceError::Read { line, source },
+            LineError::Cut => TraceError::Truncated { line, complete },
+            LineError::Line { column, reason } => TraceError::Line { line, column, reason },
+            LineError::Unreadable(source) => TraceError::Read { line, source },
         }
     }
 }
 
-/// Reads a trace; also where a plain one ended.
-fn read(input: impl Read + Send, counters: &Counters) -> Result<(Model, Option<End>), LoadError> {
-    let told = |error: TraceError| LoadError(error.to_string());
-    let failed = |source| told(TraceError::Read { line: 1, source });
-    let mut input = BufReader::with_capacity(1 << 16, Counted { inner: input, counters });
+/// Reads a trace. For an uncompressed one, also returns the position at which reading ended.
+fn read(input: impl Read + Send, counters: &Counters) -> Result<(Model, Option<ReadPosition>), LoadError> {
+    let load_error = |error: TraceError| LoadError(error.to_string());
+    let failed = |source| load_error(TraceError::Read { line: 1, source });
+    let mut input = BufReader::with_capacity(1 << 16, CountingReader { inner: input, counters });
     let compressed = std::io::BufRead::fill_buf(&mut input).map_err(failed)?.starts_with(&[0x28, 0xb5, 0x2f, 0xfd]);
     let mut input: Box<dyn Read + Send + '_> =
         if compressed { Box::new(zstd::Decoder::with_buffer(input).map_err(failed)?) } else { Box::new(input) };
     let (head, rest) = first_line(&mut input).map_err(failed)?;
-    let header = TraceReader::new(head.as_slice()).map_err(told)?.header().clone();
+    let header = TraceReader::new(head.as_slice()).map_err(load_error)?.header().clone();
     let (model, mut end) = thread::scope(|scope| {
-        let (to_parsers, chunks) = sync_channel::<Chunk>(WAITING);
+        let (to_parsers, chunks) = sync_channel::<Chunk>(QUEUE_CAPACITY);
         let chunks = Arc::new(Mutex::new(chunks));
-        let (to_index, parsed) = sync_channel::<(usize, Parsed)>(WAITING);
-        for _ in 0..PARSERS {
+        let (to_index, parsed) = sync_channel::<(usize, ParsedChunk)>(QUEUE_CAPACITY);
+        for _ in 0..PARSER_THREADS {
             let (chunks, to_index) = (Arc::clone(&chunks), to_index.clone());
             scope.spawn(move || parse_chunks(&chunks, &to_index));
         }
-        // Only the parsers hold these from here on: when they end, the other sides notice.
+        // Only the parsers may hold these, so that the channels close when the parsers exit.
         drop((chunks, to_index));
         scope.spawn(move || read_chunks(input, rest, &to_parsers, counters));
-        index(header, &parsed, counters)
+        build_model(header, &parsed, counters)
     });
     end.byte += head.len() as u64;
     Ok((model, (!compressed).then_some(end)))
 }
 
-/// The first line, and what was read beyond it.
+/// Returns the first line and the bytes that were read beyond it.
 fn first_line(input: &mut dyn Read) -> std::io::Result<(Vec<u8>, Vec<u8>)> {
     let mut bytes = Vec::new();
     let mut more = vec![0; 1 << 16];
@@ -247,68 +246,69 @@ fn first_line(input: &mut dyn Read) -> std::io::Result<(Vec<u8>, Vec<u8>)> {
             let rest = bytes.split_off(seen + end + 1);
             return Ok((bytes, rest));
         }
-        if count == 0 || bytes.len() > LONGEST_LINE {
+        if count == 0 || bytes.len() > MAX_LINE_BYTES {
             return Ok((bytes, Vec::new()));
         }
     }
 }
 
 fn read_chunks(mut input: impl Read, mut rest: Vec<u8>, chunks: &SyncSender<Chunk>, counters: &Counters) {
-    for place in 0.. {
-        let mut bytes = std::mem::take(&mut rest);
+    for index in 0.. {
+        let mut bytes = std::mem::append_chunk(&mut rest);
         // A line longer than a chunk makes the chunk longer.
         let (lines, end) = loop {
-            bytes.reserve(CHUNK);
+            bytes.reserve(CHUNK_BYTES);
             let seen = bytes.len();
-            let result = input.by_ref().take(CHUNK as u64).read_to_end(&mut bytes);
-            let ended = result.as_ref().is_ok_and(|count| *count < CHUNK) || counters.cancelled.load(Ordering::Relaxed);
+            let result = input.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut bytes);
+            let ended =
+                result.as_ref().is_ok_and(|count| *count < CHUNK_BYTES) || counters.cancelled.load(Ordering::Relaxed);
             if result.is_err() || ended {
                 break (bytes.len(), Some(result.err()));
             }
             if let Some(last) = bytes[seen..].iter().rposition(|byte| *byte == b'\n') {
                 break (seen + last + 1, None);
             }
-            if bytes.len() > LONGEST_LINE {
+            if bytes.len() > MAX_LINE_BYTES {
                 break (bytes.len(), Some(None));
             }
         };
         rest = bytes.split_off(lines);
         let last = end.is_some();
-        if chunks.send(Chunk { place, bytes, end }).is_err() || last {
+        if chunks.send(Chunk { index, bytes, end }).is_err() || last {
             return;
         }
     }
 }
 
-fn parse_chunks(chunks: &Mutex<Receiver<Chunk>>, to_index: &SyncSender<(usize, Parsed)>) {
+fn parse_chunks(chunks: &Mutex<Receiver<Chunk>>, to_index: &SyncSender<(usize, ParsedChunk)>) {
     loop {
         let next = chunks.lock().unwrap_or_else(std::sync::PoisonError::into_inner).recv();
         let Ok(chunk) = next else { return };
         let mut parsed = parse_lines(&chunk.bytes, chunk.end.is_some());
-        if let (None | Some(Wrong::Cut), Some(error)) = (&parsed.problem, chunk.end.flatten()) {
+        if let (None | Some(LineError::Cut), Some(error)) = (&parsed.problem, chunk.end.flatten()) {
             let cut = error.kind() == std::io::ErrorKind::UnexpectedEof;
-            parsed.problem = Some(if cut { Wrong::Cut } else { Wrong::Unreadable(error) });
+            parsed.problem = Some(if cut { LineError::Cut } else { LineError::Unreadable(error) });
         }
-        if to_index.send((chunk.place, parsed)).is_err() {
+        if to_index.send((chunk.index, parsed)).is_err() {
             return;
         }
     }
 }
 
-/// Parses whole lines; the last one may be cut where the file ends.
-fn parse_lines(bytes: &[u8], at_end: bool) -> Parsed {
-    let mut parsed = Parsed { events: Vec::with_capacity(bytes.len() / 120), bytes: 0, problem: None };
+/// Parses whole lines. With `at_end`, the last one may be truncated.
+fn parse_lines(bytes: &[u8], at_end: bool) -> ParsedChunk {
+    let mut parsed = ParsedChunk { events: Vec::with_capacity(bytes.len() / 120), bytes: 0, problem: None };
     for text in bytes.split_inclusive(|byte| *byte == b'\n') {
         match Event::from_line(text) {
             Ok(event) => parsed.events.push(event),
             Err(_) if at_end && !text.ends_with(b"\n") => {
-                parsed.problem = Some(Wrong::Cut);
+                parsed.problem = Some(LineError::Cut);
                 break;
             }
             Err(error) => {
-                let told = error.to_string();
-                let reason = told.rfind(" at line ").map_or(told.as_str(), |end| &told[..end]).to_owned();
-                parsed.problem = Some(Wrong::Line { column: error.column(), reason });
+                let message = error.to_string();
+                let reason = message.rfind(" at line ").map_or(message.as_str(), |end| &message[..end]).to_owned();
+                parsed.problem = Some(LineError::Line { column: error.column(), reason });
                 break;
             }
         }
@@ -318,16 +318,16 @@ fn parse_lines(bytes: &[u8], at_end: bool) -> Parsed {
 }
 
 /// Puts the parsed chunks in order, checks ids and causes, and builds the model.
-fn index(header: Header, parsed: &Receiver<(usize, Parsed)>, counters: &Counters) -> (Model, End) {
+fn build_model(header: Header, parsed: &Receiver<(usize, ParsedChunk)>, counters: &Counters) -> (Model, ReadPosition) {
     let mut model = Model::empty(header);
-    let mut end = End { byte: 0, line: 1, last: EventId::ROOT };
+    let mut end = ReadPosition { byte: 0, line: 1, last: EventId::ROOT };
     let mut early = BTreeMap::new();
     let mut wanted = 0;
-    while let Ok((place, chunk)) = parsed.recv() {
-        early.insert(place, chunk);
+    while let Ok((index, chunk)) = parsed.recv() {
+        early.insert(index, chunk);
         while let Some(chunk) = early.remove(&wanted) {
             wanted += 1;
-            let problem = take(&mut model, chunk, &mut end);
+            let problem = append_chunk(&mut model, chunk, &mut end);
             counters.events.store(model.len() as u64, Ordering::Relaxed);
             reserve(&mut model, counters, wanted);
             if problem.is_some() {
@@ -339,7 +339,8 @@ fn index(header: Header, parsed: &Receiver<(usize, Parsed)>, counters: &Counters
     (model, end)
 }
 
-/// After a few chunks the number of events can be told from the bytes: one allocation instead of doubling.
+/// After a few chunks, estimates the number of events from the file's size and allocates once, to avoid repeated
+/// doubling.
 fn reserve(model: &mut Model, counters: &Counters, chunks: usize) {
     let (bytes, total) = (counters.bytes.load(Ordering::Relaxed), counters.total.load(Ordering::Relaxed));
     if chunks == 8 && bytes > 0 {
@@ -348,41 +349,42 @@ fn reserve(model: &mut Model, counters: &Counters, chunks: usize) {
     }
 }
 
-/// Takes over the sound events of a chunk; what is wrong after them. Every line so far was an event, or the header.
-fn take(model: &mut Model, chunk: Parsed, end: &mut End) -> Option<String> {
-    let Parsed { mut events, bytes, problem } = chunk;
-    let (sound, wrong) = check(&events, end.line + 1, end.last, model.is_empty());
-    if sound == events.len() {
+/// Appends a chunk's valid events to the model, and returns the error that follows them, if any. All earlier lines must
+/// have been events or the header.
+fn append_chunk(model: &mut Model, chunk: ParsedChunk, end: &mut ReadPosition) -> Option<String> {
+    let ParsedChunk { mut events, bytes, problem } = chunk;
+    let (valid, failure) = check_order(&events, end.line + 1, end.last, model.is_empty());
+    if valid == events.len() {
         end.byte += bytes as u64;
     }
-    events.truncate(sound);
+    events.truncate(valid);
     end.last = events.last().map_or(end.last, |event| event.id);
-    end.line += sound as u64;
+    end.line += valid as u64;
     model.append(events);
-    let wrong = wrong.or(problem.map(|problem| problem.at(end.line + 1, model.len() as u64)));
-    wrong.map(|error| error.to_string())
+    let failure = failure.or(problem.map(|problem| problem.at(end.line + 1, model.len() as u64)));
+    failure.map(|error| error.to_string())
 }
 
-/// How many of `events` follow each other as they must, and what is wrong with the next one.
-fn check(events: &[Event], first_line: u64, mut last: EventId, mut first: bool) -> (usize, Option<TraceError>) {
-    for (place, event) in events.iter().enumerate() {
-        let line = first_line + place as u64;
+/// Returns how many leading events have consecutive ids and earlier causes, and the error of the next one.
+fn check_order(events: &[Event], first_line: u64, mut last: EventId, mut first: bool) -> (usize, Option<TraceError>) {
+    for (index, event) in events.iter().enumerate() {
+        let line = first_line + index as u64;
         let follows = if first { event.id > last } else { Some(event.id.0) == last.0.checked_add(1) };
         if !follows {
-            return (place, Some(TraceError::OutOfOrder { line, found: event.id, last }));
+            return (index, Some(TraceError::OutOfOrder { line, found: event.id, last }));
         }
         if event.cause >= event.id {
-            return (place, Some(TraceError::CauseInFuture { line, found: event.id, cause: event.cause }));
+            return (index, Some(TraceError::CauseInFuture { line, found: event.id, cause: event.cause }));
         }
         (last, first) = (event.id, false);
     }
     (events.len(), None)
 }
 
-/// Adds what a followed file has gained: whole lines only. How many events that are.
-pub(crate) fn append_lines(model: &mut Model, bytes: &[u8], end: &mut End) -> usize {
+/// Appends new whole lines of a followed file, and returns the number of events added.
+pub(crate) fn append_lines(model: &mut Model, bytes: &[u8], end: &mut ReadPosition) -> usize {
     let before = model.len();
-    // The last event may have been read without its line's end.
+    // The last event may have been read before its newline was written.
     let bytes = match bytes.split_first() {
         Some((b'\n', rest)) => {
             end.byte += 1;
@@ -391,7 +393,7 @@ pub(crate) fn append_lines(model: &mut Model, bytes: &[u8], end: &mut End) -> us
         _ => bytes,
     };
     let parsed = parse_lines(bytes, false);
-    let problem = take(model, parsed, end);
+    let problem = append_chunk(model, parsed, end);
     model.set_problem(problem);
     model.len() - before
 }

@@ -1,6 +1,7 @@
-//! A trace in memory and the answers to all questions about it. No egui, no drawing.
+//! Holds a trace in memory with its indexes, and provides queries on it. Does not use egui.
 //!
-//! An event is named by its *index* in [`Model::events`]; its id is that plus a constant (ring traces begin late).
+//! An event is identified by its *index* in [`Model::events`]. Its id is the index plus a constant, because a
+//! ring-buffer trace lacks the first events.
 
 mod comparison;
 mod effects;
@@ -8,10 +9,10 @@ mod facts;
 mod flights;
 mod follow;
 mod groups;
-mod happened;
 mod history;
 mod index;
 mod life;
+mod life_event;
 mod likelihood;
 mod link;
 mod load;
@@ -33,22 +34,22 @@ use scenario::Plan;
 use state::{Causes, ClusterState, KeyFrames};
 use trace::{Event, EventId, EventKind, Header, Name, Partition};
 
-pub use comparison::{Parting, parting};
+pub use comparison::{Divergence, first_divergence};
 pub use facts::{Class, Severity, classify};
 pub use flights::{Fate, Flying};
 pub use follow::Follower;
 pub use groups::{Generation, GroupHistory, Groups, Owned};
-pub use happened::Happened;
 pub use history::{ControllerSpan, Downtime, History, IsrStep, LeaderSpan, Removal};
 pub use index::{BLOCK, Index};
 pub use life::{Life, LifeStep, ReaderFate};
+pub use life_event::LifeEvent;
 pub use likelihood::{Likelihood, LikelyJump, LikelyPoint};
 pub use link::{At, FocusLink};
 pub use load::{LoadError, Loaded, Loading, Progress, load, parse_bytes};
 pub use notes::{OwnNote, OwnNotes};
 pub use outline::{FaultItem, MarkItem, NodeItem, NodeRole, Outline, TopicItem, ViolationItem};
 pub use record::{RecordCounts, RunRecord};
-pub use record_search::{MOST_RECORDS, RecordSearch};
+pub use record_search::{MAX_RECORDS, RecordSearch};
 pub use records::{Joined, RecordId, Records, text_of};
 pub use search::{NAMED, Query};
 pub use services::{Awaited, Reader, Services, Wait, Work, service_of};
@@ -56,13 +57,16 @@ pub use story::{Caption, CaptionKind};
 pub use tally::{Counted, Latency, Tallies};
 pub use transactions::{Transaction, Transactions};
 
+#[allow(deprecated)]
+pub use crate::compat::{Happened, MOST_RECORDS, Parting, parting};
+
 use effects::Effects;
 use flights::Flights;
 
-/// The bundled trace: with acks=1, a cut-off leader loses what it acknowledged.
+/// The bundled trace: with acks=1, an isolated leader loses acknowledged records.
 const EXAMPLE: &[u8] = include_bytes!("../../assets/acks-one-loses.jsonl.zst");
 
-/// Which way to look.
+/// The direction of a search or step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Direction {
     /// Towards the end.
@@ -71,14 +75,14 @@ pub enum Direction {
     Backward,
 }
 
-/// What a jump key looks for.
+/// The target of a jump key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Jump {
-    /// The event that commits a violation, or its report where that is unknown.
+    /// The event that committed a violation, or the report if that event is unknown.
     Violation,
-    /// A stored leader that is another one than before.
+    /// A change of a partition's stored leader.
     LeaderChange,
-    /// A fault begun or healed.
+    /// The start or healing of a fault.
     Fault,
     /// A note of the scenario.
     Note,
@@ -86,14 +90,14 @@ pub enum Jump {
     Severe,
 }
 
-/// Why an event happened.
+/// The causes of an event, as event indexes.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Explanation {
-    /// From the event itself back to the fault behind it, or to where its chain begins.
+    /// The causal chain, from the event itself back to a fault or to the chain's root.
     pub steps: Vec<usize>,
-    /// Where the steps meet no fault: the last one that had begun.
+    /// The last fault that had begun, if `steps` contains no fault.
     pub suspect: Option<usize>,
-    /// What else proves a violation, each with the other fault that is behind it.
+    /// Further evidence for a violation, each item with the other fault that caused it.
     pub also: Vec<(usize, usize)>,
 }
 
@@ -115,12 +119,13 @@ pub struct Model {
     outline: Outline,
     record: Option<RunRecord>,
     frames: KeyFrames,
-    /// The state asked for last and the number of events folded into it: moving on from it is cheaper than from a key frame.
-    near: Mutex<Option<(usize, Arc<ClusterState>)>>,
+    /// The last requested state and the number of events folded into it. Continuing from it is cheaper than from a key
+    /// frame.
+    last_state_requested: Mutex<Option<(usize, Arc<ClusterState>)>>,
 }
 
 impl Model {
-    /// A model of these events, which are in order of id. `problem` says what is wrong with the file after them.
+    /// Indexes `events`, which must be sorted by id. `problem` is the error that ended reading after them.
     pub fn new(header: Header, events: Vec<Event>, problem: Option<String>) -> Model {
         let mut model = Model::empty(header);
         model.problem = problem;
@@ -128,7 +133,6 @@ impl Model {
         model
     }
 
-    /// A model without events yet.
     pub(crate) fn empty(header: Header) -> Model {
         let plan = Plan::parse("plan.toml", &header.plan).ok();
         Model {
@@ -148,19 +152,19 @@ impl Model {
             tallies: Tallies::default(),
             record: None,
             frames: KeyFrames::default(),
-            near: Mutex::new(None),
+            last_state_requested: Mutex::new(None),
         }
     }
 
-    /// The bundled example trace.
+    /// Loads the bundled example trace.
     ///
     /// # Panics
-    /// Never: a test reads it.
+    /// If the bundled trace is invalid, which a test rules out.
     pub fn example() -> Model {
-        parse_bytes(EXAMPLE).expect("the bundled trace is sound")
+        parse_bytes(EXAMPLE).expect("failed to parse the bundled trace")
     }
 
-    /// Adds events that follow the present ones.
+    /// Appends events to the end of the trace.
     pub fn extend(&mut self, events: Vec<Event>) {
         for event in &events {
             self.push(event);
@@ -168,9 +172,9 @@ impl Model {
         }
     }
 
-    /// Takes over a batch without cloning: the indexes first, then the events themselves.
+    /// Indexes and appends a batch without cloning it.
     pub(crate) fn append(&mut self, mut batch: Vec<Event>) {
-        // An event's indexes read earlier events, also of the same batch: move them one by one.
+        // Indexing an event reads earlier events, including those of this batch, so move them one by one.
         for event in batch.drain(..) {
             self.push(&event);
             self.events.push(event);
@@ -178,21 +182,21 @@ impl Model {
     }
 
     fn push(&mut self, event: &Event) {
-        let place = self.events.len();
-        assert!(place < u32::MAX as usize, "a model holds at most 2^32 events");
+        let index = self.events.len();
+        assert!(index < u32::MAX as usize, "a model holds at most 2^32 events");
         let cause = self.index_of(event.cause);
         self.index.push(event);
         self.effects.push(cause);
-        self.flights.push(&self.events, place, event, cause);
-        self.records.push(&self.events, place, event, cause);
-        self.tallies.push(&self.events, &self.records, place, event);
-        self.history.push(place, event, self.frames.state());
-        self.outline.push(place, event, cause, self.plan.as_ref());
-        self.groups.push(place, event, self.frames.state());
-        self.transactions.push(place, event);
+        self.flights.push(&self.events, index, event, cause);
+        self.records.push(&self.events, index, event, cause);
+        self.tallies.push(&self.events, &self.records, index, event);
+        self.history.push(index, event, self.frames.state());
+        self.outline.push(index, event, cause, self.plan.as_ref());
+        self.groups.push(index, event, self.frames.state());
+        self.transactions.push(index, event);
         let outages = Services::outages(event, self.frames.state());
         self.frames.push(event);
-        self.services.push((place, event), outages, self.frames.state(), &self.transactions);
+        self.services.push((index, event), outages, self.frames.state(), &self.transactions);
     }
 
     pub(crate) fn reserve(&mut self, events: usize) {
@@ -212,12 +216,12 @@ impl Model {
         &self.header
     }
 
-    /// The plan in the header, where this build can read it.
+    /// The plan from the header, if this build can parse it.
     pub fn plan(&self) -> Option<&Plan> {
         self.plan.as_ref()
     }
 
-    /// What is wrong with the file after the events that are shown.
+    /// The error that ended reading before the end of the file, if any.
     pub fn problem(&self) -> Option<&str> {
         self.problem.as_deref()
     }
@@ -227,12 +231,12 @@ impl Model {
         &self.events
     }
 
-    /// How many there are.
+    /// The number of events.
     pub fn len(&self) -> usize {
         self.events.len()
     }
 
-    /// Whether there is none.
+    /// Whether the trace has no events.
     pub fn is_empty(&self) -> bool {
         self.events.is_empty()
     }
@@ -243,22 +247,22 @@ impl Model {
         (at(self.events.first()), at(self.events.last()))
     }
 
-    /// The time of an event, ns; of the last one where the index lies beyond.
+    /// The time of an event in ns, or of the last event if `index` is out of range.
     pub fn at(&self, index: usize) -> u64 {
         self.index.at(index)
     }
 
-    /// The last event at or before a time (ns); 0 where all are later.
+    /// The index of the last event at or before `time` (ns), or 0 if all are later.
     pub fn index_at(&self, time: u64) -> usize {
         self.first_after(time).saturating_sub(1)
     }
 
-    /// The first event later than a time (ns); the number of events where none is.
+    /// The index of the first event after `time` (ns), or the number of events if there is none.
     pub fn first_after(&self, time: u64) -> usize {
         self.index.first_after(&self.events, time)
     }
 
-    /// The index of the event with this id, where the trace holds it.
+    /// The index of the event with this id, if the trace has it.
     pub fn index_of(&self, id: EventId) -> Option<usize> {
         let first = self.events.first()?.id.0;
         let index = usize::try_from(id.0.checked_sub(first)?).ok()?;
@@ -272,27 +276,33 @@ impl Model {
 
     /// The cluster after the first `count` events.
     pub fn state_after(&self, count: usize) -> Arc<ClusterState> {
-        let mut near = self.near.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        let state = self.frames.state_after(&self.events, count, near.as_ref().map(|(count, state)| (*count, state)));
-        *near = Some((count, Arc::clone(&state)));
+        let mut last_state_requested =
+            self.last_state_requested.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let state = self.frames.state_after(
+            &self.events,
+            count,
+            last_state_requested.as_ref().map(|(count, state)| (*count, state)),
+        );
+        *last_state_requested = Some((count, Arc::clone(&state)));
         state
     }
 
-    /// Why an event happened, the same as in `odradek show --why`.
+    /// Finds the causes of an event, as `odradek show --why` does.
     pub fn explain(&self, index: usize) -> Explanation {
         let Some(event) = self.events.get(index) else { return Explanation::default() };
         let causes = Causes::with_faults(&self.events, &self.history.faults).with_silences(&self.history.silences);
         let (steps, suspect) = causes.explain(event.id);
-        let place = |event: &Event| self.index_of(event.id);
+        let index_of = |event: &Event| self.index_of(event.id);
         let also = causes.also(event.id).into_iter();
         Explanation {
-            steps: steps.into_iter().filter_map(place).collect(),
-            suspect: suspect.and_then(place),
-            also: also.filter_map(|(proof, fault)| Some((place(proof)?, place(fault)?))).collect(),
+            steps: steps.into_iter().filter_map(index_of).collect(),
+            suspect: suspect.and_then(index_of),
+            also: also.filter_map(|(proof, fault)| Some((index_of(proof)?, index_of(fault)?))).collect(),
         }
     }
 
-    /// From an event back to what began it: itself first. A violation always ends at a fault, where there was one.
+    /// The causal chain from an event back to its root, starting with the event. A violation's chain always ends at a
+    /// fault if there was one.
     pub fn why(&self, index: usize) -> Vec<usize> {
         let Explanation { mut steps, suspect, .. } = self.explain(index);
         let violated = matches!(self.events.get(index).map(|event| &event.kind), Some(EventKind::Violation { .. }));
@@ -305,7 +315,7 @@ impl Model {
         self.effects.of(index)
     }
 
-    /// All that this event led to, directly or not, in order; at most `limit`.
+    /// Up to `limit` direct and indirect effects of an event, in order.
     pub fn consequences(&self, index: usize, limit: usize) -> Vec<usize> {
         let mut open: BTreeSet<usize> = self.effects(index).into_iter().collect();
         let mut reached = Vec::new();
@@ -319,12 +329,12 @@ impl Model {
         reached
     }
 
-    /// The group of an event's kind.
+    /// The class of an event's kind.
     pub fn class(&self, index: usize) -> Class {
         self.index.class(index)
     }
 
-    /// How much an event matters.
+    /// The severity of an event.
     pub fn severity(&self, index: usize) -> Severity {
         self.index.severity(index)
     }
@@ -334,17 +344,17 @@ impl Model {
         self.events.get(index).map_or("", |event| event.kind.name())
     }
 
-    /// Kinds, counts and severities.
+    /// The index of kinds, counts and severities.
     pub fn index(&self) -> &Index {
         &self.index
     }
 
-    /// Which record is at which offset.
+    /// The mapping between records and offsets.
     pub fn records(&self) -> &Records {
         &self.records
     }
 
-    /// What lasts: leaders, ISRs, phases, downtimes, removed batches.
+    /// The intervals of the run, such as phases, downtimes, leaderships and ISRs.
     pub fn history(&self) -> &History {
         &self.history
     }
@@ -359,17 +369,17 @@ impl Model {
         &self.groups
     }
 
-    /// What services did and waited for.
+    /// The activity and waits of user services.
     pub fn services(&self) -> &Services {
         &self.services
     }
 
-    /// The waits of a service, in order of their beginning.
+    /// The waits of a service, sorted by start.
     pub fn waits(&self, service: Name) -> Vec<Wait> {
         self.services.waits(service, self.last_state(), &self.transactions)
     }
 
-    /// Counts and latencies of any stretch of the run.
+    /// Counts and latencies for any range of events.
     pub fn tallies(&self) -> &Tallies {
         &self.tallies
     }
@@ -379,37 +389,37 @@ impl Model {
         self.frames.state()
     }
 
-    /// What the runner wrote beside the trace, where it did.
+    /// The `verdict.json` next to the trace, if there is one.
     pub fn record(&self) -> Option<&RunRecord> {
         self.record.as_ref()
     }
 
-    /// What the side panel lists.
+    /// The lists of the outline panel.
     pub fn outline(&self) -> &Outline {
         &self.outline
     }
 
-    /// The frames under way at a time (ns), `index` being the last event at or before it.
+    /// The frames in flight at `time` (ns). `index` is the last event at or before that time.
     pub fn flying(&self, index: usize, time: u64) -> Vec<Flying> {
         self.flights.at(self, index, time)
     }
 
-    /// The delivery or loss of a sent frame, where the trace holds it.
+    /// The event that delivered or dropped a sent frame, if the trace has it.
     pub fn fate_of(&self, sent: usize) -> Option<(usize, Fate)> {
         self.flights.fate(self, sent)
     }
 
-    /// The nearest moment of this sort strictly after or before `from`.
+    /// The nearest jump target strictly after or before `from`.
     pub fn next(&self, jump: Jump, from: usize, direction: Direction) -> Option<usize> {
-        let nearest = |places: &mut dyn Iterator<Item = usize>| match direction {
-            Direction::Forward => places.filter(|place| *place > from).min(),
-            Direction::Backward => places.filter(|place| *place < from).max(),
+        let nearest = |indexes: &mut dyn Iterator<Item = usize>| match direction {
+            Direction::Forward => indexes.filter(|index| *index > from).min(),
+            Direction::Backward => indexes.filter(|index| *index < from).max(),
         };
         match jump {
             Jump::Violation => {
                 nearest(&mut self.outline.violations.iter().map(|item| item.commits.unwrap_or(item.index)))
             }
-            Jump::LeaderChange => nearest(&mut self.history.leader_changes.iter().map(|place| *place as usize)),
+            Jump::LeaderChange => nearest(&mut self.history.leader_changes.iter().map(|index| *index as usize)),
             Jump::Fault => {
                 nearest(
                     &mut self.outline.faults.iter().flat_map(|fault| {
@@ -417,7 +427,7 @@ impl Model {
                     }),
                 )
             }
-            Jump::Note => nearest(&mut self.outline.notes.iter().map(|place| *place as usize)),
+            Jump::Note => nearest(&mut self.outline.notes.iter().map(|index| *index as usize)),
             Jump::Severe => match direction {
                 Direction::Forward => self.index.first_of(from + 1..self.len(), Severity::Warning),
                 Direction::Backward => self.index.last_of(0..from, Severity::Warning),
@@ -429,12 +439,12 @@ impl Model {
     pub fn along_lane(&self, index: usize, direction: Direction) -> Option<usize> {
         let node = self.events.get(index)?.node;
         match direction {
-            Direction::Forward => (index + 1..self.len()).find(|place| self.events[*place].node == node),
-            Direction::Backward => (0..index).rev().find(|place| self.events[*place].node == node),
+            Direction::Forward => (index + 1..self.len()).find(|other| self.events[*other].node == node),
+            Direction::Backward => (0..index).rev().find(|other| self.events[*other].node == node),
         }
     }
 
-    /// Where a deep link points.
+    /// Resolves a deep link to an event index.
     pub fn resolve(&self, at: At) -> Option<usize> {
         match at {
             At::Violation(number) => {
@@ -446,7 +456,7 @@ impl Model {
         }
     }
 
-    /// All partitions that the trace tells of, in order.
+    /// All partitions that appear in the trace, in order.
     pub fn partitions(&self) -> Vec<Partition> {
         let topics = self.outline.topics.iter();
         topics

@@ -1,4 +1,4 @@
-//! Notes of one's own: a small file beside the trace, so that they go where the trace goes.
+//! Stores the user's notes in a small file next to the trace, so that they move with it.
 
 use std::path::{Path, PathBuf};
 
@@ -10,16 +10,16 @@ use super::{At, Model};
 /// A note at an event.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OwnNote {
-    /// When the event happened, such as `22.064s`: a trace written again may count its events otherwise.
+    /// The event's time, such as `22.064s`. Stored because a regenerated trace may number its events differently.
     time: String,
     /// The event's id.
     event: u64,
-    /// What is noted, as it was typed.
+    /// The note as it was typed.
     pub text: String,
 }
 
 impl OwnNote {
-    /// The place of its event in the trace, or of what happened last by then.
+    /// The index of the note's event, or else of the last event at or before the note's time.
     pub fn index(&self, model: &Model) -> Option<usize> {
         let Ok(At::Time(time)) = self.time.parse() else { return None };
         let exact = model.index_of(EventId(self.event)).filter(|index| model.at(*index) == time);
@@ -34,17 +34,17 @@ struct Contents {
     note: Vec<OwnNote>,
 }
 
-/// The notes on a trace.
+/// The user's notes on a trace.
 #[derive(Default, Debug)]
 pub struct OwnNotes {
     file: Option<PathBuf>,
-    /// What is wrong with the file. It is left as it is then.
+    /// The error from reading the file. An unreadable file is never overwritten.
     problem: Option<String>,
     notes: Vec<OwnNote>,
 }
 
 impl OwnNotes {
-    /// The notes beside a trace: `trace.notes.toml` for `trace.jsonl.zst`.
+    /// Loads the notes next to a trace: `trace.notes.toml` for `trace.jsonl.zst`.
     pub fn beside(trace: &Path) -> OwnNotes {
         let name = trace.file_name().unwrap_or_default().to_string_lossy();
         let stem = name.strip_suffix(".zst").unwrap_or(&name);
@@ -62,12 +62,12 @@ impl OwnNotes {
         OwnNotes { file: Some(file), problem, notes }
     }
 
-    /// What is wrong with the file, where it cannot be read.
+    /// The error from reading the file, if any.
     pub fn problem(&self) -> Option<&str> {
         self.problem.as_deref()
     }
 
-    /// All notes in order of time, each with its event's place.
+    /// All notes in time order, each with its event's index.
     pub fn all(&self, model: &Model) -> Vec<(usize, &OwnNote)> {
         let mut all: Vec<(usize, &OwnNote)> =
             self.notes.iter().filter_map(|note| Some((note.index(model)?, note))).collect();
@@ -80,10 +80,10 @@ impl OwnNotes {
         self.notes.iter().find(|note| note.is_at(event))
     }
 
-    /// Notes `text` at an event in place of what was noted there; an empty text removes that.
+    /// Replaces the note at an event and saves the file. An empty text deletes the note.
     ///
     /// # Errors
-    /// When it is not stored, with the reason. The app has the note all the same.
+    /// If the file cannot be saved. The note is still kept in memory.
     pub fn set(&mut self, event: &Event, text: &str) -> Result<(), String> {
         self.notes.retain(|note| !note.is_at(event));
         if !text.trim().is_empty() {
@@ -105,7 +105,7 @@ impl OwnNotes {
             false => {
                 let text =
                     toml::to_string(&Contents { note: self.notes.clone() }).map_err(|error| error.to_string())?;
-                // A reader finds the old file or the new one, never half of one.
+                // Write and rename, so that a reader never sees a partial file.
                 let new = file.with_extension("toml.new");
                 std::fs::write(&new, text).and_then(|()| std::fs::rename(&new, file))
             }
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_note_stays_with_its_trace_and_an_empty_text_removes_it() {
+    fn a_note_is_saved_next_to_its_trace_and_an_empty_text_deletes_it() {
         let (folder, model) = (folder("stay"), Model::example());
         let trace = folder.join("trace.jsonl.zst");
         let event = &model.events()[77];
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_file_is_explained_and_left_as_it_is() {
+    fn an_invalid_notes_file_is_reported_and_not_overwritten() {
         let (folder, model) = (folder("broken"), Model::example());
         let file = folder.join("trace.notes.toml");
         std::fs::write(&file, "note = 7").unwrap();
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_note_whose_event_has_another_number_now_stands_at_its_time() {
+    fn a_note_falls_back_to_its_time_if_the_event_id_changed() {
         let model = Model::example();
         let time = At::Time(model.at(500)).to_string();
         let note = OwnNote { time, event: 3, text: "x".into() };

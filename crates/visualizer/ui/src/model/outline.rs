@@ -1,126 +1,126 @@
-//! What the side panel lists: violations, faults, nodes, topics, marks.
+//! Collects the lists of the outline panel: violations, faults, nodes, topics and marks.
 
 use scenario::Plan;
 use trace::{Event, EventKind, Name};
 
-/// A violation.
+/// A violation in the outline.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ViolationItem {
-    /// Its report.
+    /// The index of the `Violation` event that reports it.
     pub index: usize,
-    /// When it was reported, ns.
+    /// The time of the report, in ns.
     pub at: u64,
     /// The oracle's slug.
     pub oracle: Name,
-    /// Oracle, evidence, place in the protocol.
+    /// The key by which equal failures are grouped: oracle, evidence and protocol step.
     pub signature: Name,
     /// The evidence in a sentence.
     pub summary: String,
-    /// The event that committed it.
+    /// The index of the event that committed the violation.
     pub commits: Option<usize>,
-    /// Whether the scenario expects it.
+    /// Whether the scenario expects the violation.
     pub expected: bool,
 }
 
-/// A fault.
+/// A fault in the outline.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FaultItem {
-    /// Its begin.
+    /// The index of the event that began the fault.
     pub index: usize,
-    /// When it began, ns.
+    /// The start time, in ns.
     pub at: u64,
-    /// Its id in the plan.
+    /// The fault's id in the plan.
     pub fault: Name,
-    /// Its kind in the grammar; empty where it hit nothing.
+    /// The fault's kind as written in a scenario. Empty if the fault had no effect.
     pub kind: Name,
-    /// What it hit.
+    /// The fault's target, such as `broker-1 <-> broker-2`.
     pub target: Name,
-    /// The event that healed it, and when (ns).
+    /// The index and time (ns) of the event that healed the fault.
     pub ended: Option<(usize, u64)>,
-    /// Why it hit nothing.
+    /// The reason why the fault had no effect, if it had none.
     pub without_effect: Option<Name>,
 }
 
-/// What a node is.
+/// A node's role in the run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum NodeRole {
     /// A Kafka broker.
     Broker,
     /// A member of the ensemble, or a controller of a cluster without ZooKeeper.
     ZooKeeper,
-    /// A producer, a consumer, or who reads at the end.
+    /// A producer, a consumer, or the auditor that reads the logs at the end.
     Client,
 }
 
-/// A node.
+/// A node in the outline.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct NodeItem {
-    /// Its name.
+    /// The node's name, such as `broker-1`.
     pub name: Name,
-    /// What it is.
+    /// The role, derived from the name.
     pub role: NodeRole,
 }
 
-/// A topic.
+/// A topic in the outline.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TopicItem {
-    /// Its name.
+    /// The topic's name.
     pub name: Name,
-    /// Its partitions in order.
+    /// The partition numbers, in order.
     pub partitions: Vec<i32>,
 }
 
-/// A mark.
+/// A mark that the run reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MarkItem {
-    /// Which.
+    /// The mark's name.
     pub mark: Name,
-    /// Its event.
+    /// The index of the `Mark` event.
     pub index: usize,
 }
 
-/// Partitions of a topic that are listed: a broken trace must not fill the memory.
-const MOST_PARTITIONS: usize = 4096;
+/// Limits the partitions listed per topic, so that a corrupt trace cannot exhaust memory.
+const MAX_PARTITIONS: usize = 4096;
 
-/// The lists.
+/// The lists of the outline panel.
 #[derive(Clone, Default, Debug)]
 pub struct Outline {
-    /// In order of report.
+    /// In the order in which they were reported.
     pub violations: Vec<ViolationItem>,
-    /// In order of their beginning.
+    /// Sorted by start.
     pub faults: Vec<FaultItem>,
-    /// Brokers, ensemble, clients; by number within.
+    /// Brokers, then the ensemble, then clients, each sorted by number.
     pub nodes: Vec<NodeItem>,
-    /// By name.
+    /// Sorted by name.
     pub topics: Vec<TopicItem>,
-    /// In order.
+    /// In trace order.
     pub marks: Vec<MarkItem>,
     /// The `NoteShown` events, in order.
     pub notes: Vec<u32>,
 }
 
 impl Outline {
-    /// With what the plan says already.
+    /// Creates an outline with the nodes that the plan names.
     pub fn new(plan: Option<&Plan>) -> Outline {
         let mut outline = Outline::default();
         if let Some(plan) = plan {
-            plan.nodes().iter().for_each(|node| outline.node(Name::new(node)));
+            plan.nodes().iter().for_each(|node| outline.add_node(Name::new(node)));
         }
         outline
     }
 
-    /// Notes the event at `place`.
-    pub fn push(&mut self, place: usize, event: &Event, cause: Option<usize>, plan: Option<&Plan>) {
+    /// Indexes the next event.
+    pub fn push(&mut self, index: usize, event: &Event, cause: Option<usize>, plan: Option<&Plan>) {
         if let Some(partition) = event.kind.partition() {
-            self.partition(partition.topic, partition.index);
+            self.add_partition(partition.topic, partition.index);
         }
         match &event.kind {
-            EventKind::NodeStarted { .. } => self.node(event.node),
+            EventKind::NodeStarted { .. } => self.add_node(event.node),
             EventKind::Violation { oracle, signature, summary, .. } => {
                 let expected =
                     plan.is_some_and(|plan| plan.expect.violation.iter().any(|slug| slug == oracle.as_str()));
                 self.violations.push(ViolationItem {
-                    index: place,
+                    index,
                     at: event.at,
                     oracle: *oracle,
                     signature: *signature,
@@ -131,7 +131,7 @@ impl Outline {
             }
             EventKind::FaultBegan { fault, kind, target } => {
                 self.faults.push(FaultItem {
-                    index: place,
+                    index,
                     at: event.at,
                     fault: *fault,
                     kind: *kind,
@@ -143,25 +143,25 @@ impl Outline {
             EventKind::FaultEnded { fault } => {
                 let open = self.faults.iter_mut().rev().find(|item| item.fault == *fault && item.ended.is_none());
                 if let Some(item) = open {
-                    item.ended = Some((place, event.at));
+                    item.ended = Some((index, event.at));
                 }
             }
             EventKind::FaultWithoutEffect { fault, reason } => self.faults.push(FaultItem {
-                index: place,
+                index,
                 at: event.at,
                 fault: *fault,
                 kind: Name::new(""),
                 target: Name::new(""),
-                ended: Some((place, event.at)),
+                ended: Some((index, event.at)),
                 without_effect: Some(*reason),
             }),
-            EventKind::Mark { mark } => self.marks.push(MarkItem { mark: *mark, index: place }),
-            EventKind::NoteShown { .. } => self.notes.push(place as u32),
+            EventKind::Mark { mark } => self.marks.push(MarkItem { mark: *mark, index }),
+            EventKind::NoteShown { .. } => self.notes.push(index as u32),
             _ => {}
         }
     }
 
-    fn node(&mut self, name: Name) {
+    fn add_node(&mut self, name: Name) {
         let numbered = |stem: &str| name.as_str().strip_prefix(stem).is_some_and(|id| id.parse::<u32>().is_ok());
         let role = match name.as_str() {
             "world" => return,
@@ -169,32 +169,32 @@ impl Outline {
             _ if numbered("zk-") || numbered("controller-") => NodeRole::ZooKeeper,
             _ => NodeRole::Client,
         };
-        let key = |item: &NodeItem| (item.role, natural(item.name.as_str()));
+        let key = |item: &NodeItem| (item.role, natural_key(item.name.as_str()));
         let item = NodeItem { name, role };
-        if let Err(place) = self.nodes.binary_search_by_key(&key(&item), key) {
-            self.nodes.insert(place, item);
+        if let Err(position) = self.nodes.binary_search_by_key(&key(&item), key) {
+            self.nodes.insert(position, item);
         }
     }
 
-    fn partition(&mut self, topic: Name, index: i32) {
-        let place = match self.topics.binary_search_by_key(&topic, |item| item.name) {
-            Ok(place) => place,
-            Err(place) => {
-                self.topics.insert(place, TopicItem { name: topic, partitions: Vec::new() });
-                place
+    fn add_partition(&mut self, topic: Name, index: i32) {
+        let position = match self.topics.binary_search_by_key(&topic, |item| item.name) {
+            Ok(position) => position,
+            Err(position) => {
+                self.topics.insert(position, TopicItem { name: topic, partitions: Vec::new() });
+                position
             }
         };
-        let partitions = &mut self.topics[place].partitions;
-        if let Err(place) = partitions.binary_search(&index)
-            && partitions.len() < MOST_PARTITIONS
+        let partitions = &mut self.topics[position].partitions;
+        if let Err(position) = partitions.binary_search(&index)
+            && partitions.len() < MAX_PARTITIONS
         {
-            partitions.insert(place, index);
+            partitions.insert(position, index);
         }
     }
 }
 
-/// The key by which `broker-2` comes before `broker-10`.
-fn natural(name: &str) -> (&str, u64, &str) {
+/// A sort key that puts `broker-2` before `broker-10`.
+fn natural_key(name: &str) -> (&str, u64, &str) {
     let digits = name.len() - name.trim_end_matches(|c: char| c.is_ascii_digit()).len();
     let (stem, number) = name.split_at(name.len() - digits);
     (stem, number.parse().unwrap_or(0), number)

@@ -1,4 +1,5 @@
-//! Records found by key, value, offset or partition, over the whole trace: a part of it at a time, so that no frame waits.
+//! Searches the whole trace for records by key, value, offset or partition. The search is incremental, so that it never
+//! delays a frame.
 
 use std::collections::BTreeSet;
 
@@ -6,37 +7,38 @@ use trace::EventKind;
 
 use super::{Model, RecordId, text_of};
 
-/// Records that are listed: more would not be read.
-pub const MOST_RECORDS: usize = 200;
-/// Records that one call looks at: few enough for one frame.
-const LOOKS: usize = 5_000;
+/// The limit on search results.
+pub const MAX_RECORDS: usize = 200;
+/// Small enough to search within one frame.
+const RECORDS_PER_CALL: usize = 5_000;
 
-/// A search for records.
+/// An incremental search for records.
 #[derive(Clone, Default, Debug)]
 pub struct RecordSearch {
-    /// What is typed. A record must match every word of it.
+    /// The typed query. A record must match every word.
     pub text: String,
-    /// What `found` and `next` belong to.
+    /// The normalized query that `found` and `next` belong to.
     searched: String,
     found: Vec<RecordId>,
     known: BTreeSet<RecordId>,
-    /// The event to go on with.
+    /// The index of the next event to examine.
     next: usize,
 }
 
 impl RecordSearch {
-    /// A search for `text`, not begun.
+    /// Creates a search for `text` without starting it.
     pub fn of(text: String) -> RecordSearch {
         RecordSearch { text, ..RecordSearch::default() }
     }
 
-    /// The records found so far: those at an offset that is typed first, then in the order in which they were sent.
+    /// The results so far: first the records at a typed offset, then the others in send order.
     pub fn found(&self) -> &[RecordId] {
         &self.found
     }
 
-    /// Looks at the next part of the trace, or begins again if the text is another one. Whether there is more to look at.
-    pub fn go_on(&mut self, model: &Model) -> bool {
+    /// Searches the next part of the trace, restarting if `text` has changed. Returns whether more remains to be
+    /// searched.
+    pub fn advance(&mut self, model: &Model) -> bool {
         let text = self.text.trim().to_lowercase();
         if self.searched != text {
             *self = RecordSearch { text: std::mem::take(&mut self.text), searched: text.clone(), ..Default::default() };
@@ -48,18 +50,18 @@ impl RecordSearch {
         let words: Vec<Word> = text.split_whitespace().map(Word::of).collect();
         let sent = model.index().kind_names().position(|name| name == "RecordSent");
         let kinds = model.index().kinds().iter().enumerate().skip(self.next);
-        let mut records = kinds.filter(|(_, kind)| Some(usize::from(**kind)) == sent).map(|(place, _)| place);
-        for place in records.by_ref().take(LOOKS) {
-            self.next = place + 1;
-            let Some(record) = RecordId::of(&model.events()[place]) else { continue };
-            if self.found.len() < MOST_RECORDS && matches(model, record, &words) && self.known.insert(record) {
+        let mut records = kinds.filter(|(_, kind)| Some(usize::from(**kind)) == sent).map(|(index, _)| index);
+        for index in records.by_ref().take(RECORDS_PER_CALL) {
+            self.next = index + 1;
+            let Some(record) = RecordId::of(&model.events()[index]) else { continue };
+            if self.found.len() < MAX_RECORDS && matches(model, record, &words) && self.known.insert(record) {
                 self.found.push(record);
             }
         }
-        self.found.len() < MOST_RECORDS && records.next().is_some()
+        self.found.len() < MAX_RECORDS && records.next().is_some()
     }
 
-    /// The records that lie at an offset that is typed.
+    /// Adds the records stored at any offset in the query.
     fn add_offsets(&mut self, model: &Model) {
         let words: Vec<Word> = self.searched.split_whitespace().map(Word::of).collect();
         let offsets = words.iter().filter_map(|word| word.offset);
@@ -70,11 +72,11 @@ impl RecordSearch {
                 self.found.extend(record.filter(|record| self.known.insert(*record)));
             }
         }
-        self.found.truncate(MOST_RECORDS);
+        self.found.truncate(MAX_RECORDS);
     }
 }
 
-/// A word that is searched, with all that it can mean.
+/// A word of the query, with each way to parse it.
 struct Word<'a> {
     text: &'a str,
     offset: Option<i64>,
@@ -90,9 +92,9 @@ impl Word<'_> {
 }
 
 fn matches(model: &Model, record: RecordId, words: &[Word]) -> bool {
-    let event = model.records().sent(record).map(|place| &model.events()[place]);
+    let event = model.records().sent(record).map(|index| &model.events()[index]);
     let Some((event, EventKind::RecordSent { partition, .. })) = event.map(|event| (event, &event.kind)) else {
-        // A ring trace may have lost the beginning of its life.
+        // A ring-buffer trace may lack the `RecordSent`.
         return words.iter().all(|word| word.offset.is_some());
     };
     let text = text_of(event).map(|text| (text.key.to_lowercase(), text.value.to_lowercase()));
@@ -112,12 +114,12 @@ mod tests {
     fn found(text: &str) -> Vec<RecordId> {
         let model = Model::example();
         let mut search = RecordSearch::of(text.into());
-        while search.go_on(&model) {}
+        while search.advance(&model) {}
         search.found().to_vec()
     }
 
     #[test]
-    fn an_offset_finds_its_records_first_and_then_those_that_name_the_number() {
+    fn records_at_a_typed_offset_come_before_text_matches() {
         let model = Model::example();
         let offsets = |text: &str| -> Vec<Option<i64>> {
             found(text).iter().map(|record| model.records().offset_of(&model, *record)).collect()
@@ -129,14 +131,14 @@ mod tests {
     }
 
     #[test]
-    fn every_word_must_match_whatever_its_case() {
+    fn every_word_must_match_ignoring_case() {
         assert_eq!(found("ORDER 283 of"), found("283"));
         assert_eq!(found("orders/0 283"), found("283"));
         assert!(found("orders/7 283").is_empty() && found("no such words").is_empty() && found("  ").is_empty());
     }
 
     #[test]
-    fn a_list_ends_where_no_one_would_read_on() {
-        assert_eq!(found("order").len(), MOST_RECORDS);
+    fn results_stop_at_the_limit() {
+        assert_eq!(found("order").len(), MAX_RECORDS);
     }
 }

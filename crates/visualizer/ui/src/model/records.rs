@@ -1,4 +1,4 @@
-//! Which record lies at which offset: what clients sent, joined with where brokers say it went.
+//! Maps records to offsets, by joining the clients' sends with the offsets that brokers report.
 
 use std::collections::BTreeMap;
 
@@ -6,26 +6,26 @@ use trace::{Event, EventKind, Name, Partition, RecordText};
 
 use super::Model;
 
-/// A record in a log. An offset may hold two in one run: another one in each leader epoch.
+/// The events of a record in a log. One offset may hold a different record in each leader epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Joined {
-    /// Its `RecordSent`, where the trace holds it.
+    /// The index of the `RecordSent` event, if the trace has it.
     pub sent: Option<u32>,
-    /// Its `RecordAcked`.
+    /// The index of the `RecordAcked` event.
     pub acked: Option<u32>,
 }
 
-/// A record, wherever it lies: who sent it, and that client's own number for it.
+/// Identifies a record independently of its offset.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct RecordId {
-    /// The client that sent it.
+    /// The client that sent the record.
     pub producer: Name,
-    /// The client's own number for it, from 0.
+    /// The client's own number for the record, from 0.
     pub sequence: u64,
 }
 
 impl RecordId {
-    /// The one record that an event of a client is about.
+    /// The record that a client's event is about, if it is about a single record.
     pub fn of(event: &Event) -> Option<RecordId> {
         match &event.kind {
             EventKind::RecordSent { sequence, .. }
@@ -47,38 +47,38 @@ impl std::fmt::Display for RecordId {
     }
 }
 
-/// The join.
+/// The index of records by producer and by offset.
 #[derive(Default)]
 pub struct Records {
-    sent: BTreeMap<Name, Sent>,
-    places: BTreeMap<Partition, BTreeMap<(i64, i32), Joined>>,
+    sent: BTreeMap<Name, ProducerRecords>,
+    locations: BTreeMap<Partition, BTreeMap<(i64, i32), Joined>>,
 }
 
-/// What is known of a record by its number.
+/// The event indexes of a sent record.
 #[derive(Clone, Copy)]
-struct Known {
-    /// Its `RecordSent`.
+struct SentRecord {
+    /// The `RecordSent` event.
     sent: u32,
-    /// The event that names its offset: the acknowledgement where there is one; [`NONE`] while no event does.
-    named: u32,
+    /// The event that gives the offset, preferably the acknowledgement. [`NONE`] until there is one.
+    offset_event: u32,
 }
 
 const NONE: u32 = u32::MAX;
 
-/// A client's records by its own number, which counts up: an array, and a map for what does not fit into one.
+/// A client's records by sequence number. Consecutive numbers go into an array, and any others into a map.
 #[derive(Default)]
-struct Sent {
+struct ProducerRecords {
     first: u64,
-    dense: Vec<Known>,
-    sparse: BTreeMap<u64, Known>,
+    dense: Vec<SentRecord>,
+    sparse: BTreeMap<u64, SentRecord>,
 }
 
-impl Sent {
-    fn insert(&mut self, sequence: u64, place: u32) {
+impl ProducerRecords {
+    fn insert(&mut self, sequence: u64, index: u32) {
         if self.dense.is_empty() {
             self.first = sequence;
         }
-        let known = Known { sent: place, named: NONE };
+        let known = SentRecord { sent: index, offset_event: NONE };
         if sequence.checked_sub(self.first) == Some(self.dense.len() as u64) {
             self.dense.push(known);
         } else {
@@ -86,118 +86,125 @@ impl Sent {
         }
     }
 
-    fn place(&self, sequence: u64) -> Option<usize> {
-        let place = usize::try_from(sequence.checked_sub(self.first)?).ok()?;
-        (place < self.dense.len()).then_some(place)
+    fn dense_index(&self, sequence: u64) -> Option<usize> {
+        let index = usize::try_from(sequence.checked_sub(self.first)?).ok()?;
+        (index < self.dense.len()).then_some(index)
     }
 
-    fn get(&self, sequence: u64) -> Option<Known> {
-        let dense = self.place(sequence).map(|place| &self.dense[place]);
+    fn get(&self, sequence: u64) -> Option<SentRecord> {
+        let dense = self.dense_index(sequence).map(|index| &self.dense[index]);
         dense.or_else(|| self.sparse.get(&sequence)).copied()
     }
 
-    /// The event at `place` names the record's offset, for good if it is the acknowledgement. Gives its `RecordSent`.
-    fn name(&mut self, sequence: u64, place: usize, acked: bool) -> Option<u32> {
-        let known = match self.place(sequence) {
+    /// Records that the event at `index` gives the record's offset. An acknowledgement overrides earlier events.
+    /// Returns the index of the `RecordSent`.
+    fn set_offset_event(&mut self, sequence: u64, index: usize, acked: bool) -> Option<u32> {
+        let known = match self.dense_index(sequence) {
             Some(dense) => &mut self.dense[dense],
             None => self.sparse.get_mut(&sequence)?,
         };
-        if acked || known.named == NONE {
-            known.named = place as u32;
+        if acked || known.offset_event == NONE {
+            known.offset_event = index as u32;
         }
         Some(known.sent)
     }
 }
 
 impl Records {
-    /// Notes the event at `place`, the next after `events`.
-    pub fn push(&mut self, events: &[Event], place: usize, event: &Event, cause: Option<usize>) {
+    /// Indexes the event that follows `events`.
+    pub fn push(&mut self, events: &[Event], index: usize, event: &Event, cause: Option<usize>) {
         match &event.kind {
             EventKind::RecordSent { sequence, .. } => {
-                self.sent.entry(event.node).or_default().insert(*sequence, place as u32);
+                self.sent.entry(event.node).or_default().insert(*sequence, index as u32);
             }
             EventKind::RecordAcked { partition, offset, sequence } if *offset >= 0 => {
-                let sent = self.sent.get_mut(&event.node).and_then(|sent| sent.name(*sequence, place, true));
+                let sent =
+                    self.sent.get_mut(&event.node).and_then(|sent| sent.set_offset_event(*sequence, index, true));
                 let epoch = acked_epoch(events, *partition, cause);
-                let joined = self.at(*partition, *offset, epoch.unwrap_or(-1));
+                let joined = self.entry(*partition, *offset, epoch.unwrap_or(-1));
                 joined.sent = sent.or(joined.sent);
-                joined.acked = joined.acked.or(Some(place as u32));
+                joined.acked = joined.acked.or(Some(index as u32));
             }
             EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, .. } => {
-                let sent = self.sent.get_mut(producer).and_then(|sent| sent.name(*sequence, place, false));
-                let joined = self.at(*partition, *offset, *leader_epoch);
+                let sent = self.sent.get_mut(producer).and_then(|sent| sent.set_offset_event(*sequence, index, false));
+                let joined = self.entry(*partition, *offset, *leader_epoch);
                 joined.sent = joined.sent.or(sent);
             }
-            // A batch of one record that came straight from its client: known even if it is never acknowledged.
+            // A single-record batch straight from its client identifies the record even if it is never acknowledged.
             EventKind::Appended { partition, base_offset, records: 1, leader_epoch, leading: true, .. } => {
-                let sent = ancestors(events, cause).take(4).find(|place| {
-                    matches!(&events[*place].kind, EventKind::RecordSent { partition: of, .. } if of == partition)
+                let sent = ancestors(events, cause).take(4).find(|index| {
+                    matches!(&events[*index].kind, EventKind::RecordSent { partition: of, .. } if of == partition)
                 });
                 if let Some(id) = sent.and_then(|sent| RecordId::of(&events[sent])) {
-                    let sent = self.sent.get_mut(&id.producer).and_then(|sent| sent.name(id.sequence, place, false));
-                    self.at(*partition, *base_offset, *leader_epoch).sent = sent;
+                    let sent = self
+                        .sent
+                        .get_mut(&id.producer)
+                        .and_then(|sent| sent.set_offset_event(id.sequence, index, false));
+                    self.entry(*partition, *base_offset, *leader_epoch).sent = sent;
                 }
             }
             _ => {}
         }
     }
 
-    fn at(&mut self, partition: Partition, offset: i64, epoch: i32) -> &mut Joined {
-        let places = self.places.entry(partition).or_default();
-        places.entry((offset, epoch)).or_insert(Joined { sent: None, acked: None })
+    fn entry(&mut self, partition: Partition, offset: i64, epoch: i32) -> &mut Joined {
+        let locations = self.locations.entry(partition).or_default();
+        locations.entry((offset, epoch)).or_insert(Joined { sent: None, acked: None })
     }
 
     /// The record at an offset in a leader epoch.
     pub fn get(&self, partition: Partition, offset: i64, epoch: i32) -> Option<Joined> {
-        self.places.get(&partition)?.get(&(offset, epoch)).copied()
+        self.locations.get(&partition)?.get(&(offset, epoch)).copied()
     }
 
-    /// The records at offsets of `from..to`, with offset and leader epoch (-1 where the trace does not tell), in order.
+    /// The records in `from..to`, in order, each with its offset and leader epoch (-1 if unknown).
     pub fn range(&self, partition: Partition, from: i64, to: i64) -> impl Iterator<Item = (i64, i32, Joined)> + Clone {
         let bounds = (from, i32::MIN)..(to.max(from), i32::MIN);
-        let places = self.places.get(&partition).into_iter().flat_map(move |places| places.range(bounds.clone()));
-        places.map(|((offset, epoch), joined)| (*offset, *epoch, *joined))
+        let locations =
+            self.locations.get(&partition).into_iter().flat_map(move |locations| locations.range(bounds.clone()));
+        locations.map(|((offset, epoch), joined)| (*offset, *epoch, *joined))
     }
 
-    /// A record's `RecordSent`, where the trace holds it.
+    /// The index of a record's `RecordSent` event, if the trace has it.
     pub fn sent(&self, record: RecordId) -> Option<usize> {
         self.sent.get(&record.producer)?.get(record.sequence).map(|known| known.sent as usize)
     }
 
-    /// The offset at which a record lies, as its acknowledgement names it, else the first event that does.
+    /// A record's offset according to its acknowledgement, or else to the first event that gives one.
     pub fn offset_of(&self, model: &Model, record: RecordId) -> Option<i64> {
         let known = self.sent.get(&record.producer)?.get(record.sequence)?;
-        match &model.events().get(known.named as usize)?.kind {
+        match &model.events().get(known.offset_event as usize)?.kind {
             EventKind::RecordAcked { offset, .. } | EventKind::RecordPolled { offset, .. } => Some(*offset),
             EventKind::Appended { base_offset, .. } => Some(*base_offset),
             _ => None,
         }
     }
 
-    /// The record that was joined with an offset.
+    /// Identifies the record that these events belong to.
     pub fn id(&self, model: &Model, joined: Joined) -> Option<RecordId> {
         RecordId::of(model.events().get(joined.sent.or(joined.acked)? as usize)?)
     }
 
-    /// The record that one sees at an offset after the event `now`: the last that was sent by then, else the first one.
+    /// The record to show at an offset after the event `now`: the last one sent by then, or else the first one.
     pub fn seen_at(&self, model: &Model, partition: Partition, offset: i64, now: usize) -> Option<RecordId> {
         let there = self.range(partition, offset, offset.saturating_add(1)).map(|(_, _, joined)| joined);
-        let sent = |joined: &Joined| joined.sent.or(joined.acked).map_or(usize::MAX, |place| place as usize);
+        let sent = |joined: &Joined| joined.sent.or(joined.acked).map_or(usize::MAX, |index| index as usize);
         let last = there.clone().filter(|joined| sent(joined) <= now).max_by_key(sent);
         self.id(model, last.or_else(|| there.min_by_key(sent))?)
     }
 
-    /// Everywhere a record was stored, with offset and leader epoch (-1 where the trace does not say). A retry may store it twice.
-    pub fn places(&self, model: &Model, record: RecordId) -> Vec<(Partition, i64, i32)> {
+    /// Each partition, offset and leader epoch (-1 if unknown) at which a record was stored. A retry may store it
+    /// twice.
+    pub fn locations(&self, model: &Model, record: RecordId) -> Vec<(Partition, i64, i32)> {
         let sent = self.sent(record).map(|sent| sent as u32);
-        let is_it = |joined: &Joined| match joined.sent {
+        let is_record = |joined: &Joined| match joined.sent {
             Some(_) => joined.sent == sent,
             None => self.id(model, *joined) == Some(record),
         };
         let own = model.partition_of(record);
-        let of_it = self.places.iter().filter(|(partition, _)| own.is_none_or(|own| own == **partition));
-        let all = of_it.flat_map(|(partition, places)| places.iter().map(move |place| (partition, place)));
-        let found = all.filter(|(_, (_, joined))| is_it(joined));
+        let candidates = self.locations.iter().filter(|(partition, _)| own.is_none_or(|own| own == **partition));
+        let all = candidates.flat_map(|(partition, locations)| locations.iter().map(move |entry| (partition, entry)));
+        let found = all.filter(|(_, (_, joined))| is_record(joined));
         found.map(|(partition, ((offset, epoch), _))| (*partition, *offset, *epoch)).collect()
     }
 }
@@ -205,22 +212,22 @@ impl Records {
 /// The event at `cause`, its cause, and so on.
 fn ancestors(events: &[Event], cause: Option<usize>) -> impl Iterator<Item = usize> {
     let first = events.first().map_or(0, |event| event.id.0);
-    let up = move |place: &usize| {
-        let above = usize::try_from(events[*place].cause.0.checked_sub(first)?).ok()?;
-        (above < *place).then_some(above)
+    let up = move |index: &usize| {
+        let above = usize::try_from(events[*index].cause.0.checked_sub(first)?).ok()?;
+        (above < *index).then_some(above)
     };
     std::iter::successors(cause, up)
 }
 
-/// The leader epoch in which the broker acknowledged what this client event tells.
+/// The leader epoch of the `ProduceAcked` event that led to a client's acknowledgement.
 fn acked_epoch(events: &[Event], partition: Partition, cause: Option<usize>) -> Option<i32> {
-    ancestors(events, cause).take(4).find_map(|place| match &events[place].kind {
+    ancestors(events, cause).take(4).find_map(|index| match &events[index].kind {
         EventKind::ProduceAcked { partition: of, leader_epoch, .. } if *of == partition => Some(*leader_epoch),
         _ => None,
     })
 }
 
-/// The text of a `RecordSent`, in full traces.
+/// The key and value of a `RecordSent`. Only full traces have them.
 pub fn text_of(event: &Event) -> Option<&RecordText> {
     match &event.kind {
         EventKind::RecordSent { text, .. } => text.0.as_deref(),

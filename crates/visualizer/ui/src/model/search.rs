@@ -1,4 +1,4 @@
-//! Search: by field, by what happened, by text, and by what came before what.
+//! Searches events by field, keyword, text and temporal order.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,16 +9,16 @@ use trace::{Event, EventId, EventKind, Name, Partition, StopReason, ZabRole};
 use super::facts::{Class, Severity, classify, offsets_of};
 use super::{Direction, Model};
 
-/// What happened, by a word: the word, what it means, and the test.
+/// A search keyword that matches certain events.
 pub struct Named {
-    /// The word.
+    /// The keyword as typed.
     pub word: &'static str,
-    /// What it finds.
+    /// A description of the matching events.
     pub meaning: &'static str,
     test: fn(&EventKind) -> bool,
 }
 
-/// The words that a query may hold, beside the names of fault kinds.
+/// The keywords of a query. The names of fault kinds are keywords too.
 pub const NAMED: &[Named] = &[
     Named {
         word: "violation",
@@ -113,8 +113,9 @@ pub const NAMED: &[Named] = &[
     },
 ];
 
-/// Events that a full-text or temporal search looks at before it gives up: a second or two.
-const MOST_LOOKED_AT: usize = 20_000_000;
+/// The limit on events that [`Model::find_all`] examines. A full-text or temporal search takes a second or two for this
+/// many.
+const MAX_EVENTS_SEARCHED: usize = 20_000_000;
 
 enum Term {
     Kind(String),
@@ -137,7 +138,7 @@ enum Order {
     Before,
 }
 
-/// A search. See [`Query::examples`].
+/// A parsed search. See [`Query::examples`].
 pub struct Query {
     terms: Vec<Term>,
     other: Option<(Order, Vec<Term>, u64)>,
@@ -145,7 +146,7 @@ pub struct Query {
 }
 
 impl Query {
-    /// Queries that work, to show to people.
+    /// Valid queries to show as help.
     pub fn examples() -> &'static [&'static str] {
         &[
             "violation",
@@ -271,11 +272,11 @@ fn time_range(value: &str) -> Result<Term, String> {
     }
 }
 
-/// Query terms made ready for one model: kinds are settled by number before an event is looked at.
+/// Query terms prepared for one model, so that most events are rejected by their kind's number alone.
 struct Matcher<'a> {
     terms: &'a [Term],
     kinds: [bool; 256],
-    /// Whether the kind decides everything.
+    /// Whether the kind alone decides a match.
     by_kind: bool,
 }
 
@@ -287,15 +288,15 @@ impl<'a> Matcher<'a> {
             _ => None,
         });
         for name in of_kind {
-            for (place, known) in model.index().kind_names().enumerate() {
-                kinds[place] &= known.eq_ignore_ascii_case(name);
+            for (kind, known) in model.index().kind_names().enumerate() {
+                kinds[kind] &= known.eq_ignore_ascii_case(name);
             }
         }
-        // One event of a kind decides for those words that never look at fields.
+        // A fault's name can only match these kinds, so reject all others early.
         let fault = terms.iter().any(|term| matches!(term, Term::FaultKind(_)));
         if fault {
-            for (place, known) in model.index().kind_names().enumerate() {
-                kinds[place] &= matches!(known, "FaultBegan" | "NodeStopped");
+            for (kind, known) in model.index().kind_names().enumerate() {
+                kinds[kind] &= matches!(known, "FaultBegan" | "NodeStopped");
             }
         }
         let by_kind = terms.iter().all(|term| matches!(term, Term::Kind(_)));
@@ -321,7 +322,7 @@ impl Term {
             Term::Time(from, to) => (*from..*to).contains(&event.at),
             Term::Id(id) => event.id == *id,
             Term::Class(class) => classify(&event.kind).0 == *class,
-            Term::Severity(least) => classify(&event.kind).1 >= *least,
+            Term::Severity(min_severity) => classify(&event.kind).1 >= *min_severity,
             Term::Named(named) => (named.test)(&event.kind),
             Term::FaultKind(wanted) => {
                 matches!(&event.kind, EventKind::FaultBegan { kind, .. } if kind.as_str() == *wanted)
@@ -331,7 +332,7 @@ impl Term {
     }
 }
 
-/// Whether the node's name or the event's description holds `text`, which is in lower case.
+/// Whether the node's name or the event's description contains `text`, which must be lowercase.
 fn contains(event: &Event, text: &str) -> bool {
     event.node.as_str().contains(text) || describe(&event.kind).to_lowercase().contains(text)
 }
@@ -354,37 +355,37 @@ impl<'a> Search<'a> {
         }
         let Some((order, other, window)) = &self.other else { return true };
         let at = self.model.at(index);
-        let fits = |place: &usize| other.matches(self.model, *place);
+        let fits = |candidate: &usize| other.matches(self.model, *candidate);
         match order {
             Order::After => {
                 let first = at.checked_sub(*window).map_or(0, |from| match from.checked_sub(1) {
                     Some(before) => self.model.first_after(before),
                     None => 0,
                 });
-                (first..index).rev().any(|place| fits(&place))
+                (first..index).rev().any(|candidate| fits(&candidate))
             }
             Order::Before => {
                 let end = self.model.first_after(at.saturating_add(*window));
-                (index + 1..end).any(|place| fits(&place))
+                (index + 1..end).any(|candidate| fits(&candidate))
             }
         }
     }
 }
 
 impl Model {
-    /// The nearest event strictly after or before `from` that a query finds; it does not wrap around.
+    /// The nearest match strictly after or before `from`. Does not wrap around.
     pub fn find(&self, query: &Query, from: usize, direction: Direction) -> Option<usize> {
         let search = Search::new(self, query);
         match direction {
-            Direction::Forward => (from.saturating_add(1)..self.len()).find(|place| search.matches(*place)),
-            Direction::Backward => (0..from.min(self.len())).rev().find(|place| search.matches(*place)),
+            Direction::Forward => (from.saturating_add(1)..self.len()).find(|index| search.matches(*index)),
+            Direction::Backward => (0..from.min(self.len())).rev().find(|index| search.matches(*index)),
         }
     }
 
-    /// All events that a query finds, in order; at most `limit`.
+    /// The indexes of up to `limit` matches, in order.
     pub fn find_all(&self, query: &Query, limit: usize) -> Vec<u32> {
         let search = Search::new(self, query);
-        let places = 0..self.len().min(MOST_LOOKED_AT);
-        places.filter(|place| search.matches(*place)).take(limit).map(|place| place as u32).collect()
+        let indexes = 0..self.len().min(MAX_EVENTS_SEARCHED);
+        indexes.filter(|index| search.matches(*index)).take(limit).map(|index| index as u32).collect()
     }
 }

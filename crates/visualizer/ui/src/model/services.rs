@@ -1,4 +1,5 @@
-//! What the user's own services felt: when producers waited for acknowledgements, and readers for records.
+//! Indexes the activity of user services, and when their producers waited for acknowledgements and their readers for
+//! records.
 
 use std::collections::BTreeMap;
 
@@ -7,42 +8,42 @@ use trace::{Event, EventKind, Name, Partition, Phase};
 
 use super::transactions::Transactions;
 
-/// How often a reader's lag is noted, ns of simulated time.
-const SAMPLE: u64 = 250_000_000;
+/// The interval between samples of a reader's lag, in ns of simulated time.
+const LAG_SAMPLE_NANOS: u64 = 250_000_000;
 
-/// What a service waited for.
+/// The reason for a wait.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Awaited {
     /// A producer had records for the partition, and none was acknowledged.
     Acknowledgement,
-    /// Records were sent to the partition, and its reader got none.
+    /// Records were sent to the partition, and its reader received none.
     Records,
 }
 
-/// A time of more than a second in which a service waited at a partition.
+/// A period of more than a second in which a service waited on a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Wait {
-    /// Where.
+    /// The partition that the service waited on.
     pub partition: Partition,
-    /// For what.
+    /// Whether the service waited for acknowledgements or for records.
     pub awaited: Awaited,
-    /// When it began, ns.
+    /// The start, in ns.
     pub from: u64,
-    /// When it ended, ns; the end of the trace where it did not.
+    /// The end in ns, or the end of the trace if the wait never ended.
     pub to: u64,
 }
 
 impl Wait {
-    /// How long it lasted, ns.
+    /// The duration, in ns.
     pub fn lasted(&self) -> u64 {
         self.to.saturating_sub(self.from)
     }
 }
 
-/// One partition as its reader sees it.
+/// A reader's progress in one partition.
 #[derive(Clone, Copy, Default, Debug)]
-struct Reading {
-    /// Since when something waits to be read and no poll returned any, ns.
+struct ReadProgress {
+    /// The time (ns) since which records have been pending without a poll returning any.
     since: Option<u64>,
     /// The offset after the last record polled.
     position: i64,
@@ -50,73 +51,75 @@ struct Reading {
     processed: i64,
 }
 
-/// A consumer group, or a consumer without one.
+/// A consumer group, or a consumer without a group.
 #[derive(Debug)]
 pub struct Reader {
     /// The service whose nodes read.
     pub service: Name,
-    /// How many records it had still to process: since when (ns), and how many.
+    /// Samples of the time (ns) and the number of unprocessed records.
     pub lag: Vec<(u64, i64)>,
-    /// Its waits that are over.
+    /// The finished waits.
     waits: Vec<Wait>,
-    partitions: BTreeMap<Partition, Reading>,
+    partitions: BTreeMap<Partition, ReadProgress>,
 }
 
 impl Reader {
-    /// Its waits, the one that the trace's end cut off included. That one counts only if there is something to read.
+    /// All waits, including those still open at the end of the trace. An open wait counts only if there are records to
+    /// read.
     fn waits(&self, last: &ClusterState, transactions: &Transactions) -> Vec<Wait> {
         let open = self.partitions.iter();
         let open = open.filter(|(partition, reading)| has_more(last, transactions, **partition, reading));
-        let open = open.filter_map(|(partition, reading)| waited(*partition, reading.since?, last.at));
+        let open = open.filter_map(|(partition, reading)| noticeable_wait(*partition, reading.since?, last.at));
         self.waits.iter().copied().chain(open).collect()
     }
 }
 
-/// The events with which a service did its work, in order.
+/// The event indexes of a service's sends and polls, in order.
 #[derive(Default, Debug)]
 pub struct Work {
-    /// Records sent.
+    /// The `RecordSent` events.
     pub sent: Vec<u32>,
-    /// Records got.
+    /// The `RecordPolled` events.
     pub got: Vec<u32>,
 }
 
-/// All that services felt.
+/// The activity and waits of all user services.
 #[derive(Default)]
 pub struct Services {
-    /// By group, or by client where it has none.
+    /// Keyed by group, or by client if it has no group.
     pub readers: BTreeMap<Name, Reader>,
-    /// What services did, by name.
+    /// Keyed by service name.
     pub work: BTreeMap<Name, Work>,
-    /// Waits for acknowledgements that are over, by service.
+    /// The finished waits for acknowledgements, by service.
     sending: BTreeMap<Name, Vec<Wait>>,
     next_sample: u64,
-    /// Whether the services have stopped: only the runner's own auditor reads from here on.
+    /// Whether the services have stopped. Only the auditor reads from then on.
     stopped: bool,
 }
 
-/// The outages of a producer right before an event that may end them: where, from when, to when.
+/// A producer's outages just before an event that may end them, as partition, start and end.
 pub struct Outages(Vec<(Partition, u64, u64)>);
 
-/// The service that a node belongs to: `mail-service` for `mail-service-2`; none for machines of the cluster and for the runner's own.
+/// The service that a node belongs to: `mail-service` for `mail-service-2`. `None` for cluster nodes and for the
+/// simulator's own clients.
 pub fn service_of(node: Name) -> Option<Name> {
     let (service, number) = node.as_str().rsplit_once('-')?;
     let of_cluster = matches!(service, "broker" | "zk" | "controller");
     (number.parse::<u32>().is_ok() && !of_cluster).then(|| Name::new(service))
 }
 
-fn waited(partition: Partition, from: u64, to: u64) -> Option<Wait> {
+fn noticeable_wait(partition: Partition, from: u64, to: u64) -> Option<Wait> {
     let wait = Wait { partition, awaited: Awaited::Records, from, to };
     (wait.lasted() > NOTICED).then_some(wait)
 }
 
-/// Whether a record that counts lies before a reader.
-fn has_more(state: &ClusterState, transactions: &Transactions, partition: Partition, reading: &Reading) -> bool {
+/// Whether the leader has a record past the reader's position, not counting markers and aborted records.
+fn has_more(state: &ClusterState, transactions: &Transactions, partition: Partition, reading: &ReadProgress) -> bool {
     let leader = state.partitions.get(&partition).and_then(|state| state.leading_replica());
     leader.is_some_and(|leader| leader.log_end > transactions.next_record(partition, reading.position))
 }
 
-/// The reader that a node belongs to.
+/// The reader that a node belongs to, created on first use.
 fn reader<'a>(readers: &'a mut BTreeMap<Name, Reader>, node: Name, state: &ClusterState) -> Option<&'a mut Reader> {
     let service = service_of(node)?;
     let group = state.clients.get(&node).and_then(|client| client.membership.group);
@@ -125,7 +128,7 @@ fn reader<'a>(readers: &'a mut BTreeMap<Name, Reader>, node: Name, state: &Clust
 }
 
 impl Services {
-    /// The outages that this event may end, by the state before it.
+    /// Collects the outages that `event` may end, from the state before it.
     pub fn outages(event: &Event, before: &ClusterState) -> Outages {
         let only = match &event.kind {
             EventKind::RecordSent { partition, .. } | EventKind::RecordAcked { partition, .. } => Some(*partition),
@@ -140,18 +143,18 @@ impl Services {
         Outages(own.filter_map(outage).collect())
     }
 
-    /// Notes the event at `place`; `state` and `transactions` are as they are after it.
+    /// Indexes an event. `state` and `transactions` must already include it.
     pub fn push(
         &mut self,
-        (place, event): (usize, &Event),
+        (index, event): (usize, &Event),
         outages: Outages,
         state: &ClusterState,
         transactions: &Transactions,
     ) {
         for (partition, from, to) in outages.0 {
             let client = state.clients.get(&event.node).and_then(|client| client.partitions.get(&partition));
-            let goes_on = client.and_then(|own| own.blocked.outage(event.at)).is_some_and(|(since, _)| since == from);
-            if let Some(service) = service_of(event.node).filter(|_| !goes_on) {
+            let continues = client.and_then(|own| own.blocked.outage(event.at)).is_some_and(|(since, _)| since == from);
+            if let Some(service) = service_of(event.node).filter(|_| !continues) {
                 let wait = Wait { partition, awaited: Awaited::Acknowledgement, from, to };
                 self.sending.entry(service).or_default().push(wait);
             }
@@ -162,26 +165,26 @@ impl Services {
         match &event.kind {
             EventKind::RecordSent { partition, .. } => {
                 if let Some(service) = service_of(event.node) {
-                    self.work.entry(service).or_default().sent.push(place as u32);
+                    self.work.entry(service).or_default().sent.push(index as u32);
                 }
                 for reading in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
                     reading.since.get_or_insert(event.at);
                 }
             }
-            // What was sent is aborted: no one waits for it any more.
+            // Readers no longer wait for aborted records.
             EventKind::TransactionMarked { partition, committed: false, .. } => {
                 for reading in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
                     reading.since = reading.since.filter(|_| has_more(state, transactions, *partition, reading));
                 }
             }
             EventKind::PositionReset { partition, to, .. } => {
-                self.moved(event, *partition, *to, (state, transactions));
+                self.move_position(event, *partition, *to, (state, transactions));
             }
             EventKind::RecordPolled { partition, offset, .. } => {
                 if let Some(service) = service_of(event.node) {
-                    self.work.entry(service).or_default().got.push(place as u32);
+                    self.work.entry(service).or_default().got.push(index as u32);
                 }
-                self.moved(event, *partition, offset.saturating_add(1), (state, transactions));
+                self.move_position(event, *partition, offset.saturating_add(1), (state, transactions));
             }
             EventKind::RecordProcessed { partition, offset, .. } => {
                 let reader = reader(&mut self.readers, event.node, state);
@@ -193,13 +196,14 @@ impl Services {
             _ => {}
         }
         if event.at >= self.next_sample {
-            self.next_sample = event.at.saturating_add(SAMPLE);
+            self.next_sample = event.at.saturating_add(LAG_SAMPLE_NANOS);
             self.sample(state);
         }
     }
 
-    /// A reader's position moved. If a poll moved it, a wait is over; and the next begins at once if there is more.
-    fn moved(
+    /// Updates a reader's position. A poll ends the current wait, and a new one starts at once if more records are
+    /// pending.
+    fn move_position(
         &mut self,
         event: &Event,
         partition: Partition,
@@ -214,7 +218,7 @@ impl Services {
         if has_more(state, transactions, partition, reading) {
             reading.since.get_or_insert(event.at);
         }
-        reader.waits.extend(since.and_then(|from| waited(partition, from, event.at)));
+        reader.waits.extend(since.and_then(|from| noticeable_wait(partition, from, event.at)));
     }
 
     fn stop(&mut self, state: &ClusterState, transactions: &Transactions) {
@@ -226,7 +230,7 @@ impl Services {
     }
 
     fn sample(&mut self, state: &ClusterState) {
-        let behind = |(partition, reading): (&Partition, &Reading)| {
+        let behind = |(partition, reading): (&Partition, &ReadProgress)| {
             let leader = state.partitions.get(partition).and_then(|state| state.leading_replica());
             leader.map_or(0, |leader| leader.high_watermark.saturating_sub(reading.processed).max(0))
         };
@@ -238,7 +242,7 @@ impl Services {
         }
     }
 
-    /// The waits of a service in order of their beginning; `last` and `transactions` are as they are at the end of the trace.
+    /// The waits of a service, sorted by start. `last` and `transactions` are the state at the end of the trace.
     pub(super) fn waits(&self, service: Name, last: &ClusterState, transactions: &Transactions) -> Vec<Wait> {
         let mut waits = self.sending.get(&service).cloned().unwrap_or_default();
         let own = last.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
@@ -260,7 +264,7 @@ mod tests {
 
     use super::*;
     use crate::model::Model;
-    use crate::model::tests::{Story, orders};
+    use crate::model::tests::{TraceBuilder, orders};
 
     const SECOND: u64 = 1_000_000_000;
 
@@ -278,48 +282,52 @@ mod tests {
         waits.iter().map(|wait| (wait.awaited, wait.from / SECOND, wait.to / SECOND)).collect()
     }
 
-    /// One event a second: a record is sent and read, then the next one waits for five seconds.
-    fn outage() -> Story {
-        let mut story = Story::new();
-        story.tell("broker-1", 0, EventKind::PartitionCreated { partition: orders(), replicas: BrokerList::new([1]) });
-        story.decide(1, 0, &[1]);
-        story.tell("shop-0", 0, sent(0));
-        story.tell("shop-0", 0, EventKind::RecordAcked { partition: orders(), offset: 0, sequence: 0 });
-        story.tell("mail-0", 0, polled(0));
-        story.tell("shop-0", 0, sent(1));
+    /// One event per second. A record is sent and read, and the next one then waits for five seconds.
+    fn outage() -> TraceBuilder {
+        let mut builder = TraceBuilder::new();
+        builder.emit(
+            "broker-1",
+            0,
+            EventKind::PartitionCreated { partition: orders(), replicas: BrokerList::new([1]) },
+        );
+        builder.decide(1, 0, &[1]);
+        builder.emit("shop-0", 0, sent(0));
+        builder.emit("shop-0", 0, EventKind::RecordAcked { partition: orders(), offset: 0, sequence: 0 });
+        builder.emit("mail-0", 0, polled(0));
+        builder.emit("shop-0", 0, sent(1));
         (0..4).for_each(|_| {
-            story.tell("broker-2", 0, EventKind::NodePaused);
+            builder.emit("broker-2", 0, EventKind::NodePaused);
         });
-        story
+        builder
     }
 
     #[test]
-    fn a_producer_waits_from_its_record_to_the_acknowledgement_and_a_reader_to_its_next_poll() {
-        let mut story = outage();
-        story.tell("shop-0", 0, EventKind::RecordAcked { partition: orders(), offset: 1, sequence: 1 });
-        story.tell("mail-0", 0, polled(1));
-        let model = story.model();
+    fn waits_last_from_the_send_until_the_acknowledgement_or_the_next_poll() {
+        let mut builder = outage();
+        builder.emit("shop-0", 0, EventKind::RecordAcked { partition: orders(), offset: 1, sequence: 1 });
+        builder.emit("mail-0", 0, polled(1));
+        let model = builder.model();
         assert_eq!(waits(&model, "shop"), [(Awaited::Acknowledgement, 6, 11)]);
         assert_eq!(waits(&model, "mail"), [(Awaited::Records, 6, 12)]);
     }
 
     #[test]
-    fn at_the_end_of_the_trace_a_reader_waits_only_for_records_that_are_there() {
+    fn an_open_wait_counts_only_if_the_leader_has_unread_records() {
         let model = outage().model();
         assert_eq!(waits(&model, "shop"), [(Awaited::Acknowledgement, 6, 10)]);
         assert_eq!(waits(&model, "mail"), [], "no broker has the record");
-        let mut story = outage();
+        let mut builder = outage();
         let partition = orders();
-        story.tell(
+        builder.emit(
             "broker-1",
             0,
             EventKind::LogLoaded { partition, log_start: 0, log_end: 2, high_watermark: 1, clean: true },
         );
-        assert_eq!(waits(&story.model(), "mail"), [(Awaited::Records, 6, 11)]);
+        assert_eq!(waits(&builder.model(), "mail"), [(Awaited::Records, 6, 11)]);
     }
 
     #[test]
-    fn no_reader_waits_for_the_end_of_a_transaction_or_for_what_was_aborted() {
+    fn readers_do_not_wait_for_markers_or_aborted_records() {
         let partition = orders();
         let loaded =
             |log_end| EventKind::LogLoaded { partition, log_start: 0, log_end, high_watermark: log_end, clean: true };
@@ -331,15 +339,15 @@ mod tests {
             committed,
         };
         let mut committed = outage();
-        committed.tell("broker-1", 0, ended(1, true));
-        committed.tell("broker-1", 0, loaded(2));
+        committed.emit("broker-1", 0, ended(1, true));
+        committed.emit("broker-1", 0, loaded(2));
         assert_eq!(waits(&committed.model(), "mail"), []);
         let aborted = |committed| {
-            let mut story = outage();
+            let mut builder = outage();
             let (id, state) = (Name::new("billing-0"), trace::TransactionState::Ongoing);
             let (partitions, producer_id, producer_epoch) = ([partition].as_slice().into(), 7, 0);
             let stored = EventKind::TransactionStored { id, producer_id, producer_epoch, state, partitions };
-            story.tell("broker-1", 0, stored);
+            builder.emit("broker-1", 0, stored);
             let batch = EventKind::Appended {
                 partition,
                 base_offset: 1,
@@ -351,17 +359,17 @@ mod tests {
                 producer_epoch,
                 leading: true,
             };
-            story.tell("broker-1", 0, batch);
-            story.tell("broker-1", 0, ended(2, committed));
-            story.tell("broker-1", 0, loaded(3));
-            waits(&story.model(), "mail")
+            builder.emit("broker-1", 0, batch);
+            builder.emit("broker-1", 0, ended(2, committed));
+            builder.emit("broker-1", 0, loaded(3));
+            waits(&builder.model(), "mail")
         };
         assert_eq!(aborted(false), []);
         assert_eq!(aborted(true).len(), 1);
     }
 
     #[test]
-    fn nodes_of_the_user_belong_to_a_service_and_machines_do_not() {
+    fn user_nodes_belong_to_a_service_and_cluster_nodes_do_not() {
         assert_eq!(service_of(Name::new("mail-service-12")), Some(Name::new("mail-service")));
         for machine in ["broker-1", "zk-2", "controller-3", "auditor", "world"] {
             assert_eq!(service_of(Name::new(machine)), None);

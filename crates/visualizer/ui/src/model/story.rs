@@ -1,4 +1,4 @@
-//! The story of a run in captions: phases, faults, the scenario's notes, violations.
+//! Builds the captions of a run: phases, faults, the scenario's notes and violations.
 
 use std::collections::BTreeSet;
 
@@ -7,45 +7,45 @@ use trace::{EventKind, Phase};
 
 use super::Model;
 
-/// What a caption tells of.
+/// The kind of event that a caption describes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CaptionKind {
     /// A phase began.
     Phase,
-    /// A fault began, or hit nothing.
+    /// A fault began, or had no effect.
     Fault,
     /// A fault was healed.
     Healed,
     /// A note of the scenario.
     Note,
-    /// A violation.
+    /// An oracle reported a violation.
     Violation,
 }
 
 /// One line of the story.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Caption {
-    /// The event it belongs to.
+    /// The index of the described event.
     pub index: usize,
-    /// When, ns.
+    /// The event's time, in ns.
     pub at: u64,
-    /// What it tells of.
+    /// The kind of the described event.
     pub kind: CaptionKind,
-    /// Its text.
+    /// The line to display.
     pub text: String,
 }
 
 impl Model {
-    /// The whole story in order. Notes come in `language` where the scenario has it, else in English.
+    /// All captions in order. Notes are in `language` if the scenario has it, and otherwise in English.
     pub fn captions(&self, language: &str) -> Vec<Caption> {
-        self.history.moments.iter().map(|moment| self.caption(*moment, language)).collect()
+        self.history.captioned.iter().map(|entry| self.caption(*entry, language)).collect()
     }
 
     /// The newest caption at or before an event.
     pub fn caption_at(&self, index: usize, language: &str) -> Option<Caption> {
-        let moments = &self.history.moments;
-        let after = moments.partition_point(|(place, _)| *place as usize <= index);
-        after.checked_sub(1).map(|newest| self.caption(moments[newest], language))
+        let captioned = &self.history.captioned;
+        let after = captioned.partition_point(|(event, _)| *event as usize <= index);
+        after.checked_sub(1).map(|newest| self.caption(captioned[newest], language))
     }
 
     /// The languages of the scenario's notes, English first.
@@ -55,14 +55,14 @@ impl Model {
         std::iter::once("en".to_owned()).chain(others.into_iter().cloned()).collect()
     }
 
-    /// What a scenario's note says.
+    /// The text of a scenario's note in `language`, or else in English.
     pub fn note(&self, note: u32, language: &str) -> Option<&str> {
         let note = self.plan.as_ref()?.notes.get(note as usize)?;
         note.text.get(language).or(note.text.get("en")).map(String::as_str)
     }
 
-    fn caption(&self, (place, kind): (u32, CaptionKind), language: &str) -> Caption {
-        let event = &self.events[place as usize];
+    fn caption(&self, (index, kind): (u32, CaptionKind), language: &str) -> Caption {
+        let event = &self.events[index as usize];
         let text = match &event.kind {
             EventKind::NoteShown { note } => {
                 self.note(*note, language).map_or_else(|| describe(&event.kind), ToOwned::to_owned)
@@ -76,6 +76,6 @@ impl Model {
             },
             kind => describe(kind),
         };
-        Caption { index: place as usize, at: event.at, kind, text }
+        Caption { index: index as usize, at: event.at, kind, text }
     }
 }

@@ -1,4 +1,5 @@
-//! Counts and latencies for any stretch of a run: where each thing happened, in order, so that a count is two look-ups.
+//! Computes counts and latencies for any range of events. Event indexes are kept sorted, so a count is two binary
+//! searches.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -7,25 +8,25 @@ use trace::{Event, EventKind, Name};
 
 use super::{RecordId, Records, service_of};
 
-/// What services do with records.
+/// A stage of a record at which it is counted.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Counted {
-    /// Given to a producer.
+    /// Passed to a producer.
     Sent,
-    /// Acknowledged to it.
+    /// Acknowledged to the producer.
     Acknowledged,
-    /// Surely not written.
+    /// Definitely not written.
     Failed,
-    /// Written or not: no one knows.
+    /// Possibly written.
     Unknown,
     /// Returned by a poll.
     Polled,
-    /// A service did its work for it.
+    /// Processed by a service.
     Processed,
 }
 
 impl Counted {
-    /// Every one, in the order of a record's life.
+    /// All stages, in the order of a record's life.
     pub const ALL: [Counted; 6] =
         [Counted::Sent, Counted::Acknowledged, Counted::Failed, Counted::Unknown, Counted::Polled, Counted::Processed];
 
@@ -42,18 +43,18 @@ impl Counted {
     }
 }
 
-/// How long something took, ns, as the report of a run counts it.
+/// Latency percentiles in ns, computed as in a run's report.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Latency {
-    /// Half of all took no longer.
+    /// The median.
     pub p50: u64,
-    /// 99 of 100 took no longer.
+    /// The 99th percentile.
     pub p99: u64,
-    /// The longest.
+    /// The maximum.
     pub max: u64,
 }
 
-/// The tallies of a run.
+/// The event indexes of a run's records and frames, for counting.
 #[derive(Default)]
 pub struct Tallies {
     records: BTreeMap<Counted, Vec<u32>>,
@@ -63,75 +64,75 @@ pub struct Tallies {
     links: BTreeMap<(Name, Name), Vec<u32>>,
     /// Frames sent, by sender.
     senders: BTreeMap<Name, Vec<u32>>,
-    /// Frames that were lost, by sender.
+    /// Dropped frames, by sender.
     lost: BTreeMap<Name, Vec<u32>>,
-    /// Acknowledgements, and how long after its `RecordSent` each came, ns.
+    /// Each acknowledgement's index, and the time since its `RecordSent` in ns.
     latencies: Vec<(u32, u64)>,
 }
 
-fn within(places: &[u32], range: &Range<usize>) -> usize {
-    let before = |bound: usize| places.partition_point(|place| (*place as usize) < bound);
+fn count_in(indexes: &[u32], range: &Range<usize>) -> usize {
+    let before = |bound: usize| indexes.partition_point(|index| (*index as usize) < bound);
     before(range.end).saturating_sub(before(range.start))
 }
 
 impl Tallies {
-    /// Notes the event at `place`, the next after `events`.
-    pub fn push(&mut self, events: &[Event], records: &Records, place: usize, event: &Event) {
+    /// Indexes the event that follows `events`.
+    pub fn push(&mut self, events: &[Event], records: &Records, index: usize, event: &Event) {
         match &event.kind {
             EventKind::FrameSent(frame) => {
-                self.messages.entry(frame.api).or_default().push(place as u32);
-                self.links.entry((event.node, frame.peer)).or_default().push(place as u32);
-                self.senders.entry(event.node).or_default().push(place as u32);
+                self.messages.entry(frame.api).or_default().push(index as u32);
+                self.links.entry((event.node, frame.peer)).or_default().push(index as u32);
+                self.senders.entry(event.node).or_default().push(index as u32);
                 return;
             }
-            EventKind::FrameDropped(_) => self.lost.entry(event.node).or_default().push(place as u32),
+            EventKind::FrameDropped(_) => self.lost.entry(event.node).or_default().push(index as u32),
             _ => {}
         }
-        // The runner's own clients are none of the user's.
+        // Count only user services, not the simulator's own clients.
         let Some(counted) = Counted::of(&event.kind).filter(|_| service_of(event.node).is_some()) else { return };
-        self.records.entry(counted).or_default().push(place as u32);
+        self.records.entry(counted).or_default().push(index as u32);
         if counted == Counted::Acknowledged
             && let Some(sent) = RecordId::of(event).and_then(|record| records.sent(record))
         {
-            self.latencies.push((place as u32, event.at.saturating_sub(events[sent].at)));
+            self.latencies.push((index as u32, event.at.saturating_sub(events[sent].at)));
         }
     }
 
-    /// How many records met this among the events of `range`.
+    /// The number of records that reached a stage in a range of events.
     pub fn count(&self, counted: Counted, range: &Range<usize>) -> usize {
-        self.records.get(&counted).map_or(0, |places| within(places, range))
+        self.records.get(&counted).map_or(0, |indexes| count_in(indexes, range))
     }
 
-    /// The frames that one node sent to another among the events of `range`, in order.
+    /// The indexes of the frames that one node sent to another in a range of events, in order.
     pub fn link(&self, from: Name, to: Name, range: &Range<usize>) -> &[u32] {
-        let places = self.links.get(&(from, to)).map_or(&[][..], Vec::as_slice);
-        let before = |bound: usize| places.partition_point(|place| (*place as usize) < bound);
-        &places[before(range.start)..before(range.end).max(before(range.start))]
+        let indexes = self.links.get(&(from, to)).map_or(&[][..], Vec::as_slice);
+        let before = |bound: usize| indexes.partition_point(|index| (*index as usize) < bound);
+        &indexes[before(range.start)..before(range.end).max(before(range.start))]
     }
 
-    /// How many frames a node sent between adjacent bounds, and how many of its frames were lost there.
+    /// The numbers of a node's sent and dropped frames between each pair of adjacent bounds.
     pub fn bursts(&self, node: Name, bounds: &[usize]) -> Vec<(u32, u32)> {
-        let counts = |places: Option<&Vec<u32>>| -> Vec<u32> {
-            let Some(places) = places else { return vec![0; bounds.len().saturating_sub(1)] };
-            let before = |bound: &usize| places.partition_point(|place| (*place as usize) < *bound) as u32;
+        let counts = |indexes: Option<&Vec<u32>>| -> Vec<u32> {
+            let Some(indexes) = indexes else { return vec![0; bounds.len().saturating_sub(1)] };
+            let before = |bound: &usize| indexes.partition_point(|index| (*index as usize) < *bound) as u32;
             let before: Vec<u32> = bounds.iter().map(before).collect();
             before.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect()
         };
         counts(self.senders.get(&node)).into_iter().zip(counts(self.lost.get(&node))).collect()
     }
 
-    /// The messages that were sent among the events of `range`, by API, the most frequent first.
+    /// Counts the messages sent in a range of events by API, the most frequent first.
     pub fn messages(&self, range: &Range<usize>) -> Vec<(Name, usize)> {
-        let counts = self.messages.iter().map(|(api, places)| (*api, within(places, range)));
+        let counts = self.messages.iter().map(|(api, indexes)| (*api, count_in(indexes, range)));
         let mut counts: Vec<(Name, usize)> = counts.filter(|(_, count)| *count > 0).collect();
         counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         counts
     }
 
-    /// From sending a record to its acknowledgement, for acknowledgements among the events of `range`; none without any.
+    /// The send-to-acknowledgement latency of the acknowledgements in a range of events. `None` if there are none.
     pub fn acknowledgement(&self, range: &Range<usize>) -> Option<Latency> {
-        let place = |bound: usize| self.latencies.partition_point(|(place, _)| (*place as usize) < bound);
-        let within = &self.latencies[place(range.start)..place(range.end).max(place(range.start))];
+        let index = |bound: usize| self.latencies.partition_point(|(index, _)| (*index as usize) < bound);
+        let within = &self.latencies[index(range.start)..index(range.end).max(index(range.start))];
         let mut took: Vec<u64> = within.iter().map(|(_, took)| *took).collect();
         let max = took.iter().copied().max()?;
         let mut rank = |percent: usize| {
@@ -148,23 +149,23 @@ mod tests {
 
     use super::*;
     use crate::model::Model;
-    use crate::model::tests::{Story, orders};
+    use crate::model::tests::{TraceBuilder, orders};
 
-    /// Records 0 to 99 are sent at once; record n is acknowledged n seconds after the first one.
-    fn hundred() -> Model {
-        let (mut story, partition) = (Story::new(), orders());
+    /// Records 0 to 99 are sent, one per second, and then acknowledged in the same order.
+    fn hundred_records() -> Model {
+        let (mut builder, partition) = (TraceBuilder::new(), orders());
         for sequence in 0..100 {
-            story.tell("shop-0", 0, EventKind::RecordSent { partition, sequence, key: 0, text: Text(None) });
+            builder.emit("shop-0", 0, EventKind::RecordSent { partition, sequence, key: 0, text: Text(None) });
         }
         for sequence in 0..100 {
-            story.tell("shop-0", 0, EventKind::RecordAcked { partition, offset: sequence as i64, sequence });
+            builder.emit("shop-0", 0, EventKind::RecordAcked { partition, offset: sequence as i64, sequence });
         }
-        story.model()
+        builder.model()
     }
 
     #[test]
-    fn a_range_counts_its_own_events_alone() {
-        let model = hundred();
+    fn a_count_includes_only_events_in_the_range() {
+        let model = hundred_records();
         let tallies = model.tallies();
         let count = |range| (tallies.count(Counted::Sent, &range), tallies.count(Counted::Acknowledged, &range));
         assert_eq!(count(0..200), (100, 100));
@@ -174,21 +175,25 @@ mod tests {
     }
 
     #[test]
-    fn latencies_are_those_of_the_acknowledgements_in_the_range() {
+    fn latencies_include_only_acknowledgements_in_the_range() {
         const HUNDRED: u64 = 100_000_000_000;
-        let model = hundred();
+        let model = hundred_records();
         let all = Latency { p50: HUNDRED, p99: HUNDRED, max: HUNDRED };
-        assert_eq!(model.tallies().acknowledgement(&(0..200)), Some(all), "each waited for a hundred others");
+        assert_eq!(
+            model.tallies().acknowledgement(&(0..200)),
+            Some(all),
+            "each acknowledgement comes 100 events after its send"
+        );
         assert_eq!(model.tallies().acknowledgement(&(0..100)), None);
     }
 
     #[test]
-    fn messages_are_counted_by_kind_the_most_frequent_first() {
-        let mut story = Story::new();
+    fn messages_in_the_range_are_counted_by_api() {
+        let mut builder = TraceBuilder::new();
         for correlation in 0..3 {
-            story.frame("broker-1", "broker-2", correlation, 0);
+            builder.frame("broker-1", "broker-2", correlation, 0);
         }
-        let model = story.model();
+        let model = builder.model();
         assert_eq!(model.tallies().messages(&(0..2)), [(Name::new("Fetch"), 2)]);
     }
 }

@@ -1,4 +1,4 @@
-//! Claims about the model, over small hand-made stories and the bundled trace.
+//! Tests of the model, on small synthetic traces and the bundled trace.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -6,8 +6,8 @@ use std::io::Write as _;
 use super::*;
 use trace::{BrokerList, EventKind, FrameInfo, Name, Phase, Protocol, StopReason, TraceWriter};
 
-/// A trace made by hand: one event a second unless told otherwise.
-pub(crate) struct Story {
+/// Builds a synthetic trace, by default with one event per second.
+pub(crate) struct TraceBuilder {
     events: Vec<Event>,
     step: u64,
 }
@@ -16,13 +16,13 @@ pub(crate) fn orders() -> Partition {
     Partition::new("orders", 0)
 }
 
-impl Story {
-    pub(crate) fn new() -> Story {
-        Story { events: Vec::new(), step: 1_000_000_000 }
+impl TraceBuilder {
+    pub(crate) fn new() -> TraceBuilder {
+        TraceBuilder { events: Vec::new(), step: 1_000_000_000 }
     }
 
-    /// Adds what happened; its id.
-    pub(crate) fn tell(&mut self, node: &str, cause: u64, kind: EventKind) -> u64 {
+    /// Appends an event and returns its id.
+    pub(crate) fn emit(&mut self, node: &str, cause: u64, kind: EventKind) -> u64 {
         let id = self.events.len() as u64 + 1;
         let event = Event { id: EventId(id), at: id * self.step, node: Name::new(node), cause: EventId(cause), kind };
         self.events.push(event);
@@ -41,7 +41,7 @@ impl Story {
             producer_epoch: -1,
             leading: false,
         };
-        self.tell(&format!("broker-{broker}"), 0, kind)
+        self.emit(&format!("broker-{broker}"), 0, kind)
     }
 
     pub(crate) fn decide(&mut self, leader: i32, leader_epoch: i32, isr: &[i32]) -> u64 {
@@ -54,27 +54,27 @@ impl Story {
             controller_epoch: 1,
             unclean: false,
         };
-        self.tell("broker-1", 0, kind)
+        self.emit("broker-1", 0, kind)
     }
 
     pub(crate) fn lead(&mut self, broker: i32, leader_epoch: i32) -> u64 {
         let isr = BrokerList::new([broker]);
         let kind = EventKind::BecameLeader { partition: orders(), leader_epoch, log_end: 0, isr, partition_epoch: 0 };
-        self.tell(&format!("broker-{broker}"), 0, kind)
+        self.emit(&format!("broker-{broker}"), 0, kind)
     }
 
     pub(crate) fn follow(&mut self, broker: i32, leader_epoch: i32, leader: i32) -> u64 {
         let kind = EventKind::BecameFollower { partition: orders(), leader_epoch, leader, log_end: 0 };
-        self.tell(&format!("broker-{broker}"), 0, kind)
+        self.emit(&format!("broker-{broker}"), 0, kind)
     }
 
     pub(crate) fn frame(&mut self, from: &str, to: &str, correlation: i32, cause: u64) -> u64 {
-        self.tell(from, cause, EventKind::FrameSent(frame(to, correlation)))
+        self.emit(from, cause, EventKind::FrameSent(frame(to, correlation)))
     }
 
     pub(crate) fn fault(&mut self, fault: &str, kind: &str, target: &str) -> u64 {
         let kind = EventKind::FaultBegan { fault: Name::new(fault), kind: Name::new(kind), target: Name::new(target) };
-        self.tell("world", 0, kind)
+        self.emit("world", 0, kind)
     }
 
     pub(crate) fn model(self) -> Model {
@@ -107,22 +107,22 @@ fn header() -> Header {
     }
 }
 
-fn file(events: &[Event], compressed: bool) -> Vec<u8> {
+fn encode(events: &[Event], compressed: bool) -> Vec<u8> {
     let mut writer = TraceWriter::new(Vec::new(), &header(), compressed).unwrap();
     events.iter().for_each(|event| writer.event(event).unwrap());
     writer.finish().unwrap()
 }
 
-fn many(count: usize) -> Vec<Event> {
-    let mut story = Story { events: Vec::new(), step: 1_000 };
+fn appends(count: usize) -> Vec<Event> {
+    let mut builder = TraceBuilder { events: Vec::new(), step: 1_000 };
     (0..count).for_each(|n| {
-        story.append(1 + (n % 3) as i32, (n / 3) as i64, 1, 0, n as u32);
+        builder.append(1 + (n % 3) as i32, (n / 3) as i64, 1, 0, n as u32);
     });
-    story.events
+    builder.events
 }
 
 #[test]
-fn the_bundled_trace_tells_of_two_expected_losses_and_the_fault_before_them() {
+fn the_bundled_trace_has_two_expected_losses_after_a_fault() {
     let model = Model::example();
     assert!(model.problem().is_none() && model.plan().is_some());
     let outline = model.outline();
@@ -136,33 +136,33 @@ fn the_bundled_trace_tells_of_two_expected_losses_and_the_fault_before_them() {
 }
 
 #[test]
-fn a_large_file_reads_back_event_for_event_plain_and_compressed() {
-    let events = many(40_000);
+fn a_large_file_round_trips_plain_and_compressed() {
+    let events = appends(40_000);
     for compressed in [false, true] {
-        let model = parse_bytes(&file(&events, compressed)).unwrap();
+        let model = parse_bytes(&encode(&events, compressed)).unwrap();
         assert_eq!(model.problem(), None);
         assert!(model.events() == events.as_slice());
     }
 }
 
 #[test]
-fn a_cut_file_shows_its_sound_part_and_says_where_it_ends() {
-    let events = many(30_000);
-    let bytes = file(&events, false);
+fn a_truncated_file_loads_its_valid_prefix_and_reports_the_line() {
+    let events = appends(30_000);
+    let bytes = encode(&events, false);
     let model = parse_bytes(&bytes[..bytes.len() - 20]).unwrap();
     assert_eq!(model.len(), 29_999);
     let problem = model.problem().unwrap();
     assert!(problem.starts_with("line 30001: the file ends in the middle"), "{problem}");
     assert!(problem.contains("29999 events"), "{problem}");
-    let bytes = file(&events, true);
+    let bytes = encode(&events, true);
     let model = parse_bytes(&bytes[..bytes.len() / 2]).unwrap();
     assert!(model.len() < 30_000 && model.problem().is_some());
     assert!(model.events() == &events[..model.len()]);
 }
 
 #[test]
-fn a_broken_line_ends_what_is_shown_and_is_named() {
-    let text = String::from_utf8(file(&many(20_000), false)).unwrap();
+fn an_invalid_line_ends_loading_and_is_reported() {
+    let text = String::from_utf8(encode(&appends(20_000), false)).unwrap();
     let broken = text.replace("\"id\":15000,", "\"id\":\"x\",");
     let model = parse_bytes(broken.as_bytes()).unwrap();
     assert_eq!(model.len(), 14_999);
@@ -189,21 +189,21 @@ fn empty_foreign_and_newer_files_are_refused_with_a_reason() {
 #[test]
 fn loading_in_the_background_reports_progress_and_missing_files() {
     let path = std::env::temp_dir().join(format!("odradek-load-{}.jsonl", std::process::id()));
-    std::fs::write(&path, file(&many(5_000), false)).unwrap();
+    std::fs::write(&path, encode(&appends(5_000), false)).unwrap();
     let loading = load(&path);
     let loaded = loading.wait().unwrap();
     assert_eq!(loaded.model.len(), 5_000);
     assert!(loaded.follower.is_some());
     std::fs::remove_file(&path).unwrap();
-    let missing = load(&path).wait().err().expect("it is gone").to_string();
+    let missing = load(&path).wait().err().expect("the file was deleted").to_string();
     assert!(missing.contains("odradek-load"), "{missing}");
 }
 
 #[test]
 fn a_growing_file_is_followed_line_by_line() {
     let path = std::env::temp_dir().join(format!("odradek-follow-{}.jsonl", std::process::id()));
-    let events = many(3_000);
-    let bytes = file(&events, false);
+    let events = appends(3_000);
+    let bytes = encode(&events, false);
     let cut = bytes.len() / 2;
     std::fs::write(&path, &bytes[..cut]).unwrap();
     let Loaded { mut model, follower } = load(&path).wait().unwrap();
@@ -221,7 +221,7 @@ fn a_growing_file_is_followed_line_by_line() {
 }
 
 #[test]
-fn any_instant_equals_the_fold_from_the_start() {
+fn the_state_at_any_index_equals_a_fold_from_the_start() {
     let model = Model::example();
     for index in [0, 4_095, 4_096, 11_000, 4_097, 11_001, model.len() - 1] {
         let mut expected = ClusterState::default();
@@ -231,7 +231,7 @@ fn any_instant_equals_the_fold_from_the_start() {
 }
 
 #[test]
-fn the_loss_leads_back_to_the_cut_and_the_cut_forward_to_the_loss() {
+fn the_causal_chain_of_a_loss_reaches_the_fault() {
     let model = Model::example();
     let index = model.outline().violations[0].index;
     let why = model.why(index);
@@ -251,26 +251,26 @@ fn the_loss_leads_back_to_the_cut_and_the_cut_forward_to_the_loss() {
 }
 
 #[test]
-fn the_reasons_of_an_event_are_those_that_the_command_line_finds_without_any_index() {
+fn indexed_explanations_equal_unindexed_ones() {
     let model = Model::example();
     let plain = Causes::new(model.events());
     for index in (0..model.len()).step_by(211) {
         let (steps, suspect) = plain.explain(model.events()[index].id);
-        let place = |event: &trace::Event| model.index_of(event.id).expect("an event of the trace");
+        let index_of = |event: &trace::Event| model.index_of(event.id).expect("an event of the trace");
         let explained = model.explain(index);
-        assert_eq!(explained.steps, steps.into_iter().map(place).collect::<Vec<_>>(), "event {index}");
-        assert_eq!(explained.suspect, suspect.map(place), "event {index}");
+        assert_eq!(explained.steps, steps.into_iter().map(index_of).collect::<Vec<_>>(), "event {index}");
+        assert_eq!(explained.suspect, suspect.map(index_of), "event {index}");
     }
 }
 
 #[test]
 fn effects_are_all_events_with_that_cause() {
-    let mut story = Story::new();
-    let first = story.lead(1, 0);
-    let second = story.tell("a", first, EventKind::NodePaused);
-    story.tell("b", first, EventKind::NodePaused);
-    story.tell("c", second, EventKind::NodePaused);
-    let model = story.model();
+    let mut builder = TraceBuilder::new();
+    let first = builder.lead(1, 0);
+    let second = builder.emit("a", first, EventKind::NodePaused);
+    builder.emit("b", first, EventKind::NodePaused);
+    builder.emit("c", second, EventKind::NodePaused);
+    let model = builder.model();
     assert_eq!(model.effects(0), [1, 2]);
     assert_eq!(model.consequences(0, 10), [1, 2, 3]);
     assert_eq!(model.consequences(0, 2), [1, 2]);
@@ -285,20 +285,20 @@ fn counts_and_the_worst_severity_are_exact_for_any_range() {
         let mut worst = Severity::Trace;
         for event in &model.events()[from..to] {
             let (class, severity) = classify(&event.kind);
-            counts[class.place()] += 1;
+            counts[class.index()] += 1;
             worst = worst.max(severity);
         }
         assert_eq!(model.index().counts(from..to), counts, "{from}..{to}");
         assert_eq!(model.index().worst(from..to), worst, "{from}..{to}");
-        let first = (from..to).find(|place| model.severity(*place) >= Severity::Warning);
+        let first = (from..to).find(|index| model.severity(*index) >= Severity::Warning);
         assert_eq!(model.index().first_of(from..to, Severity::Warning), first, "{from}..{to}");
-        let last = (from..to).rev().find(|place| model.severity(*place) >= Severity::Warning);
+        let last = (from..to).rev().find(|index| model.severity(*index) >= Severity::Warning);
         assert_eq!(model.index().last_of(from..to, Severity::Warning), last, "{from}..{to}");
     }
 }
 
 #[test]
-fn a_time_finds_the_last_event_not_after_it() {
+fn index_at_returns_the_last_event_at_or_before_the_time() {
     let model = Model::example();
     for time in [0, 1, 15_000_000_000, 22_065_663_586, u64::MAX] {
         let expected = model.events().iter().filter(|event| event.at <= time).count().saturating_sub(1);
@@ -328,7 +328,7 @@ fn searches_find_by_field_word_and_text() {
 }
 
 #[test]
-fn a_kind_that_does_not_exist_is_named_with_those_that_are_like_it() {
+fn an_unknown_kind_is_rejected_with_suggestions() {
     let refused = |text: &str| text.parse::<Query>().expect_err("there is no such kind");
     assert_eq!(refused("kind:trunc"), "there is no kind `trunc`; there is MetadataTruncated, Truncated");
     assert!(refused("kind:Foo").contains("no kind `Foo`; there are Truncated"));
@@ -336,12 +336,12 @@ fn a_kind_that_does_not_exist_is_named_with_those_that_are_like_it() {
 
 #[test]
 fn temporal_searches_respect_order_and_window() {
-    let mut story = Story::new();
-    story.decide(1, 0, &[1, 2]);
-    let cut = story.fault("cut", "partition", "broker-1 <-> broker-2");
-    story.lead(2, 1);
-    let change = story.decide(2, 1, &[2]);
-    let model = story.model();
+    let mut builder = TraceBuilder::new();
+    builder.decide(1, 0, &[1, 2]);
+    let cut = builder.fault("cut", "partition", "broker-1 <-> broker-2");
+    builder.lead(2, 1);
+    let change = builder.decide(2, 1, &[2]);
+    let model = builder.model();
     let found = |text: &str| model.find_all(&text.parse().unwrap(), 10);
     assert_eq!(found("leader-change after partition within 2s"), [change as u32 - 1]);
     assert!(found("leader-change after partition within 1s").is_empty());
@@ -356,12 +356,12 @@ fn temporal_searches_respect_order_and_window() {
 }
 
 #[test]
-fn records_are_known_by_offset_and_epoch_even_where_two_share_an_offset() {
+fn records_at_the_same_offset_are_distinguished_by_epoch() {
     let model = Model::example();
     let both: Vec<_> = model.records().range(orders(), 283, 284).collect();
     assert_eq!(both.iter().map(|(_, epoch, _)| *epoch).collect::<Vec<_>>(), [0, 1], "{both:?}");
-    let value = |place: usize| {
-        let sent = both[place].2.sent.unwrap() as usize;
+    let value = |index: usize| {
+        let sent = both[index].2.sent.unwrap() as usize;
         records::text_of(&model.events()[sent]).unwrap().value.clone()
     };
     assert!(value(0).starts_with("order 283 of"), "{}", value(0));
@@ -369,40 +369,40 @@ fn records_are_known_by_offset_and_epoch_even_where_two_share_an_offset() {
     assert!(both.iter().all(|(_, _, joined)| joined.acked.is_some()));
     let id = model.records().id(&model, both[0].2).unwrap();
     assert_eq!(model.records().offset_of(&model, id), Some(283));
-    assert_eq!(model.records().places(&model, id), [(orders(), 283, 0)]);
+    assert_eq!(model.records().locations(&model, id), [(orders(), 283, 0)]);
 }
 
 #[test]
-fn history_keeps_leaderships_and_what_truncation_removed() {
-    let mut story = Story::new();
-    story.decide(1, 0, &[1, 2]);
-    story.lead(1, 0);
-    story.append(1, 0, 5, 0, 7);
-    story.append(1, 5, 5, 0, 8);
-    story.lead(2, 1);
-    story.decide(2, 1, &[2]);
-    story.follow(1, 1, 2);
-    story.tell("broker-1", 0, EventKind::Truncated { partition: orders(), to: 5, from: 10 });
-    story.tell("broker-2", 0, EventKind::NodeStopped { reason: StopReason::Crash });
-    let model = story.model();
+fn history_records_leaderships_and_truncated_batches() {
+    let mut builder = TraceBuilder::new();
+    builder.decide(1, 0, &[1, 2]);
+    builder.lead(1, 0);
+    builder.append(1, 0, 5, 0, 7);
+    builder.append(1, 5, 5, 0, 8);
+    builder.lead(2, 1);
+    builder.decide(2, 1, &[2]);
+    builder.follow(1, 1, 2);
+    builder.emit("broker-1", 0, EventKind::Truncated { partition: orders(), to: 5, from: 10 });
+    builder.emit("broker-2", 0, EventKind::NodeStopped { reason: StopReason::Crash });
+    let model = builder.model();
     let spans = &model.history().leaders[&orders()];
-    let told: Vec<_> = spans.iter().map(|span| (span.broker, span.epoch, span.from, span.to)).collect();
-    assert_eq!(told, [(1, 0, 1, Some(6)), (2, 1, 4, Some(8))]);
-    assert_eq!(model.history().leader_changes, [4], "obeyed before it is told");
+    let actual: Vec<_> = spans.iter().map(|span| (span.broker, span.epoch, span.from, span.to)).collect();
+    assert_eq!(actual, [(1, 0, 1, Some(6)), (2, 1, 4, Some(8))]);
+    assert_eq!(model.history().leader_changes, [4], "the new leader took over before the decision was recorded");
     let removal = &model.history().removals[0];
     assert_eq!((removal.broker, removal.from, removal.to, removal.batches.len()), (1, 10, 5, 1));
     assert_eq!(model.history().downtimes[&Name::new("broker-2")][0].from, 8);
 }
 
 #[test]
-fn frames_fly_from_their_sending_to_their_delivery_or_loss() {
-    let mut story = Story::new();
-    let sent = story.frame("broker-1", "broker-2", 1, 0);
-    let lost = story.frame("broker-1", "broker-2", 2, 0);
-    let cut = story.fault("cut", "isolate", "broker-1");
-    story.tell("broker-2", sent, EventKind::FrameDelivered(frame("broker-1", 1)));
-    story.tell("broker-1", cut, EventKind::FrameDropped(frame("broker-2", 2)));
-    let model = story.model();
+fn frames_are_in_flight_from_send_to_delivery_or_drop() {
+    let mut builder = TraceBuilder::new();
+    let sent = builder.frame("broker-1", "broker-2", 1, 0);
+    let lost = builder.frame("broker-1", "broker-2", 2, 0);
+    let cut = builder.fault("cut", "isolate", "broker-1");
+    builder.emit("broker-2", sent, EventKind::FrameDelivered(frame("broker-1", 1)));
+    builder.emit("broker-1", cut, EventKind::FrameDropped(frame("broker-2", 2)));
+    let model = builder.model();
     assert_eq!(model.fate_of(sent as usize - 1), Some((3, Fate::Delivered)));
     assert_eq!(model.fate_of(lost as usize - 1), Some((4, Fate::Dropped)));
     let flying = |index: usize| model.flying(index, model.at(index)).iter().map(|one| one.sent).collect::<Vec<_>>();
@@ -415,20 +415,20 @@ fn frames_fly_from_their_sending_to_their_delivery_or_loss() {
 }
 
 #[test]
-fn a_frame_that_crosses_many_events_is_still_seen() {
-    let mut story = Story { events: Vec::new(), step: 1_000 };
-    let sent = story.frame("broker-1", "broker-2", 1, 0);
+fn a_frame_stays_in_flight_across_blocks() {
+    let mut builder = TraceBuilder { events: Vec::new(), step: 1_000 };
+    let sent = builder.frame("broker-1", "broker-2", 1, 0);
     (0..10_000).for_each(|n| {
-        story.append(3, n, 1, 0, 0);
+        builder.append(3, n, 1, 0, 0);
     });
-    story.tell("broker-2", sent, EventKind::FrameDelivered(frame("broker-1", 1)));
-    let model = story.model();
+    builder.emit("broker-2", sent, EventKind::FrameDelivered(frame("broker-1", 1)));
+    let model = builder.model();
     assert_eq!(model.flying(9_000, model.at(9_000)).len(), 1);
     assert!(model.flying(10_001, model.at(10_001)).is_empty());
 }
 
 #[test]
-fn the_story_is_told_in_captions_in_the_language_asked_for() {
+fn captions_are_ordered_and_fall_back_to_english() {
     let model = Model::example();
     let captions = model.captions("en");
     assert!(captions.windows(2).all(|pair| pair[0].index < pair[1].index));
@@ -441,7 +441,7 @@ fn the_story_is_told_in_captions_in_the_language_asked_for() {
 }
 
 #[test]
-fn deep_links_read_back_and_resolve() {
+fn deep_links_round_trip_and_resolve() {
     for text in ["violation:1", "12.5s", "event:48211"] {
         assert_eq!(text.parse::<At>().unwrap().to_string(), text);
     }
@@ -462,7 +462,7 @@ fn deep_links_read_back_and_resolve() {
 }
 
 #[test]
-fn jumps_go_to_the_nearest_moment_on_either_side() {
+fn jumps_find_the_nearest_target_in_either_direction() {
     let model = Model::example();
     let fault = &model.outline().faults[0];
     assert_eq!(model.next(Jump::Fault, 0, Direction::Forward), Some(fault.index));
@@ -478,10 +478,10 @@ fn jumps_go_to_the_nearest_moment_on_either_side() {
 }
 
 #[test]
-fn a_ring_trace_that_begins_late_is_read_as_well() {
-    let mut events = many(10);
+fn a_ring_buffer_trace_without_its_first_events_loads() {
+    let mut events = appends(10);
     events.drain(..4);
-    let model = parse_bytes(&file(&events, false)).unwrap();
+    let model = parse_bytes(&encode(&events, false)).unwrap();
     assert_eq!(model.len(), 6);
     assert_eq!(model.index_of(EventId(5)), Some(0));
     assert_eq!(model.index_of(EventId(4)), None);
@@ -489,7 +489,7 @@ fn a_ring_trace_that_begins_late_is_read_as_well() {
 }
 
 #[test]
-fn an_empty_trace_answers_everything_with_nothing() {
+fn queries_on_an_empty_trace_return_nothing() {
     let model = Model::new(header(), Vec::new(), None);
     assert!(model.is_empty());
     assert_eq!((model.span(), model.index_at(5), model.resolve(At::Time(5))), ((0, 0), 0, None));

@@ -1,4 +1,4 @@
-//! Two traces side by side: where they begin to differ, and what differs now.
+//! Paints the comparison of two traces: their first difference, and their differences at the focus.
 
 use egui::{RichText, Ui};
 use state::{Change, describe};
@@ -6,20 +6,29 @@ use state::{Change, describe};
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::format_time;
-use crate::model::{Model, Parting};
+use crate::model::{Divergence, Model};
 use crate::panels::Scene;
+
+#[allow(deprecated)]
+pub use crate::compat::beside::parting;
 
 const ROW: f32 = 17.0;
 
-/// One sentence about the first difference, and the way there.
-pub fn parting(scene: &Scene, other: &Model, parting: Option<&Parting>, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Describes the first difference, with a link to it.
+pub fn first_difference(
+    scene: &Scene,
+    other: &Model,
+    divergence: Option<&Divergence>,
+    ui: &mut Ui,
+    commands: &mut Vec<Command>,
+) {
     ui.horizontal_wrapped(|ui| {
-        match parting {
+        match divergence {
             None => {
                 ui.label("Both traces are equal.");
             }
-            Some(parting) => {
-                let said = |model: &Model, event: Option<usize>| {
+            Some(divergence) => {
+                let describe_side = |model: &Model, event: Option<usize>| {
                     event.map_or("nothing more".to_owned(), |event| {
                         let event = &model.events()[event];
                         format!("{} at {}: {}", event.node, format_time(event.at), describe(&event.kind))
@@ -27,15 +36,15 @@ pub fn parting(scene: &Scene, other: &Model, parting: Option<&Parting>, ui: &mut
                 };
                 let sides = format!(
                     "Left: {}. Right: {}.",
-                    said(scene.model, parting.events[0]),
-                    said(other, parting.events[1])
+                    describe_side(scene.model, divergence.events[0]),
+                    describe_side(other, divergence.events[1])
                 );
-                let begins = match &parting.subject {
+                let begins = match &divergence.subject {
                     Some(subject) => {
-                        format!("\u{2260} The stories part at {}, with {subject}.", format_time(parting.at))
+                        format!("\u{2260} The stories part at {}, with {subject}.", format_time(divergence.at))
                     }
                     None => {
-                        format!("The stories are the same. Other events differ from {} on.", format_time(parting.at))
+                        format!("The stories are the same. Other events differ from {} on.", format_time(divergence.at))
                     }
                 };
                 let link = ui.link(RichText::new(begins).color(scene.tokens.link).strong());
@@ -52,7 +61,7 @@ pub fn parting(scene: &Scene, other: &Model, parting: Option<&Parting>, ui: &mut
     });
 }
 
-/// What differs at the instant on screen.
+/// Lists the differences at the focus.
 pub fn differences(scene: &Scene, names: &[String; 2], changes: &[Change], ui: &mut Ui) {
     let time = format_time(scene.model.at(scene.view.focus.event));
     let count = match changes.len() {

@@ -1,4 +1,4 @@
-//! The map: nodes on a fixed ring, cut links, sides of a partition, messages in flight.
+//! Paints the cluster map: nodes, cut links, the sides of a network partition, and messages in flight.
 
 use egui::epaint::Mesh;
 use egui::{Color32, Pos2, Shape, Stroke, Ui, Vec2};
@@ -9,40 +9,46 @@ use crate::model::{Fate, NodeRole};
 use crate::panels::{Scene, crown, mark, small};
 use crate::theme::{Tokens, thin};
 
-/// So near to the middle a broker has no room for more than its name.
-const TIGHT: f32 = 60.0;
-/// How many messages are drawn at once: more would be a cloud, and shapes cost.
-const FLIGHTS: usize = 400;
+/// A broker within this many points of the centre has room only for its name.
+const CROWDED_RADIUS: f32 = 60.0;
+/// More messages than this would be unreadable and slow to draw.
+const MAX_FLIGHTS: usize = 400;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let size = ui.available_size();
     let (rect, _) = ui.allocate_exact_size(size, egui::Sense::hover());
     let painter = ui.painter_at(rect);
-    // Between two events messages still move.
+    // Messages keep moving between two events.
     let index = scene.view.focus.event;
     let glides = scene.view.playing && !scene.view.reduced_motion;
     let time = if glides { scene.view.clock as u64 } else { scene.model.at(index) };
     let ring = cluster_at(scene.model, &scene.state, index, time, size.x, size.y);
-    let place = |x: f32, y: f32| rect.min + Vec2::new(x, y);
+    let to_screen = |x: f32, y: f32| rect.min + Vec2::new(x, y);
     let hidden = |node: usize| scene.view.hidden.contains(&ring.nodes[node].name);
-    hulls(scene, &painter, &ring, &place);
+    paint_hulls(scene, &painter, &ring, &to_screen);
     for link in ring.links.iter().filter(|link| !hidden(link.a) && !hidden(link.b)) {
-        paint_link(scene.tokens, &painter, &ring, link, &place);
+        paint_link(scene.tokens, &painter, &ring, link, &to_screen);
     }
     let flights = ring.messages.iter().filter(|flight| !hidden(flight.from) && !hidden(flight.to));
     let mut layer = Mesh::default();
-    for flight in flights.take(FLIGHTS) {
-        paint_flight(scene.tokens, &mut layer, &ring, flight, &place);
+    for flight in flights.take(MAX_FLIGHTS) {
+        paint_flight(scene.tokens, &mut layer, &ring, flight, &to_screen);
     }
     painter.add(layer);
     let clients = ring.nodes.iter().filter(|node| node.role == NodeRole::Client && !node.absent).count();
     let mut names: Vec<egui::Rect> = Vec::new();
     for (i, node) in ring.nodes.iter().enumerate().filter(|(i, _)| !hidden(*i)) {
-        // Names of neighbours stand on two lines.
+        // Stagger the names of adjacent clients on two lines.
         let lower = if node.role == NodeRole::Client && clients > 3 && i % 2 == 1 { 11.0 } else { 0.0 };
-        paint_node(scene, &painter, node, (place(node.x, node.y), ring_middle(&ring, &place), lower), &mut names);
-        let area = egui::Rect::from_center_size(place(node.x, node.y), Vec2::splat(node.radius * 2.6));
+        paint_node(
+            scene,
+            &painter,
+            node,
+            (to_screen(node.x, node.y), ring_middle(&ring, &to_screen), lower),
+            &mut names,
+        );
+        let area = egui::Rect::from_center_size(to_screen(node.x, node.y), Vec2::splat(node.radius * 2.6));
         let response = mark(ui, area, ("node", i), &node.label()).on_hover_text(node.label());
         if response.clicked() {
             commands.push(Command::Node(node.name));
@@ -60,15 +66,21 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-fn ring_middle(ring: &Ring, place: &impl Fn(f32, f32) -> Pos2) -> Pos2 {
+fn ring_middle(ring: &Ring, to_screen: &impl Fn(f32, f32) -> Pos2) -> Pos2 {
     let count = ring.nodes.len().max(1) as f32;
     let sum = ring.nodes.iter().fold(Vec2::ZERO, |sum, node| sum + Vec2::new(node.x, node.y));
-    place(sum.x / count, sum.y / count)
+    to_screen(sum.x / count, sum.y / count)
 }
 
-fn paint_link(tokens: &Tokens, painter: &egui::Painter, ring: &Ring, link: &Link, place: &impl Fn(f32, f32) -> Pos2) {
+fn paint_link(
+    tokens: &Tokens,
+    painter: &egui::Painter,
+    ring: &Ring,
+    link: &Link,
+    to_screen: &impl Fn(f32, f32) -> Pos2,
+) {
     let (a, b) = (&ring.nodes[link.a], &ring.nodes[link.b]);
-    let (from, to) = (place(a.x, a.y), place(b.x, b.y));
+    let (from, to) = (to_screen(a.x, a.y), to_screen(b.x, b.y));
     if !link.cut_ab && !link.cut_ba {
         painter.line_segment([from, to], Stroke::new(0.7, tokens.line));
         return;
@@ -76,7 +88,7 @@ fn paint_link(tokens: &Tokens, painter: &egui::Painter, ring: &Ring, link: &Link
     painter.extend(Shape::dashed_line(&[from, to], Stroke::new(1.2, tokens.fault), 4.0, 3.0));
     let along = (to - from).normalized();
     let across = Vec2::new(-along.y, along.x) * 6.0;
-    // A bar on the side where frames vanish: both sides for a full cut, one for a half cut.
+    // Draw a bar for each direction in which frames are dropped.
     for (cut, at) in [(link.cut_ab, 0.58), (link.cut_ba, 0.42)] {
         if cut {
             let centre = from + (to - from) * at;
@@ -85,24 +97,24 @@ fn paint_link(tokens: &Tokens, painter: &egui::Painter, ring: &Ring, link: &Link
     }
 }
 
-fn hulls(scene: &Scene, painter: &egui::Painter, ring: &Ring, place: &impl Fn(f32, f32) -> Pos2) {
+fn paint_hulls(scene: &Scene, painter: &egui::Painter, ring: &Ring, to_screen: &impl Fn(f32, f32) -> Pos2) {
     for hull in &ring.hulls {
         let mut corners: Vec<Pos2> = Vec::new();
         for node in &hull.nodes {
-            let centre = place(ring.nodes[*node].x, ring.nodes[*node].y);
+            let centre = to_screen(ring.nodes[*node].x, ring.nodes[*node].y);
             for (dx, dy) in
                 [(1.0, 0.0), (0.7, 0.7), (0.0, 1.0), (-0.7, 0.7), (-1.0, 0.0), (-0.7, -0.7), (0.0, -1.0), (0.7, -0.7)]
             {
                 corners.push(centre + Vec2::new(dx, dy) * ring.nodes[*node].radius * 2.0);
             }
         }
-        let outline = convex(corners);
+        let outline = convex_hull(corners);
         if outline.len() < 3 {
             continue;
         }
         let fill = thin(scene.tokens.fault, 0.10);
         painter.add(Shape::convex_polygon(outline.clone(), fill, Stroke::new(1.0, scene.tokens.fault)));
-        // A side of one node is named by that node's badge.
+        // A side with one node is labelled by that node's badge.
         if hull.nodes.len() < 2 {
             continue;
         }
@@ -113,7 +125,7 @@ fn hulls(scene: &Scene, painter: &egui::Painter, ring: &Ring, place: &impl Fn(f3
 }
 
 /// The convex hull (monotone chain).
-fn convex(mut points: Vec<Pos2>) -> Vec<Pos2> {
+fn convex_hull(mut points: Vec<Pos2>) -> Vec<Pos2> {
     points.sort_by(|a, b| a.x.total_cmp(&b.x).then(a.y.total_cmp(&b.y)));
     let turn = |a: Pos2, b: Pos2, c: Pos2| (b.x - a.x) * (c.y - a.y) - (b.y - a.y) * (c.x - a.x);
     let half = |points: &mut dyn Iterator<Item = Pos2>| {
@@ -132,33 +144,41 @@ fn convex(mut points: Vec<Pos2>) -> Vec<Pos2> {
     hull
 }
 
-fn paint_flight(tokens: &Tokens, layer: &mut Mesh, ring: &Ring, flight: &Flight, place: &impl Fn(f32, f32) -> Pos2) {
+fn paint_flight(
+    tokens: &Tokens,
+    layer: &mut Mesh,
+    ring: &Ring,
+    flight: &Flight,
+    to_screen: &impl Fn(f32, f32) -> Pos2,
+) {
     let (from, to) = (&ring.nodes[flight.from], &ring.nodes[flight.to]);
-    let along = (place(to.x, to.y) - place(from.x, from.y)).normalized();
+    let along = (to_screen(to.x, to.y) - to_screen(from.x, from.y)).normalized();
     let across = Vec2::new(-along.y, along.x);
-    // Both directions of a link keep to their own side.
-    let at = place(flight.x, flight.y) + across * 4.0;
+    // Draw the two directions of a link on opposite sides of the line.
+    let at = to_screen(flight.x, flight.y) + across * 4.0;
     let zookeeper = from.role == NodeRole::ZooKeeper || to.role == NodeRole::ZooKeeper;
     let colour = if zookeeper { tokens.zookeeper } else { tokens.kafka };
     match flight.fate {
         Fate::Dropped => {
             for (one, other) in [(along + across, -along - across), (along - across, across - along)] {
-                bar(layer, at + one * 4.0, at + other * 4.0, 1.2, tokens.fault);
+                add_line(layer, at + one * 4.0, at + other * 4.0, 1.2, tokens.fault);
             }
         }
         _ if zookeeper => {
-            shape(layer, &[at + along * 4.5, at + across * 3.5, at - along * 4.5, at - across * 3.5], colour)
+            add_polygon(layer, &[at + along * 4.5, at + across * 3.5, at - along * 4.5, at - across * 3.5], colour)
         }
-        _ => {
-            shape(layer, &[at + along * 6.0, at + across * 4.0 - along * 4.0, at - across * 4.0 - along * 4.0], colour)
-        }
+        _ => add_polygon(
+            layer,
+            &[at + along * 6.0, at + across * 4.0 - along * 4.0, at - across * 4.0 - along * 4.0],
+            colour,
+        ),
     }
     if flight.fate == Fate::Held {
-        bar(layer, at + across * 6.0 + along * 7.0, at - across * 6.0 + along * 7.0, 1.2, tokens.waiting);
+        add_line(layer, at + across * 6.0 + along * 7.0, at - across * 6.0 + along * 7.0, 1.2, tokens.waiting);
     }
 }
 
-fn shape(layer: &mut Mesh, corners: &[Pos2], colour: Color32) {
+fn add_polygon(layer: &mut Mesh, corners: &[Pos2], colour: Color32) {
     let first = layer.vertices.len() as u32;
     corners.iter().for_each(|corner| layer.colored_vertex(*corner, colour));
     for i in 1..corners.len() as u32 - 1 {
@@ -166,10 +186,10 @@ fn shape(layer: &mut Mesh, corners: &[Pos2], colour: Color32) {
     }
 }
 
-fn bar(layer: &mut Mesh, from: Pos2, to: Pos2, half: f32, colour: Color32) {
+fn add_line(layer: &mut Mesh, from: Pos2, to: Pos2, half: f32, colour: Color32) {
     let along = (to - from).normalized();
     let across = Vec2::new(-along.y, along.x) * half;
-    shape(layer, &[from + across, to + across, to - across, from - across], colour);
+    add_polygon(layer, &[from + across, to + across, to - across, from - across], colour);
 }
 
 fn paint_node(
@@ -213,7 +233,7 @@ fn paint_node(
         crown(painter, at - Vec2::new(0.0, radius + 6.0), 11.0, true, tokens.text);
     }
     if node.absent {
-        // It is not meant to run: no cross.
+        // The node has not failed, so it gets no cross.
     } else if !node.up {
         for (dx, dy) in [(1.0, 1.0), (1.0, -1.0)] {
             let reach = Vec2::new(dx, dy) * radius;
@@ -228,13 +248,13 @@ fn paint_node(
     } else if node.leads > 0 && radius >= 9.0 {
         painter.text(at, egui::Align2::CENTER_CENTER, node.leads, crate::panels::body(), Tokens::on(fill));
     }
-    // Among many, only those are named that something is the matter with. What does not run and is not meant to needs no name.
+    // If a node is absent or one of many, name it only if it is selected, is the controller or has a fault.
     let chosen = scene.view.focus.node == Some(node.name);
     let quiet = !chosen && !node.controller && node.badges.is_empty();
     if quiet && (node.absent || !node.named) {
         return;
     }
-    // Above a broker the ensemble may stand.
+    // A broker's name goes below it, because the ensemble may be above.
     let below = at.y >= middle.y || node.role == NodeRole::Broker;
     let (anchor, dy) = if below {
         (egui::Align2::CENTER_TOP, radius + 3.0 + lower)
@@ -245,26 +265,26 @@ fn paint_node(
     let at_name = at + Vec2::new(0.0, dy);
     let size = painter.layout_no_wrap(node.name.as_str().to_owned(), small(), tokens.text).size();
     let room = anchor.anchor_size(at_name, size).shrink(2.0);
-    // On a small map one name would hide another: the pointer shows it.
+    // Skip a name that would overlap another. The tooltip still shows it.
     if quiet && names.iter().any(|other| other.intersects(room)) {
         return;
     }
     names.push(room);
-    let named = words(painter, at_name, anchor, node.name.as_str(), tokens.text, tokens);
+    let named = paint_label(painter, at_name, anchor, node.name.as_str(), tokens.text, tokens);
     let mut badges: Vec<String> = node.badges.iter().map(|badge| badge.kind.to_string()).collect();
-    // On a small map the word would reach the next ring; the crown says it too.
-    if node.controller && at.distance(middle) > TIGHT {
+    // On a small map the label would reach the outer ring, and the crown already marks the controller.
+    if node.controller && at.distance(middle) > CROWDED_RADIUS {
         badges.push("controller".into());
     }
     if !badges.is_empty() {
         let (anchor, edge) =
             if below { (egui::Align2::CENTER_TOP, named.bottom()) } else { (egui::Align2::CENTER_BOTTOM, named.top()) };
-        words(painter, Pos2::new(at.x, edge), anchor, &badges.join(", "), tokens.muted, tokens);
+        paint_label(painter, Pos2::new(at.x, edge), anchor, &badges.join(", "), tokens.muted, tokens);
     }
 }
 
-/// Words that stay readable where a line or a hull runs below them.
-fn words(
+/// Paints text on a background, so that it stays readable over lines and hulls.
+fn paint_label(
     painter: &egui::Painter,
     at: Pos2,
     anchor: egui::Align2,
@@ -273,10 +293,10 @@ fn words(
     tokens: &Tokens,
 ) -> egui::Rect {
     let galley = painter.layout_no_wrap(text.to_owned(), small(), colour);
-    let place = anchor.anchor_size(at, galley.size());
-    painter.rect_filled(place.expand2(Vec2::new(2.0, -1.0)), 2.0, thin(tokens.panel, 0.8));
-    painter.galley(place.min, galley, colour);
-    place
+    let to_screen = anchor.anchor_size(at, galley.size());
+    painter.rect_filled(to_screen.expand2(Vec2::new(2.0, -1.0)), 2.0, thin(tokens.panel, 0.8));
+    painter.galley(to_screen.min, galley, colour);
+    to_screen
 }
 
 #[cfg(test)]
@@ -284,9 +304,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hull_leaves_out_what_lies_inside() {
+    fn a_convex_hull_omits_interior_points() {
         let square = [(0.0, 0.0), (10.0, 0.0), (10.0, 10.0), (0.0, 10.0), (5.0, 5.0)];
-        let hull = convex(square.map(|(x, y)| Pos2::new(x, y)).to_vec());
+        let hull = convex_hull(square.map(|(x, y)| Pos2::new(x, y)).to_vec());
         assert_eq!(hull.len(), 4);
         assert!(!hull.contains(&Pos2::new(5.0, 5.0)));
     }

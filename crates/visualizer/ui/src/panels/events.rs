@@ -1,4 +1,4 @@
-//! The list of events: only rows in sight are laid out.
+//! Paints the event list and its search field. Only visible rows are laid out.
 
 use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
 
@@ -11,7 +11,7 @@ const ROW: f32 = 18.0;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    search(scene, ui, commands);
+    show_search(scene, ui, commands);
     let count = scene.rows.len();
     if count == 0 {
         ui.label(RichText::new("No event matches. Esc clears the search.").color(scene.tokens.muted));
@@ -24,7 +24,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let key = (focus, count);
     let known = ui.data(|data| data.get_temp::<((usize, usize), egui::Id)>(seen));
     if known.is_none_or(|(known, _)| known != key) {
-        // Its old state knows how long the list was, and would spring back to where that one ended.
+        // The scroll area's old state remembers the previous list length, and would scroll back to that end.
         if let Some((_, area)) = known {
             ui.data_mut(|data| data.remove::<egui::scroll_area::State>(area));
         }
@@ -33,13 +33,13 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
     let shown = area.show_rows(ui, ROW, count, |ui, range| {
         for row in event_rows(scene.model, &scene.rows, range.start, range.len()) {
-            event_row(scene, ui, &row, commands);
+            show_row(scene, ui, &row, commands);
         }
     });
     ui.data_mut(|data| data.insert_temp(seen, (key, shown.id)));
 }
 
-fn search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let filter = &scene.view.filter;
     let mut text = filter.text.clone();
     ui.horizontal(|ui| {
@@ -70,7 +70,7 @@ fn search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-fn event_row(scene: &Scene, ui: &mut Ui, row: &EventRow, commands: &mut Vec<Command>) {
+fn show_row(scene: &Scene, ui: &mut Ui, row: &EventRow, commands: &mut Vec<Command>) {
     let tokens = scene.tokens;
     let selected = row.index == scene.view.focus.event;
     let (rect, response) = ui.allocate_exact_size(egui::vec2(ui.available_width(), ROW), egui::Sense::click());
@@ -98,8 +98,8 @@ fn event_row(scene: &Scene, ui: &mut Ui, row: &EventRow, commands: &mut Vec<Comm
     let (text, _) = crate::app::fonts::readable(ui.ctx(), &row.text);
     let mut job = egui::text::LayoutJob::simple_singleline(text.into_owned(), crate::panels::body(), of(tokens.text));
     job.wrap = egui::text::TextWrapping::truncate_at_width((rect.width() - left - 4.0).max(20.0));
-    let words = painter.layout_job(job);
-    painter.galley(egui::pos2(rect.left() + left, y - words.size().y / 2.0), words, tokens.text);
+    let text_galley = painter.layout_job(job);
+    painter.galley(egui::pos2(rect.left() + left, y - text_galley.size().y / 2.0), text_galley, tokens.text);
     let response = response.on_hover_text_at_pointer(format!("{} {}\n{}", row.kind, row.id, row.text));
     if response.clicked() {
         commands.push(Command::Event(row.index));

@@ -1,4 +1,4 @@
-//! All keys and the legend, side by side.
+//! Paints the help overlay: the keys and the legend, side by side.
 
 use egui::{Align2, RichText, Ui, Vec2};
 
@@ -20,7 +20,7 @@ pub fn ui(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
     area.anchor(Align2::CENTER_CENTER, Vec2::ZERO).show(context, |ui| {
         framed(ui, WIDTH.min(screen.width() - 30.0), |ui| {
             ui.spacing_mut().item_spacing.y = 1.0;
-            // All rows fit on a small window.
+            // Keep rows low, so that all fit into a small window.
             ui.spacing_mut().interact_size.y = 14.0;
             ui.horizontal(|ui| {
                 ui.label(RichText::new("Keys and legend").strong());
@@ -31,11 +31,11 @@ pub fn ui(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
             let height = (screen.height() - 60.0).min(keys::TABLE.len() as f32 * 15.0 + 24.0);
             egui::ScrollArea::both().max_height(height).min_scrolled_height(height).show(ui, |ui| {
                 ui.horizontal_top(|ui| {
-                    ui.vertical(|ui| keys_table(scene, ui));
+                    ui.vertical(|ui| show_keys(scene, ui));
                     ui.separator();
                     ui.vertical(|ui| {
                         ui.label(RichText::new("Legend").strong());
-                        legend(scene, ui);
+                        show_legend(scene, ui);
                     });
                 });
             });
@@ -43,18 +43,18 @@ pub fn ui(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
     });
 }
 
-fn keys_table(scene: &Scene, ui: &mut Ui) {
+fn show_keys(scene: &Scene, ui: &mut Ui) {
     ui.label(RichText::new("Keys").strong());
     egui::Grid::new("keys").num_columns(2).spacing([8.0, 1.0]).show(ui, |ui| {
-        for (keys, what) in keys::TABLE {
+        for (keys, action) in keys::TABLE {
             ui.label(RichText::new(*keys).font(egui::FontId::monospace(10.5)).color(scene.tokens.link));
-            ui.label(RichText::new(*what).font(small()));
+            ui.label(RichText::new(*action).font(small()));
             ui.end_row();
         }
     });
 }
 
-fn legend(scene: &Scene, ui: &mut Ui) {
+fn show_legend(scene: &Scene, ui: &mut Ui) {
     let tokens = scene.tokens;
     let (rect, _) = ui.allocate_exact_size(Vec2::new(300.0, 40.0), egui::Sense::hover());
     let painter = ui.painter_at(rect);

@@ -1,4 +1,4 @@
-//! The event in focus: what it says, what it changed, why it happened, and what it led to.
+//! Paints the inspector: the selection, and the focused event's fields, changes, causes and effects.
 
 use egui::{RichText, Ui};
 
@@ -8,10 +8,10 @@ use crate::layout::{Inspection, RangeSummary, Thing, WhyLink, WhyStep, format_ti
 use crate::model::{RecordId, Severity};
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
-/// How many effects are listed: the rest is counted.
-const EFFECTS: usize = 12;
-/// How many violations of one event are told in full.
-const COMMITTED: usize = 3;
+/// Further effects are only counted.
+const MAX_EFFECTS: usize = 12;
+/// The limit on violations shown for one event.
+const MAX_VIOLATIONS: usize = 3;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -21,24 +21,24 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     };
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         if let Some(figures) = &scene.figures {
-            selected_time(scene, figures, ui, commands);
+            show_selected_time(scene, figures, ui, commands);
         }
         if let Some(thing) = scene.view.focus.thing {
-            selected(scene, thing, ui, commands);
+            show_selection(scene, thing, ui, commands);
         }
-        headline(scene, inspection, ui);
-        crate::panels::note::here(scene, ui, commands);
-        to_record(scene, ui, commands);
-        committed(scene, ui, commands);
-        why(scene, inspection, ui, commands);
-        changes(scene, inspection, ui);
-        details(scene, inspection, ui);
-        effects(scene, inspection, ui, commands);
+        show_headline(scene, inspection, ui);
+        crate::panels::note::show_at_focus(scene, ui, commands);
+        show_record_link(scene, ui, commands);
+        show_violations(scene, ui, commands);
+        show_causes(scene, inspection, ui, commands);
+        show_changes(scene, inspection, ui);
+        show_fields(scene, inspection, ui);
+        show_effects(scene, inspection, ui, commands);
     });
 }
 
-/// The figures of the selected time.
-fn selected_time(scene: &Scene, figures: &RangeSummary, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Shows the statistics of the selected time range.
+fn show_selected_time(scene: &Scene, figures: &RangeSummary, ui: &mut Ui, commands: &mut Vec<Command>) {
     ui.horizontal_wrapped(|ui| {
         let title = ui.label(RichText::new(&figures.title).strong().size(14.0));
         title.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::Heading, true, &figures.title));
@@ -49,12 +49,12 @@ fn selected_time(scene: &Scene, figures: &RangeSummary, ui: &mut Ui, commands: &
             commands.push(Command::Select(None));
         }
     });
-    facts(scene, "selected time", &figures.facts, ui);
-    section(ui, "Messages", "", false, |ui| facts(scene, "messages", &figures.messages, ui));
+    show_properties(scene, "selected time", &figures.facts, ui);
+    section(ui, "Messages", "", false, |ui| show_properties(scene, "messages", &figures.messages, ui));
     ui.separator();
 }
 
-fn facts(scene: &Scene, salt: &str, facts: &[(String, String)], ui: &mut Ui) {
+fn show_properties(scene: &Scene, salt: &str, facts: &[(String, String)], ui: &mut Ui) {
     egui::Grid::new(salt).num_columns(2).spacing([10.0, 2.0]).show(ui, |ui| {
         for (name, value) in facts {
             ui.label(RichText::new(name).color(scene.tokens.muted));
@@ -65,13 +65,13 @@ fn facts(scene: &Scene, salt: &str, facts: &[(String, String)], ui: &mut Ui) {
     });
 }
 
-/// What is selected, as it stands now.
-fn selected(scene: &Scene, thing: Thing, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Describes the selected item at the focus.
+fn show_selection(scene: &Scene, thing: Thing, ui: &mut Ui, commands: &mut Vec<Command>) {
     let (tokens, subject) = (scene.tokens, subject(scene.model, &scene.state, thing));
     let title = ui.label(RichText::new(&subject.title).strong().size(14.0));
     title.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::Heading, true, &subject.title));
-    if let Some((words, event)) = &subject.trouble {
-        let shown = RichText::new(format!("\u{25b2} {words}")).color(tokens.waiting);
+    if let Some((reason, event)) = &subject.trouble {
+        let shown = RichText::new(format!("\u{25b2} {reason}")).color(tokens.waiting);
         let clicked = ui.link(shown).clicked();
         commands.extend(event.filter(|_| clicked).map(Command::Event));
     }
@@ -82,15 +82,15 @@ fn selected(scene: &Scene, thing: Thing, ui: &mut Ui, commands: &mut Vec<Command
             sent.map(|(to, count)| (format!("to {to}"), format!("{} messages on the timeline", grouped(count.into())))),
         );
     }
-    facts(scene, "selected", &known, ui);
+    show_properties(scene, "selected", &known, ui);
     if let Some(life) = &scene.life {
-        crate::panels::record::life(scene, life, ui, commands);
+        crate::panels::record::show_life(scene, life, ui, commands);
     }
     ui.separator();
 }
 
-/// The way from an event of a client to the record that it is about.
-fn to_record(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Links a client's event to the record that it is about.
+fn show_record_link(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let record = scene.model.events().get(scene.view.focus.event).and_then(RecordId::of);
     let Some(record) = record.filter(|record| scene.view.focus.thing != Some(Thing::Record(*record))) else { return };
     if ui.link(format!("the life of {record}")).clicked() {
@@ -98,7 +98,7 @@ fn to_record(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-fn headline(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
+fn show_headline(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
     let (tokens, severity) = (scene.tokens, inspection.severity);
     ui.horizontal_wrapped(|ui| {
         ui.label(RichText::new(severity_glyph(severity)).color(severity_colour(tokens, severity)));
@@ -115,12 +115,12 @@ fn headline(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
     ui.add_space(4.0);
 }
 
-/// The violations that the event in focus committed: each leads to its report.
-fn committed(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Lists the violations that the focused event committed, each with a link to its report.
+fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let violations = scene.model.outline().violations.iter().enumerate();
-    for (i, item) in violations.filter(|(_, item)| item.commits == Some(scene.view.focus.event)).take(COMMITTED) {
-        let said = format!("\u{26a0} With this, {} was violated: {}", item.oracle, item.summary);
-        let (text, _) = fonts::readable(ui.ctx(), &said);
+    for (i, item) in violations.filter(|(_, item)| item.commits == Some(scene.view.focus.event)).take(MAX_VIOLATIONS) {
+        let description = format!("\u{26a0} With this, {} was violated: {}", item.oracle, item.summary);
+        let (text, _) = fonts::readable(ui.ctx(), &description);
         let link = ui.link(RichText::new(text.as_ref()).color(scene.tokens.violation_text));
         let label = format!("report of violation {}: {}", i + 1, item.oracle);
         link.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::Link, true, &label));
@@ -130,17 +130,17 @@ fn committed(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-fn why(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
     let steps = &inspection.why;
     section(ui, "Why", &format!("{} steps", steps.len()), true, |ui| {
         let mut shown = std::collections::BTreeSet::new();
         let mut repeats = 0;
         for (i, step) in steps.iter().enumerate().skip(1) {
-            // Frame after frame may be lost to one fault: the first tells it all.
+            // One fault may drop many frames. Show only the first.
             let lost = step.text.split('(').next().unwrap_or_default();
             let subject = if step.fault { step.index.to_string() } else { format!("{} {lost}", step.node) };
             if shown.insert(subject) {
-                why_step(scene, ui, i, step, commands);
+                show_cause(scene, ui, i, step, commands);
             } else {
                 repeats += 1;
             }
@@ -154,7 +154,7 @@ fn why(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<C
     });
 }
 
-fn why_step(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &mut Vec<Command>) {
+fn show_cause(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &mut Vec<Command>) {
     let tokens = scene.tokens;
     if step.folded > 0 {
         let folded = format!("   \u{2026} {} steps between, such as frames", step.folded);
@@ -180,7 +180,7 @@ fn why_step(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &mut
     }
 }
 
-fn changes(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
+fn show_changes(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
     let changes = &inspection.changes;
     let tokens = scene.tokens;
     section(ui, "Changed", &changes.len().to_string(), true, |ui| {
@@ -199,7 +199,7 @@ fn changes(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
     });
 }
 
-fn details(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
+fn show_fields(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
     let tokens = scene.tokens;
     section(ui, "Fields", &inspection.fields.len().to_string(), true, |ui| {
         egui::Grid::new("fields").num_columns(2).spacing([10.0, 2.0]).show(ui, |ui| {
@@ -220,21 +220,21 @@ fn details(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
     });
 }
 
-fn effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
     let effects = &inspection.effects;
     section(ui, "Led to", &effects.len().to_string(), false, |ui| {
-        for (i, index) in effects.iter().copied().enumerate().take(EFFECTS) {
+        for (i, index) in effects.iter().copied().enumerate().take(MAX_EFFECTS) {
             let Some(event) = scene.model.events().get(index) else { continue };
-            let said = state::describe(&event.kind);
-            let (text, _) = fonts::readable(ui.ctx(), &said);
+            let description = state::describe(&event.kind);
+            let (text, _) = fonts::readable(ui.ctx(), &description);
             let shown = RichText::new(format!("\u{2192} {}: {text}", event.node)).color(scene.tokens.text);
-            let label = format!("effect {}: {} {said}", i + 1, event.node);
+            let label = format!("effect {}: {} {description}", i + 1, event.node);
             if line(ui, false, shown, &format_time(event.at), &label).clicked() {
                 commands.push(Command::Event(index));
             }
         }
-        if effects.len() > EFFECTS {
-            let rest = format!("and {} more", effects.len() - EFFECTS);
+        if effects.len() > MAX_EFFECTS {
+            let rest = format!("and {} more", effects.len() - MAX_EFFECTS);
             ui.label(RichText::new(rest).color(scene.tokens.muted));
         }
     });

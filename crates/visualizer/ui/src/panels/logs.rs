@@ -1,4 +1,4 @@
-//! The replica logs of one partition, side by side on one scale of offsets.
+//! Paints the replica logs of one partition, side by side on one offset scale.
 
 use egui::epaint::Mesh;
 use egui::{Align2, Color32, FontId, Pos2, Rect, Sense, Shape, Stroke, StrokeKind, Ui, Vec2};
@@ -12,19 +12,19 @@ use crate::model::RecordId;
 use crate::panels::{Scene, body, crown, hatch, mark, quad, small};
 use crate::theme::{Tokens, thin};
 
-/// Room for names at the left.
+/// The width of the name column, in points.
 const GUTTER: f32 = 128.0;
 const RULER: f32 = 30.0;
 const ROW: f32 = 56.0;
 const CELL: f32 = 24.0;
-/// How many cells carry words and a label: more would not be readable, and shapes cost.
-const CELLS: usize = 1500;
+/// The limit on labelled cells in a row. More would be unreadable and slow to draw.
+const MAX_CELLS: usize = 1500;
 
-/// Where things are painted.
+/// The painter and coordinates of the panel.
 struct Frame<'a> {
     painter: &'a egui::Painter,
     tokens: &'static Tokens,
-    /// The area of offsets.
+    /// The area right of the name column.
     area: Rect,
     view: LogView,
 }
@@ -34,8 +34,8 @@ impl Frame<'_> {
         self.area.left() + ((offset as f64 - self.view.first) * f64::from(self.view.cell)) as f32
     }
 
-    /// Whether an edge lies in sight.
-    fn sees(&self, x: f32) -> bool {
+    /// Whether `x` is inside the visible area.
+    fn is_visible(&self, x: f32) -> bool {
         (self.area.left() - 1.0..=self.area.right() + 1.0).contains(&x)
     }
 
@@ -51,9 +51,9 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         return;
     };
     let width = (ui.available_width() - GUTTER - 8.0).max(40.0);
-    let view = camera(scene, partition, width);
+    let view = visible_range(scene, partition, width);
     let logs = replica_logs(scene.model, &scene.state, scene.view.focus.event, &view);
-    chooser(scene, ui, &logs, commands);
+    show_toolbar(scene, ui, &logs, commands);
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         let height = (RULER + ROW * logs.rows.len() as f32 + consumers_height(&logs)).max(ui.available_height());
         let (rect, response) = ui.allocate_exact_size(Vec2::new(ui.available_width(), height), Sense::click_and_drag());
@@ -61,10 +61,10 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             Pos2::new(rect.left() + GUTTER, rect.top()),
             Pos2::new(rect.left() + GUTTER + width, rect.bottom()),
         );
-        navigate(ui, &response, &view, area, commands);
+        handle_input(ui, &response, &view, area, commands);
         let painter = ui.painter_at(rect);
         let frame = Frame { painter: &painter, tokens: scene.tokens, area, view };
-        ruler(&frame, rect);
+        paint_ruler(&frame, rect);
         for (i, row) in logs.rows.iter().enumerate() {
             let top = rect.top() + RULER + ROW * i as f32;
             paint_row(
@@ -77,15 +77,15 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                 commands,
             );
         }
-        leader_watermark(&frame, &logs);
-        open_transaction(&frame, &logs);
-        focus_column(scene, &frame, &logs);
-        lost(ui, &frame, &logs, commands);
-        consumers(&frame, &logs, rect.top() + RULER + ROW * logs.rows.len() as f32, rect.left());
+        paint_leader_watermark(&frame, &logs);
+        paint_open_transaction(&frame, &logs);
+        paint_focus_column(scene, &frame, &logs);
+        paint_lost_records(ui, &frame, &logs, commands);
+        paint_consumers(&frame, &logs, rect.top() + RULER + ROW * logs.rows.len() as f32, rect.left());
     });
 }
 
-fn chooser(scene: &Scene, ui: &mut Ui, logs: &ReplicaLogs, commands: &mut Vec<Command>) {
+fn show_toolbar(scene: &Scene, ui: &mut Ui, logs: &ReplicaLogs, commands: &mut Vec<Command>) {
     let partition = logs.partition;
     ui.horizontal(|ui| {
         let chosen = egui::ComboBox::from_id_salt("partition").selected_text(partition.to_string()).show_ui(ui, |ui| {
@@ -126,8 +126,9 @@ fn chooser(scene: &Scene, ui: &mut Ui, logs: &ReplicaLogs, commands: &mut Vec<Co
     });
 }
 
-/// What the camera shows: around the focused offset or the leader's high watermark while it follows.
-fn camera(scene: &Scene, partition: Partition, width: f32) -> LogView {
+/// Chooses the visible offsets. While the camera follows the focus, they are around the focused offset, or else the end
+/// of the longest log.
+fn visible_range(scene: &Scene, partition: Partition, width: f32) -> LogView {
     let camera = scene.view.logs;
     let mut first = camera.first;
     if camera.follows {
@@ -147,7 +148,7 @@ fn camera(scene: &Scene, partition: Partition, width: f32) -> LogView {
     LogView { partition, first, cell: camera.cell, width, graveyard: camera.graveyard }
 }
 
-fn navigate(ui: &Ui, response: &egui::Response, view: &LogView, area: Rect, commands: &mut Vec<Command>) {
+fn handle_input(ui: &Ui, response: &egui::Response, view: &LogView, area: Rect, commands: &mut Vec<Command>) {
     if response.dragged() {
         commands.push(Command::LogFrom(view.first - f64::from(response.drag_delta().x / view.cell)));
     }
@@ -166,11 +167,11 @@ fn navigate(ui: &Ui, response: &egui::Response, view: &LogView, area: Rect, comm
     }
 }
 
-fn ruler(frame: &Frame, rect: Rect) {
-    let least = 56.0 / f64::from(frame.view.cell);
+fn paint_ruler(frame: &Frame, rect: Rect) {
+    let min_step = 56.0 / f64::from(frame.view.cell);
     let mut step = 1i64;
     for factor in [2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 50_000, 100_000, 1_000_000] {
-        if (step as f64) < least {
+        if (step as f64) < min_step {
             step = factor;
         }
     }
@@ -178,7 +179,7 @@ fn ruler(frame: &Frame, rect: Rect) {
     let visible = f64::from(frame.area.width() / frame.view.cell) as i64;
     for offset in (0..=visible / step + 1).map(|n| from.saturating_add(n * step)) {
         let x = frame.x(offset);
-        if frame.sees(x) {
+        if frame.is_visible(x) {
             let at = Pos2::new(x + 2.0, rect.top() + 9.0);
             frame.painter.text(at, Align2::LEFT_CENTER, offset, small(), frame.tokens.muted);
             frame.painter.vline(x, rect.top() + 4.0..=rect.top() + 14.0, Stroke::new(1.0, frame.tokens.line));
@@ -198,7 +199,7 @@ fn paint_row(
     commands: &mut Vec<Command>,
 ) {
     let tokens = frame.tokens;
-    gutter(frame, row, rect);
+    paint_gutter(frame, row, rect);
     let name = mark(
         ui,
         Rect::from_min_size(rect.min, Vec2::new(GUTTER - 4.0, ROW - 4.0)),
@@ -221,9 +222,9 @@ fn paint_row(
     }
     frame.painter.add(layer);
     if logs.detail != Detail::Density {
-        separators(frame, row, cells);
+        paint_separators(frame, row, cells);
     }
-    ghosts(ui, frame, row, cells, commands);
+    paint_ghosts(ui, frame, row, cells, commands);
     for run in &row.runs {
         let left = (frame.area.left() + run.x).max(frame.area.left());
         let room = frame.area.left() + run.x + run.width - left;
@@ -234,12 +235,12 @@ fn paint_row(
         }
     }
     if logs.detail == Detail::Text {
-        for cell in row.cells.iter().take(CELLS) {
+        for cell in row.cells.iter().take(MAX_CELLS) {
             paint_cell(scene, ui, frame, row, cell, cells, commands);
         }
     }
-    divergence(frame, row, cells);
-    row_marks(frame, row, cells);
+    paint_divergence(frame, row, cells);
+    paint_row_marks(frame, row, cells);
 }
 
 fn row_label(row: &ReplicaRow) -> String {
@@ -255,7 +256,7 @@ fn row_label(row: &ReplicaRow) -> String {
     )
 }
 
-fn gutter(frame: &Frame, row: &ReplicaRow, rect: Rect) {
+fn paint_gutter(frame: &Frame, row: &ReplicaRow, rect: Rect) {
     let tokens = frame.tokens;
     let area = Rect::from_min_size(rect.min + Vec2::new(2.0, 10.0), Vec2::new(GUTTER - 8.0, CELL + 4.0));
     let mut layer = Mesh::default();
@@ -281,7 +282,7 @@ fn gutter(frame: &Frame, row: &ReplicaRow, rect: Rect) {
     frame.painter.text(Pos2::new(area.left() + 24.0, area.bottom() - 7.0), Align2::LEFT_CENTER, word, small(), colour);
 }
 
-fn separators(frame: &Frame, row: &ReplicaRow, cells: Rect) {
+fn paint_separators(frame: &Frame, row: &ReplicaRow, cells: Rect) {
     let mut layer = Mesh::default();
     let visible = f64::from(frame.area.width() / frame.view.cell) as i64 + 2;
     let from = (frame.view.first as i64).max(row.log_start);
@@ -311,7 +312,7 @@ fn paint_cell(
         return;
     }
     let fill = frame.tokens.epoch(cell.epoch);
-    let words = if row.standing == Standing::Offline { frame.tokens.text } else { Tokens::on(fill) };
+    let text_colour = if row.standing == Standing::Offline { frame.tokens.text } else { Tokens::on(fill) };
     let digits = cell.offset.to_string();
     if digits.len() as f32 * 5.6 <= rect.width() {
         frame.painter.text(
@@ -319,31 +320,31 @@ fn paint_cell(
             Align2::CENTER_TOP,
             &digits,
             FontId::proportional(9.5),
-            words,
+            text_colour,
         );
     }
     if cell.aborted {
         let mut layer = Mesh::default();
-        hatch(&mut layer, rect, 6.0, thin(words, 0.5));
+        hatch(&mut layer, rect, 6.0, thin(text_colour, 0.5));
         frame.painter.add(layer);
     }
     if let Some(word) = cell.end_of_transaction().filter(|_| rect.width() >= 22.0) {
         let at = rect.center_bottom() - Vec2::new(0.0, 1.0);
-        frame.painter.text(at, Align2::CENTER_BOTTOM, word, FontId::proportional(8.5), words);
+        frame.painter.text(at, Align2::CENTER_BOTTOM, word, FontId::proportional(8.5), text_colour);
     }
     if let Some(text) = &cell.text
         && rect.width() >= 20.0
     {
         let (key, _) = fonts::readable(ui.ctx(), &text.key);
         let fits = (rect.width() / 5.0) as usize;
-        let said = if rect.width() < 60.0 {
+        let contents = if rect.width() < 60.0 {
             fonts::end_of(&key, fits).into_owned()
         } else {
             let (value, _) = fonts::readable(ui.ctx(), &text.value);
             fonts::start_of(&format!("{key} = {value}"), fits).into_owned()
         };
         let at = rect.center_bottom() - Vec2::new(0.0, 1.0);
-        frame.painter.text(at, Align2::CENTER_BOTTOM, said, FontId::proportional(8.5), words);
+        frame.painter.text(at, Align2::CENTER_BOTTOM, contents, FontId::proportional(8.5), text_colour);
     }
     if scene.view.focus.offset == Some(cell.offset) {
         frame.painter.rect_stroke(rect, 0.0, Stroke::new(1.5, frame.tokens.cursor), StrokeKind::Inside);
@@ -371,7 +372,7 @@ fn paint_cell(
     }
 }
 
-fn ghosts(ui: &Ui, frame: &Frame, row: &ReplicaRow, cells: Rect, commands: &mut Vec<Command>) {
+fn paint_ghosts(ui: &Ui, frame: &Frame, row: &ReplicaRow, cells: Rect, commands: &mut Vec<Command>) {
     for (i, ghost) in row.ghosts.iter().enumerate() {
         let left = frame.area.left() + ghost.x;
         let top = cells.bottom() + 9.0;
@@ -395,8 +396,8 @@ fn ghosts(ui: &Ui, frame: &Frame, row: &ReplicaRow, cells: Rect, commands: &mut 
     }
 }
 
-/// Where the replica differs from the leader: a zig-zag at the first offset, an outline, and words.
-fn divergence(frame: &Frame, row: &ReplicaRow, cells: Rect) {
+/// Marks each range that differs from the leader with an outline, a label and a zigzag at its first offset.
+fn paint_divergence(frame: &Frame, row: &ReplicaRow, cells: Rect) {
     let stroke = Stroke::new(2.0, frame.tokens.violation);
     for (from, to) in &row.diverged {
         let (from, to) = (frame.x(*from), frame.x(*to));
@@ -405,7 +406,7 @@ fn divergence(frame: &Frame, row: &ReplicaRow, cells: Rect) {
             continue;
         }
         frame.painter.rect_stroke(rect, 0.0, stroke, StrokeKind::Outside);
-        if frame.sees(from) {
+        if frame.is_visible(from) {
             let teeth = 5;
             let height = CELL / teeth as f32;
             let zigzag: Vec<Pos2> = (0..=teeth)
@@ -413,9 +414,9 @@ fn divergence(frame: &Frame, row: &ReplicaRow, cells: Rect) {
                 .collect();
             frame.painter.add(Shape::line(zigzag, stroke));
         }
-        // The epoch stands at the stretch's left.
-        let words = if rect.width() > 190.0 { "\u{2260} differs from the leader" } else { "\u{2260}" };
-        let sign = frame.painter.layout_no_wrap(words.into(), small(), frame.tokens.violation_text);
+        // Put the label at the right end, because the epoch's label is at the left.
+        let label = if rect.width() > 190.0 { "\u{2260} differs from the leader" } else { "\u{2260}" };
+        let sign = frame.painter.layout_no_wrap(label.into(), small(), frame.tokens.violation_text);
         let at = Pos2::new(rect.right() - sign.size().x - 2.0, cells.top() - sign.size().y - 2.0);
         let ground = Rect::from_min_size(at, sign.size()).expand2(Vec2::new(1.0, 0.0));
         frame.painter.rect_filled(ground, 2.0, frame.tokens.panel);
@@ -423,15 +424,15 @@ fn divergence(frame: &Frame, row: &ReplicaRow, cells: Rect) {
     }
 }
 
-fn row_marks(frame: &Frame, row: &ReplicaRow, cells: Rect) {
+fn paint_row_marks(frame: &Frame, row: &ReplicaRow, cells: Rect) {
     let tokens = frame.tokens;
     let start = frame.x(row.log_start);
-    if frame.sees(start) && row.log_start > 0 {
+    if frame.is_visible(start) && row.log_start > 0 {
         let stroke = Stroke::new(2.0, tokens.text);
         frame.painter.vline(start, cells.top() - 3.0..=cells.bottom() + 3.0, stroke);
     }
     let end = frame.x(row.log_end);
-    if frame.sees(end) {
+    if frame.is_visible(end) {
         frame.painter.vline(end, cells.top() - 3.0..=cells.bottom() + 3.0, Stroke::new(2.0, tokens.text));
         let at = Pos2::new(end + 4.0, cells.top() - 1.0);
         frame.painter.text(
@@ -443,7 +444,7 @@ fn row_marks(frame: &Frame, row: &ReplicaRow, cells: Rect) {
         );
     }
     let watermark = frame.x(row.high_watermark);
-    if frame.sees(watermark) {
+    if frame.is_visible(watermark) {
         let tip = Pos2::new(watermark, cells.bottom());
         let triangle = vec![tip, tip + Vec2::new(4.5, 7.0), tip + Vec2::new(-4.5, 7.0)];
         frame.painter.add(Shape::convex_polygon(triangle, tokens.text, Stroke::NONE));
@@ -458,19 +459,19 @@ fn row_marks(frame: &Frame, row: &ReplicaRow, cells: Rect) {
     }
 }
 
-fn leader_watermark(frame: &Frame, logs: &ReplicaLogs) {
+fn paint_leader_watermark(frame: &Frame, logs: &ReplicaLogs) {
     let Some(watermark) = logs.full_hw else { return };
     let x = frame.x(watermark);
-    if frame.sees(x) {
+    if frame.is_visible(x) {
         let bottom = frame.area.top() + RULER + ROW * logs.rows.len() as f32;
         let ends = [Pos2::new(x, frame.area.top() + RULER - 2.0), Pos2::new(x, bottom)];
         frame.painter.extend(Shape::dashed_line(&ends, Stroke::new(1.0, frame.tokens.text), 5.0, 3.0));
     }
 }
 
-/// Where readers of committed records stand, if a transaction holds them back.
-fn open_transaction(frame: &Frame, logs: &ReplicaLogs) {
-    let Some(first) = logs.first_open.filter(|first| frame.sees(frame.x(*first))) else { return };
+/// Marks the offset at which an open transaction blocks `read_committed` consumers.
+fn paint_open_transaction(frame: &Frame, logs: &ReplicaLogs) {
+    let Some(first) = logs.first_open.filter(|first| frame.is_visible(frame.x(*first))) else { return };
     let x = frame.x(first);
     let bottom = frame.area.top() + RULER + ROW * logs.rows.len() as f32;
     let ends = [Pos2::new(x, frame.area.top() + RULER - 8.0), Pos2::new(x, bottom)];
@@ -479,7 +480,7 @@ fn open_transaction(frame: &Frame, logs: &ReplicaLogs) {
     frame.painter.text(at, Align2::LEFT_CENTER, format!("open transaction from {first}"), small(), frame.tokens.muted);
 }
 
-fn focus_column(scene: &Scene, frame: &Frame, logs: &ReplicaLogs) {
+fn paint_focus_column(scene: &Scene, frame: &Frame, logs: &ReplicaLogs) {
     let Some(offset) = scene.view.focus.offset else { return };
     let (left, right) = (frame.x(offset), frame.x(offset.saturating_add(1)));
     let bottom = frame.area.top() + RULER + ROW * logs.rows.len() as f32;
@@ -493,18 +494,18 @@ fn focus_column(scene: &Scene, frame: &Frame, logs: &ReplicaLogs) {
     }
 }
 
-/// Records that were acknowledged and that the leader does not have.
-fn lost(ui: &Ui, frame: &Frame, logs: &ReplicaLogs, commands: &mut Vec<Command>) {
+/// Marks acknowledged records that are missing from the leader's log.
+fn paint_lost_records(ui: &Ui, frame: &Frame, logs: &ReplicaLogs, commands: &mut Vec<Command>) {
     let mut shown_to = f32::NEG_INFINITY;
     for cell in &logs.lost {
         let x = frame.x(cell.offset);
-        if !frame.sees(x) || x < shown_to {
+        if !frame.is_visible(x) || x < shown_to {
             continue;
         }
         shown_to = x + 12.0;
         let width = frame.view.cell.max(14.0);
         let rect = Rect::from_min_size(Pos2::new(x, frame.area.top() + 15.0), Vec2::new(width, 14.0));
-        skull(frame.painter, rect.center(), frame.tokens);
+        paint_skull(frame.painter, rect.center(), frame.tokens);
         let label = format!("offset {} was acknowledged and is lost", cell.offset);
         let brokers: Vec<String> = cell.on.iter().map(|id| format!("broker-{id}")).collect();
         let on =
@@ -516,7 +517,7 @@ fn lost(ui: &Ui, frame: &Frame, logs: &ReplicaLogs, commands: &mut Vec<Command>)
     }
 }
 
-fn skull(painter: &egui::Painter, at: Pos2, tokens: &Tokens) {
+fn paint_skull(painter: &egui::Painter, at: Pos2, tokens: &Tokens) {
     let colour = tokens.violation;
     painter.circle_filled(at - Vec2::new(0.0, 1.5), 5.0, colour);
     painter.rect_filled(Rect::from_center_size(at + Vec2::new(0.0, 3.0), Vec2::new(6.0, 5.0)), 1.0, colour);
@@ -529,9 +530,9 @@ fn consumers_height(logs: &ReplicaLogs) -> f32 {
     if logs.consumers.is_empty() { 4.0 } else { 10.0 + 28.0 * logs.consumers.len() as f32 }
 }
 
-/// A consumer's place that is not in sight: an arrow at the edge where it lies. Position and work are seldom far from each other, so
-/// that one arrow is enough.
-fn beyond(frame: &Frame, x: f32, y: f32, offset: i64, filled: bool) {
+/// Points from the edge to a consumer's offset that is not visible. Only the processed offset gets an arrow, because
+/// the position is usually close to it.
+fn paint_edge_arrow(frame: &Frame, x: f32, y: f32, offset: i64, filled: bool) {
     if !filled {
         return;
     }
@@ -542,7 +543,7 @@ fn beyond(frame: &Frame, x: f32, y: f32, offset: i64, filled: bool) {
     frame.painter.text(Pos2::new(at, y - 2.0), side, text, small(), frame.tokens.good);
 }
 
-fn consumers(frame: &Frame, logs: &ReplicaLogs, top: f32, left: f32) {
+fn paint_consumers(frame: &Frame, logs: &ReplicaLogs, top: f32, left: f32) {
     let tokens = frame.tokens;
     for (i, consumer) in logs.consumers.iter().enumerate() {
         let y = top + 12.0 + 28.0 * i as f32;
@@ -550,8 +551,8 @@ fn consumers(frame: &Frame, logs: &ReplicaLogs, top: f32, left: f32) {
         frame.painter.text(name, Align2::LEFT_CENTER, consumer.client, small(), tokens.text);
         let flag = |offset: i64, filled: bool, colour: Color32| {
             let x = frame.x(offset);
-            if !frame.sees(x) {
-                beyond(frame, x, y, offset, filled);
+            if !frame.is_visible(x) {
+                paint_edge_arrow(frame, x, y, offset, filled);
                 return;
             }
             frame.painter.vline(x, y - 7.0..=y + 6.0, Stroke::new(1.5, colour));

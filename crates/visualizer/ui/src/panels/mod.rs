@@ -1,4 +1,5 @@
-//! The panels. Each reads the scene, paints, and collects commands; none changes what others read.
+//! The panels and their shared drawing helpers. A panel reads the scene, paints and collects commands; it never changes
+//! shared state.
 
 pub mod beside;
 pub mod cluster;
@@ -27,11 +28,11 @@ use crate::layout::{EventRows, Inspection, RangeSummary, ResultTable};
 use crate::model::{Life, Likelihood, Model, OwnNotes, Severity};
 use crate::theme::Tokens;
 
-/// All that a panel may read.
+/// The read-only input of all panels for one frame.
 pub struct Scene<'a> {
-    /// The trace.
+    /// The indexed trace.
     pub model: &'a Model,
-    /// What one sees and how.
+    /// The focus and the view options.
     pub view: &'a ViewState,
     /// The cluster right after the focused event.
     pub state: Arc<ClusterState>,
@@ -39,21 +40,21 @@ pub struct Scene<'a> {
     pub rows: Arc<EventRows>,
     /// The inspection of the focused event.
     pub inspection: Arc<Option<Inspection>>,
-    /// What came of the run.
+    /// The run's verdict and totals.
     pub result: Arc<ResultTable>,
     /// The life of the selected record.
     pub life: Option<Arc<Life>>,
-    /// The figures of the selected time.
+    /// The statistics of the selected time range.
     pub figures: Option<Arc<RangeSummary>>,
     /// The user's own notes.
     pub notes: &'a OwnNotes,
-    /// From when on the run's failure was likely, where that was asked.
+    /// The result of `odradek likelihood`, if it was run.
     pub likelihood: Option<&'a Likelihood>,
-    /// The colours.
+    /// The current theme's colours.
     pub tokens: &'static Tokens,
 }
 
-/// Makes a painted thing clickable, and findable by its label for screen readers and tests.
+/// Makes a painted area clickable, and labels it for screen readers and tests.
 pub fn mark(ui: &Ui, rect: Rect, salt: impl egui::AsIdSalt, label: &str) -> Response {
     let response = ui.interact(rect, ui.scope_id().with(salt), Sense::click());
     response.widget_info(|| WidgetInfo::labeled(Role::Button, true, label));
@@ -67,7 +68,7 @@ pub fn quad(mesh: &mut Mesh, rect: Rect, colour: Color32) {
     }
 }
 
-/// Adds slanted stripes over a rectangle to a layer: a texture where colour alone must not speak.
+/// Adds diagonal stripes over a rectangle to a layer, so that meaning does not depend on colour alone.
 pub fn hatch(mesh: &mut Mesh, rect: Rect, gap: f32, colour: Color32) {
     let mut x = rect.left() - rect.height();
     while x < rect.right() {
@@ -87,7 +88,7 @@ pub fn hatch(mesh: &mut Mesh, rect: Rect, gap: f32, colour: Color32) {
     }
 }
 
-/// A crown: filled for who leads, outlined for who is preferred to.
+/// Paints a crown: filled for a leader, outlined for a preferred leader.
 pub fn crown(painter: &egui::Painter, centre: Pos2, size: f32, filled: bool, colour: Color32) {
     let at = |x: f32, y: f32| centre + egui::vec2(x * size, y * size);
     let outline = vec![
@@ -100,7 +101,7 @@ pub fn crown(painter: &egui::Painter, centre: Pos2, size: f32, filled: bool, col
         at(0.5, 0.35),
     ];
     if filled {
-        // Concave, so painted in convex pieces.
+        // The shape is concave, so paint it in convex pieces.
         for piece in [[0, 1, 2, 0], [0, 2, 3, 4], [0, 4, 6, 0], [4, 5, 6, 4]] {
             let corners = piece.map(|corner| outline[corner]).to_vec();
             painter.add(egui::Shape::convex_polygon(corners, colour, Stroke::NONE));
@@ -110,7 +111,7 @@ pub fn crown(painter: &egui::Painter, centre: Pos2, size: f32, filled: bool, col
     }
 }
 
-/// The glyph of a severity: colour never speaks alone.
+/// The glyph of a severity, so that meaning does not depend on colour alone.
 pub fn severity_glyph(severity: Severity) -> &'static str {
     match severity {
         Severity::Violation => "\u{26a0}",
@@ -132,17 +133,17 @@ pub fn severity_colour(tokens: &Tokens, severity: Severity) -> Color32 {
     }
 }
 
-/// Small words.
+/// The font of small labels.
 pub fn small() -> FontId {
     FontId::proportional(10.5)
 }
 
-/// Words in a lane or beside a row.
+/// The font of text in lanes and rows.
 pub fn body() -> FontId {
     FontId::proportional(12.0)
 }
 
-/// A panel's heading; it is also where the panel can be dragged to another place.
+/// Paints a panel's heading, which is also the handle for dragging the panel.
 pub fn heading(ui: &mut Ui, title: &str, detail: &str, tokens: &Tokens) -> Response {
     let (rect, response) = ui.allocate_exact_size(egui::vec2(ui.available_width(), 20.0), Sense::drag());
     response.widget_info(|| WidgetInfo::labeled(Role::Heading, true, title));
@@ -155,7 +156,7 @@ pub fn heading(ui: &mut Ui, title: &str, detail: &str, tokens: &Tokens) -> Respo
     response.on_hover_cursor(egui::CursorIcon::Grab)
 }
 
-/// A line of text that can be clicked, with words at its right end.
+/// Adds a clickable row, with the text `right` at its right end.
 pub fn line(ui: &mut Ui, selected: bool, text: egui::RichText, right: &str, label: &str) -> Response {
     let muted = ui.visuals().weak_text_color.unwrap_or(ui.visuals().text_color());
     let width = ui.available_width();

@@ -1,4 +1,4 @@
-//! Notes of one's own: the field for one, and their marks on the timeline.
+//! Paints the dialog for the user's notes, and shows a note in the inspector.
 
 use egui::{Key, RichText, Ui, WidgetInfo, accesskit::Role};
 
@@ -8,8 +8,8 @@ use crate::layout::format_time;
 use crate::panels::Scene;
 use crate::panels::overlays::{dialog, framed};
 
-/// The field for a note, while it is open.
-pub fn field(scene: &Scene, context: &egui::Context, note: &mut Option<String>, commands: &mut Vec<Command>) {
+/// Paints the note dialog while it is open.
+pub fn show_dialog(scene: &Scene, context: &egui::Context, note: &mut Option<String>, commands: &mut Vec<Command>) {
     let Some(text) = note else { return };
     let mut stored = None;
     dialog(context, "note").show(context, |ui| {
@@ -17,7 +17,7 @@ pub fn field(scene: &Scene, context: &egui::Context, note: &mut Option<String>, 
             let at = format_time(scene.model.at(scene.view.focus.event));
             ui.label(format!("Your note at {at}. It is stored beside the trace; an empty one is removed."));
             let field = egui::TextEdit::multiline(text).desired_rows(3).desired_width(f32::INFINITY);
-            // Enter stores; Shift+Enter begins a line.
+            // Enter saves the note, and Shift+Enter inserts a newline.
             let newline = egui::KeyboardShortcut::new(egui::Modifiers::SHIFT, Key::Enter);
             let response = ui.add(field.return_key(newline));
             response.widget_info(|| WidgetInfo::labeled(Role::MultilineTextInput, true, "Note"));
@@ -34,8 +34,8 @@ pub fn field(scene: &Scene, context: &egui::Context, note: &mut Option<String>, 
     }
 }
 
-/// The note at the event in focus, in the inspector.
-pub fn here(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Shows the focused event's note in the inspector.
+pub fn show_at_focus(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let event = scene.model.events().get(scene.view.focus.event);
     let Some(note) = event.and_then(|event| scene.notes.at(event)) else { return };
     let (text, _) = fonts::readable(ui.ctx(), &note.text);

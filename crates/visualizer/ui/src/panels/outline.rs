@@ -1,4 +1,4 @@
-//! Violations, faults, nodes, topics and groups: what there is, and how it stands now.
+//! Paints the outline: violations, faults, partitions, groups, nodes and marks, with their state at the focus.
 
 use egui::{RichText, Ui};
 use state::is_internal;
@@ -9,20 +9,20 @@ use crate::layout::{Health, Thing, format_time, health, is_controller, worst_fir
 use crate::model::{At, Severity};
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
-/// How many partitions of a list are shown: a filter finds the others.
-const PARTITIONS: usize = 100;
+/// The limit on partitions in one list. The filter finds the others.
+const MAX_PARTITIONS: usize = 100;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         ui.spacing_mut().item_spacing.y = 1.0;
-        violations(scene, ui, commands);
-        faults(scene, ui, commands);
-        filter(scene, ui, commands);
-        topics(scene, ui, commands);
-        groups(scene, ui, commands);
-        nodes(scene, ui, commands);
-        marks(scene, ui, commands);
+        show_violations(scene, ui, commands);
+        show_faults(scene, ui, commands);
+        show_filter(scene, ui, commands);
+        show_partitions(scene, ui, commands);
+        show_groups(scene, ui, commands);
+        show_nodes(scene, ui, commands);
+        show_marks(scene, ui, commands);
     });
 }
 
@@ -31,20 +31,20 @@ fn section(ui: &mut Ui, name: &str, count: usize, open: bool, contents: impl FnO
     egui::CollapsingHeader::new(title).id_salt(("outline", name)).default_open(open).show_unindented(ui, contents);
 }
 
-fn violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let items = &scene.model.outline().violations;
     section(ui, "Violations", items.len(), true, |ui| {
         if items.is_empty() {
             let cut = scene.model.problem().is_some();
-            let words = if cut { "none up to where the file ends" } else { "\u{2714} no oracle found any" };
-            ui.label(RichText::new(words).color(scene.tokens.muted));
+            let message = if cut { "none up to where the file ends" } else { "\u{2714} no oracle found any" };
+            ui.label(RichText::new(message).color(scene.tokens.muted));
         }
         for (i, item) in items.iter().enumerate() {
             let text = RichText::new(format!("\u{26a0} {}", item.oracle)).color(scene.tokens.violation_text);
             let label = format!("violation {}: {}", i + 1, item.oracle);
             let selected = [Some(item.index), item.commits].contains(&Some(scene.view.focus.event));
             let expected = if item.expected { "\nThe scenario expects it." } else { "" };
-            // A click leads to where it was committed: so the list has that time.
+            // A click goes to the event that committed the violation, so show that event's time.
             let at = item.commits.map_or(item.at, |index| scene.model.at(index));
             let response = line(ui, selected, text, &format_time(at), &label).on_hover_text(format!(
                 "{}\n{}\nfound at {}{expected}",
@@ -59,7 +59,7 @@ fn violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-fn faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let items = &scene.model.outline().faults;
     let now = scene.model.at(scene.view.focus.event);
     section(ui, "Faults", items.len(), true, |ui| {
@@ -92,17 +92,17 @@ fn faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-/// The first of these words that leaves room for the name at its left; nothing where none does.
-fn first_that_fits<'a>(ui: &Ui, name: &str, words: [&'a str; 2]) -> &'a str {
-    // About what a letter takes, and the sign before the name.
+/// Returns the first candidate that fits beside `name`, or an empty string.
+fn first_that_fits<'a>(ui: &Ui, name: &str, candidates: [&'a str; 2]) -> &'a str {
+    // Estimated widths of a letter and of the glyph before the name.
     let room = ui.available_width() - 6.8 * name.chars().count() as f32 - 34.0;
-    words.into_iter().find(|words| 5.4 * words.chars().count() as f32 <= room).unwrap_or("")
+    candidates.into_iter().find(|candidates| 5.4 * candidates.chars().count() as f32 <= room).unwrap_or("")
 }
 
-fn nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let items = &scene.model.outline().nodes;
     section(ui, "Nodes", items.len(), true, |ui| {
-        for item in items.iter().filter(|item| wanted(scene, item.name.as_str())) {
+        for item in items.iter().filter(|item| matches_filter(scene, item.name.as_str())) {
             let standing = scene.state.nodes.get(&item.name);
             let (glyph, word, colour) = match standing {
                 Some(node) if node.paused => ("\u{23f8}", "paused", scene.tokens.waiting),
@@ -139,37 +139,37 @@ fn nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-/// The user's partitions, the unhealthy ones first, then the brokers' own topics, closed.
-fn topics(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Lists the user's partitions, unhealthy ones first, and then the internal topics, collapsed.
+fn show_partitions(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let mut all = scene.model.partitions();
-    all.retain(|partition| wanted(scene, &partition.to_string()));
+    all.retain(|partition| matches_filter(scene, &partition.to_string()));
     let (mut internal, mut users): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|partition| is_internal(partition.topic));
     worst_first(&scene.state, &mut users);
-    section(ui, "Partitions", users.len(), true, |ui| list(scene, ui, &users, commands));
+    section(ui, "Partitions", users.len(), true, |ui| show_list(scene, ui, &users, commands));
     for own in internal.chunk_by_mut(|a, b| a.topic == b.topic) {
         let name = own[0].topic;
         section(ui, name.as_str(), own.len(), false, |ui| {
             worst_first(&scene.state, own);
-            list(scene, ui, own, commands);
+            show_list(scene, ui, own, commands);
         });
     }
 }
 
-fn list(scene: &Scene, ui: &mut Ui, partitions: &[Partition], commands: &mut Vec<Command>) {
-    for partition in partitions.iter().take(PARTITIONS) {
-        partition_row(scene, ui, *partition, commands);
+fn show_list(scene: &Scene, ui: &mut Ui, partitions: &[Partition], commands: &mut Vec<Command>) {
+    for partition in partitions.iter().take(MAX_PARTITIONS) {
+        show_partition(scene, ui, *partition, commands);
     }
-    if partitions.len() > PARTITIONS {
-        let rest = format!("and {} more: filter by name", partitions.len() - PARTITIONS);
+    if partitions.len() > MAX_PARTITIONS {
+        let rest = format!("and {} more: filter by name", partitions.len() - MAX_PARTITIONS);
         ui.label(RichText::new(rest).color(scene.tokens.muted));
     }
 }
 
-fn partition_row(scene: &Scene, ui: &mut Ui, partition: Partition, commands: &mut Vec<Command>) {
+fn show_partition(scene: &Scene, ui: &mut Ui, partition: Partition, commands: &mut Vec<Command>) {
     let health = health(&scene.state, partition);
     let severity = health.as_ref().map_or(Severity::Trace, |health| health.severity);
-    let [long, short] = health.as_ref().map_or(["not created".into(), String::new()], Health::words);
+    let [long, short] = health.as_ref().map_or(["not created".into(), String::new()], Health::labels);
     let (glyph, colour) = match severity {
         Severity::Trace | Severity::Normal => ("\u{25cf}", scene.tokens.text),
         severity => (severity_glyph(severity), severity_colour(scene.tokens, severity)),
@@ -187,12 +187,11 @@ fn partition_row(scene: &Scene, ui: &mut Ui, partition: Partition, commands: &mu
     }
 }
 
-/// Whether the filter lets a name through.
-fn wanted(scene: &Scene, name: &str) -> bool {
+fn matches_filter(scene: &Scene, name: &str) -> bool {
     name.to_lowercase().contains(&scene.view.wanted.trim().to_lowercase())
 }
 
-fn filter(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_filter(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let mut text = scene.view.wanted.clone();
     let field = egui::TextEdit::singleline(&mut text).hint_text("filter names").desired_width(f32::INFINITY);
     let response = ui.add(field);
@@ -202,14 +201,14 @@ fn filter(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-/// Each consumer group with its members: a click selects the group, or the member's node.
-fn groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+/// Lists each consumer group with its members. A click selects the group or the member's node.
+fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let groups = &scene.state.groups;
     if groups.is_empty() {
         return;
     }
     section(ui, "Groups", groups.len(), true, |ui| {
-        for (name, group) in groups.iter().filter(|(name, _)| wanted(scene, name.as_str())) {
+        for (name, group) in groups.iter().filter(|(name, _)| matches_filter(scene, name.as_str())) {
             let state = format!("{:?}", group.state);
             let right = format!("{state}, generation {}", group.generation);
             let shown = first_that_fits(ui, name.as_str(), [&right, &state]);
@@ -234,7 +233,7 @@ fn groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-fn marks(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_marks(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let items = &scene.model.outline().marks;
     section(ui, "Marks", items.len(), false, |ui| {
         for item in items {

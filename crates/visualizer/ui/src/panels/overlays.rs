@@ -1,4 +1,4 @@
-//! What lies over the panels: the tour and the small dialogs; palette, records, notes and help have files of their own.
+//! Paints the overlays. The tour and the time and file dialogs are here; the others have their own modules.
 
 use egui::{Align2, Key, RichText, Ui, Vec2, WidgetInfo, accesskit::Role};
 
@@ -9,27 +9,27 @@ use crate::app::view::Dialogs;
 use crate::model::At;
 use crate::panels::{Scene, help, note, palette, record, run};
 
-/// Paints whatever is open.
+/// Paints all open overlays.
 pub fn ui(scene: &Scene, context: &egui::Context, dialogs: &mut Dialogs, commands: &mut Vec<Command>) {
     palette::ui(scene, context, &mut dialogs.palette, commands);
-    time_field(context, &mut dialogs.time, commands);
+    show_time_dialog(context, &mut dialogs.time, commands);
     file_field(context, &mut dialogs.file, commands);
-    record::find(scene, context, &mut dialogs.record, commands);
-    note::field(scene, context, &mut dialogs.note, commands);
+    record::show_search(scene, context, &mut dialogs.record, commands);
+    note::show_dialog(scene, context, &mut dialogs.note, commands);
     run::start(context, &mut dialogs.run, commands);
     run::another_fault(scene, context, &mut dialogs.fork, commands);
     help::ui(scene, context, commands);
-    guide(scene, context, commands);
+    show_tour(scene, context, commands);
 }
 
-/// A dialog's place: in the middle, near the top.
+/// Positions a dialog at the top centre.
 pub(super) fn dialog(context: &egui::Context, name: &str) -> egui::Area {
     let screen = context.content_rect();
-    let place = egui::pos2(screen.center().x, screen.top() + 90.0);
+    let position = egui::pos2(screen.center().x, screen.top() + 90.0);
     egui::Area::new(egui::Id::unique(("dialog", name)))
         .order(egui::Order::Foreground)
         .pivot(Align2::CENTER_TOP)
-        .fixed_pos(place)
+        .fixed_pos(position)
 }
 
 pub(super) fn framed(ui: &mut Ui, width: f32, contents: impl FnOnce(&mut Ui)) {
@@ -39,7 +39,7 @@ pub(super) fn framed(ui: &mut Ui, width: f32, contents: impl FnOnce(&mut Ui)) {
     });
 }
 
-fn time_field(context: &egui::Context, time: &mut Option<String>, commands: &mut Vec<Command>) {
+fn show_time_dialog(context: &egui::Context, time: &mut Option<String>, commands: &mut Vec<Command>) {
     let Some(text) = time else { return };
     let mut done = false;
     dialog(context, "time").show(context, |ui| {
@@ -49,7 +49,7 @@ fn time_field(context: &egui::Context, time: &mut Option<String>, commands: &mut
             response.widget_info(|| WidgetInfo::labeled(Role::TextInput, true, "Time"));
             response.request_focus();
             let plain = text.trim();
-            // A bare number is meant as seconds.
+            // A bare number means seconds.
             let plain = if plain.parse::<f64>().is_ok() { format!("{plain}s") } else { plain.to_owned() };
             match plain.parse::<At>() {
                 Ok(at) if ui.input(|input| input.key_pressed(Key::Enter)) => {
@@ -68,7 +68,7 @@ fn time_field(context: &egui::Context, time: &mut Option<String>, commands: &mut
     }
 }
 
-/// The dialog for opening a trace; also shown when none is open yet.
+/// Paints the dialog for opening a trace. The welcome screen uses it too.
 pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, commands: &mut Vec<Command>) {
     let Some(files) = file else { return };
     let mut path = None;
@@ -88,7 +88,7 @@ pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, comman
                 for (name, entries) in files.lists().into_iter().filter(|(_, entries)| !entries.is_empty()) {
                     ui.label(RichText::new(name).strong());
                     for entry in entries {
-                        if !file_row(ui, name, &entry) {
+                        if !show_file_row(ui, name, &entry) {
                             continue;
                         }
                         match entry.opens {
@@ -122,8 +122,8 @@ pub fn file_field(context: &egui::Context, file: &mut Option<FileDialog>, comman
     }
 }
 
-/// One trace or folder; whether it was clicked.
-fn file_row(ui: &mut Ui, list: &str, entry: &Entry) -> bool {
+/// Adds the row of a trace or folder, and returns whether it was clicked.
+fn show_file_row(ui: &mut Ui, list: &str, entry: &Entry) -> bool {
     let path = entry.path.display();
     let text = if entry.detail.is_empty() { path.to_string() } else { format!("{path}   {}", entry.detail) };
     let width = ui.available_width();
@@ -132,7 +132,7 @@ fn file_row(ui: &mut Ui, list: &str, entry: &Entry) -> bool {
     response.on_hover_text(&text).clicked()
 }
 
-fn guide(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
+fn show_tour(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
     let Some(step) = scene.view.overlays.tour else { return };
     let Some(shown) = tour::STEPS.get(step) else { return };
     let screen = context.content_rect();
@@ -147,8 +147,8 @@ fn guide(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
             egui::StrokeKind::Inside,
         );
     }
-    // Beside its panel: below what stands high, above what stands low.
-    let (pivot, place) = match target {
+    // Put the text beside its panel: below a panel at the top, above one at the bottom.
+    let (pivot, position) = match target {
         Some(target) if target.center().y > screen.center().y + 40.0 => {
             (Align2::CENTER_BOTTOM, egui::pos2(target.center().x, target.top() - 8.0))
         }
@@ -164,7 +164,7 @@ fn guide(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
     let area = egui::Area::new(egui::Id::unique("tour"))
         .order(egui::Order::Tooltip)
         .pivot(pivot)
-        .fixed_pos(place)
+        .fixed_pos(position)
         .constrain(true);
     area.show(context, |ui| {
         framed(ui, 340.0, |ui| {

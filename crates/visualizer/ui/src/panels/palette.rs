@@ -1,4 +1,4 @@
-//! The command palette: every command by its name.
+//! Paints the command palette, which finds commands by name.
 
 use egui::{Key, Modifiers, Vec2, WidgetInfo, accesskit::Role};
 
@@ -8,14 +8,13 @@ use crate::model::{At, Direction, Jump};
 use crate::panels::Scene;
 use crate::panels::overlays::{dialog, framed};
 
-/// How many rows it shows.
-const ROWS: usize = 12;
+const MAX_ROWS: usize = 12;
 
-/// All that the palette offers: what it is called, and the command.
-fn offers(scene: &Scene, text: &str) -> Vec<(String, Command)> {
-    let mut offers: Vec<(String, Command)> = Vec::new();
+/// The names and commands that match the typed text.
+fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
+    let mut entries: Vec<(String, Command)> = Vec::new();
     if let Ok(at) = text.trim().parse::<At>() {
-        offers.push((format!("Go to {at}"), Command::GoTo(at)));
+        entries.push((format!("Go to {at}"), Command::GoTo(at)));
     }
     let forward = Direction::Forward;
     let backward = Direction::Backward;
@@ -65,52 +64,52 @@ fn offers(scene: &Scene, text: &str) -> Vec<(String, Command)> {
         ("Keys and legend", Command::Help),
         ("Reset the panels", Command::ResetLayouts),
     ];
-    offers.extend(fixed.map(|(name, command)| (name.to_owned(), command)));
-    offers.extend(Preset::ALL.map(|preset| (format!("Layout {}", preset.name()), Command::Layout(preset))));
+    entries.extend(fixed.map(|(name, command)| (name.to_owned(), command)));
+    entries.extend(Preset::ALL.map(|preset| (format!("Layout {}", preset.name()), Command::Layout(preset))));
     let outline = scene.model.outline();
     for (number, item) in outline.violations.iter().enumerate() {
         let at = At::Violation(number + 1);
-        offers.push((format!("Violation {}: {}", number + 1, item.oracle), Command::GoTo(at)));
+        entries.push((format!("Violation {}: {}", number + 1, item.oracle), Command::GoTo(at)));
     }
-    offers.extend(
+    entries.extend(
         outline
             .faults
             .iter()
             .map(|item| (format!("Fault {}: {} {}", item.fault, item.kind, item.target), Command::Event(item.index))),
     );
     let notes = scene.notes.all(scene.model).into_iter();
-    offers.extend(notes.map(|(index, note)| (format!("Your note: {}", note.text), Command::Event(index))));
+    entries.extend(notes.map(|(index, note)| (format!("Your note: {}", note.text), Command::Event(index))));
     let languages = scene.model.languages();
     if languages.len() > 1 {
         let speak = |code: String| (format!("Notes in the language {code}"), Command::Language(code));
-        offers.extend(languages.into_iter().map(speak));
+        entries.extend(languages.into_iter().map(speak));
     }
-    offers.extend(outline.nodes.iter().map(|item| (format!("Node {}", item.name), Command::Node(item.name))));
+    entries.extend(outline.nodes.iter().map(|item| (format!("Node {}", item.name), Command::Node(item.name))));
     for topic in &outline.topics {
         for index in &topic.partitions {
             let partition = trace::Partition { topic: topic.name, index: *index };
-            offers.push((format!("Partition {partition}"), Command::Partition(partition)));
+            entries.push((format!("Partition {partition}"), Command::Partition(partition)));
         }
     }
     let words: Vec<String> = text.split_whitespace().map(str::to_lowercase).collect();
     let typed = text.trim().parse::<At>().ok();
     let is_goto = |command: &Command| typed.is_some_and(|at| *command == Command::GoTo(at));
-    offers.retain(|(name, command)| {
+    entries.retain(|(name, command)| {
         let name = name.to_lowercase();
         is_goto(command) || words.iter().all(|word| name.contains(word))
     });
     if !text.trim().is_empty() {
         let text = text.trim();
-        offers.push((format!("Find a record with `{text}`"), Command::FindRecord(text.to_owned())));
-        offers.push((format!("Search events for `{text}`"), Command::Filter(text.to_owned())));
+        entries.push((format!("Find a record with `{text}`"), Command::FindRecord(text.to_owned())));
+        entries.push((format!("Search events for `{text}`"), Command::Filter(text.to_owned())));
     }
-    offers
+    entries
 }
 
 /// Paints the palette while it is open.
 pub fn ui(scene: &Scene, context: &egui::Context, palette: &mut Option<(String, usize)>, commands: &mut Vec<Command>) {
     let Some((text, chosen)) = palette else { return };
-    let offers = offers(scene, text);
+    let entries = matching_commands(scene, text);
     let (down, up, enter) = context.input_mut(|input| {
         (
             input.consume_key(Modifiers::NONE, Key::ArrowDown),
@@ -118,7 +117,7 @@ pub fn ui(scene: &Scene, context: &egui::Context, palette: &mut Option<(String, 
             input.key_pressed(Key::Enter),
         )
     });
-    let last = offers.len().saturating_sub(1);
+    let last = entries.len().saturating_sub(1);
     *chosen = (*chosen + usize::from(down)).saturating_sub(usize::from(up)).min(last);
     let mut run = None;
     dialog(context, "palette").show(context, |ui| {
@@ -131,8 +130,8 @@ pub fn ui(scene: &Scene, context: &egui::Context, palette: &mut Option<(String, 
             if response.changed() {
                 *chosen = 0;
             }
-            let from = chosen.saturating_sub(ROWS - 1);
-            for (i, (name, command)) in offers.iter().enumerate().skip(from).take(ROWS) {
+            let from = chosen.saturating_sub(MAX_ROWS - 1);
+            for (i, (name, command)) in entries.iter().enumerate().skip(from).take(MAX_ROWS) {
                 let row = egui::Button::selectable(i == *chosen, name).min_size(Vec2::new(ui.available_width(), 20.0));
                 if ui.add(row).clicked() || (enter && i == *chosen) {
                     run = Some(command.clone());

@@ -1,4 +1,4 @@
-//! The result of the run: its verdict, and what each service did and waited for.
+//! Paints the result of the run: the verdict, and each service's totals and longest wait.
 
 use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
 
@@ -14,7 +14,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             ui.label(RichText::new(verdict).color(scene.tokens.text));
         }
         for row in &scene.result.rows {
-            result_row(scene, ui, row, commands);
+            show_row(scene, ui, row, commands);
         }
         if scene.result.rows.is_empty() {
             ui.label(RichText::new("No service sent or read anything.").color(scene.tokens.muted));
@@ -22,7 +22,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-fn result_row(scene: &Scene, ui: &mut Ui, row: &ResultRow, commands: &mut Vec<Command>) {
+fn show_row(scene: &Scene, ui: &mut Ui, row: &ResultRow, commands: &mut Vec<Command>) {
     ui.horizontal_wrapped(|ui| {
         ui.spacing_mut().item_spacing.x = 5.0;
         let name = ui.link(RichText::new(&row.name).small().strong());

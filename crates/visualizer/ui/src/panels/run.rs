@@ -1,4 +1,4 @@
-//! Runs from the app: the dialogs that start them, and how far one is.
+//! Paints the dialogs that start runs, and the progress of a running job.
 
 use egui::{Key, RichText, Ui, WidgetInfo, accesskit::Role};
 use scenario::FAULTS;
@@ -12,32 +12,31 @@ use crate::run::{Running, fault_template, fork};
 
 const ROW: f32 = 18.0;
 
-/// The dialog that starts a run, while it is open.
+/// Paints the run dialog while it is open.
 pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mut Vec<Command>) {
-    let Some(asked) = run else { return };
+    let Some(form) = run else { return };
     let mut started = None;
     let mut close = false;
     dialog(context, "run").show(context, |ui| {
         framed(ui, 680.0, |ui| {
             ui.label(RichText::new("Run a scenario").strong());
-            let field = egui::TextEdit::singleline(&mut asked.wish.scenario).desired_width(f32::INFINITY);
+            let field = egui::TextEdit::singleline(&mut form.wish.scenario).desired_width(f32::INFINITY);
             let response = ui.add(field.hint_text("scenarios/mail.toml, a name such as mail, or part of it"));
             response.widget_info(|| WidgetInfo::labeled(Role::TextInput, true, "Scenario"));
-            if std::mem::take(&mut asked.opened) {
+            if std::mem::take(&mut form.opened) {
                 response.request_focus();
             }
-            scenarios(ui, asked);
+            show_scenarios(ui, form);
             ui.horizontal(|ui| {
-                variants(ui, asked);
-                text(ui, &mut asked.wish.seeds, "Seed", 90.0);
+                show_variants(ui, form);
+                show_text_field(ui, &mut form.wish.seeds, "Seed", 90.0);
                 ui.label(RichText::new("0..50 finds the first seed that fails").small());
             });
             let label = ui.label("Settings, one a line, such as topic.orders.partitions=6");
-            let field =
-                egui::TextEdit::multiline(&mut asked.wish.settings).desired_rows(2).desired_width(f32::INFINITY);
+            let field = egui::TextEdit::multiline(&mut form.wish.settings).desired_rows(2).desired_width(f32::INFINITY);
             ui.add(field).labelled_by(label.id);
-            let job = asked.wish.job();
-            if let Some(answer) = &asked.answer {
+            let job = form.wish.job();
+            if let Some(answer) = &form.answer {
                 ui.label(RichText::new(answer).strong());
             }
             if let Err(problem) = &job {
@@ -65,19 +64,19 @@ pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mu
     }
 }
 
-fn text(ui: &mut Ui, text: &mut String, name: &str, width: f32) {
+fn show_text_field(ui: &mut Ui, text: &mut String, name: &str, width: f32) {
     let label = ui.label(name);
     ui.add(egui::TextEdit::singleline(text).desired_width(width)).labelled_by(label.id);
 }
 
-/// The scenarios that match what is typed.
-fn scenarios(ui: &mut Ui, asked: &mut RunDialog) {
-    let Some(all) = asked.scenarios.all() else {
+/// Lists the scenarios that match the typed text.
+fn show_scenarios(ui: &mut Ui, form: &mut RunDialog) {
+    let Some(all) = form.scenarios.all() else {
         ui.label(RichText::new("asking odradek for its scenarios\u{2026}").small());
         ui.ctx().request_repaint_after(std::time::Duration::from_millis(50));
         return;
     };
-    let typed = asked.wish.scenario.trim().to_lowercase();
+    let typed = form.wish.scenario.trim().to_lowercase();
     let fits = |entry: &&(String, String)| format!("{} {}", entry.0, entry.1).to_lowercase().contains(&typed);
     let fitting: Vec<&(String, String)> = all.iter().filter(fits).collect();
     let mut chosen = None;
@@ -88,43 +87,43 @@ fn scenarios(ui: &mut Ui, asked: &mut RunDialog) {
             for (name, intent) in &fitting[rows] {
                 let label = format!("scenario {name}: {intent}");
                 let shown = RichText::new(format!("{name}   {intent}")).small();
-                if line(ui, *name == asked.wish.scenario, shown, "", &label).on_hover_text(intent).clicked() {
+                if line(ui, *name == form.wish.scenario, shown, "", &label).on_hover_text(intent).clicked() {
                     chosen = Some(name.clone());
                 }
             }
         });
     });
     if let Some(name) = chosen {
-        asked.wish.scenario = name;
-        asked.wish.variant.clear();
+        form.wish.scenario = name;
+        form.wish.variant.clear();
     }
 }
 
-fn variants(ui: &mut Ui, asked: &mut RunDialog) {
-    let known = asked.variants().to_vec();
+fn show_variants(ui: &mut Ui, form: &mut RunDialog) {
+    let known = form.variants().to_vec();
     if known.is_empty() {
-        text(ui, &mut asked.wish.variant, "Variant", 120.0);
+        show_text_field(ui, &mut form.wish.variant, "Variant", 120.0);
         return;
     }
     let all = "all variants";
-    let shown = if asked.wish.variant.is_empty() { all } else { &asked.wish.variant };
+    let shown = if form.wish.variant.is_empty() { all } else { &form.wish.variant };
     let chosen = egui::ComboBox::from_id_salt("variant").selected_text(shown).show_ui(ui, |ui| {
-        ui.selectable_value(&mut asked.wish.variant, String::new(), all);
+        ui.selectable_value(&mut form.wish.variant, String::new(), all);
         for variant in known {
-            ui.selectable_value(&mut asked.wish.variant, variant.clone(), variant);
+            ui.selectable_value(&mut form.wish.variant, variant.clone(), variant);
         }
     });
     chosen.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Variant"));
 }
 
-/// The dialog that runs the same plan with another fault from here on, while it is open.
+/// Paints the dialog that reruns the plan with an extra fault at the focus, while it is open.
 pub fn another_fault(
     scene: &Scene,
     context: &egui::Context,
-    asked: &mut Option<ForkDialog>,
+    state: &mut Option<ForkDialog>,
     commands: &mut Vec<Command>,
 ) {
-    let Some(fault) = asked else { return };
+    let Some(fault) = state else { return };
     let mut job = None;
     let mut close = false;
     let now = scene.view.focus.event;
@@ -166,11 +165,11 @@ pub fn another_fault(
         close = true;
     }
     if close {
-        *asked = None;
+        *state = None;
     }
 }
 
-/// How far a run is, and a way to stop it.
+/// Shows a job's progress and a stop button.
 pub fn progress(ui: &mut Ui, running: &Running, commands: &mut Vec<Command>) {
     ui.horizontal(|ui| {
         let seconds = running.lasted().as_secs();
@@ -186,8 +185,8 @@ pub fn progress(ui: &mut Ui, running: &Running, commands: &mut Vec<Command>) {
                 ui.label(format!("Running {title}, {seconds} s"));
             }
         }
-        if let Some(said) = running.said() {
-            ui.label(RichText::new(said).small());
+        if let Some(last_message) = running.last_message() {
+            ui.label(RichText::new(last_message).small());
         }
         if ui.button("Stop the run").clicked() {
             commands.push(Command::StopRun);

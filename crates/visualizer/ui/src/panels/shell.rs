@@ -1,4 +1,4 @@
-//! What surrounds the panels: the bar with file, violations and transport, the story's sentence, and captions.
+//! Paints the bars around the panels: the toolbar, the headline and the caption.
 
 use egui::{RichText, Ui, WidgetInfo, accesskit::Role};
 
@@ -10,7 +10,7 @@ use crate::model::{At, CaptionKind, Direction, Jump};
 use crate::panels::Scene;
 use crate::theme::Theme;
 
-/// The bar at the top.
+/// Paints the toolbar.
 pub fn bar(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     ui.horizontal_wrapped(|ui| {
         ui.spacing_mut().item_spacing.x = 5.0;
@@ -20,19 +20,19 @@ pub fn bar(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         if ui.button("Run\u{2026}").on_hover_text("Run a scenario, or sweep to the first failure (Ctrl+R)").clicked() {
             commands.push(Command::AskRun);
         }
-        run(scene, ui, commands);
+        show_run_summary(scene, ui, commands);
         ui.separator();
-        transport(scene, ui, commands);
+        show_playback_controls(scene, ui, commands);
         ui.separator();
-        jumps(ui, commands);
+        show_jump_buttons(ui, commands);
         ui.separator();
-        clock(scene, ui, commands);
+        show_clock(scene, ui, commands);
         ui.separator();
-        settings(scene, ui, commands);
+        show_settings(scene, ui, commands);
     });
 }
 
-fn run(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_run_summary(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let header = scene.model.header();
     ui.label(RichText::new(&header.scenario).strong());
     let commit: String = header.commit.chars().take(9).collect();
@@ -54,17 +54,17 @@ fn run(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
 }
 
-fn icon(ui: &mut Ui, glyph: &str, label: &str, tip: &str) -> bool {
+fn icon_button(ui: &mut Ui, glyph: &str, label: &str, tip: &str) -> bool {
     let response = ui.add(egui::Button::new(glyph).min_size(egui::vec2(24.0, 20.0)));
     response.widget_info(|| WidgetInfo::labeled(Role::Button, true, label));
     response.on_hover_text(format!("{label} ({tip})")).clicked()
 }
 
-fn transport(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_playback_controls(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     use Direction::{Backward, Forward};
     let step = |stride, direction| Command::Step(stride, direction);
     let mut button = |ui: &mut Ui, glyph: &str, label: &str, tip: &str, command: Command| {
-        if icon(ui, glyph, label, tip) {
+        if icon_button(ui, glyph, label, tip) {
             commands.push(command);
         }
     };
@@ -92,21 +92,21 @@ fn transport(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     ui.label(RichText::new(text).monospace().color(scene.tokens.muted));
 }
 
-fn jumps(ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_jump_buttons(ui: &mut Ui, commands: &mut Vec<Command>) {
     for (name, key, jump) in
         [("violation", "V", Jump::Violation), ("leader change", "L", Jump::LeaderChange), ("fault", "X", Jump::Fault)]
     {
-        if icon(ui, "\u{25c2}", &format!("Previous {name}"), &format!("Shift+{key}")) {
+        if icon_button(ui, "\u{25c2}", &format!("Previous {name}"), &format!("Shift+{key}")) {
             commands.push(Command::Jump(jump, Direction::Backward));
         }
         ui.label(RichText::new(name).small());
-        if icon(ui, "\u{25b8}", &format!("Next {name}"), key) {
+        if icon_button(ui, "\u{25b8}", &format!("Next {name}"), key) {
             commands.push(Command::Jump(jump, Direction::Forward));
         }
     }
 }
 
-fn clock(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_clock(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let now = if scene.view.playing { scene.view.clock as u64 } else { scene.model.at(scene.view.focus.event) };
     let time = egui::Button::new(RichText::new(format!("t={}", format_time(now))).monospace().strong());
     let response = ui.add(time.min_size(egui::vec2(92.0, 20.0)));
@@ -114,11 +114,11 @@ fn clock(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     if response.on_hover_text("Go to a time (t)").clicked() {
         commands.push(Command::AskTime);
     }
-    let place = format!("{} of {}", grouped(scene.view.focus.event as u64 + 1), grouped(scene.model.len() as u64));
-    ui.add(egui::Label::new(RichText::new(place).monospace().color(scene.tokens.muted)).extend());
+    let position = format!("{} of {}", grouped(scene.view.focus.event as u64 + 1), grouped(scene.model.len() as u64));
+    ui.add(egui::Label::new(RichText::new(position).monospace().color(scene.tokens.muted)).extend());
 }
 
-fn settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     for preset in Preset::ALL {
         if ui.selectable_label(scene.view.preset == preset, preset.name()).clicked() {
             commands.push(Command::Layout(preset));
@@ -128,7 +128,7 @@ fn settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         Theme::Dark => ("\u{2600}", "Light theme"),
         Theme::Light => ("\u{1f319}", "Dark theme"),
     };
-    if icon(ui, glyph, label, "switch") {
+    if icon_button(ui, glyph, label, "switch") {
         commands.push(Command::Theme);
     }
     let languages = scene.model.languages();
@@ -148,12 +148,12 @@ fn settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     if ui.button("Commands").on_hover_text("Every command by name (Ctrl+K)").clicked() {
         commands.push(Command::Palette);
     }
-    if icon(ui, "?", "Help", "?") {
+    if icon_button(ui, "?", "Help", "?") {
         commands.push(Command::Help);
     }
 }
 
-/// The plain sentence: what went wrong, and the fault behind it.
+/// Paints the headline: the first violation and the fault that caused it.
 pub fn story(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Command>) {
     ui.horizontal_wrapped(|ui| {
         let (glyph, colour) = match story.violation {
@@ -172,7 +172,7 @@ pub fn story(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Comma
     });
 }
 
-/// What happens now, in the scenario's own words.
+/// Paints the status message and the latest caption.
 pub fn caption(scene: &Scene, ui: &mut Ui) {
     ui.horizontal(|ui| {
         if let Some(notice) = &scene.view.notice {

@@ -1,4 +1,4 @@
-//! The same plan with another fault at an instant.
+//! Builds a fork: a job that reruns a trace's plan with an extra fault.
 
 use scenario::{FaultForm, Plan, Takes};
 use trace::{Name, Phase};
@@ -6,7 +6,7 @@ use trace::{Name, Phase};
 use super::Job;
 use crate::model::Model;
 
-/// A fault of this kind as one writes it, about what is selected.
+/// Writes the TOML for a fault of this kind that targets the selected node or partition.
 pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<trace::Partition>) -> String {
     let node = node.map_or("leader(orders/0)".to_owned(), |node| node.to_string());
     let partition = partition.map_or("orders/0".to_owned(), |partition| partition.to_string());
@@ -34,25 +34,25 @@ pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<tr
     text
 }
 
-/// Runs a trace's plan again with one more fault, given in the words of a scenario, at the event `now`.
+/// Builds the job that reruns a trace's plan with an extra fault at the event `now`. `fault` is TOML as in a scenario.
 ///
 /// # Errors
-/// What is wrong with the fault, or why the trace's plan cannot run again.
+/// If the fault is invalid, `now` is before the chaos phase, or the trace has no plan that this build can run.
 pub fn fork(model: &Model, now: usize, fault: &str) -> Result<Job, String> {
     let Some(plan) = model.plan() else { return Err("This trace holds no plan that this version can run.".into()) };
     let chaos = model.history().phases.iter().find(|(_, phase)| *phase == Phase::Chaos);
-    let begun = chaos.map_or(u64::MAX, |(place, _)| model.at(*place));
+    let begun = chaos.map_or(u64::MAX, |(index, _)| model.at(*index));
     let Some(after) = model.at(now).checked_sub(begun) else {
         return Err("No fault can begin before the chaos does: go to a later time.".into());
     };
     let taken = |id: &str| plan.faults.iter().any(|fault| fault.id == id);
     let id = (1..).map(|n| format!("fork-{n}")).find(|id| !taken(id)).unwrap_or_default();
-    // The fault has its own text, so that an error names its lines.
+    // Append the fault as text, so that a parse error can quote its lines.
     let text = format!("{}\n[[fault]]\nid = \"{id}\"\nat = \"{after}ns\"\n{fault}\n", plan.to_toml());
     Plan::parse("the plan", &text).map_err(|error| error.to_string())?;
-    let place = std::path::Path::new("runs").join(&plan.name);
-    let free = (1..).map(|n| place.join(format!("fork-{n}"))).find(|folder| !folder.exists());
-    let out = free.unwrap_or(place).join(plan.seed.to_string());
+    let runs_dir = std::path::Path::new("runs").join(&plan.name);
+    let free = (1..).map(|n| runs_dir.join(format!("fork-{n}"))).find(|folder| !folder.exists());
+    let out = free.unwrap_or(runs_dir).join(plan.seed.to_string());
     let arguments = ["run", "-", "--json", "--out"].map(str::to_owned).into_iter().chain([out.display().to_string()]);
     Ok(Job {
         title: format!("{}, seed {}, with another fault", plan.name, plan.seed),
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fork_is_the_same_plan_with_one_more_fault_at_this_time() {
+    fn a_fork_adds_one_fault_to_the_same_plan() {
         let model = Model::example();
         let now = model.index_at(22_000_000_000);
         let job = fork(&model, now, "kind = \"crash\"\nnode = \"broker-2\"").unwrap();
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_that_cannot_be_is_explained() {
+    fn an_invalid_or_too_early_fault_is_rejected_with_a_reason() {
         let model = Model::example();
         let late = model.index_at(30_000_000_000);
         assert!(fork(&model, late, "kind = \"crash\"\nnode = \"broker-9\"").unwrap_err().contains("broker-9"));
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn templates_of_simple_faults_run_as_they_are() {
+    fn templates_of_simple_faults_are_valid_without_edits() {
         let model = Model::example();
         let now = model.index_at(20_000_000_000);
         let (node, partition) = (Some(Name::new("broker-2")), Some(trace::Partition::new("orders", 0)));

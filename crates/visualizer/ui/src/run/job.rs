@@ -1,52 +1,52 @@
-//! What the program `odradek` is asked for, and what it answers.
+//! Builds the arguments for the `odradek` program and parses its JSON output.
 
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-/// A run or a sweep, as it is typed into the dialog.
+/// The options of a run or sweep, as typed into the dialog.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Wish {
-    /// A scenario's file, or the name of one that is part of the program.
+pub struct RunOptions {
+    /// A scenario's file, or the name of a bundled scenario.
     pub scenario: String,
-    /// One of its variants; empty for all of them.
+    /// A variant's name, or empty for all variants.
     pub variant: String,
     /// One seed such as `1`, or `0..50` to find the first that fails.
     pub seeds: String,
-    /// Settings, one `PATH=VALUE` a line.
+    /// Overrides, one `PATH=VALUE` per line.
     pub settings: String,
 }
 
-impl Default for Wish {
-    fn default() -> Wish {
-        Wish { scenario: String::new(), variant: String::new(), seeds: "1".into(), settings: String::new() }
+impl Default for RunOptions {
+    fn default() -> RunOptions {
+        RunOptions { scenario: String::new(), variant: String::new(), seeds: "1".into(), settings: String::new() }
     }
 }
 
-/// What a process is to do.
+/// An invocation of `odradek`.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Job {
-    /// For people: `mail, seed 1`.
+    /// The display name, such as `mail, seed 1`.
     pub title: String,
     /// The arguments of `odradek`.
     pub arguments: Vec<String>,
-    /// What it reads from standard input: a plan.
+    /// The plan to write to standard input.
     pub input: Option<String>,
-    /// How many runs a sweep has; none for a single run.
+    /// The number of seeds in a sweep. `None` for a single run.
     pub sweep: Option<u64>,
-    /// The wish whose first failing seed runs once more, with its trace.
-    pub wish: Option<Wish>,
-    /// Where the run will lie, if not in its usual place.
+    /// The options of a sweep, used to rerun its first failing seed with a trace.
+    pub wish: Option<RunOptions>,
+    /// The run directory, if it is not the default one.
     pub out: Option<PathBuf>,
-    /// The trace that it is about, if it is not to run anything that opens.
+    /// The trace that the job analyses, if the job produces no run to open.
     pub about: Option<PathBuf>,
 }
 
-impl Wish {
-    /// The process that fulfils it.
+impl RunOptions {
+    /// Builds the job for these options.
     ///
     /// # Errors
-    /// What is missing or misspelt.
+    /// If an option is missing or invalid.
     pub fn job(&self) -> Result<Job, String> {
         let scenario = self.scenario.trim();
         if scenario.is_empty() {
@@ -86,14 +86,14 @@ impl Wish {
     }
 }
 
-/// A run that is over, as `odradek --json` reports it.
+/// A finished run, as `odradek --json` reports it.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
-pub struct Ran {
+pub struct FinishedRun {
     /// The scenario's name.
     pub scenario: String,
-    /// The variant.
+    /// The scenario's variant, if it has any.
     pub variant: Option<String>,
-    /// The seed.
+    /// The run's seed.
     pub seed: u64,
     /// `pass`, `fail` and so on.
     pub verdict: String,
@@ -101,9 +101,9 @@ pub struct Ran {
     pub directory: Option<PathBuf>,
 }
 
-impl Ran {
-    /// Reads a line of `--json`; none for those that are about several runs.
-    pub fn read(line: &str) -> Option<Ran> {
+impl FinishedRun {
+    /// Parses a line of `--json` output. Returns `None` unless it describes a single run.
+    pub fn read(line: &str) -> Option<FinishedRun> {
         #[derive(Deserialize)]
         struct Kind {
             r#type: String,
@@ -112,7 +112,7 @@ impl Ran {
         (kind.r#type == "run").then(|| serde_json::from_str(line).ok()).flatten()
     }
 
-    /// Where `odradek run` puts it.
+    /// The directory to which `odradek run` writes the run.
     pub fn folder(&self) -> PathBuf {
         if let Some(directory) = &self.directory {
             return directory.clone();
@@ -122,7 +122,7 @@ impl Ran {
     }
 }
 
-/// The variants of a scenario's file, by name; none where it cannot be read or has none.
+/// The variant names in a scenario's file. Empty if the file cannot be read.
 pub fn variants(scenario: &str) -> Vec<String> {
     let Ok(text) = std::fs::read_to_string(scenario.trim()) else { return Vec::new() };
     let Ok(table) = text.parse::<toml::Table>() else { return Vec::new() };
@@ -134,34 +134,34 @@ pub fn variants(scenario: &str) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn wish(seeds: &str, settings: &str) -> Wish {
-        Wish { scenario: "mail".into(), seeds: seeds.into(), settings: settings.into(), ..Wish::default() }
+    fn options(seeds: &str, settings: &str) -> RunOptions {
+        RunOptions { scenario: "mail".into(), seeds: seeds.into(), settings: settings.into(), ..RunOptions::default() }
     }
 
     #[test]
-    fn one_seed_is_a_run_and_a_range_a_sweep_to_the_first_failure() {
-        let run = wish("7", " topic.email.partitions=6 \n").job().unwrap();
+    fn one_seed_gives_a_run_and_a_range_gives_a_fail_fast_sweep() {
+        let run = options("7", " topic.email.partitions=6 \n").job().unwrap();
         assert_eq!(run.arguments, ["run", "mail", "--seed", "7", "--set", "topic.email.partitions=6", "--json"]);
-        let sweep = wish("0..50", "").job().unwrap();
+        let sweep = options("0..50", "").job().unwrap();
         assert_eq!(sweep.arguments, ["sweep", "mail", "--seeds", "0..50", "--fail-fast", "--json"]);
         assert_eq!(sweep.sweep, Some(50));
-        assert_eq!(["1-10", "1..=10"].map(|seeds| wish(seeds, "").job().unwrap().sweep), [Some(10); 2]);
+        assert_eq!(["1-10", "1..=10"].map(|seeds| options(seeds, "").job().unwrap().sweep), [Some(10); 2]);
     }
 
     #[test]
-    fn what_is_missing_or_misspelt_is_named() {
-        assert!(Wish::default().job().unwrap_err().contains("Name a scenario"));
+    fn missing_or_invalid_options_are_reported() {
+        assert!(RunOptions::default().job().unwrap_err().contains("Name a scenario"));
         for seeds in ["", "x", "5..5", "-1"] {
-            assert!(wish(seeds, "").job().unwrap_err().contains("no seed"), "{seeds}");
+            assert!(options(seeds, "").job().unwrap_err().contains("no seed"), "{seeds}");
         }
-        assert!(wish("1", "partitions 6").job().unwrap_err().contains("PATH=VALUE"));
+        assert!(options("1", "partitions 6").job().unwrap_err().contains("PATH=VALUE"));
     }
 
     #[test]
-    fn a_run_lies_where_the_program_puts_it() {
+    fn a_run_line_gives_its_directory_and_other_lines_are_ignored() {
         let line = r#"{"type":"run","scenario":"storm","variant":"eager","seed":7,"verdict":"pass","other":[1]}"#;
-        assert_eq!(Ran::read(line).unwrap().folder(), Path::new("runs/storm/eager/7"));
-        assert_eq!(Ran::read(r#"{"type":"summary","runs":3}"#), None);
-        assert_eq!(Ran::read("no json"), None);
+        assert_eq!(FinishedRun::read(line).unwrap().folder(), Path::new("runs/storm/eager/7"));
+        assert_eq!(FinishedRun::read(r#"{"type":"summary","runs":3}"#), None);
+        assert_eq!(FinishedRun::read("no json"), None);
     }
 }

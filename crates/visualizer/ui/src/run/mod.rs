@@ -1,9 +1,12 @@
-//! Runs started from the app: the program `odradek` does them, as a process of its own.
+//! Starts runs, sweeps and forks by running the `odradek` program as a child process.
 
 mod fork;
 mod job;
 mod process;
 
 pub use fork::{fault_template, fork};
-pub use job::{Job, Ran, Wish, variants};
+pub use job::{FinishedRun, Job, RunOptions, variants};
 pub use process::{Running, Scenarios, program};
+
+#[allow(deprecated)]
+pub use crate::compat::{Ran, Wish};

@@ -1,4 +1,4 @@
-//! The process, and what it says.
+//! Runs `odradek` as a child process and collects its output.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::PathBuf;
@@ -8,25 +8,25 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::{Job, Ran};
+use super::{FinishedRun, Job};
 
-/// The program that runs scenarios: beside this one, else wherever the system finds it.
+/// The path of `odradek`: next to this executable if it is there, and otherwise looked up on the `PATH`.
 pub fn program() -> PathBuf {
     let name = format!("odradek{}", std::env::consts::EXE_SUFFIX);
     let beside = std::env::current_exe().map(|own| own.with_file_name(&name)).ok();
     beside.filter(|program| program.is_file()).unwrap_or_else(|| name.into())
 }
 
-/// A job under way. Dropping it stops the process.
+/// A running job. Dropping it kills the process.
 pub struct Running {
-    /// What it does.
+    /// The job that the process runs.
     pub job: Job,
-    /// The runs that are over.
-    pub ran: Vec<Ran>,
-    /// What else it answers: a line.
+    /// The runs finished so far.
+    pub ran: Vec<FinishedRun>,
+    /// The last line of standard output that does not describe a run.
     pub answer: Option<String>,
-    /// All that it says to people, a line each.
-    said: Vec<String>,
+    /// The lines of standard error.
+    stderr_lines: Vec<String>,
     began: Instant,
     child: Child,
     lines: Receiver<String>,
@@ -50,20 +50,20 @@ impl Running {
             let name = program.display();
             format!("{name} cannot start: {error}. It belongs beside odradek-visualizer, or on the PATH.")
         })?;
-        let (input, plan) = (child.stdin.take(), job.input.clone());
-        let (output, complaints) = (child.stdout.take(), child.stderr.take());
+        let (input, plan) = (child.stdin.handle_line(), job.input.clone());
+        let (output, stderr_pipe) = (child.stdout.handle_line(), child.stderr.handle_line());
         thread::spawn(move || {
             if let (Some(mut input), Some(plan)) = (input, plan) {
-                // A program that has ended already says why itself.
+                // A write fails if the process has exited, and then the process reports the reason itself.
                 let _ = input.write_all(plan.as_bytes());
             }
         });
-        let (lines, errors) = (lines_of(output), lines_of(complaints));
+        let (lines, errors) = (lines_of(output), lines_of(stderr_pipe));
         Ok(Running {
             job,
             ran: Vec::new(),
             answer: None,
-            said: Vec::new(),
+            stderr_lines: Vec::new(),
             began: Instant::now(),
             child,
             lines,
@@ -71,49 +71,49 @@ impl Running {
         })
     }
 
-    /// What it said last: how far it is.
-    pub fn said(&self) -> Option<&str> {
-        self.said.last().map(String::as_str)
+    /// The last line of standard error, which shows the progress.
+    pub fn last_message(&self) -> Option<&str> {
+        self.stderr_lines.last().map(String::as_str)
     }
 
-    fn take(&mut self, line: String) {
-        match Ran::read(&line) {
+    fn handle_line(&mut self, line: String) {
+        match FinishedRun::read(&line) {
             Some(run) => self.ran.push(run),
             None => self.answer = Some(line),
         }
     }
 
-    /// How long it has been running.
+    /// The time since the process started.
     pub fn lasted(&self) -> Duration {
         self.began.elapsed()
     }
 
-    /// Whether it is over; if so, why it did not do its job, where it did not.
+    /// Collects new output. Returns `None` while the process runs, and afterwards success or the error message.
     pub fn poll(&mut self) -> Option<Result<(), String>> {
-        self.lines.try_iter().collect::<Vec<_>>().into_iter().for_each(|line| self.take(line));
-        self.said.extend(self.errors.try_iter());
+        self.lines.try_iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_line(line));
+        self.stderr_lines.extend(self.errors.try_iter());
         let status = match self.child.try_wait() {
             Ok(None) => return None,
             Ok(Some(status)) => status,
             Err(error) => return Some(Err(error.to_string())),
         };
-        // Both end with the process.
-        self.lines.iter().collect::<Vec<_>>().into_iter().for_each(|line| self.take(line));
-        self.said.extend(self.errors.iter());
-        // Before an error it may have said how far it is.
-        let first = self.said.iter().position(|line| line.starts_with("error:")).unwrap_or(0);
-        let complaint = self.said[first..].join("\n").trim().to_owned();
-        // Status 1 is a verdict: a run that failed is what one was looking for.
+        // Both channels close when the process exits.
+        self.lines.iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_line(line));
+        self.stderr_lines.extend(self.errors.iter());
+        // Skip the progress lines before the error.
+        let first = self.stderr_lines.iter().position(|line| line.starts_with("error:")).unwrap_or(0);
+        let error_text = self.stderr_lines[first..].join("\n").trim().to_owned();
+        // Exit status 1 means that a run failed, which is a valid result.
         Some(match status.code() {
             Some(0 | 1) if !self.ran.is_empty() => Ok(()),
             Some(0) if self.job.about.is_some() && self.answer.is_some() => Ok(()),
-            _ if complaint.is_empty() => Err(format!("odradek ended without a run: {status}")),
-            _ => Err(complaint),
+            _ if error_text.is_empty() => Err(format!("odradek ended without a run: {status}")),
+            _ => Err(error_text),
         })
     }
 }
 
-/// The lines of a stream, as they come.
+/// Reads a stream's lines on a background thread.
 fn lines_of(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
     let (sender, lines) = channel();
     thread::spawn(move || {
@@ -129,19 +129,19 @@ fn lines_of(stream: Option<impl Read + Send + 'static>) -> Receiver<String> {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // One that is over cannot be stopped any more, and that is all the same.
+        // Killing fails harmlessly if the process has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// The scenarios that the program knows, once it has listed them: name or file, and what each is about.
+/// The output of `odradek scenarios`, loaded in the background: each scenario's name or file, and its intent.
 #[derive(Clone, Default)]
 pub struct Scenarios(Arc<OnceLock<Vec<(String, String)>>>);
 
 impl Scenarios {
-    /// Asks the program for them.
-    pub fn ask(program: PathBuf) -> Scenarios {
+    /// Starts `odradek scenarios` in the background.
+    pub fn fetch(program: PathBuf) -> Scenarios {
         let scenarios = Scenarios::default();
         let own = scenarios.clone();
         thread::spawn(move || {
@@ -156,7 +156,7 @@ impl Scenarios {
         scenarios
     }
 
-    /// The list; none while the program has not answered.
+    /// The list, or `None` until the program has finished.
     pub fn all(&self) -> Option<&[(String, String)]> {
         self.0.get().map(Vec::as_slice)
     }
@@ -168,13 +168,13 @@ mod tests {
 
     use super::*;
 
-    /// A few lines of shell in place of `odradek`.
+    /// Runs a shell script instead of `odradek`.
     fn start(script: &str, input: Option<String>) -> Running {
         let arguments = vec!["-c".to_owned(), script.to_owned()];
         Running::start(Path::new("/bin/sh"), Job { arguments, input, ..Job::default() }).unwrap()
     }
 
-    fn end(running: &mut Running) -> Result<(), String> {
+    fn wait_for_exit(running: &mut Running) -> Result<(), String> {
         loop {
             match running.poll() {
                 Some(result) => return result,
@@ -184,23 +184,26 @@ mod tests {
     }
 
     #[test]
-    fn a_job_reads_its_plan_and_gives_its_runs() {
+    fn a_job_receives_its_plan_on_stdin_and_reports_its_runs() {
         let script = r#"read plan; echo '{"type":"run","scenario":"'$plan'","seed":4,"verdict":"fail"}'; exit 1"#;
         let mut running = start(script, Some("mail\n".into()));
-        assert_eq!(end(&mut running), Ok(()));
+        assert_eq!(wait_for_exit(&mut running), Ok(()));
         assert_eq!((running.ran[0].scenario.as_str(), running.ran[0].seed), ("mail", 4));
     }
 
     #[test]
-    fn a_job_that_fails_says_why() {
-        assert_eq!(end(&mut start("echo unknown scenario >&2; exit 2", None)), Err("unknown scenario".into()));
-        assert!(end(&mut start("exit 0", None)).unwrap_err().contains("without a run"));
+    fn a_failed_job_returns_its_error() {
+        assert_eq!(
+            wait_for_exit(&mut start("echo unknown scenario >&2; exit 2", None)),
+            Err("unknown scenario".into())
+        );
+        assert!(wait_for_exit(&mut start("exit 0", None)).unwrap_err().contains("without a run"));
         let missing = Running::start(Path::new("/no/such/odradek"), Job::default());
         assert!(missing.err().unwrap().contains("cannot start"));
     }
 
     #[test]
-    fn a_job_that_is_dropped_stops_at_once() {
+    fn dropping_a_job_kills_its_process() {
         let began = Instant::now();
         drop(start("exec sleep 600", None));
         assert!(began.elapsed() < Duration::from_secs(60));

@@ -1,4 +1,4 @@
-//! The app driven by what a screen reader sees: labels, clicks and keys, with no window and no GPU.
+//! Tests of navigation, keys and dialogs. They find widgets by accessibility label, and need no window or GPU.
 
 use crate::support::{example, focus, harness, model, run};
 use egui::{Key, Modifiers};
@@ -10,10 +10,10 @@ use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::theme::Theme;
 
 #[test]
-fn the_app_opens_on_the_violation_with_one_sentence_and_the_fault_behind_it() {
+fn the_app_opens_at_the_violation_and_names_its_fault() {
     let harness = example(true, Theme::Dark);
     let violation = &model(&harness).outline().violations[0];
-    assert_eq!(Some(focus(&harness)), violation.commits, "not when it was reported: when it was done");
+    assert_eq!(Some(focus(&harness)), violation.commits, "the focus is on the committing event, not on the report");
     assert_eq!(harness.state().view().unwrap().focus.offset, Some(283), "the first record that is lost");
     harness.get_by_label("broker-1 offset 283, diverged, acknowledged but lost");
     assert!(harness.query_all_by_label_contains("lost-write violated").next().is_some());
@@ -21,7 +21,7 @@ fn the_app_opens_on_the_violation_with_one_sentence_and_the_fault_behind_it() {
 }
 
 #[test]
-fn a_click_on_the_fault_behind_it_moves_the_focus_there_and_back_returns() {
+fn clicking_the_headline_fault_moves_the_focus_and_back_returns() {
     let mut harness = example(true, Theme::Dark);
     let before = focus(&harness);
     harness.get_by_label_contains("The fault behind it").click();
@@ -46,7 +46,7 @@ fn the_why_chain_leads_from_the_violation_to_its_fault_by_clicks() {
             None => harness.get_by_label_contains("why 1:").click_accesskit(),
         }
         harness.run_ok();
-        assert!(focus(&harness) < at, "a cause lies in the past");
+        assert!(focus(&harness) < at, "a cause must precede its effect");
     }
     panic!("no fault was reached");
 }
@@ -70,7 +70,7 @@ fn a_deep_link_with_a_partition_keeps_the_offset_that_the_violation_is_about() {
 }
 
 #[test]
-fn a_hidden_node_is_gone_from_the_map_and_comes_back() {
+fn a_node_can_be_hidden_from_the_map_and_shown_again() {
     let mut harness = example(true, Theme::Dark);
     let on_map = |harness: &egui_kittest::Harness<App>| harness.query_all_by_label("zk-2").count();
     let before = on_map(&harness);
@@ -89,7 +89,7 @@ fn a_hidden_node_is_gone_from_the_map_and_comes_back() {
 }
 
 #[test]
-fn everything_grows_and_shrinks_between_80_and_200_percent() {
+fn ui_zoom_stays_between_80_and_200_percent() {
     let mut harness = example(true, Theme::Dark);
     for (key, zoom) in [(Key::Plus, 200), (Key::Minus, 80), (Key::Num0, 100)] {
         for _ in 0..visualizer_ui::app::ZOOMS.len() {
@@ -104,7 +104,7 @@ fn everything_grows_and_shrinks_between_80_and_200_percent() {
 }
 
 #[test]
-fn with_reduced_motion_nothing_glides_or_fades() {
+fn reduced_motion_disables_animations() {
     let mut harness = example(true, Theme::Dark);
     assert!(harness.ctx.global_style().animation_time > 0.0);
     run(&mut harness, Command::ReduceMotion);
@@ -141,7 +141,7 @@ fn keys_step_forward_and_back_and_jump_to_the_next_leader_change_and_fault() {
 }
 
 #[test]
-fn a_playing_trace_moves_on_and_pauses() {
+fn playback_advances_until_paused() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::First);
     run(&mut harness, Command::Speed(4.0));
@@ -150,7 +150,7 @@ fn a_playing_trace_moves_on_and_pauses() {
     harness.step();
     harness.run_steps(4);
     let moved = focus(&harness);
-    assert!(moved > 0, "time did not run");
+    assert!(moved > 0, "playback did not advance");
     harness.get_by_label("Pause").click();
     harness.run_steps(3);
     let paused = focus(&harness);
@@ -170,7 +170,7 @@ fn a_filter_shows_only_events_that_match_and_arrows_step_over_them() {
 }
 
 #[test]
-fn plain_keys_do_nothing_while_a_text_field_has_the_keyboard() {
+fn shortcuts_are_ignored_while_a_text_field_has_focus() {
     let mut harness = example(true, Theme::Dark);
     let before = focus(&harness);
     harness.event(egui::Event::Text("/".into()));
@@ -214,7 +214,7 @@ fn the_first_start_shows_the_tour_and_the_second_does_not() {
 }
 
 #[test]
-fn the_palette_finds_a_command_by_its_words_and_runs_it() {
+fn the_palette_finds_a_command_by_name_and_runs_it() {
     let mut harness = example(true, Theme::Dark);
     harness.key_press_modifiers(Modifiers::COMMAND, Key::K);
     harness.run_steps(3);
@@ -250,7 +250,7 @@ fn cells_lanes_and_nodes_carry_labels() {
 }
 
 #[test]
-fn a_broken_file_is_explained_and_the_app_goes_on() {
+fn an_invalid_file_is_reported_and_the_app_stays_usable() {
     let folder = std::env::temp_dir().join(format!("odradek-visualizer-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     let file = folder.join("trace.jsonl");
@@ -284,18 +284,18 @@ fn every_violation_leads_to_its_fault_and_shows_its_own_record() {
         let found = harness.query_all_by_label_contains("world fault cut").next().is_some();
         assert!(found, "violation {number} names no fault");
     }
-    assert_ne!(harness.state().view().unwrap().focus.offset, Some(283), "that is the first violation's");
+    assert_ne!(harness.state().view().unwrap().focus.offset, Some(283), "offset 283 belongs to the first violation");
 }
 
 #[test]
-fn a_selected_node_tells_how_many_messages_it_sent_to_each_other_one() {
+fn a_selected_node_shows_its_message_counts_by_receiver() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::Node("broker-2".into()));
     assert!(harness.query_all_by_label_contains("messages on the timeline").next().is_some());
 }
 
 #[test]
-fn no_tip_covers_a_dialog() {
+fn tooltips_are_hidden_while_a_dialog_is_open() {
     let mut harness = example(true, Theme::Dark);
     let node = harness.get_by_label_contains("partition orders/0: ").rect().center();
     let tips = |harness: &egui_kittest::Harness<App>| harness.query_all_by_label_contains("believe").count();
@@ -306,7 +306,7 @@ fn no_tip_covers_a_dialog() {
 }
 
 #[test]
-fn the_dialog_for_opening_lists_recent_traces_and_their_verdicts() {
+fn the_file_dialog_lists_recent_traces_and_their_verdicts() {
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/mail");
     let settings = Settings { tour_seen: true, recent: vec![folder], ..Settings::default() };
     let mut harness = harness(App::new(settings, Start::default()));

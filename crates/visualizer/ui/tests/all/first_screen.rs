@@ -1,4 +1,5 @@
-//! What the first screen answers without a click: who led, what was lost, what a service noticed, who owned which partition.
+//! Tests of what the first screen shows without a click: leaders, lost records, the waits of services, and partition
+//! owners.
 
 use crate::support::{example, focus, mail, run};
 use egui::Key;
@@ -10,11 +11,11 @@ use visualizer_ui::app::command::Command;
 use visualizer_ui::layout::Thing;
 use visualizer_ui::theme::Theme;
 
-fn has(harness: &Harness<App>, label: &str) -> bool {
+fn has_label(harness: &Harness<App>, label: &str) -> bool {
     harness.query_all_by_label_contains(label).next().is_some()
 }
 
-/// A laptop's screen.
+/// Opens the mail trace at the size of a laptop's screen.
 fn first_screen() -> Harness<'static, App> {
     let mut harness = mail();
     harness.set_size(egui::vec2(1280.0, 800.0));
@@ -23,43 +24,43 @@ fn first_screen() -> Harness<'static, App> {
 }
 
 #[test]
-fn it_shows_who_led_each_partition_and_for_how_long_no_broker_did() {
+fn shows_partition_leaders_and_leaderless_periods() {
     let harness = first_screen();
     for label in [
         "email/0 led by broker-2 in epoch 0",
         "email/0 without a leader for 5.0 s",
         "email/0 led by broker-3 in epoch 1",
     ] {
-        assert!(has(&harness, label), "{label}");
+        assert!(has_label(&harness, label), "{label}");
     }
 }
 
 #[test]
-fn it_shows_what_the_services_noticed_and_for_how_long() {
+fn shows_the_waits_and_results_of_services() {
     let harness = first_screen();
-    assert!(has(&harness, "order-service: no acknowledgement from 2 partitions for up to 4.8 s"));
-    assert!(has(&harness, "mail-service: no records from email/"));
-    assert!(has(&harness, "result of mail-service: got 198, processed 198; no records from email/"));
-    assert!(has(&harness, "PASS: 198 acknowledged records, none lost"));
+    assert!(has_label(&harness, "order-service: no acknowledgement from 2 partitions for up to 4.8 s"));
+    assert!(has_label(&harness, "mail-service: no records from email/"));
+    assert!(has_label(&harness, "result of mail-service: got 198, processed 198; no records from email/"));
+    assert!(has_label(&harness, "PASS: 198 acknowledged records, none lost"));
 }
 
 #[test]
-fn it_shows_who_owned_each_partition_and_when_no_member_did() {
+fn shows_partition_owners_and_ownerless_periods() {
     let harness = first_screen();
-    assert!(has(&harness, "owned by mail-service-0 in group mail"));
-    assert!(has(&harness, "owned by mail-service-1 in group mail"));
-    assert!(has(&harness, "without an owner for 7.8 s"));
-    assert!(has(&harness, "group mail: generation 1, 2 members"));
+    assert!(has_label(&harness, "owned by mail-service-0 in group mail"));
+    assert!(has_label(&harness, "owned by mail-service-1 in group mail"));
+    assert!(has_label(&harness, "without an owner for 7.8 s"));
+    assert!(has_label(&harness, "group mail: generation 1, 2 members"));
 }
 
 #[test]
-fn it_names_the_record_that_was_lost() {
+fn shows_the_offset_of_the_lost_record() {
     let harness = example(true, Theme::Dark);
-    assert!(has(&harness, "offset 283 was acknowledged and is lost"));
+    assert!(has_label(&harness, "offset 283 was acknowledged and is lost"));
 }
 
 #[test]
-fn the_chosen_partition_holds_while_time_moves_unless_it_is_to_follow_the_event() {
+fn the_selected_partition_changes_with_the_focus_only_in_follow_mode() {
     let mut harness = first_screen();
     let chosen = Partition::new("email", 1);
     run(&mut harness, Command::Partition(chosen));
@@ -78,10 +79,10 @@ fn the_chosen_partition_holds_while_time_moves_unless_it_is_to_follow_the_event(
 }
 
 #[test]
-fn a_partition_without_a_leader_or_with_a_dead_owner_says_so_and_stands_first() {
+fn a_partition_without_a_leader_or_live_owner_is_labelled_and_listed_first() {
     let mut harness = first_screen();
     run(&mut harness, Command::GoTo("14s".parse().unwrap()));
-    assert!(has(&harness, "partition email/0: no leader for 2."));
+    assert!(has_label(&harness, "partition email/0: no leader for 2."));
     run(&mut harness, Command::GoTo("35s".parse().unwrap()));
     let dead = harness.get_by_label_contains("its owner mail-service-0 is down, lag ");
     let sound = harness.get_by_label_contains(": leader 3, 3 of 3 in sync");
@@ -89,17 +90,17 @@ fn a_partition_without_a_leader_or_with_a_dead_owner_says_so_and_stands_first() 
 }
 
 #[test]
-fn the_brokers_own_topics_are_closed_and_a_filter_finds_names() {
+fn internal_topics_are_collapsed_and_the_filter_matches_names() {
     let mut harness = first_screen();
     harness.get_by_label("__consumer_offsets (1)");
-    assert!(!has(&harness, "partition __consumer_offsets/0"));
+    assert!(!has_label(&harness, "partition __consumer_offsets/0"));
     run(&mut harness, Command::Want("EMAIL/1".into()));
-    assert!(has(&harness, "partition email/1") && !has(&harness, "partition email/0"));
-    assert!(!has(&harness, "node broker-1"));
+    assert!(has_label(&harness, "partition email/1") && !has_label(&harness, "partition email/0"));
+    assert!(!has_label(&harness, "node broker-1"));
 }
 
 #[test]
-fn the_inspector_tells_of_what_is_selected_at_every_time() {
+fn the_inspector_keeps_the_selection_when_the_focus_moves() {
     let mut harness = first_screen();
     for (command, thing, title) in [
         (Command::Group("mail".into()), Thing::Group("mail".into()), "group mail"),
@@ -121,7 +122,7 @@ fn the_event_list_stays_at_the_focus_when_a_search_is_cleared() {
     run(&mut harness, Command::GoTo("30s".parse().unwrap()));
     let shown = |harness: &Harness<App>| {
         let id = harness.state().model().unwrap().events()[focus(harness)].id;
-        has(harness, &format!("event {id} "))
+        has_label(harness, &format!("event {id} "))
     };
     assert!(shown(&harness));
     harness.event(egui::Event::Text("/".into()));

@@ -1,4 +1,4 @@
-//! Every panel as a picture, light and dark, through the CPU rasteriser: the same bytes on every machine.
+//! Snapshot tests of every panel in both themes. The CPU rasteriser gives the same bytes on every machine.
 
 use crate::support::{example, harness, run};
 use egui_kittest::kittest::Queryable as _;
@@ -7,14 +7,14 @@ use visualizer_ui::app::layouts::Preset;
 use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::theme::Theme;
 
-/// An instant with much to see: just after the new leader was elected, while the old one still believes to lead.
+/// Just after the new leader was elected, while the old one still believes it leads.
 const INSTANT: &str = "23s";
 
-/// Small, so that the repository stays so.
+/// Small, to keep the repository small.
 const SIZE: egui::Vec2 = egui::vec2(1180.0, 720.0);
 const SMALL: egui::Vec2 = egui::vec2(900.0, 560.0);
 
-fn picture(theme: Theme, preset: Preset, name: &str) {
+fn assert_layout_snapshot(theme: Theme, preset: Preset, name: &str) {
     let mut harness = example(true, theme);
     harness.set_size(SIZE);
     run(&mut harness, Command::Layout(preset));
@@ -27,26 +27,26 @@ fn picture(theme: Theme, preset: Preset, name: &str) {
 
 #[test]
 fn all_panels_dark() {
-    picture(Theme::Dark, Preset::Triage, "triage-dark");
+    assert_layout_snapshot(Theme::Dark, Preset::Triage, "triage-dark");
 }
 
 #[test]
 fn all_panels_light() {
-    picture(Theme::Light, Preset::Triage, "triage-light");
+    assert_layout_snapshot(Theme::Light, Preset::Triage, "triage-light");
 }
 
 #[test]
 fn log_layout_dark() {
-    picture(Theme::Dark, Preset::Log, "log-dark");
+    assert_layout_snapshot(Theme::Dark, Preset::Log, "log-dark");
 }
 
 #[test]
 fn log_layout_light() {
-    picture(Theme::Light, Preset::Log, "log-light");
+    assert_layout_snapshot(Theme::Light, Preset::Log, "log-light");
 }
 
-/// What lies over the panels, on a small window: nothing may be cut off there.
-fn overlay(theme: Theme, command: Command, name: &str) {
+/// Uses a small window, to check that the overlay is not clipped.
+fn assert_overlay_snapshot(theme: Theme, command: Command, name: &str) {
     let mut harness = example(true, theme);
     harness.set_size(SMALL);
     run(&mut harness, command);
@@ -57,16 +57,16 @@ fn overlay(theme: Theme, command: Command, name: &str) {
 
 #[test]
 fn the_command_palette_dark() {
-    overlay(Theme::Dark, Command::Palette, "palette-dark");
+    assert_overlay_snapshot(Theme::Dark, Command::Palette, "palette-dark");
 }
 
 #[test]
 fn the_command_palette_light() {
-    overlay(Theme::Light, Command::Palette, "palette-light");
+    assert_overlay_snapshot(Theme::Light, Command::Palette, "palette-light");
 }
 
 #[test]
-fn a_records_life_light() {
+fn record_life_light() {
     let mut harness = example(true, Theme::Light);
     harness.set_size(SIZE);
     run(&mut harness, Command::Offset(trace::Partition::new("orders", 0), 283, None));
@@ -89,11 +89,11 @@ fn two_traces_side_by_side_dark() {
 }
 
 #[test]
-fn another_fault_dark() {
-    overlay(Theme::Dark, Command::AskFork, "fork-dark");
+fn fork_dialog_dark() {
+    assert_overlay_snapshot(Theme::Dark, Command::AskFork, "fork-dark");
 }
 
-fn tour(theme: Theme, name: &str) {
+fn assert_tour_snapshot(theme: Theme, name: &str) {
     let mut harness = example(false, theme);
     harness.set_size(SMALL);
     harness.run_ok();
@@ -106,15 +106,15 @@ fn tour(theme: Theme, name: &str) {
 
 #[test]
 fn the_tour_dark() {
-    tour(Theme::Dark, "tour-dark");
+    assert_tour_snapshot(Theme::Dark, "tour-dark");
 }
 
 #[test]
 fn the_tour_light() {
-    tour(Theme::Light, "tour-light");
+    assert_tour_snapshot(Theme::Light, "tour-light");
 }
 
-fn failure(theme: Theme, name: &str) {
+fn assert_failure_snapshot(theme: Theme, name: &str) {
     let mut app = App::new(Settings { theme, ..Settings::default() }, Start::default());
     app.fail("runs/mail/1/trace.jsonl.zst: line 1: this is no Odradek trace (no header)".into());
     let mut harness = harness(app);
@@ -125,12 +125,12 @@ fn failure(theme: Theme, name: &str) {
 
 #[test]
 fn a_failure_to_open_dark() {
-    failure(Theme::Dark, "failure-dark");
+    assert_failure_snapshot(Theme::Dark, "failure-dark");
 }
 
 #[test]
 fn a_failure_to_open_light() {
-    failure(Theme::Light, "failure-light");
+    assert_failure_snapshot(Theme::Light, "failure-light");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The app without a window, driven by clicks and keys.
+//! UI tests that drive the app with clicks and keys, without a window.
 
 mod app;
 mod first_screen;

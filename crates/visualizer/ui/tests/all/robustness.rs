@@ -1,4 +1,4 @@
-//! Whatever the file holds, the app shows what it can and says what it cannot.
+//! Tests with empty, huge, corrupt and missing traces. The app must show what it can and report the rest.
 
 use std::path::{Path, PathBuf};
 
@@ -26,21 +26,21 @@ fn header() -> Header {
     }
 }
 
-/// One event a millisecond.
+/// Builds a trace with one event per millisecond.
 #[derive(Default)]
-struct Story(Vec<Event>);
+struct TraceBuilder(Vec<Event>);
 
-impl Story {
-    fn tell(&mut self, node: &str, kind: EventKind) {
+impl TraceBuilder {
+    fn emit(&mut self, node: &str, kind: EventKind) {
         let id = self.0.len() as u64 + 1;
         let cause = EventId(id - 1);
         self.0.push(Event { id: EventId(id), at: id * 1_000_000, node: Name::new(node), cause, kind });
     }
 
-    /// A partition on these brokers, the first of which leads and has one batch that all have.
+    /// Adds a partition that the first of `brokers` leads, with one batch on every replica.
     fn partition(&mut self, partition: Partition, brokers: &[i32]) {
         let list = BrokerList::new(brokers.iter().copied());
-        self.tell("broker-1", EventKind::PartitionCreated { partition, replicas: list });
+        self.emit("broker-1", EventKind::PartitionCreated { partition, replicas: list });
         let decided = EventKind::LeadershipDecided {
             partition,
             leader: brokers[0],
@@ -50,14 +50,14 @@ impl Story {
             controller_epoch: 1,
             unclean: false,
         };
-        self.tell("broker-1", decided);
-        for (place, broker) in brokers.iter().enumerate() {
-            let leading = place == 0;
+        self.emit("broker-1", decided);
+        for (index, broker) in brokers.iter().enumerate() {
+            let leading = index == 0;
             let node = broker_name(*broker);
             if leading {
                 let kind =
                     EventKind::BecameLeader { partition, leader_epoch: 0, log_end: 0, isr: list, partition_epoch: 0 };
-                self.tell(node.as_str(), kind);
+                self.emit(node.as_str(), kind);
             }
             let appended = EventKind::Appended {
                 partition,
@@ -70,13 +70,13 @@ impl Story {
                 producer_epoch: -1,
                 leading,
             };
-            self.tell(node.as_str(), appended);
+            self.emit(node.as_str(), appended);
         }
     }
 }
 
-/// Draws every layout at the first and the last event, with help, palette and search.
-fn look_everywhere(model: Model) -> Harness<'static, App> {
+/// Steps, jumps and zooms through the trace in every layout, and renders each layout.
+fn exercise_ui(model: Model) -> Harness<'static, App> {
     let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, Start::default());
     app.show(model, None);
     let mut harness = harness(app);
@@ -99,26 +99,26 @@ fn look_everywhere(model: Model) -> Harness<'static, App> {
 
 #[test]
 fn an_empty_trace_is_shown_as_empty() {
-    let harness = look_everywhere(Model::new(header(), Vec::new(), None));
+    let harness = exercise_ui(Model::new(header(), Vec::new(), None));
     assert!(harness.query_all_by_label_contains("The trace holds no event").next().is_some());
     assert!(harness.query_all_by_label_contains("The trace names no partition").next().is_some());
 }
 
 #[test]
-fn one_node_and_one_event_are_enough() {
-    let mut story = Story::default();
-    story.tell("broker-1", EventKind::NodeStarted { incarnation: 0 });
-    let harness = look_everywhere(Model::new(header(), story.0, None));
+fn a_trace_with_one_event_is_shown() {
+    let mut builder = TraceBuilder::default();
+    builder.emit("broker-1", EventKind::NodeStarted { incarnation: 0 });
+    let harness = exercise_ui(Model::new(header(), builder.0, None));
     assert!(harness.query_all_by_label_contains("node broker-1: up").next().is_some());
 }
 
 #[test]
 fn sixty_four_brokers_and_two_hundred_partitions_are_shown() {
-    let mut story = Story::default();
-    (1..=64).for_each(|id| story.tell(broker_name(id).as_str(), EventKind::NodeStarted { incarnation: 0 }));
+    let mut builder = TraceBuilder::default();
+    (1..=64).for_each(|id| builder.emit(broker_name(id).as_str(), EventKind::NodeStarted { incarnation: 0 }));
     for index in 0..200 {
         let brokers = [index % 64 + 1, (index + 1) % 64 + 1, (index + 2) % 64 + 1];
-        story.partition(Partition::new("orders", index), &brokers);
+        builder.partition(Partition::new("orders", index), &brokers);
     }
     for id in 2..=64 {
         let info = FrameInfo {
@@ -130,9 +130,9 @@ fn sixty_four_brokers_and_two_hundred_partitions_are_shown() {
             protocol: Protocol::Kafka,
             response: false,
         };
-        story.tell(broker_name(id).as_str(), EventKind::FrameSent(info));
+        builder.emit(broker_name(id).as_str(), EventKind::FrameSent(info));
     }
-    let mut harness = look_everywhere(Model::new(header(), story.0, None));
+    let mut harness = exercise_ui(Model::new(header(), builder.0, None));
     assert_eq!(model(&harness).partitions().len(), 200);
     let last = Partition::new("orders", 199);
     run(&mut harness, Command::Partition(last));
@@ -142,9 +142,9 @@ fn sixty_four_brokers_and_two_hundred_partitions_are_shown() {
 
 /// Korean, Arabic (right to left), combining marks, emoji, control characters, and a very long value.
 #[test]
-fn keys_and_values_may_be_in_any_script() {
+fn keys_and_values_in_any_script_are_drawn_and_searchable() {
     let partition = Partition::new("orders", 0);
-    let mut story = Story::default();
+    let mut builder = TraceBuilder::default();
     let texts = [
         ("회원-1", "{\"이름\":\"김철수\",\"제목\":\"환영합니다\"}"),
         ("مفتاح", "قيمة"),
@@ -155,7 +155,7 @@ fn keys_and_values_may_be_in_any_script() {
     ];
     for (sequence, (key, value)) in texts.into_iter().enumerate() {
         let text = Text(Some(Box::new(RecordText { key: key.into(), value: value.into(), timestamp: i64::MIN })));
-        story.tell("client", EventKind::RecordSent { partition, sequence: sequence as u64, key: 0, text });
+        builder.emit("client", EventKind::RecordSent { partition, sequence: sequence as u64, key: 0, text });
         let appended = EventKind::Appended {
             partition,
             base_offset: sequence as i64,
@@ -167,18 +167,18 @@ fn keys_and_values_may_be_in_any_script() {
             producer_epoch: -1,
             leading: true,
         };
-        story.tell("broker-1", appended);
+        builder.emit("broker-1", appended);
     }
-    // The harness fails where a character without a font is drawn as it is: there is none but the built-in one.
-    let harness = look_everywhere(Model::new(header(), story.0, None));
+    // The harness has only the built-in fonts, and fails if a character without a glyph is drawn.
+    let harness = exercise_ui(Model::new(header(), builder.0, None));
     assert_eq!(model(&harness).find_all(&"김철수".parse().unwrap(), usize::MAX), [0]);
 }
 
-/// Offsets, epochs and times at the edges of their types: no arithmetic may overflow.
+/// Offsets, epochs and times at the limits of their types must not overflow any arithmetic.
 #[test]
-fn absurd_numbers_are_survived() {
+fn extreme_numbers_do_not_overflow() {
     let partition = Partition::new("t", i32::MAX);
-    let mut story = Story::default();
+    let mut builder = TraceBuilder::default();
     for (base_offset, records, leader_epoch) in
         [(i64::MAX - 3, u32::MAX, i32::MAX), (0, 0, i32::MIN), (5, u32::MAX, -1), (i64::MIN, 3, 0)]
     {
@@ -193,15 +193,16 @@ fn absurd_numbers_are_survived() {
             producer_epoch: i16::MIN,
             leading: true,
         };
-        story.tell("broker-255", appended.clone());
-        story.tell("broker-254", appended);
+        builder.emit("broker-255", appended.clone());
+        builder.emit("broker-254", appended);
     }
-    story.tell("broker-1", EventKind::Truncated { partition, to: i64::MIN, from: i64::MAX });
-    story.tell("broker-255", EventKind::HighWatermarkMoved { partition, to: i64::MAX, leader_epoch: 0, leading: true });
-    story.tell("broker-255", EventKind::LogStartMoved { partition, to: i64::MAX });
-    story.tell("client", EventKind::PositionReset { partition, from: -1, to: i64::MAX, reason: Name::new("seek") });
-    story.0.last_mut().unwrap().at = u64::MAX;
-    look_everywhere(Model::new(header(), story.0, None));
+    builder.emit("broker-1", EventKind::Truncated { partition, to: i64::MIN, from: i64::MAX });
+    builder
+        .emit("broker-255", EventKind::HighWatermarkMoved { partition, to: i64::MAX, leader_epoch: 0, leading: true });
+    builder.emit("broker-255", EventKind::LogStartMoved { partition, to: i64::MAX });
+    builder.emit("client", EventKind::PositionReset { partition, from: -1, to: i64::MAX, reason: Name::new("seek") });
+    builder.0.last_mut().unwrap().at = u64::MAX;
+    exercise_ui(Model::new(header(), builder.0, None));
 }
 
 fn folder(name: &str) -> PathBuf {
@@ -210,17 +211,17 @@ fn folder(name: &str) -> PathBuf {
     folder
 }
 
-/// The app over this file, after as many frames as loading takes.
-fn opened(path: &Path) -> Harness<'static, App> {
+/// Opens a file and runs frames until it has loaded.
+fn open_and_wait(path: &Path) -> Harness<'static, App> {
     let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, Start::default());
     app.open(path);
     let mut harness = harness(app);
-    wait(&mut harness, |harness| harness.query_by_label_contains("Opening").is_none());
+    run_until(&mut harness, |harness| harness.query_by_label_contains("Opening").is_none());
     harness
 }
 
-/// Frames until `done`: other threads need their time.
-fn wait(harness: &mut Harness<App>, done: impl Fn(&Harness<App>) -> bool) {
+/// Runs frames until `done`, leaving time for the background threads.
+fn run_until(harness: &mut Harness<App>, done: impl Fn(&Harness<App>) -> bool) {
     for _ in 0..10_000 {
         harness.step();
         if done(harness) {
@@ -228,10 +229,10 @@ fn wait(harness: &mut Harness<App>, done: impl Fn(&Harness<App>) -> bool) {
         }
         std::thread::sleep(std::time::Duration::from_millis(1));
     }
-    panic!("it never came to that");
+    panic!("timed out waiting for the condition");
 }
 
-fn written(path: &Path, header: &Header, events: &[Event]) -> Vec<u8> {
+fn write_trace(path: &Path, header: &Header, events: &[Event]) -> Vec<u8> {
     let mut writer = TraceWriter::new(Vec::new(), header, false).unwrap();
     events.iter().for_each(|event| writer.event(event).unwrap());
     let bytes = writer.finish().unwrap();
@@ -240,32 +241,32 @@ fn written(path: &Path, header: &Header, events: &[Event]) -> Vec<u8> {
 }
 
 #[test]
-fn a_file_that_vanishes_while_it_is_open_is_told_and_what_was_read_stays() {
+fn deleting_an_open_file_shows_an_error_and_keeps_its_events() {
     let folder = folder("vanishing");
     let path = folder.join("trace.jsonl");
-    let mut story = Story::default();
-    story.partition(Partition::new("orders", 0), &[1, 2]);
-    written(&path, &header(), &story.0);
-    let mut harness = opened(&path);
-    assert_eq!(model(&harness).len(), story.0.len());
+    let mut builder = TraceBuilder::default();
+    builder.partition(Partition::new("orders", 0), &[1, 2]);
+    write_trace(&path, &header(), &builder.0);
+    let mut harness = open_and_wait(&path);
+    assert_eq!(model(&harness).len(), builder.0.len());
     std::fs::remove_dir_all(&folder).unwrap();
-    wait(&mut harness, |harness| harness.query_all_by_label_contains("trace.jsonl").next().is_some());
-    assert_eq!(model(&harness).len(), story.0.len());
+    run_until(&mut harness, |harness| harness.query_all_by_label_contains("trace.jsonl").next().is_some());
+    assert_eq!(model(&harness).len(), builder.0.len());
     harness.get_by_label("Dismiss").click();
     harness.run_ok();
     assert!(harness.query_by_label("Dismiss").is_none());
 }
 
 #[test]
-fn a_cut_file_shows_its_sound_part_with_a_warning() {
+fn a_truncated_file_shows_its_valid_prefix_with_a_warning() {
     let folder = folder("cut");
     let path = folder.join("trace.jsonl");
-    let mut story = Story::default();
-    story.partition(Partition::new("orders", 0), &[1, 2]);
-    let bytes = written(&path, &header(), &story.0);
+    let mut builder = TraceBuilder::default();
+    builder.partition(Partition::new("orders", 0), &[1, 2]);
+    let bytes = write_trace(&path, &header(), &builder.0);
     std::fs::write(&path, &bytes[..bytes.len() - 9]).unwrap();
-    let harness = opened(&path);
-    assert_eq!(model(&harness).len(), story.0.len() - 1);
+    let harness = open_and_wait(&path);
+    assert_eq!(model(&harness).len(), builder.0.len() - 1);
     harness.get_by_label_contains("the file is cut off");
     std::fs::remove_dir_all(&folder).unwrap();
 }
@@ -274,7 +275,7 @@ fn a_cut_file_shows_its_sound_part_with_a_warning() {
 fn newer_foreign_and_missing_files_are_refused_with_a_reason() {
     let folder = folder("refused");
     let newer = folder.join("newer.jsonl");
-    written(&newer, &Header { schema: 999, ..header() }, &[]);
+    write_trace(&newer, &Header { schema: 999, ..header() }, &[]);
     let foreign = folder.join("foreign.jsonl");
     std::fs::write(&foreign, [0xff, 0x00, 0x0a]).unwrap();
     let empty = folder.join("empty.jsonl");
@@ -286,7 +287,7 @@ fn newer_foreign_and_missing_files_are_refused_with_a_reason() {
         (&folder.join("missing.jsonl"), "missing.jsonl"),
         (&folder, "is a folder"),
     ] {
-        let harness = opened(path);
+        let harness = open_and_wait(path);
         harness.get_by_label_contains("This trace cannot be opened");
         assert!(harness.query_all_by_label_contains(reason).next().is_some(), "{} for {reason}", path.display());
     }

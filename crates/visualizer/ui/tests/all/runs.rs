@@ -1,4 +1,4 @@
-//! Runs from the app, with a few lines of shell in place of the program that does them.
+//! Tests of runs started from the app, with a shell script instead of `odradek`.
 #![cfg(unix)]
 
 use crate::support::{self, example, model, run};
@@ -20,14 +20,14 @@ fn program() -> std::path::PathBuf {
     std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/odradek")
 }
 
-fn until(harness: &mut Harness<App>, what: &str) {
+fn wait_for_label(harness: &mut Harness<App>, label: &str) {
     for _ in 0..5_000 {
         harness.step();
-        if harness.query_all_by_label_contains(what).next().is_some() {
+        if harness.query_all_by_label_contains(label).next().is_some() {
             return;
         }
     }
-    panic!("never: {what}");
+    panic!("timed out waiting for the label `{label}`");
 }
 
 fn job(arguments: &[&str]) -> Box<Job> {
@@ -41,27 +41,27 @@ fn a_run_with_another_fault_opens_beside_the_first() {
     let out = std::env::temp_dir().join(format!("odradek-fork-{}", std::process::id()));
     let wanted = job(&["run", "-", "--json", "--out", out.to_str().unwrap()]);
     run(&mut harness, Command::Run(Box::new(Job { out: Some(out.clone()), ..*wanted })));
-    until(&mut harness, "small-mail, seed 1");
+    wait_for_label(&mut harness, "small-mail, seed 1");
     assert_eq!(model(&harness).header().scenario, "acks-one-loses", "the first trace stays");
     std::fs::remove_dir_all(&out).unwrap();
 }
 
 #[test]
-fn what_the_program_complains_about_stands_in_the_dialog() {
+fn an_error_of_the_program_is_shown_in_the_run_dialog() {
     let mut harness = with_program();
     run(&mut harness, Command::Run(job(&["dance"])));
-    until(&mut harness, "no such command: dance");
-    until(&mut harness, "scenario mail.toml: A mail server gets every order.");
+    wait_for_label(&mut harness, "no such command: dance");
+    wait_for_label(&mut harness, "scenario mail.toml: A mail server gets every order.");
     harness.get_by_label_contains("scenario mail.toml").click();
     harness.run_steps(3);
     harness.get_by_label("odradek run mail.toml --seed 1 --json");
 }
 
 #[test]
-fn from_when_on_a_failure_was_likely_is_shown_and_kept_beside_the_trace() {
+fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
     let mut harness = with_program();
     run(&mut harness, Command::AskLikelihood);
-    until(&mut harness, "Only a run that lies in its folder");
+    wait_for_label(&mut harness, "Only a run that lies in its folder");
     let settings = Settings { tour_seen: true, ..Settings::default() };
     let mut harness = support::harness(App::new(settings, Start::default()));
     harness.state_mut().run_with(program());
@@ -72,22 +72,22 @@ fn from_when_on_a_failure_was_likely_is_shown_and_kept_beside_the_trace() {
     std::fs::copy(own.join("assets/acks-one-loses.jsonl.zst"), &trace).unwrap();
     std::fs::write(folder.join("plan.toml"), "").unwrap();
     harness.state_mut().open(&trace);
-    until(&mut harness, "lane events, severity");
+    wait_for_label(&mut harness, "lane events, severity");
     harness.state_mut().run(Command::AskLikelihood);
-    until(&mut harness, "lost-write became likely: 0 % at 20.000s, 100 % at 22.000s");
+    wait_for_label(&mut harness, "lost-write became likely: 0 % at 20.000s, 100 % at 22.000s");
     harness.state_mut().open(&trace);
     harness.run_steps(3);
-    until(&mut harness, "lost-write became likely");
+    wait_for_label(&mut harness, "lost-write became likely");
     std::fs::remove_dir_all(&folder).unwrap();
 }
 
 #[test]
-fn another_fault_is_checked_before_it_runs() {
+fn a_fork_before_the_chaos_phase_is_rejected() {
     let mut harness = with_program();
     run(&mut harness, Command::GoTo("1s".parse().unwrap()));
     harness.key_press(Key::K);
     harness.run_steps(3);
     harness.get_by_label("Run it beside this one").click();
     harness.run_steps(3);
-    until(&mut harness, "No fault can begin before the chaos does");
+    wait_for_label(&mut harness, "No fault can begin before the chaos does");
 }

@@ -1,4 +1,4 @@
-//! What one selects: a record, a stretch of time, a moment to share or to note something at.
+//! Tests of selecting a record or a time range, and of notes, copied commands and comparisons.
 
 use crate::support::{example, focus, mail, model, run};
 use egui::{Key, Modifiers};
@@ -8,11 +8,11 @@ use visualizer_ui::app::App;
 use visualizer_ui::app::command::Command;
 use visualizer_ui::theme::Theme;
 
-fn says(harness: &Harness<App>, part: &str) -> bool {
+fn has_label(harness: &Harness<App>, part: &str) -> bool {
     harness.query_all_by_label_contains(part).next().is_some()
 }
 
-fn types(harness: &mut Harness<App>, text: &str) {
+fn type_text(harness: &mut Harness<App>, text: &str) {
     harness.event(egui::Event::Text(text.into()));
     harness.run_steps(4);
 }
@@ -22,14 +22,14 @@ fn a_record_is_found_by_its_value_and_its_life_ends_at_a_fault() {
     let mut harness = example(true, Theme::Dark);
     harness.key_press_modifiers(Modifiers::COMMAND, Key::F);
     harness.run_steps(3);
-    types(&mut harness, "order 283");
+    type_text(&mut harness, "order 283");
     harness.key_press(Key::Enter);
     harness.run_ok();
     for step in ["order-service-0 sent it", "broker-1 appended it at offset 283", "broker-2 began to lead without it"] {
-        assert!(says(&harness, step), "{step}");
+        assert!(has_label(&harness, step), "{step}");
     }
-    assert!(says(&harness, "for mail-service-0: lost"));
-    assert!(says(&harness, "broker-1 truncated it at 40."), "the timeline has the steps as well");
+    assert!(has_label(&harness, "for mail-service-0: lost"));
+    assert!(has_label(&harness, "broker-1 truncated it at 40."), "the timeline has the steps as well");
     harness.get_by_label_contains("the fault that ended the record").click_accesskit();
     harness.run_ok();
     assert_eq!(model(&harness).kind_name(focus(&harness)), "FaultBegan");
@@ -40,28 +40,31 @@ fn a_cell_of_a_log_leads_to_the_life_of_its_record() {
     let mut harness = example(true, Theme::Dark);
     harness.get_by_label("broker-3 offset 280").click_accesskit();
     harness.run_ok();
-    assert!(says(&harness, "record 280 of order-service-0") && says(&harness, "for mail-service-0: processed once"));
+    assert!(
+        has_label(&harness, "record 280 of order-service-0")
+            && has_label(&harness, "for mail-service-0: processed once")
+    );
 }
 
 #[test]
-fn a_group_that_commits_shows_in_a_records_life() {
+fn a_record_life_includes_the_offset_commit_of_its_group() {
     let mut harness = mail();
     run(&mut harness, Command::FindRecord("email/0 3".into()));
     harness.run_steps(3);
     harness.key_press(Key::Enter);
     harness.run_ok();
-    assert!(says(&harness, "for group mail: processed once"));
-    assert!(says(&harness, "stored the commit of group mail"));
+    assert!(has_label(&harness, "for group mail: processed once"));
+    assert!(has_label(&harness, "stored the commit of group mail"));
 }
 
 #[test]
 fn keys_select_time_and_escape_clears_it() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::GoTo("20s".parse().unwrap()));
-    types(&mut harness, "[");
+    type_text(&mut harness, "[");
     run(&mut harness, Command::GoTo("30s".parse().unwrap()));
-    types(&mut harness, "]");
-    assert!(says(&harness, "(10.0") && says(&harness, "send to ack: p50 / p99 / max"));
+    type_text(&mut harness, "]");
+    assert!(has_label(&harness, "(10.0") && has_label(&harness, "send to ack: p50 / p99 / max"));
     let (from, to) = harness.state().view().unwrap().range.unwrap();
     harness.key_press(Key::Z);
     harness.run_ok();
@@ -91,7 +94,7 @@ fn a_drag_with_shift_selects_time_and_the_focus_stays() {
 }
 
 #[test]
-fn the_copied_command_opens_the_same_moment() {
+fn the_copied_command_names_the_focused_event_and_partition() {
     let mut harness = example(true, Theme::Dark);
     run(&mut harness, Command::GoTo("event:1234".parse().unwrap()));
     harness.key_press(Key::Y);
@@ -102,33 +105,33 @@ fn the_copied_command_opens_the_same_moment() {
 #[test]
 fn a_note_is_shown_as_it_was_typed_and_the_palette_finds_it() {
     let mut harness = example(true, Theme::Dark);
-    let place = focus(&harness);
+    let index = focus(&harness);
     harness.key_press(Key::M);
     harness.run_steps(3);
-    types(&mut harness, "the **split**");
+    type_text(&mut harness, "the **split**");
     harness.key_press(Key::Enter);
     harness.run_ok();
-    assert!(says(&harness, "your note: the **split**"));
+    assert!(has_label(&harness, "your note: the **split**"));
     run(&mut harness, Command::First);
     run(&mut harness, Command::Palette);
-    types(&mut harness, "split");
+    type_text(&mut harness, "split");
     harness.key_press(Key::Enter);
     harness.run_steps(3);
-    assert_eq!(focus(&harness), place);
+    assert_eq!(focus(&harness), index);
 }
 
 #[test]
-fn two_traces_stand_side_by_side_at_the_same_time_and_name_their_first_difference() {
+fn two_traces_are_shown_side_by_side_with_their_first_difference() {
     let mut harness = example(true, Theme::Dark);
     harness.state_mut().show_beside(visualizer_ui::model::Model::example(), None);
     harness.run_ok();
-    assert!(says(&harness, "Both traces are equal.") && says(&harness, "Nothing differs at"));
+    assert!(has_label(&harness, "Both traces are equal.") && has_label(&harness, "Nothing differs at"));
     assert_eq!(harness.query_all_by_label("Result").count(), 2);
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/mail/trace.jsonl.zst");
     let other = visualizer_ui::model::load(&path).wait().unwrap().model;
     harness.state_mut().show_beside(other, None);
     harness.run_ok();
-    assert!(says(&harness, "The stories part at") && says(&harness, "things differ at"));
+    assert!(has_label(&harness, "The stories part at") && has_label(&harness, "things differ at"));
     run(&mut harness, Command::FirstDifference);
     assert_eq!(harness.state().view().unwrap().parts_at, Some(focus(&harness)));
     run(&mut harness, Command::CloseBeside);

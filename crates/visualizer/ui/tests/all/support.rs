@@ -1,4 +1,4 @@
-//! The app in a harness: no window, no GPU; a small CPU rasteriser where a picture is wanted.
+//! Runs the app in a test harness without a window or GPU. Snapshots use the CPU rasteriser.
 
 use egui_kittest::{Harness, TestRenderer};
 use visualizer_ui::app::command::Command;
@@ -7,7 +7,7 @@ use visualizer_ui::model::{Model, load};
 use visualizer_ui::raster::Rasteriser;
 use visualizer_ui::theme::Theme;
 
-/// The rasteriser as egui_kittest wants it.
+/// Adapts the rasteriser to egui_kittest.
 pub struct Renderer(Rasteriser);
 
 impl TestRenderer for Renderer {
@@ -21,7 +21,7 @@ impl TestRenderer for Renderer {
     }
 }
 
-/// The app over the bundled example, with or without its tour.
+/// Opens the bundled example, with or without the tour.
 pub fn example(tour_seen: bool, theme: Theme) -> Harness<'static, App> {
     let settings = Settings { tour_seen, theme, ..Settings::default() };
     let mut app = App::new(settings, Start::default());
@@ -29,19 +29,19 @@ pub fn example(tour_seen: bool, theme: Theme) -> Harness<'static, App> {
     harness(app)
 }
 
-/// The app over a run in which a leader and a mail server die, one after the other.
+/// Opens a run in which a leader and then a mail server crash.
 pub fn mail() -> Harness<'static, App> {
     let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/mail/trace.jsonl.zst");
-    let model = load(&path).wait().expect("the trace is sound").model;
+    let model = load(&path).wait().expect("failed to load the mail trace").model;
     let mut app = App::new(Settings { tour_seen: true, ..Settings::default() }, Start::default());
     app.show(model, None);
     harness(app)
 }
 
-/// Any app.
+/// Wraps `app` in a harness and runs its first frames.
 pub fn harness(app: App) -> Harness<'static, App> {
     let builder = Harness::builder().with_size(egui::vec2(1400.0, 800.0)).with_max_steps(30);
-    // No font of this machine: pictures are the same everywhere.
+    // Use no system font, so that snapshots are the same on every machine.
     let builder = builder.with_context_setup(visualizer_ui::app::fonts::install_builtin);
     let builder = builder.renderer(Renderer(Rasteriser::new()));
     let mut harness = builder.build_ui_state(|ui, app: &mut App| app.ui(ui), app);
@@ -49,17 +49,17 @@ pub fn harness(app: App) -> Harness<'static, App> {
     harness
 }
 
-/// The trace that is shown.
+/// The open trace.
 pub fn model<'a>(harness: &'a Harness<'_, App>) -> &'a Model {
     harness.state().model().expect("a trace is open")
 }
 
-/// The place of the focused event.
+/// The index of the focused event.
 pub fn focus(harness: &Harness<App>) -> usize {
     harness.state().view().expect("a trace is open").focus.event
 }
 
-/// Runs a command as a panel would, and a frame.
+/// Applies a command as a panel would, and runs frames until the UI is idle.
 pub fn run(harness: &mut Harness<App>, command: Command) {
     harness.state_mut().run(command);
     harness.run_ok();

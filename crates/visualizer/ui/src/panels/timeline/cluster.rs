@@ -1,4 +1,4 @@
-//! The lanes of the cluster: faults, leaders, nodes, ISR, and the outcomes of what clients sent.
+//! Paints the timeline lanes of faults, node downtimes and the outcomes of sent records.
 
 use egui::epaint::Mesh;
 use egui::text::{LayoutJob, TextWrapping};
@@ -6,7 +6,7 @@ use egui::{Pos2, Rect, Stroke, StrokeKind, Vec2};
 use trace::{Name, Partition};
 
 use super::frame::{Block, Frame, LANE};
-use super::services::empty;
+use super::services::paint_gap;
 use crate::app::command::Command;
 use crate::layout::{
     FaultBar, LeaderBlock, LeaderLane, OperationColumn, View, format_time, isr_lanes, leader_lanes, node_lanes,
@@ -14,11 +14,11 @@ use crate::layout::{
 use crate::panels::{Scene, hatch, mark, quad, small};
 use crate::theme::thin;
 
-/// Faults, each from its beginning until it was healed.
-pub fn faults(scene: &Scene, frame: &Frame, bars: &[FaultBar], top: f32, commands: &mut Vec<Command>) -> f32 {
+/// Paints each fault from its start until it was healed.
+pub fn paint_faults(scene: &Scene, frame: &Frame, bars: &[FaultBar], top: f32, commands: &mut Vec<Command>) -> f32 {
     let rows = bars.iter().map(|bar| bar.row + 1).max().unwrap_or(0);
     if rows > 0 {
-        frame.name(top, LANE, "faults");
+        frame.paint_name(top, LANE, "faults");
     }
     for bar in bars {
         let rect = frame.rect(bar.x, bar.width.max(4.0), top + bar.row as f32 * LANE + 1.0, LANE - 2.0);
@@ -27,7 +27,7 @@ pub fn faults(scene: &Scene, frame: &Frame, bars: &[FaultBar], top: f32, command
         hatch(&mut layer, rect, 7.0, thin(frame.tokens.fault, 0.55));
         quad(&mut layer, Rect::from_min_size(rect.min, Vec2::new(2.5, rect.height())), frame.tokens.fault);
         frame.painter.add(layer);
-        fault_words(frame, bars, bar, rect);
+        paint_fault_label(frame, bars, bar, rect);
         let label = format!("fault bar {}: {} {}", bar.fault, bar.kind, bar.target);
         let response = mark(frame.ui, rect, ("fault", bar.index), &label);
         let began = format_time(scene.model.at(bar.index));
@@ -41,14 +41,14 @@ pub fn faults(scene: &Scene, frame: &Frame, bars: &[FaultBar], top: f32, command
     top + rows as f32 * LANE + 2.0
 }
 
-/// A fault's name may be longer than its bar, but ends where the next bar in its row begins.
-fn fault_words(frame: &Frame, bars: &[FaultBar], bar: &FaultBar, rect: Rect) {
+/// Paints a fault's label. It may extend past its bar, but not into the next bar of its row.
+fn paint_fault_label(frame: &Frame, bars: &[FaultBar], bar: &FaultBar, rect: Rect) {
     let next = bars.iter().filter(|next| next.row == bar.row && next.index > bar.index).map(|next| next.x);
     let end = frame.area.left() + next.fold(frame.area.width(), f32::min);
     let mut job = LayoutJob::simple_singleline(format!("{} {}", bar.kind, bar.target), small(), frame.tokens.text);
     job.wrap = TextWrapping::truncate_at_width((end - rect.left() - 7.0).max(0.0));
     let galley = frame.painter.layout_job(job);
-    // Two letters and dots are no use.
+    // Skip a label that is truncated to a few letters.
     if galley.elided && galley.size().x < 40.0 {
         return;
     }
@@ -59,8 +59,8 @@ fn fault_words(frame: &Frame, bars: &[FaultBar], bar: &FaultBar, rect: Rect) {
     frame.painter.galley(at, galley, frame.tokens.text);
 }
 
-/// Who led each partition, and in which epoch.
-pub fn leaders(
+/// Paints each partition's leaders and their epochs.
+pub fn paint_leaders(
     scene: &Scene,
     frame: &Frame,
     view: &View,
@@ -69,29 +69,29 @@ pub fn leaders(
     commands: &mut Vec<Command>,
 ) -> f32 {
     for lane in leader_lanes(scene.model, view, partitions) {
-        if frame.sees(top, LANE) {
-            if frame.name(top, LANE, &lane_name(scene, &lane.partition, "leader")) {
+        if frame.is_visible(top, LANE) {
+            if frame.paint_name(top, LANE, &lane_name(scene, &lane.partition, "leader")) {
                 commands.push(Command::Partition(lane.partition));
             }
-            leader(frame, &lane, top, commands);
+            paint_leader_lane(frame, &lane, top, commands);
         }
         top += LANE;
     }
     top
 }
 
-fn leader(frame: &Frame, lane: &LeaderLane, top: f32, commands: &mut Vec<Command>) {
+fn paint_leader_lane(frame: &Frame, lane: &LeaderLane, top: f32, commands: &mut Vec<Command>) {
     for gap in &lane.gaps {
         let label = format!("{} without a leader for {:.1} s", lane.partition, gap.lasted as f64 / 1e9);
-        empty(frame, gap, top, &["no leader", ""], &label, commands);
+        paint_gap(frame, gap, top, &["no leader", ""], &label, commands);
     }
     let block = |block: &LeaderBlock| Block {
         x: block.x,
         width: block.width,
         fill: frame.tokens.epoch(block.epoch),
-        words: [format!("broker-{} e{}", block.broker, block.epoch), block.broker.to_string()],
+        labels: [format!("broker-{} e{}", block.broker, block.epoch), block.broker.to_string()],
     };
-    frame.blocks(top, &lane.blocks.iter().map(block).collect::<Vec<_>>(), &lane.overlaps);
+    frame.paint_blocks(top, &lane.blocks.iter().map(block).collect::<Vec<_>>(), &lane.overlaps);
     for block in &lane.blocks {
         let rect = frame.rect(block.x, block.width - 1.0, top + 1.0, LANE - 3.0);
         let label = format!("{} led by broker-{} in epoch {}", lane.partition, block.broker, block.epoch);
@@ -103,27 +103,27 @@ fn leader(frame: &Frame, lane: &LeaderLane, top: f32, commands: &mut Vec<Command
     for overlap in &lane.overlaps {
         let rect = frame.rect(overlap.x, overlap.width, top, LANE - 1.0);
         frame.painter.rect_stroke(rect, 0.0, Stroke::new(1.5, frame.tokens.violation), StrokeKind::Inside);
-        let words = format!("\u{26a0} two leaders {:.1} s", overlap.lasted as f64 / 1e9);
-        frame.words(rect, &[&words, "\u{26a0} two leaders", "\u{26a0}"], frame.tokens.violation_text);
+        let labels = format!("\u{26a0} two leaders {:.1} s", overlap.lasted as f64 / 1e9);
+        frame.paint_label(rect, &[&labels, "\u{26a0} two leaders", "\u{26a0}"], frame.tokens.violation_text);
         let label = format!("{} has two leaders for {:.1} s", lane.partition, overlap.lasted as f64 / 1e9);
         mark(frame.ui, rect, ("two leaders", lane.partition, overlap.index), &label).on_hover_text(&label);
     }
 }
 
-fn lane_name(scene: &Scene, partition: &Partition, what: &str) -> String {
+fn lane_name(scene: &Scene, partition: &Partition, suffix: &str) -> String {
     let pinned = if scene.view.pinned.contains(partition) { "\u{2022} " } else { "" };
-    format!("{pinned}{partition} {what}")
+    format!("{pinned}{partition} {suffix}")
 }
 
-/// Which machines of the cluster ran.
-pub fn nodes(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -> f32 {
+/// Paints when each cluster node was up, paused or down.
+pub fn paint_nodes(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -> f32 {
     let lanes = node_lanes(scene.model, view);
     for (i, node) in nodes.iter().enumerate() {
         let y = top + i as f32 * LANE;
-        if !frame.sees(y, LANE) {
+        if !frame.is_visible(y, LANE) {
             continue;
         }
-        frame.name(y, LANE, node.as_str());
+        frame.paint_name(y, LANE, node.as_str());
         let line = frame.rect(0.0, view.width, y + LANE / 2.0 - 1.0, 2.0);
         let mut layer = Mesh::default();
         quad(&mut layer, line, thin(frame.tokens.good, 0.6));
@@ -139,21 +139,21 @@ pub fn nodes(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32
         for (k, down) in lane.iter().flat_map(|lane| &lane.down).enumerate() {
             let rect = frame.rect(down.x, down.width, y + 2.0, LANE - 4.0);
             let word = if down.reason.is_none() { "paused" } else { "down" };
-            frame.words(rect, &[word], frame.tokens.text);
+            frame.paint_label(rect, &[word], frame.tokens.text);
             mark(frame.ui, rect, ("down", *node, k), &format!("{node} {word}"));
         }
     }
     top + nodes.len() as f32 * LANE + 2.0
 }
 
-/// A staircase: the more replicas are in sync, the higher.
-pub fn isr(scene: &Scene, frame: &Frame, view: &View, partitions: &[Partition], top: f32) -> f32 {
+/// Paints each partition's ISR as steps whose height is the number of in-sync replicas.
+pub fn paint_isr(scene: &Scene, frame: &Frame, view: &View, partitions: &[Partition], top: f32) -> f32 {
     for (i, lane) in isr_lanes(scene.model, view, partitions).iter().enumerate() {
         let y = top + i as f32 * LANE;
-        if !frame.sees(y, LANE) {
+        if !frame.is_visible(y, LANE) {
             continue;
         }
-        frame.name(y, LANE, &lane_name(scene, &lane.partition, "ISR"));
+        frame.paint_name(y, LANE, &lane_name(scene, &lane.partition, "ISR"));
         let full = LANE - 3.0;
         let mut layer = Mesh::default();
         for step in &lane.steps {
@@ -167,7 +167,7 @@ pub fn isr(scene: &Scene, frame: &Frame, view: &View, partitions: &[Partition], 
         frame.painter.add(layer);
         for (k, step) in lane.steps.iter().enumerate() {
             let rect = frame.rect(step.x, step.width - 1.0, y + 1.0, full);
-            frame.words(rect, &[&step.isr.sorted().to_string()], frame.tokens.text);
+            frame.paint_label(rect, &[&step.isr.sorted().to_string()], frame.tokens.text);
             let label = format!("{} ISR {}", lane.partition, step.isr.sorted());
             mark(frame.ui, rect, ("isr", lane.partition, k), &label).on_hover_text(label);
         }
@@ -175,15 +175,15 @@ pub fn isr(scene: &Scene, frame: &Frame, view: &View, partitions: &[Partition], 
     top + partitions.len() as f32 * LANE
 }
 
-/// Outcomes of what clients sent.
-pub fn operations(frame: &Frame, columns: &[OperationColumn], top: f32) -> f32 {
+/// Paints the outcomes of sent records.
+pub fn paint_operations(frame: &Frame, columns: &[OperationColumn], top: f32) -> f32 {
     let height = LANE * 2.0;
-    frame.name(top, height, "clients: ok, fail, ?");
-    let most = columns.iter().map(|column| column.acked.max(column.failed + column.unknown)).max().unwrap_or(1).max(1);
+    frame.paint_name(top, height, "clients: ok, fail, ?");
+    let peak = columns.iter().map(|column| column.acked.max(column.failed + column.unknown)).max().unwrap_or(1).max(1);
     let mut layer = Mesh::default();
     let middle = top + height * 0.6;
     for column in columns {
-        let tall = |count: u32, room: f32| if count == 0 { 0.0 } else { (count as f32 / most as f32 * room).max(1.5) };
+        let tall = |count: u32, room: f32| if count == 0 { 0.0 } else { (count as f32 / peak as f32 * room).max(1.5) };
         let ok = tall(column.acked, height * 0.55);
         quad(&mut layer, frame.rect(column.x, column.width, middle - ok, ok), frame.tokens.good);
         let unknown = tall(column.unknown, height * 0.35);

@@ -1,4 +1,4 @@
-//! What all lanes share: where they lie, their names, and words on them.
+//! Drawing helpers for all timeline lanes: coordinates, names, labels, blocks and gaps.
 
 use egui::epaint::Mesh;
 use egui::text::{LayoutJob, TextWrapping};
@@ -8,46 +8,46 @@ use crate::layout::Span;
 use crate::panels::{mark, quad, small};
 use crate::theme::{Tokens, thin};
 
-/// Room for lane names at the left.
+/// The width of the name column, in points.
 pub const GUTTER: f32 = 120.0;
 /// The height of a lane.
 pub const LANE: f32 = 15.0;
 
-/// A time in which one had something: in the order in which they began.
+/// A period of leadership or ownership on a lane.
 pub struct Block {
     pub x: f32,
     pub width: f32,
     pub fill: Color32,
-    /// Whose it was, the longest words first.
-    pub words: [String; 2],
+    /// A long and a short name for the leader or owner.
+    pub labels: [String; 2],
 }
 
-/// The lanes' common ground.
+/// The painter and coordinates that all lanes share.
 pub struct Frame<'a> {
     pub ui: &'a Ui,
     pub painter: &'a egui::Painter,
     pub tokens: &'static Tokens,
-    /// Where things lie in time; the names are left of it.
+    /// The area right of the name column.
     pub area: Rect,
     pub left: f32,
 }
 
 impl Frame<'_> {
-    /// A stretch of a lane, at least a point wide.
+    /// A rectangle on a lane, at least one point wide and clipped to the area.
     pub fn rect(&self, x: f32, width: f32, top: f32, height: f32) -> Rect {
         let left = (self.area.left() + x).max(self.area.left());
         let right = (self.area.left() + x + width.max(1.0)).min(self.area.right());
         Rect::from_min_max(Pos2::new(left, top), Pos2::new(right, top + height))
     }
 
-    /// Whether a lane can be seen: others are not painted.
-    pub fn sees(&self, top: f32, height: f32) -> bool {
+    /// Whether a lane is in the clip rectangle. Other lanes need not be painted.
+    pub fn is_visible(&self, top: f32, height: f32) -> bool {
         let clip = self.painter.clip_rect();
         top + height >= clip.top() && top <= clip.bottom()
     }
 
-    /// A lane's name, and whether it was clicked. One that is too long ends in dots, and stands in full in a tip.
-    pub fn name(&self, top: f32, height: f32, text: &str) -> bool {
+    /// Paints a lane's name and returns whether it was clicked. A long name is truncated and gets a tooltip.
+    pub fn paint_name(&self, top: f32, height: f32, text: &str) -> bool {
         let room = self.area.left() - self.left - 10.0;
         let mut job = LayoutJob::simple_singleline(text.to_owned(), small(), self.tokens.muted);
         job.wrap = TextWrapping::truncate_at_width(room);
@@ -62,10 +62,10 @@ impl Frame<'_> {
         clicked
     }
 
-    /// The first of these words that fits into a stretch, on a ground of their own.
-    pub fn words(&self, rect: Rect, candidates: &[&str], colour: Color32) {
-        for words in candidates {
-            let galley = self.painter.layout_no_wrap((*words).to_owned(), small(), colour);
+    /// Paints the first candidate that fits into `rect`, centred on its own background.
+    pub fn paint_label(&self, rect: Rect, candidates: &[&str], colour: Color32) {
+        for label in candidates {
+            let galley = self.painter.layout_no_wrap((*label).to_owned(), small(), colour);
             if galley.size().x + 6.0 <= rect.width() {
                 let ground = Rect::from_center_size(rect.center(), galley.size() + Vec2::new(5.0, -2.0));
                 self.painter.rect_filled(ground, 2.0, thin(self.tokens.panel, 0.9));
@@ -75,8 +75,8 @@ impl Frame<'_> {
         }
     }
 
-    /// Who leads or owns something, one block after the other. Where two do at once, the earlier one has the upper half.
-    pub fn blocks(&self, top: f32, blocks: &[Block], overlaps: &[Span]) {
+    /// Paints blocks, which must be sorted by start. Where two overlap, the earlier one gets the upper half.
+    pub fn paint_blocks(&self, top: f32, blocks: &[Block], overlaps: &[Span]) {
         let height = LANE - 3.0;
         let mut layer = Mesh::default();
         for block in blocks {
@@ -91,7 +91,7 @@ impl Frame<'_> {
         }
         self.painter.add(layer);
         for block in blocks {
-            // Its words stand where it is alone.
+            // Put the label in the part that overlaps no other block.
             let (mut from, mut to) = (block.x, block.x + block.width);
             for overlap in overlaps {
                 let end = overlap.x + overlap.width;
@@ -102,15 +102,15 @@ impl Frame<'_> {
                 }
             }
             if to > from {
-                self.on_block(self.rect(from, to - from - 1.0, top + 1.0, height), block.fill, &block.words);
+                self.paint_block_label(self.rect(from, to - from - 1.0, top + 1.0, height), block.fill, &block.labels);
             }
         }
     }
 
-    /// The first of these words that fits, at the left of a block of this colour.
-    fn on_block(&self, rect: Rect, fill: Color32, candidates: &[String]) {
-        for words in candidates {
-            let galley = self.painter.layout_no_wrap(words.clone(), small(), Tokens::on(fill));
+    /// Paints the first candidate that fits at the left of a block of colour `fill`.
+    fn paint_block_label(&self, rect: Rect, fill: Color32, candidates: &[String]) {
+        for label in candidates {
+            let galley = self.painter.layout_no_wrap(label.clone(), small(), Tokens::on(fill));
             if galley.size().x + 5.0 <= rect.width() {
                 let at = rect.left_center() + Vec2::new(3.0, -galley.size().y / 2.0);
                 self.painter.galley(at, galley, Tokens::on(fill));
@@ -119,8 +119,14 @@ impl Frame<'_> {
         }
     }
 
-    /// Columns from the bottom of a lane up, the highest as high as the lane.
-    pub fn columns(&self, top: f32, height: f32, columns: impl Iterator<Item = (f32, f32, f32)>, colour: Color32) {
+    /// Paints a bar chart. Each column is its x, its width and its fraction of `height`.
+    pub fn paint_columns(
+        &self,
+        top: f32,
+        height: f32,
+        columns: impl Iterator<Item = (f32, f32, f32)>,
+        colour: Color32,
+    ) {
         let mut layer = Mesh::default();
         for (x, width, share) in columns.filter(|(_, _, share)| *share > 0.0) {
             let tall = (share * height).max(1.0);
@@ -129,8 +135,8 @@ impl Frame<'_> {
         self.painter.add(layer);
     }
 
-    /// Small words at the right end of a lane.
-    pub fn at_end(&self, top: f32, height: f32, text: &str) {
+    /// Paints small text at the right end of a lane.
+    pub fn paint_end_label(&self, top: f32, height: f32, text: &str) {
         let at = Pos2::new(self.area.right() - 3.0, top + height / 2.0);
         self.painter.text(at, Align2::RIGHT_CENTER, text, small(), self.tokens.muted);
     }

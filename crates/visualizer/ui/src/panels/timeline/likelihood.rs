@@ -1,4 +1,4 @@
-//! The lane that shows from when on the run's failure was likely.
+//! Paints the timeline lane that shows when the run's failure became likely.
 
 use egui::{Pos2, Rect, Shape, Stroke};
 
@@ -11,22 +11,23 @@ use crate::theme::thin;
 
 const HEIGHT: f32 = LANE * 2.0;
 
-/// Two curves from 0 to 100 %: solid with the faults that were to come, dashed without them.
+/// Paints two curves from 0 to 100 %: solid with the later faults, dashed without them.
 pub fn ui(scene: &Scene, frame: &Frame, view: &View, top: f32, commands: &mut Vec<Command>) -> f32 {
     let Some(found) = scene.likelihood else { return top };
-    if !frame.sees(top, HEIGHT) {
+    if !frame.is_visible(top, HEIGHT) {
         return top + HEIGHT + 2.0;
     }
-    frame.name(top, HEIGHT, "likely to fail");
+    frame.paint_name(top, HEIGHT, "likely to fail");
     let (bottom, full) = (top + HEIGHT - 2.0, HEIGHT - 4.0);
-    let place = |at: u64, share: f64| {
+    let to_screen = |at: u64, share: f64| {
         Pos2::new(frame.area.left() + view.x_at_time(scene.model, at), bottom - share as f32 * full)
     };
     let clipped = frame.painter.with_clip_rect(frame.area.intersect(frame.painter.clip_rect()));
-    let curve =
-        |share: fn(&LikelyPoint) -> f64| found.points.iter().map(|it| place(it.at_ns, share(it))).collect::<Vec<_>>();
+    let curve = |share: fn(&LikelyPoint) -> f64| {
+        found.points.iter().map(|it| to_screen(it.at_ns, share(it))).collect::<Vec<_>>()
+    };
     for jump in &found.jumps {
-        let rect = rise(scene, frame, view, jump, top);
+        let rect = jump_rect(scene, frame, view, jump, top);
         clipped.rect_filled(rect, 0.0, thin(frame.tokens.waiting, 0.35));
     }
     clipped.hline(frame.area.x_range(), bottom, Stroke::new(0.7, frame.tokens.line));
@@ -34,11 +35,11 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, top: f32, commands: &mut Ve
     let without = curve(|it| it.without_later_faults);
     clipped.extend(Shape::dashed_line(&without, Stroke::new(1.3, frame.tokens.text), 4.0, 3.0));
     for (number, jump) in found.jumps.iter().enumerate() {
-        let rect = rise(scene, frame, view, jump, top).intersect(frame.area);
+        let rect = jump_rect(scene, frame, view, jump, top).intersect(frame.area);
         if !rect.is_positive() {
             continue;
         }
-        let label = words(&found.signature, jump);
+        let label = describe_jump(&found.signature, jump);
         if mark(frame.ui, rect, ("likelihood", number), &label).on_hover_text(&label).clicked() {
             commands.push(Command::Event(scene.model.index_at(jump.to_ns)));
         }
@@ -46,14 +47,14 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, top: f32, commands: &mut Ve
     top + HEIGHT + 2.0
 }
 
-fn rise(scene: &Scene, frame: &Frame, view: &View, jump: &LikelyJump, top: f32) -> Rect {
+fn jump_rect(scene: &Scene, frame: &Frame, view: &View, jump: &LikelyJump, top: f32) -> Rect {
     let [from, to] = [jump.from_ns, jump.to_ns].map(|at| frame.area.left() + view.x_at_time(scene.model, at));
     Rect::from_min_max(Pos2::new(from, top), Pos2::new(to.max(from + 4.0), top + HEIGHT))
 }
 
-fn words(signature: &str, jump: &LikelyJump) -> String {
+fn describe_jump(signature: &str, jump: &LikelyJump) -> String {
     let share = |share: f64| format!("{:.0} %", share * 100.0);
-    let mut words = format!(
+    let mut label = format!(
         "{signature} became likely: {} at {}, {} at {}",
         share(jump.before),
         format_time(jump.from_ns),
@@ -61,7 +62,7 @@ fn words(signature: &str, jump: &LikelyJump) -> String {
         format_time(jump.to_ns)
     );
     if !jump.faults.is_empty() {
-        words += &format!("\nmeanwhile: {}", jump.faults.join(", "));
+        label += &format!("\nmeanwhile: {}", jump.faults.join(", "));
     }
-    words
+    label
 }

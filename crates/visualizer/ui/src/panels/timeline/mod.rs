@@ -1,4 +1,4 @@
-//! All over time: severity, faults, what services and groups felt, leaders, ISR, nodes, operations, and messages.
+//! Paints the timeline: stacks all lanes, and draws the ruler, markers and cursor over them.
 
 mod cluster;
 mod controllers;
@@ -25,8 +25,8 @@ pub use messages::traffic;
 
 const RULER: f32 = 16.0;
 const DENSITY: f32 = 26.0;
-/// How many partitions get lanes; the pinned ones and those in trouble come first.
-const PARTITIONS: usize = 16;
+/// The limit on partitions with lanes. Pinned ones and those whose leader or ISR changed come first.
+const MAX_PARTITIONS: usize = 16;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -35,7 +35,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let partitions = partitions(scene);
     let bars = fault_bars(scene.model, &view);
     let nodes = shown_nodes(scene);
-    let kept = scene.view.lanes(scene.model, view);
+    let cached = scene.view.lanes(scene.model, view);
     let known = ui.scope_id().with("height of all lanes");
     let lanes: f32 = ui.data(|data| data.get_temp(known)).unwrap_or(0.0);
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
@@ -44,28 +44,28 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         let area = Rect::from_min_size(rect.min + Vec2::new(GUTTER, 0.0), Vec2::new(width, height));
         let painter = ui.painter_at(rect);
         let frame = Frame { ui, painter: &painter, tokens: scene.tokens, area, left: rect.left() };
-        navigate(scene, ui, &response, &view, area, commands);
-        ruler(scene, &frame, &view);
-        tint(&frame, &bars, rect.top() + RULER);
-        let mut top = density_lane(&frame, &kept.density, rect.top() + RULER);
+        handle_input(scene, ui, &response, &view, area, commands);
+        paint_ruler(scene, &frame, &view);
+        paint_fault_tint(&frame, &bars, rect.top() + RULER);
+        let mut top = paint_density(&frame, &cached.density, rect.top() + RULER);
         top = likelihood::ui(scene, &frame, &view, top, commands);
         top = record::ui(scene, &frame, &view, top, commands);
-        top = cluster::faults(scene, &frame, &bars, top, commands);
-        top = services::services(&frame, &kept.services, top, commands);
-        top = services::groups(&frame, &kept, top, commands);
-        top = transactions::ui(&frame, &kept.transactions, top, commands);
+        top = cluster::paint_faults(scene, &frame, &bars, top, commands);
+        top = services::paint_services(&frame, &cached.services, top, commands);
+        top = services::paint_groups(&frame, &cached, top, commands);
+        top = transactions::ui(&frame, &cached.transactions, top, commands);
         top = controllers::ui(scene, &frame, &view, top, commands);
-        top = cluster::leaders(scene, &frame, &view, &partitions, top, commands);
-        top = cluster::nodes(scene, &frame, &view, &nodes, top + 2.0);
-        top = cluster::isr(scene, &frame, &view, &partitions, top + 2.0);
-        top = cluster::operations(&frame, &kept.operations, top);
+        top = cluster::paint_leaders(scene, &frame, &view, &partitions, top, commands);
+        top = cluster::paint_nodes(scene, &frame, &view, &nodes, top + 2.0);
+        top = cluster::paint_isr(scene, &frame, &view, &partitions, top + 2.0);
+        top = cluster::paint_operations(&frame, &cached.operations, top);
         top = messages::ui(scene, &frame, &view, &nodes, top + 4.0);
-        story_marks(scene, ui, &frame, &view, rect.top(), commands);
-        own_notes(scene, &frame, &view, commands);
-        parting(scene, &frame, &view);
-        selected_time(scene, &frame, &view);
-        cursor(scene, &frame, &view);
-        // How high the lanes are shows when they are painted: the next frame has the room.
+        paint_markers(scene, ui, &frame, &view, rect.top(), commands);
+        paint_notes(scene, &frame, &view, commands);
+        paint_divergence(scene, &frame, &view);
+        paint_selected_time(scene, &frame, &view);
+        paint_cursor(scene, &frame, &view);
+        // The total height is known only after painting, so allocate it in the next frame.
         let used = top + 4.0 - rect.top();
         if used != lanes {
             ui.data_mut(|data| data.insert_temp(known, used));
@@ -74,13 +74,13 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-/// The partitions with lanes. The brokers' own have none, unless one of them is pinned or chosen.
+/// The partitions that get lanes. Those of internal topics get one only if pinned or selected.
 fn partitions(scene: &Scene) -> Vec<Partition> {
     let chosen = scene.view.focus.partition;
     let mut all = partitions_by_need(scene.model, &scene.view.pinned);
     let has_lane = |partition: &&Partition| !is_internal(partition.topic) || scene.view.pinned.contains(partition);
-    let most = PARTITIONS.min(all.iter().filter(has_lane).count());
-    let cut = all.split_off(most);
+    let shown = MAX_PARTITIONS.min(all.iter().filter(has_lane).count());
+    let cut = all.split_off(shown);
     match chosen.filter(|chosen| cut.contains(chosen)) {
         Some(chosen) => std::iter::once(chosen).chain(all).collect(),
         None => all,
@@ -93,7 +93,14 @@ fn shown_nodes(scene: &Scene) -> Vec<Name> {
     of_cluster.map(|node| node.name).filter(|name| !scene.view.hidden.contains(name)).collect()
 }
 
-fn navigate(scene: &Scene, ui: &Ui, response: &egui::Response, view: &View, area: Rect, commands: &mut Vec<Command>) {
+fn handle_input(
+    scene: &Scene,
+    ui: &Ui,
+    response: &egui::Response,
+    view: &View,
+    area: Rect,
+    commands: &mut Vec<Command>,
+) {
     let pointer = response.interact_pointer_pos().or(response.hover_pos());
     let Some(pointer) = pointer else { return };
     let inside = area.expand(4.0).contains(pointer);
@@ -118,7 +125,7 @@ fn navigate(scene: &Scene, ui: &Ui, response: &egui::Response, view: &View, area
     }
 }
 
-fn ruler(scene: &Scene, frame: &Frame, view: &View) {
+fn paint_ruler(scene: &Scene, frame: &Frame, view: &View) {
     for tick in ticks(view) {
         let x = frame.area.left() + tick.x;
         frame.painter.vline(x, frame.area.y_range(), Stroke::new(0.5, thin(frame.tokens.line, 0.6)));
@@ -129,7 +136,7 @@ fn ruler(scene: &Scene, frame: &Frame, view: &View) {
         frame.painter.text(at, Align2::LEFT_CENTER, tick.label, small(), frame.tokens.muted);
     }
     let title = if view.axis == Axis::Time { "time" } else { "events in order" };
-    frame.name(frame.area.top(), RULER, title);
+    frame.paint_name(frame.area.top(), RULER, title);
     for band in phases(scene.model, view) {
         let x = frame.area.left() + band.x;
         if band.x > 0.0 {
@@ -148,8 +155,8 @@ fn ruler(scene: &Scene, frame: &Frame, view: &View) {
     }
 }
 
-/// Every fault colours all lanes behind it a little.
-fn tint(frame: &Frame, bars: &[crate::layout::FaultBar], top: f32) {
+/// Tints the background of all lanes during each fault.
+fn paint_fault_tint(frame: &Frame, bars: &[crate::layout::FaultBar], top: f32) {
     let mut layer = Mesh::default();
     for bar in bars {
         quad(&mut layer, frame.rect(bar.x, bar.width, top, frame.area.bottom() - top), thin(frame.tokens.fault, 0.05));
@@ -157,15 +164,15 @@ fn tint(frame: &Frame, bars: &[crate::layout::FaultBar], top: f32) {
     frame.painter.add(layer);
 }
 
-fn density_lane(frame: &Frame, columns: &[DensityColumn], top: f32) -> f32 {
-    frame.name(top, DENSITY, "events, severity");
+fn paint_density(frame: &Frame, columns: &[DensityColumn], top: f32) -> f32 {
+    frame.paint_name(top, DENSITY, "events, severity");
     let total = |counts: &[u32; Class::COUNT]| counts.iter().map(|count| f64::from(*count)).sum::<f64>();
-    // A root keeps quiet columns visible beside busy ones.
-    let most = columns.iter().map(|column| total(&column.counts)).fold(1.0, f64::max).sqrt();
+    // A square root keeps quiet columns visible beside busy ones.
+    let peak = columns.iter().map(|column| total(&column.counts)).fold(1.0, f64::max).sqrt();
     let mut layer = Mesh::default();
     let bottom = top + DENSITY - 4.0;
     for column in columns {
-        let share = (total(&column.counts).sqrt() / most) as f32;
+        let share = (total(&column.counts).sqrt() / peak) as f32;
         if share > 0.0 {
             let height = (share * (DENSITY - 12.0)).max(1.0);
             quad(
@@ -188,8 +195,8 @@ fn density_lane(frame: &Frame, columns: &[DensityColumn], top: f32) -> f32 {
     top + DENSITY
 }
 
-/// Violations and notes stand on the ruler.
-fn story_marks(scene: &Scene, ui: &Ui, frame: &Frame, view: &View, top: f32, commands: &mut Vec<Command>) {
+/// Marks violations and the scenario's notes below the ruler.
+fn paint_markers(scene: &Scene, ui: &Ui, frame: &Frame, view: &View, top: f32, commands: &mut Vec<Command>) {
     for marker in markers(scene.model, view, &scene.view.language) {
         let x = frame.area.left() + marker.x;
         if !frame.area.x_range().contains(x) {
@@ -214,8 +221,8 @@ fn story_marks(scene: &Scene, ui: &Ui, frame: &Frame, view: &View, top: f32, com
     }
 }
 
-/// The user's own notes: pencils below the ruler.
-fn own_notes(scene: &Scene, frame: &Frame, view: &View, commands: &mut Vec<Command>) {
+/// Marks the user's notes with pencils below the ruler.
+fn paint_notes(scene: &Scene, frame: &Frame, view: &View, commands: &mut Vec<Command>) {
     for (index, note) in scene.notes.all(scene.model) {
         let x = view.x_of(scene.model, index);
         if !(0.0..=view.width).contains(&x) {
@@ -233,8 +240,8 @@ fn own_notes(scene: &Scene, frame: &Frame, view: &View, commands: &mut Vec<Comma
     }
 }
 
-/// Where this trace begins to differ from the one beside it.
-fn parting(scene: &Scene, frame: &Frame, view: &View) {
+/// Marks the first difference from the trace beside this one.
+fn paint_divergence(scene: &Scene, frame: &Frame, view: &View) {
     let Some(x) = scene.view.parts_at.map(|event| view.x_of(scene.model, event)) else { return };
     if !(0.0..=view.width).contains(&x) {
         return;
@@ -251,8 +258,8 @@ fn parting(scene: &Scene, frame: &Frame, view: &View) {
     response.on_hover_text(label);
 }
 
-/// The selected time: a band over all lanes, and its length on the ruler.
-fn selected_time(scene: &Scene, frame: &Frame, view: &View) {
+/// Paints the selected time range as a band over all lanes, with a bar on the ruler.
+fn paint_selected_time(scene: &Scene, frame: &Frame, view: &View) {
     let Some(figures) = &scene.figures else { return };
     let (from, to) = figures.range;
     let [from, to] = [from, to].map(|time| view.x_at_time(scene.model, time).clamp(0.0, view.width));
@@ -269,7 +276,7 @@ fn selected_time(scene: &Scene, frame: &Frame, view: &View) {
     response.on_hover_text(label);
 }
 
-fn cursor(scene: &Scene, frame: &Frame, view: &View) {
+fn paint_cursor(scene: &Scene, frame: &Frame, view: &View) {
     let x = match view.axis {
         Axis::Time if scene.view.playing => view.x_at_time(scene.model, scene.view.clock as u64),
         _ => view.x_of(scene.model, scene.view.focus.event),
@@ -286,7 +293,7 @@ fn cursor(scene: &Scene, frame: &Frame, view: &View) {
     }
 }
 
-/// The width of the lanes in a panel that takes `place`.
-pub fn width(place: Rect) -> f32 {
-    (place.width() - 8.0 - GUTTER - 10.0).max(40.0)
+/// The width of the lanes in a timeline panel that occupies `rect`.
+pub fn width(rect: Rect) -> f32 {
+    (rect.width() - 8.0 - GUTTER - 10.0).max(40.0)
 }

@@ -1,36 +1,37 @@
-//! The life of the selected record over time.
+//! Paints the timeline lane of the selected record's life.
 
 use egui::{Pos2, Rect, Stroke, Vec2};
 
 use super::frame::{Frame, LANE};
-use super::messages::cross;
+use super::messages::paint_cross;
 use crate::app::command::Command;
 use crate::layout::{View, format_time};
 use crate::panels::{Scene, mark};
 
-/// Steps that are drawn: a record that is read again and again has more.
-const STEPS: usize = 60;
+/// A record that is read repeatedly can have more steps than this.
+const MAX_STEPS: usize = 60;
 
-/// A dot for each step of the selected record, a cross where a copy of it was lost; nothing while none is selected.
+/// Paints a dot for each step of the selected record and a cross for each loss. Paints nothing if no record is
+/// selected.
 pub fn ui(scene: &Scene, frame: &Frame, view: &View, top: f32, commands: &mut Vec<Command>) -> f32 {
     let Some(life) = scene.life.as_ref().filter(|life| !life.steps.is_empty()) else { return top };
-    frame.name(top, LANE, &life.record.to_string());
+    frame.paint_name(top, LANE, &life.record.to_string());
     let y = top + LANE / 2.0;
     let x = |index: usize| frame.area.left() + view.x_of(scene.model, index);
     let ends = [life.steps.first(), life.steps.last()].map(|step| step.map_or(0.0, |step| x(step.index)));
     let [from, to] = ends.map(|x| x.clamp(frame.area.left(), frame.area.right()));
     frame.painter.hline(from..=to, y, Stroke::new(1.0, frame.tokens.muted));
-    for (i, step) in life.steps.iter().take(STEPS).enumerate() {
+    for (i, step) in life.steps.iter().take(MAX_STEPS).enumerate() {
         let at = Pos2::new(x(step.index), y);
         if !frame.area.x_range().contains(at.x) {
             continue;
         }
         match step.what.is_loss() {
-            true => cross(frame.painter, at, frame.tokens.violation),
+            true => paint_cross(frame.painter, at, frame.tokens.violation),
             false => drop(frame.painter.circle_filled(at, 2.5, frame.tokens.text)),
         }
         let event = &scene.model.events()[step.index];
-        let label = format!("{} {} at {}", event.node, step.what.words(), format_time(event.at));
+        let label = format!("{} {} at {}", event.node, step.what.describe(), format_time(event.at));
         let response = mark(frame.ui, Rect::from_center_size(at, Vec2::splat(9.0)), ("life", i), &label);
         if response.on_hover_text(label).clicked() {
             commands.push(Command::Scrub(step.index));

@@ -1,4 +1,4 @@
-//! The lanes of transactions: which were committed, which were aborted, and how long they held readers back.
+//! Paints the timeline lanes of transactions, with their outcomes and durations.
 
 use egui::epaint::Mesh;
 
@@ -8,27 +8,27 @@ use crate::layout::TransactionLane;
 use crate::panels::{hatch, mark, quad};
 use crate::theme::thin;
 
-/// How many producers get a lane, unless there are hardly more.
-const PRODUCERS: usize = 8;
+/// The limit on producer lanes. Up to four more are shown if that covers all producers.
+const MAX_PRODUCERS: usize = 8;
 
-/// Each producer's transactions.
+/// Paints each producer's transactions.
 pub fn ui(frame: &Frame, lanes: &[TransactionLane], mut top: f32, commands: &mut Vec<Command>) -> f32 {
-    let shown = if lanes.len() <= PRODUCERS + 4 { lanes.len() } else { PRODUCERS };
+    let shown = if lanes.len() <= MAX_PRODUCERS + 4 { lanes.len() } else { MAX_PRODUCERS };
     for lane in &lanes[..shown] {
-        if frame.sees(top, LANE) {
-            transactions(frame, lane, top, commands);
+        if frame.is_visible(top, LANE) {
+            paint_lane(frame, lane, top, commands);
         }
         top += LANE;
     }
     if shown < lanes.len() {
-        frame.name(top, LANE, &format!("and {} more", lanes.len() - shown));
+        frame.paint_name(top, LANE, &format!("and {} more", lanes.len() - shown));
         top += LANE;
     }
     top
 }
 
-fn transactions(frame: &Frame, lane: &TransactionLane, top: f32, commands: &mut Vec<Command>) {
-    frame.name(top, LANE, &format!("{} transactions", lane.id));
+fn paint_lane(frame: &Frame, lane: &TransactionLane, top: f32, commands: &mut Vec<Command>) {
+    frame.paint_name(top, LANE, &format!("{} transactions", lane.id));
     for block in &lane.blocks {
         let rect = frame.rect(block.span.x, block.span.width.max(1.0), top + 1.0, LANE - 3.0);
         let mut layer = Mesh::default();
@@ -38,14 +38,14 @@ fn transactions(frame: &Frame, lane: &TransactionLane, top: f32, commands: &mut 
             None => hatch(&mut layer, rect, 4.0, frame.tokens.waiting),
         }
         frame.painter.add(layer);
-        let words = block.words();
+        let text = block.label();
         let short = match block.committed {
             Some(true) => "",
             Some(false) => "aborted",
             None => "open",
         };
-        frame.words(rect, &[&words, short], frame.tokens.text);
-        let label = format!("transactions of {}: {words}", lane.id);
+        frame.paint_label(rect, &[&text, short], frame.tokens.text);
+        let label = format!("transactions of {}: {text}", lane.id);
         if mark(frame.ui, rect, ("transaction", lane.id, block.span.index), &label).on_hover_text(&label).clicked() {
             commands.push(Command::Event(block.span.index));
         }

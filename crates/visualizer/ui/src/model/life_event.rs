@@ -1,0 +1,71 @@
+//! The kinds of steps in a record's life, and their descriptions.
+
+use trace::Name;
+
+/// An event in a record's life.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LifeEvent {
+    /// A service passed the record to its producer.
+    Sent,
+    /// The leader appended the record at this offset, in this leader epoch.
+    Appended(i64, i32),
+    /// A follower appended the record.
+    Replicated,
+    /// The leader's high watermark passed the record, so consumers may read it.
+    Committed,
+    /// The producer received the acknowledgement.
+    Acknowledged,
+    /// The send failed with this error, and the record is definitely not in the log.
+    Failed(Name),
+    /// The send failed with this error, and the record may be in the log.
+    Unknown(Name),
+    /// A poll returned the record.
+    Polled,
+    /// A service processed the record.
+    Processed,
+    /// This group committed an offset past the record.
+    OffsetCommitted(Name),
+    /// A reader's position was reset past the record, for this reason.
+    Skipped(Name),
+    /// A broker that lacks the record became the leader.
+    LedWithout,
+    /// A replica truncated the record.
+    Truncated,
+    /// A broker restarted, and the record was missing from its disk.
+    NotOnDisk,
+    /// Retention deleted the record.
+    Expired,
+    /// A replica that had the record was deleted.
+    ReplicaDeleted,
+}
+
+impl LifeEvent {
+    /// Describes the step as a phrase to follow the node's name.
+    pub fn describe(self) -> String {
+        match self {
+            LifeEvent::Sent => "sent it".into(),
+            LifeEvent::Appended(offset, epoch) if epoch < 0 => format!("appended it at offset {offset}"),
+            LifeEvent::Appended(offset, epoch) => format!("appended it at offset {offset}, epoch {epoch}"),
+            LifeEvent::Replicated => "replicated it".into(),
+            LifeEvent::Committed => "committed it: the high watermark passed it".into(),
+            LifeEvent::Acknowledged => "got the acknowledgement".into(),
+            LifeEvent::Failed(error) => format!("could not write it: {error}"),
+            LifeEvent::Unknown(error) => format!("does not know whether it was written: {error}"),
+            LifeEvent::Polled => "polled it".into(),
+            LifeEvent::Processed => "processed it".into(),
+            LifeEvent::OffsetCommitted(group) => format!("stored the commit of group {group}"),
+            LifeEvent::Skipped(reason) => format!("went past it ({reason})"),
+            LifeEvent::LedWithout => "began to lead without it".into(),
+            LifeEvent::Truncated => "truncated it".into(),
+            LifeEvent::NotOnDisk => "started again, and its disk did not have it".into(),
+            LifeEvent::Expired => "deleted it: retention was over".into(),
+            LifeEvent::ReplicaDeleted => "deleted its replica".into(),
+        }
+    }
+
+    /// Whether the step lost or skipped a copy of the record, or the send failed.
+    pub fn is_loss(self) -> bool {
+        use LifeEvent::*;
+        matches!(self, Failed(_) | Unknown(_) | Skipped(_) | LedWithout | Truncated | NotOnDisk)
+    }
+}
