@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use scenario::FAULTS;
+use scenario::FaultType;
 use trace::{Name, Partition};
 
 use crate::app::App;
@@ -47,8 +47,8 @@ pub struct ForkDialog {
 impl ForkDialog {
     /// Prefills the dialog with a crash of the selected node.
     pub fn new(node: Option<Name>, partition: Option<Partition>) -> ForkDialog {
-        let first = &FAULTS[0];
-        ForkDialog { kind: first.name, text: fault_template(first, node, partition), problem: None }
+        let crash = FaultType::Crash.form();
+        ForkDialog { kind: crash.name, text: fault_template(crash, node, partition), problem: None }
     }
 }
 

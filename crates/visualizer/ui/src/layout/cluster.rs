@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use scenario::Plan;
+use scenario::{FaultType, Plan};
 use state::{ClusterState, ReplicaRole};
 use trace::{Name, StopReason, broker_id};
 
@@ -276,7 +276,7 @@ impl FaultEffect {
             matching.map(|(index, _)| index).collect()
         };
         let (first, mut second) = (named(first), named(second));
-        let cuts_links = matches!(kind, "partition" | "isolate" | "flap" | "swizzle");
+        let cuts_links = FaultType::parse(kind).is_some_and(FaultType::cuts_links);
         if !cuts_links {
             let hit = first.into_iter().chain(second).collect();
             return FaultEffect { hit, ..FaultEffect::default() };

@@ -2,12 +2,9 @@
 //! egui.
 
 mod cluster;
-mod controllers;
-mod groups;
-mod health;
 mod inspector;
+mod kafka;
 mod lanes;
-mod logs;
 mod range;
 mod record;
 mod result;
@@ -17,32 +14,32 @@ mod spans;
 mod subject;
 mod timeline;
 mod traffic;
-mod transactions;
 mod view;
 
 pub use cluster::{Badge, Flight, Hull, Link, Ring, RingNode, cluster, cluster_at};
-pub use controllers::{ControllerLane, controller_lane, is_controller};
-pub use groups::{GroupLanes, LagLane, OwnerBlock, OwnerLane, Rebalance, group_lanes, lag_lanes};
-pub use health::{Health, ReaderHealth, health, partitions_by_need, worst_first};
 pub use inspector::{Inspection, Link as WhyLink, WhyStep, inspect};
-pub use lanes::Lanes;
-pub use logs::{
+pub use kafka::controllers::{ControllerLane, controller_lane, is_controller};
+pub use kafka::groups::{GroupLanes, OwnerBlock, OwnerLane, Rebalance, group_lanes};
+pub use kafka::health::{Health, ReaderHealth, health, partitions_by_need, worst_first};
+pub use kafka::logs::{
     Cell, CellText, ConsumerFlag, EpochRun, Ghost, LogView, LostCell, ReplicaLogs, ReplicaRow, Standing, diverged,
     first_lost, replica_logs,
 };
+pub use kafka::partitions::{IsrLane, IsrSegment, LeaderBlock, LeaderLane, isr_lanes, leader_lanes};
+pub use kafka::transactions::{TransactionBlock, TransactionLane, transaction_lanes};
+pub use lanes::Lanes;
 pub use range::{RangeSummary, range_summary};
 pub use record::{FateLabel, describe_fates};
 pub use result::{ResultRow, ResultTable, result_table};
 pub use rows::{EventRow, EventRows, event_rows};
-pub use services::{Activity, ServiceLane, WaitBar, describe_waits, service_lanes};
+pub use services::{Activity, LagLane, ServiceLane, WaitBar, describe_waits, lag_lanes, service_lanes};
 pub use spans::Span;
 pub use subject::{Subject, Thing, subject};
 pub use timeline::{
-    DensityColumn, Downed, FaultBar, IsrLane, IsrSegment, LeaderBlock, LeaderLane, Marker, NodeLane, OperationColumn,
-    PhaseBand, density, fault_bars, isr_lanes, leader_lanes, markers, node_lanes, operations, phases,
+    DensityColumn, Downed, FaultBar, Marker, NodeLane, OperationColumn, PhaseBand, density, fault_bars, markers,
+    node_lanes, operations, phases,
 };
 pub use traffic::{Arrow, Burst, CutOff, SpaceTime, messages};
-pub use transactions::{TransactionBlock, TransactionLane, transaction_lanes};
 pub use view::{Axis, Detail, Tick, View, format_time, grouped, ticks};
 
 #[allow(deprecated)]

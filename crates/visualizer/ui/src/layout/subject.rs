@@ -1,9 +1,10 @@
 //! Describes the selected node, partition, group, service or record at an instant, for the inspector.
 
-use state::{ClusterState, is_internal};
-use trace::{EventId, Name, Partition, broker_id};
+use state::ClusterState;
+use trace::{EventId, Name, Partition};
 
-use super::{describe_waits, format_time, grouped, health, is_controller};
+use super::kafka::subject::{broker_facts, describe_group, describe_partition};
+use super::{describe_waits, format_time, grouped};
 use crate::model::{Model, RecordId, service_of, text_of};
 
 /// The limit on names in one list.
@@ -46,17 +47,17 @@ pub fn subject(model: &Model, state: &ClusterState, thing: Thing) -> Subject {
     }
 }
 
-fn trouble(model: &Model, obstacle: Option<state::Obstacle>) -> Option<(String, Option<usize>)> {
+pub(super) fn trouble(model: &Model, obstacle: Option<state::Obstacle>) -> Option<(String, Option<usize>)> {
     obstacle.map(|it| {
         (it.words, Some(it.event).filter(|event| *event != EventId::ROOT).and_then(|event| model.index_of(event)))
     })
 }
 
-fn fact(name: &str, value: impl Into<String>) -> (String, String) {
+pub(super) fn fact(name: &str, value: impl Into<String>) -> (String, String) {
     (name.to_owned(), value.into())
 }
 
-fn format_list<T: ToString>(all: impl Iterator<Item = T>) -> String {
+pub(super) fn format_list<T: ToString>(all: impl Iterator<Item = T>) -> String {
     let all: Vec<String> = all.map(|one| one.to_string()).collect();
     match all.len() {
         0 => "none".to_owned(),
@@ -82,16 +83,7 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
         }
     };
     facts.push(fact("process", standing));
-    if is_controller(state, node) {
-        facts.push(fact("role", "the controller"));
-    }
-    if let Some(id) = broker_id(node) {
-        let users = state.partitions.iter().filter(|(partition, own)| !is_internal(partition.topic) && !own.deleted);
-        let leads = users.clone().filter(|(_, own)| own.leader == Some(id)).map(|(partition, _)| partition);
-        facts.push(fact("leads", format_list(leads)));
-        let missing = users.filter(|(_, own)| own.assignment.contains(id) && !own.isr.contains(id));
-        facts.push(fact("out of sync", format_list(missing.map(|(partition, _)| partition))));
-    }
+    facts.extend(broker_facts(state, node));
     if let Some(client) = state.clients.get(&node) {
         facts.extend(counts(std::iter::once(client)));
         if let Some(group) = client.membership.group {
@@ -112,40 +104,6 @@ fn counts<'a>(clients: impl Iterator<Item = &'a state::ClientState>) -> Vec<(Str
     let names = ["sent", "acknowledged", "failed", "unknown outcome", "got", "processed"];
     let counted = names.into_iter().zip(sums).filter(|(_, count)| *count > 0);
     counted.map(|(name, count)| fact(name, grouped(count))).collect()
-}
-
-fn describe_partition(model: &Model, state: &ClusterState, partition: Partition) -> Subject {
-    let title = format!("partition {partition}");
-    let Some(health) = health(state, partition) else {
-        return Subject { title, facts: vec![fact("leader", "does not exist at this time")], ..Subject::default() };
-    };
-    let mut facts = vec![fact("leader", health.leader), fact("replicas", health.isr)];
-    if let Some(own) = state.partitions.get(&partition) {
-        facts.push(fact("leader epoch", own.leader_epoch.to_string()));
-        facts.push(fact("in sync", format_list(own.isr.sorted().iter().map(trace::broker_name))));
-    }
-    for reader in health.readers {
-        let lag = grouped(reader.lag.unsigned_abs());
-        facts.push((format!("group {}", reader.group), format!("{}, lag {lag}", reader.owner)));
-    }
-    Subject { title, trouble: trouble(model, state.obstacle_of_partition(partition, 0)), facts }
-}
-
-fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
-    let title = format!("group {group}");
-    let Some(own) = state.groups.get(&group) else {
-        return Subject { title, facts: vec![fact("members", "none yet")], ..Subject::default() };
-    };
-    let state_name = format!("{:?}", own.state).to_lowercase();
-    let mut facts = vec![
-        fact("state", format!("{state_name}, generation {}", own.generation)),
-        fact("coordinator", own.coordinator.as_str()),
-    ];
-    for member in own.members.values() {
-        let down = state.obstacle_of_node(member.client).map_or(String::new(), |it| format!(" ({})", it.words));
-        facts.push((member.client.to_string(), format!("owns {}{down}", member.owns())));
-    }
-    Subject { title, trouble: trouble(model, state.obstacle_of_group(group)), facts }
 }
 
 fn describe_record(model: &Model, record: RecordId) -> Subject {

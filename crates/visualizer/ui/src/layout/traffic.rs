@@ -1,5 +1,6 @@
 //! Lays out the space-time diagram of the frames between nodes.
 
+use scenario::FaultType;
 use trace::{EventKind, Name};
 
 use super::View;
@@ -114,7 +115,7 @@ fn bursts(counts: Vec<(u32, u32)>, width: f32) -> Vec<Burst> {
 /// Finds the periods in which faults cut these nodes off. Only the first side of a fault's target counts.
 fn cuts(model: &Model, view: &View, lanes: &[Name]) -> Vec<CutOff> {
     let faults = model.outline().faults.iter();
-    let cutting = faults.filter(|fault| matches!(fault.kind.as_str(), "partition" | "isolate" | "flap" | "swizzle"));
+    let cutting = faults.filter(|fault| FaultType::parse(fault.kind.as_str()).is_some_and(FaultType::cuts_links));
     let mut cuts = Vec::new();
     for fault in cutting {
         let Some((x, width)) = view.clip(model, fault.index, fault.ended.map(|(index, _)| index)) else { continue };

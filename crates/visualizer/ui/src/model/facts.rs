@@ -143,14 +143,6 @@ pub fn classify(kind: &EventKind) -> (Class, Severity) {
         | K::PartitionCreated { .. }
         | K::ReplicasPlaced { .. }
         | K::ControlApplied { .. } => (Class::Controller, S::Normal),
-        _ => classify_data(kind),
-    }
-}
-
-fn classify_data(kind: &EventKind) -> (Class, Severity) {
-    use EventKind as K;
-    use Severity as S;
-    match kind {
         K::BecameLeader { .. } | K::BecameFollower { .. } | K::IsrChanged { .. } => (Class::Replica, S::Notice),
         K::Truncated { .. } | K::IsrRefused { .. } | K::ProduceRefused { .. } => (Class::Replica, S::Warning),
         K::LogCleaned { .. } => (Class::Replica, S::Normal),
@@ -182,7 +174,19 @@ fn classify_data(kind: &EventKind) -> (Class, Severity) {
         K::PositionReset { .. } | K::RequestTimedOut { .. } | K::RecordUnknown { .. } => (Class::Client, S::Warning),
         K::RecordFailed { .. } | K::ClientFailed { .. } | K::FetchStopped { .. } => (Class::Client, S::Error),
         K::TransactionTimedOut { .. } => (Class::Group, S::Warning),
-        _ => (Class::Replica, S::Trace),
+        K::LogLoaded { .. }
+        | K::EpochsLoaded { .. }
+        | K::LogsClosed
+        | K::ReplicaStopped { .. }
+        | K::Appended { .. }
+        | K::Deduplicated { .. }
+        | K::LogStartMoved { .. }
+        | K::Flushed { .. }
+        | K::HighWatermarkMoved { .. }
+        | K::IsrProposed { .. }
+        | K::ProduceAcked { .. }
+        | K::Served { .. }
+        | K::OffsetListed { .. } => (Class::Replica, S::Trace),
     }
 }
 

@@ -3,45 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use state::{BatchState, ClusterState, may_silence};
-use trace::{BrokerList, Event, EventKind, Name, Partition, Phase, StopReason, broker_id};
+use state::{ClusterState, may_silence};
+use trace::{Event, EventKind, Name, Partition, Phase, StopReason};
 
+use super::kafka::history::{ControllerSpan, IsrStep, LeaderSpan, Removal};
 use super::story::CaptionKind;
-
-/// A period in which a broker believed it led a partition.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct LeaderSpan {
-    /// The broker id.
-    pub broker: i32,
-    /// The leader epoch.
-    pub epoch: i32,
-    /// The index of the event at which the period starts.
-    pub from: usize,
-    /// The index of the event that ended the period. `None` if it lasts to the end of the trace.
-    pub to: Option<usize>,
-}
-
-/// A period in which a node believed it was the active controller.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct ControllerSpan {
-    /// The broker or controller.
-    pub node: Name,
-    /// The controller's epoch.
-    pub epoch: i32,
-    /// The index of the event at which the period starts.
-    pub from: usize,
-    /// The index of the event that ended the period. `None` if it lasts to the end of the trace.
-    pub to: Option<usize>,
-}
-
-/// A change of a partition's stored ISR.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct IsrStep {
-    /// The index of the event that stored the ISR.
-    pub index: usize,
-    /// The in-sync replicas.
-    pub isr: BrokerList,
-}
 
 /// A period in which a node's process was down or paused.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -52,23 +18,6 @@ pub struct Downtime {
     pub to: Option<usize>,
     /// The reason why the process stopped. `None` if it was only paused.
     pub reason: Option<StopReason>,
-}
-
-/// Batches that a replica removed from the end of its log.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Removal {
-    /// The index of the truncation, or of the log load that found fewer batches than before.
-    pub index: usize,
-    /// The topic and partition number.
-    pub partition: Partition,
-    /// The replica's broker.
-    pub broker: i32,
-    /// The log end offset before.
-    pub from: i64,
-    /// The log end offset after.
-    pub to: i64,
-    /// The removed batches, in offset order.
-    pub batches: Vec<BatchState>,
 }
 
 /// The intervals and notable events of a run. Events are given by index.
@@ -109,64 +58,15 @@ impl History {
             self.silences.push(index as u32);
         }
         match &event.kind {
-            EventKind::BecameLeader { partition, leader_epoch, .. } => {
-                let Some(broker) = broker_id(event.node) else { return };
-                self.end_leadership(Some(*partition), broker, index);
-                // If no event announced the controller's decision, the change first shows when the new leader takes
-                // over.
-                let old = before.partitions.get(partition).filter(|state| !state.isr.is_empty());
-                if old.is_some_and(|old| *leader_epoch > old.leader_epoch && old.leader != Some(broker)) {
-                    self.leader_changes.push(index as u32);
-                }
-                let span = LeaderSpan { broker, epoch: *leader_epoch, from: index, to: None };
-                self.leaders.entry(*partition).or_default().push(span);
-            }
-            EventKind::BecameFollower { partition, .. } | EventKind::ReplicaStopped { partition, .. } => {
-                if let Some(broker) = broker_id(event.node) {
-                    self.end_leadership(Some(*partition), broker, index);
-                }
-            }
-            EventKind::LeadershipDecided { partition, leader, isr, .. } => {
-                let old = before.partitions.get(partition).and_then(|state| state.leader);
-                let known = before.partitions.get(partition).is_some_and(|state| !state.isr.is_empty());
-                if known && old != (*leader >= 0).then_some(*leader) {
-                    self.leader_changes.push(index as u32);
-                }
-                self.push_isr(*partition, index, *isr);
-            }
-            EventKind::IsrChanged { partition, isr, leader_epoch, .. } => {
-                let stored = before.partitions.get(partition).is_none_or(|state| state.leader_epoch == *leader_epoch);
-                if stored {
-                    self.push_isr(*partition, index, *isr);
-                }
-            }
             EventKind::NodeStarted { .. } | EventKind::NodeResumed => self.end_downtime(event.node, index),
             EventKind::NodePaused => self.begin_downtime(event.node, index, None),
-            EventKind::ControllerElected { epoch } => {
-                self.end_controller_term(event.node, index);
-                let span = ControllerSpan { node: event.node, epoch: *epoch, from: index, to: None };
-                self.controllers.push(span);
-            }
-            EventKind::ControllerResigned { .. } => self.end_controller_term(event.node, index),
             EventKind::NodeStopped { reason } => {
-                self.end_controller_term(event.node, index);
                 self.end_downtime(event.node, index);
                 self.begin_downtime(event.node, index, Some(*reason));
-                if let Some(broker) = broker_id(event.node) {
-                    self.end_leadership(None, broker, index);
-                }
-            }
-            EventKind::Appended { partition, base_offset, records, leader_epoch, crc, .. } => {
-                let batch =
-                    BatchState { base_offset: *base_offset, records: *records, leader_epoch: *leader_epoch, crc: *crc };
-                self.check_agreement(event.node, *partition, &batch, before);
-            }
-            EventKind::Truncated { partition, to, .. } => self.push_removal(index, event.node, *partition, *to, before),
-            EventKind::LogLoaded { partition, log_end, .. } => {
-                self.push_removal(index, event.node, *partition, *log_end, before);
             }
             _ => {}
         }
+        self.push_kafka(index, event, before);
     }
 
     fn push_notable(&mut self, index: usize, kind: &EventKind) {
@@ -195,30 +95,6 @@ impl History {
         self.captioned.push((index, caption));
     }
 
-    fn end_leadership(&mut self, partition: Option<Partition>, broker: i32, index: usize) {
-        let wanted = |known: &Partition| partition.is_none_or(|partition| partition == *known);
-        for (_, spans) in self.leaders.iter_mut().filter(|(known, _)| wanted(known)) {
-            let open = spans.iter_mut().rev().find(|span| span.broker == broker).filter(|span| span.to.is_none());
-            if let Some(span) = open {
-                span.to = Some(index);
-            }
-        }
-    }
-
-    fn end_controller_term(&mut self, node: Name, index: usize) {
-        let own = self.controllers.iter_mut().rev().find(|span| span.node == node);
-        if let Some(span) = own.filter(|span| span.to.is_none()) {
-            span.to = Some(index);
-        }
-    }
-
-    fn push_isr(&mut self, partition: Partition, index: usize, isr: BrokerList) {
-        let steps = self.isr.entry(partition).or_default();
-        if steps.last().is_none_or(|last| last.isr != isr) {
-            steps.push(IsrStep { index, isr });
-        }
-    }
-
     fn begin_downtime(&mut self, node: Name, from: usize, reason: Option<StopReason>) {
         self.downtimes.entry(node).or_default().push(Downtime { from, to: None, reason });
     }
@@ -227,30 +103,6 @@ impl History {
         let open = self.downtimes.get_mut(&node).and_then(|spans| spans.last_mut()).filter(|last| last.to.is_none());
         if let Some(open) = open {
             open.to = Some(index);
-        }
-    }
-
-    /// Records a disagreement if an appended batch differs from another replica's batch at that offset.
-    fn check_agreement(&mut self, node: Name, partition: Partition, batch: &BatchState, before: &ClusterState) {
-        let replicas = before.partitions.get(&partition).into_iter().flat_map(|state| &state.replicas);
-        let differs = replicas.filter(|(id, _)| broker_id(node) != Some(**id)).any(|(_, other)| {
-            other.log_end > batch.base_offset
-                && other.batch_at(batch.base_offset).is_some_and(|held| !held.is_same(batch))
-        });
-        if differs {
-            let end = self.disagreements.entry(partition).or_default().entry(batch.base_offset).or_default();
-            *end = (*end).max(batch.end());
-        }
-    }
-
-    fn push_removal(&mut self, index: usize, node: Name, partition: Partition, to: i64, before: &ClusterState) {
-        let Some(broker) = broker_id(node) else { return };
-        let Some(replica) = before.partitions.get(&partition).and_then(|state| state.replicas.get(&broker)) else {
-            return;
-        };
-        let batches: Vec<BatchState> = replica.batches.range(to, i64::MAX).copied().collect();
-        if !batches.is_empty() {
-            self.removals.push(Removal { index, partition, broker, from: replica.log_end, to, batches });
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use scenario::FaultType;
 use state::describe;
 use trace::{Event, EventId, EventKind, Name, Partition, StopReason, ZabRole};
 
@@ -31,9 +32,7 @@ pub const NAMED: &[Named] = &[
         word: "partition",
         meaning: "a fault that cuts links begins",
         test: |kind| match kind {
-            EventKind::FaultBegan { kind, .. } => {
-                matches!(kind.as_str(), "partition" | "isolate" | "flap" | "swizzle")
-            }
+            EventKind::FaultBegan { kind, .. } => FaultType::parse(kind.as_str()).is_some_and(FaultType::cuts_links),
             _ => false,
         },
     },
@@ -128,7 +127,7 @@ enum Term {
     Class(Class),
     Severity(Severity),
     Named(&'static Named),
-    FaultKind(&'static str),
+    FaultKind(FaultType),
     Text(String),
 }
 
@@ -231,8 +230,8 @@ fn term(word: &str) -> Result<Term, String> {
     if let Some(named) = NAMED.iter().find(|named| named.word == lower) {
         return Ok(Term::Named(named));
     }
-    if let Some(form) = scenario::FAULTS.iter().find(|form| form.name == lower) {
-        return Ok(Term::FaultKind(form.name));
+    if let Some(fault_type) = FaultType::parse(&lower) {
+        return Ok(Term::FaultKind(fault_type));
     }
     let kind = EventKind::names().iter().any(|name| name.eq_ignore_ascii_case(word));
     Ok(if kind { Term::Kind(lower) } else { Term::Text(lower) })
@@ -325,7 +324,7 @@ impl Term {
             Term::Severity(min_severity) => classify(&event.kind).1 >= *min_severity,
             Term::Named(named) => (named.test)(&event.kind),
             Term::FaultKind(wanted) => {
-                matches!(&event.kind, EventKind::FaultBegan { kind, .. } if kind.as_str() == *wanted)
+                matches!(&event.kind, EventKind::FaultBegan { kind, .. } if FaultType::parse(kind.as_str()) == Some(*wanted))
             }
             Term::Text(text) => contains(event, text),
         }

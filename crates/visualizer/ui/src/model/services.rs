@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use state::{ClusterState, NOTICED};
 use trace::{Event, EventKind, Name, Partition, Phase};
 
-use super::transactions::Transactions;
+use super::Transactions;
 
 /// The interval between samples of a reader's lag, in ns of simulated time.
 const LAG_SAMPLE_NANOS: u64 = 250_000_000;

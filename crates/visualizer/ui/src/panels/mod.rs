@@ -6,7 +6,7 @@ pub mod cluster;
 pub mod events;
 mod help;
 pub mod inspector;
-pub mod logs;
+mod kafka;
 mod note;
 pub mod outline;
 pub mod overlays;
@@ -27,6 +27,8 @@ use crate::app::view::ViewState;
 use crate::layout::{EventRows, Inspection, RangeSummary, ResultTable};
 use crate::model::{Life, Likelihood, Model, OwnNotes, Severity};
 use crate::theme::Tokens;
+
+pub use kafka::logs;
 
 /// The read-only input of all panels for one frame.
 pub struct Scene<'a> {

@@ -1,7 +1,7 @@
 //! Paints the dialogs that start runs, and the progress of a running job.
 
 use egui::{Key, RichText, Ui, WidgetInfo, accesskit::Role};
-use scenario::FAULTS;
+use scenario::FaultType;
 
 use crate::app::command::Command;
 use crate::app::runs::{ForkDialog, RunDialog};
@@ -132,10 +132,11 @@ pub fn another_fault(
             let at = format_time(scene.model.at(now));
             ui.label(RichText::new(format!("The same run, with another fault at {at}")).strong());
             ui.label("It is written as in a scenario. The new run opens beside this one.");
-            let kinds = FAULTS.iter();
             let chosen = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
-                for form in kinds {
-                    if ui.selectable_label(form.name == fault.kind, form.name).on_hover_text(form.meaning).clicked() {
+                for fault_type in FaultType::ALL {
+                    let form = fault_type.form();
+                    let selected = FaultType::parse(fault.kind) == Some(*fault_type);
+                    if ui.selectable_label(selected, form.name).on_hover_text(form.meaning).clicked() {
                         fault.kind = form.name;
                         fault.text = fault_template(form, scene.view.focus.node, scene.view.focus.partition);
                     }

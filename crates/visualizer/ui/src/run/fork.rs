@@ -65,7 +65,7 @@ pub fn fork(model: &Model, now: usize, fault: &str) -> Result<Job, String> {
 
 #[cfg(test)]
 mod tests {
-    use scenario::FAULTS;
+    use scenario::FaultType;
 
     use super::*;
 
@@ -77,7 +77,7 @@ mod tests {
         let plan = Plan::parse("plan", &job.input.unwrap()).unwrap();
         let old = model.plan().unwrap();
         assert_eq!((plan.seed, plan.faults.len()), (old.seed, old.faults.len() + 1));
-        assert_eq!(plan.faults.last().unwrap().kind.name(), "crash");
+        assert_eq!(plan.faults.last().unwrap().kind.fault_type(), FaultType::Crash);
     }
 
     #[test]
@@ -94,9 +94,11 @@ mod tests {
         let model = Model::example();
         let now = model.index_at(20_000_000_000);
         let (node, partition) = (Some(Name::new("broker-2")), Some(trace::Partition::new("orders", 0)));
-        for name in ["crash", "pause", "isolate", "power-loss", "partition", "slow-link", "stall-disk", "bit-rot"] {
-            let form = FAULTS.iter().find(|form| form.name == name).unwrap();
-            let text = fault_template(form, node, partition);
+        use FaultType as F;
+        for fault_type in
+            [F::Crash, F::Pause, F::Isolate, F::PowerLoss, F::Partition, F::SlowLink, F::StallDisk, F::BitRot]
+        {
+            let text = fault_template(fault_type.form(), node, partition);
             assert!(fork(&model, now, &text).is_ok(), "{text}\n{:?}", fork(&model, now, &text).err());
         }
     }

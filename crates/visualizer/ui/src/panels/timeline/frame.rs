@@ -4,8 +4,9 @@ use egui::epaint::Mesh;
 use egui::text::{LayoutJob, TextWrapping};
 use egui::{Align2, Color32, Pos2, Rect, Ui, Vec2};
 
+use crate::app::command::Command;
 use crate::layout::Span;
-use crate::panels::{mark, quad, small};
+use crate::panels::{hatch, mark, quad, small};
 use crate::theme::{Tokens, thin};
 
 /// The width of the name column, in points.
@@ -139,5 +140,21 @@ impl Frame<'_> {
     pub fn paint_end_label(&self, top: f32, height: f32, text: &str) {
         let at = Pos2::new(self.area.right() - 3.0, top + height / 2.0);
         self.painter.text(at, Align2::RIGHT_CENTER, text, small(), self.tokens.muted);
+    }
+}
+
+/// Paints a period without a leader or owner: hatched, and labelled with its duration.
+pub fn paint_gap(frame: &Frame, gap: &Span, top: f32, prefixes: &[&str], label: &str, commands: &mut Vec<Command>) {
+    let rect = frame.rect(gap.x, gap.width, top + 1.0, LANE - 3.0);
+    let mut layer = Mesh::default();
+    hatch(&mut layer, rect, 4.0, frame.tokens.waiting);
+    frame.painter.add(layer);
+    let lasted = format!("{:.1} s", gap.lasted as f64 / 1e9);
+    let candidates: Vec<String> =
+        prefixes.iter().map(|prefixes| format!("{prefixes} {lasted}").trim().to_owned()).collect();
+    let candidates: Vec<&str> = candidates.iter().map(String::as_str).collect();
+    frame.paint_label(rect, &candidates, frame.tokens.text);
+    if mark(frame.ui, rect, ("gap", label, gap.index), label).on_hover_text(label).clicked() {
+        commands.push(Command::Event(gap.index));
     }
 }

@@ -1,23 +1,21 @@
 //! Paints the timeline: stacks all lanes, and draws the ruler, markers and cursor over them.
 
 mod cluster;
-mod controllers;
-mod frame;
+pub(super) mod frame;
 mod likelihood;
 mod messages;
 mod record;
 mod services;
-mod transactions;
 
 use egui::epaint::Mesh;
 use egui::{Align2, Pos2, Rect, Sense, Shape, Stroke, Ui, Vec2};
-use state::is_internal;
-use trace::{Name, Partition};
+use trace::Name;
 
 use self::frame::{Frame, GUTTER};
 use crate::app::command::Command;
-use crate::layout::{Axis, DensityColumn, View, fault_bars, markers, partitions_by_need, phases, ticks};
+use crate::layout::{Axis, DensityColumn, View, fault_bars, markers, phases, ticks};
 use crate::model::{CaptionKind, Class, NodeRole, Severity};
+use crate::panels::kafka::timeline as kafka;
 use crate::panels::{Scene, mark, quad, severity_colour, small};
 use crate::theme::thin;
 
@@ -25,14 +23,11 @@ pub use messages::traffic;
 
 const RULER: f32 = 16.0;
 const DENSITY: f32 = 26.0;
-/// The limit on partitions with lanes. Pinned ones and those whose leader or ISR changed come first.
-const MAX_PARTITIONS: usize = 16;
-
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let width = (ui.available_width() - GUTTER - 10.0).max(40.0);
     let view = View { width, ..scene.view.timeline };
-    let partitions = partitions(scene);
+    let partitions = kafka::partitions::with_lanes(scene);
     let bars = fault_bars(scene.model, &view);
     let nodes = shown_nodes(scene);
     let cached = scene.view.lanes(scene.model, view);
@@ -52,12 +47,13 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         top = record::ui(scene, &frame, &view, top, commands);
         top = cluster::paint_faults(scene, &frame, &bars, top, commands);
         top = services::paint_services(&frame, &cached.services, top, commands);
-        top = services::paint_groups(&frame, &cached, top, commands);
-        top = transactions::ui(&frame, &cached.transactions, top, commands);
-        top = controllers::ui(scene, &frame, &view, top, commands);
-        top = cluster::paint_leaders(scene, &frame, &view, &partitions, top, commands);
+        top = kafka::groups::paint_groups(&frame, &cached.groups, top, commands);
+        top = services::paint_lags(&frame, &cached.lags, top);
+        top = kafka::transactions::ui(&frame, &cached.transactions, top, commands);
+        top = kafka::controllers::ui(scene, &frame, &view, top, commands);
+        top = kafka::partitions::paint_leaders(scene, &frame, &view, &partitions, top, commands);
         top = cluster::paint_nodes(scene, &frame, &view, &nodes, top + 2.0);
-        top = cluster::paint_isr(scene, &frame, &view, &partitions, top + 2.0);
+        top = kafka::partitions::paint_isr(scene, &frame, &view, &partitions, top + 2.0);
         top = cluster::paint_operations(&frame, &cached.operations, top);
         top = messages::ui(scene, &frame, &view, &nodes, top + 4.0);
         paint_markers(scene, ui, &frame, &view, rect.top(), commands);
@@ -72,19 +68,6 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             ui.ctx().request_repaint();
         }
     });
-}
-
-/// The partitions that get lanes. Those of internal topics get one only if pinned or selected.
-fn partitions(scene: &Scene) -> Vec<Partition> {
-    let chosen = scene.view.focus.partition;
-    let mut all = partitions_by_need(scene.model, &scene.view.pinned);
-    let has_lane = |partition: &&Partition| !is_internal(partition.topic) || scene.view.pinned.contains(partition);
-    let shown = MAX_PARTITIONS.min(all.iter().filter(has_lane).count());
-    let cut = all.split_off(shown);
-    match chosen.filter(|chosen| cut.contains(chosen)) {
-        Some(chosen) => std::iter::once(chosen).chain(all).collect(),
-        None => all,
-    }
 }
 
 fn shown_nodes(scene: &Scene) -> Vec<Name> {

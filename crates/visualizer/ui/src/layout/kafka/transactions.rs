@@ -2,7 +2,7 @@
 
 use trace::Name;
 
-use super::{Span, View};
+use crate::layout::{Span, View};
 use crate::model::{Model, Transaction};
 
 /// Adjacent committed transactions narrower than this many points are merged into one block.

@@ -2,9 +2,8 @@
 
 use trace::{Name, Partition};
 
-use super::spans::{free_row, gaps_and_overlaps};
-use super::timeline::bounds;
-use super::{Span, View};
+use crate::layout::spans::{free_row, gaps_and_overlaps};
+use crate::layout::{Span, View};
 use crate::model::{Generation, GroupHistory, Model};
 
 /// A generation of a group, or the rebalance before the next one.
@@ -89,32 +88,4 @@ fn lanes(model: &Model, view: &View, group: Name, history: &GroupHistory, stoppe
     });
     let partitions = owners.collect();
     GroupLanes { group, generations: all.iter().enumerate().filter_map(generation).collect(), partitions }
-}
-
-/// A reader's lag over time: the number of records that it had yet to process.
-#[derive(Clone, PartialEq, Debug)]
-pub struct LagLane {
-    /// The group, or the consumer if it has no group.
-    pub reader: Name,
-    /// The maximum lag in the visible range.
-    pub most: i64,
-    /// The maximum lag in each of the equally wide columns.
-    pub columns: Vec<i64>,
-}
-
-/// Lays out the lag of all readers, sorted by name.
-pub fn lag_lanes(model: &Model, view: &View, columns: usize) -> Vec<LagLane> {
-    let bounds: Vec<u64> =
-        bounds(model, view, columns.clamp(1, 8_192)).into_iter().map(|bound| model.at(bound)).collect();
-    let lane = |(name, reader): (&Name, &crate::model::Reader)| {
-        let samples: Vec<usize> = bounds.iter().map(|time| reader.lag.partition_point(|(at, _)| at <= time)).collect();
-        let columns = samples.windows(2).map(|pair| {
-            // Include the sample that was current at the start of the column.
-            let range = pair[0].saturating_sub(1)..pair[1];
-            reader.lag[range].iter().map(|(_, lag)| *lag).max().unwrap_or(0)
-        });
-        let columns: Vec<i64> = columns.collect();
-        LagLane { reader: *name, most: columns.iter().copied().max().unwrap_or(0), columns }
-    };
-    model.services().readers.iter().map(lane).collect()
 }

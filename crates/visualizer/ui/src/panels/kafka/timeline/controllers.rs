@@ -3,11 +3,10 @@
 use egui::{Stroke, StrokeKind};
 use trace::Name;
 
-use super::frame::{Block, Frame, LANE};
-use super::services::paint_gap;
 use crate::app::command::Command;
 use crate::layout::{Span, View, controller_lane};
 use crate::model::ControllerSpan;
+use crate::panels::timeline::frame::{Block, Frame, LANE, paint_gap};
 use crate::panels::{Scene, mark};
 
 /// Paints each controller's term, and the periods with no controller or several.

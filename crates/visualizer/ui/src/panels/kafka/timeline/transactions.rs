@@ -2,9 +2,9 @@
 
 use egui::epaint::Mesh;
 
-use super::frame::{Frame, LANE};
 use crate::app::command::Command;
 use crate::layout::TransactionLane;
+use crate::panels::timeline::frame::{Frame, LANE};
 use crate::panels::{hatch, mark, quad};
 use crate::theme::thin;
 

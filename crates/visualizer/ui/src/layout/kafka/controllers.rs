@@ -3,8 +3,8 @@
 use state::ClusterState;
 use trace::Name;
 
-use super::spans::gaps_and_overlaps;
-use super::{Span, View};
+use crate::layout::spans::gaps_and_overlaps;
+use crate::layout::{Span, View};
 use crate::model::{ControllerSpan, Model};
 
 /// Whether a node is the active controller: it was elected last and is running.

@@ -1,0 +1,63 @@
+//! The visible range of offsets in a partition's logs, and its mapping to points.
+
+use state::ClusterState;
+use trace::Partition;
+
+/// The visible part of a partition's logs.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct LogView {
+    /// The topic and partition number.
+    pub partition: Partition,
+    /// The offset at the left edge.
+    pub first: f64,
+    /// The width of one offset, in points.
+    pub cell: f32,
+    /// The total width, in points.
+    pub width: f32,
+    /// Whether removals older than a second are shown too.
+    pub graveyard: bool,
+}
+
+impl LogView {
+    /// Shows the ends of the logs, with cells wide enough for text.
+    pub fn tail(state: &ClusterState, partition: Partition, width: f32) -> LogView {
+        let end = end_of(state, partition);
+        let cell = 56.0;
+        let shown = f64::from(width / cell);
+        LogView { partition, first: (end as f64 + 1.0 - shown).max(0.0), cell, width, graveyard: false }
+    }
+
+    /// Shows the whole logs.
+    pub fn fit(state: &ClusterState, partition: Partition, width: f32) -> LogView {
+        let start = state.partitions.get(&partition).into_iter().flat_map(|state| state.replicas.values());
+        let first = start.map(|replica| replica.log_start).min().unwrap_or(0).max(0);
+        let length = end_of(state, partition).saturating_sub(first).saturating_add(1).max(1);
+        let cell = (width / length as f32).min(56.0);
+        LogView { partition, first: first as f64, cell, width, graveyard: false }
+    }
+
+    /// The left edge of an offset's cell.
+    pub fn x(&self, offset: i64) -> f32 {
+        ((offset as f64 - self.first) * f64::from(self.cell)) as f32
+    }
+
+    /// The offset at `x`.
+    pub fn offset_at(&self, x: f32) -> i64 {
+        (self.first + f64::from(x / self.cell.max(1e-6))).floor() as i64
+    }
+
+    pub(super) fn shown(&self) -> (i64, i64) {
+        (self.offset_at(0.0).max(0), self.offset_at(self.width).saturating_add(1).max(0))
+    }
+
+    /// The x and width of the visible part of `from..to`.
+    pub(super) fn clip(&self, from: i64, to: i64) -> Option<(f32, f32)> {
+        let (begin, end) = (self.x(from).max(0.0), self.x(to).min(self.width));
+        (end > begin).then_some((begin, end - begin))
+    }
+}
+
+pub(super) fn end_of(state: &ClusterState, partition: Partition) -> i64 {
+    let replicas = state.partitions.get(&partition).into_iter().flat_map(|state| state.replicas.values());
+    replicas.map(|replica| replica.log_end).max().unwrap_or(0)
+}

@@ -1,0 +1,58 @@
+//! Describes a selected partition, consumer group or broker for the inspector.
+
+use state::{ClusterState, is_internal};
+use trace::{Name, Partition, broker_id};
+
+use crate::layout::subject::{fact, format_list, trouble};
+use crate::layout::{Subject, grouped, health, is_controller};
+use crate::model::Model;
+
+/// Lists whether a node is the controller, the partitions that it leads, and those whose ISR lacks it.
+pub fn broker_facts(state: &ClusterState, node: Name) -> Vec<(String, String)> {
+    let mut facts = Vec::new();
+    if is_controller(state, node) {
+        facts.push(fact("role", "the controller"));
+    }
+    if let Some(id) = broker_id(node) {
+        let users = state.partitions.iter().filter(|(partition, own)| !is_internal(partition.topic) && !own.deleted);
+        let leads = users.clone().filter(|(_, own)| own.leader == Some(id)).map(|(partition, _)| partition);
+        facts.push(fact("leads", format_list(leads)));
+        let missing = users.filter(|(_, own)| own.assignment.contains(id) && !own.isr.contains(id));
+        facts.push(fact("out of sync", format_list(missing.map(|(partition, _)| partition))));
+    }
+    facts
+}
+
+pub fn describe_partition(model: &Model, state: &ClusterState, partition: Partition) -> Subject {
+    let title = format!("partition {partition}");
+    let Some(health) = health(state, partition) else {
+        return Subject { title, facts: vec![fact("leader", "does not exist at this time")], ..Subject::default() };
+    };
+    let mut facts = vec![fact("leader", health.leader), fact("replicas", health.isr)];
+    if let Some(own) = state.partitions.get(&partition) {
+        facts.push(fact("leader epoch", own.leader_epoch.to_string()));
+        facts.push(fact("in sync", format_list(own.isr.sorted().iter().map(trace::broker_name))));
+    }
+    for reader in health.readers {
+        let lag = grouped(reader.lag.unsigned_abs());
+        facts.push((format!("group {}", reader.group), format!("{}, lag {lag}", reader.owner)));
+    }
+    Subject { title, trouble: trouble(model, state.obstacle_of_partition(partition, 0)), facts }
+}
+
+pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
+    let title = format!("group {group}");
+    let Some(own) = state.groups.get(&group) else {
+        return Subject { title, facts: vec![fact("members", "none yet")], ..Subject::default() };
+    };
+    let state_name = format!("{:?}", own.state).to_lowercase();
+    let mut facts = vec![
+        fact("state", format!("{state_name}, generation {}", own.generation)),
+        fact("coordinator", own.coordinator.as_str()),
+    ];
+    for member in own.members.values() {
+        let down = state.obstacle_of_node(member.client).map_or(String::new(), |it| format!(" ({})", it.words));
+        facts.push((member.client.to_string(), format!("owns {}{down}", member.owns())));
+    }
+    Subject { title, trouble: trouble(model, state.obstacle_of_group(group)), facts }
+}
