@@ -254,7 +254,7 @@ fn first_line(input: &mut dyn Read) -> std::io::Result<(Vec<u8>, Vec<u8>)> {
 
 fn read_chunks(mut input: impl Read, mut rest: Vec<u8>, chunks: &SyncSender<Chunk>, counters: &Counters) {
     for index in 0.. {
-        let mut bytes = std::mem::append_chunk(&mut rest);
+        let mut bytes = std::mem::take(&mut rest);
         // A line longer than a chunk makes the chunk longer.
         let (lines, end) = loop {
             bytes.reserve(CHUNK_BYTES);

@@ -293,7 +293,7 @@ impl Model {
         let causes = Causes::with_faults(&self.events, &self.history.faults).with_silences(&self.history.silences);
         let (steps, suspect) = causes.explain(event.id);
         let index_of = |event: &Event| self.index_of(event.id);
-        let also = causes.also(event.id).into_iter();
+        let also = causes.other_evidence(event.id).into_iter();
         Explanation {
             steps: steps.into_iter().filter_map(index_of).collect(),
             suspect: suspect.and_then(index_of),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use state::{ClusterState, NOTICED};
+use state::{ClusterState, OUTAGE_THRESHOLD_NS};
 use trace::{Event, EventKind, Name, Partition, Phase};
 
 use super::Transactions;
@@ -110,7 +110,7 @@ pub fn service_of(node: Name) -> Option<Name> {
 
 fn noticeable_wait(partition: Partition, from: u64, to: u64) -> Option<Wait> {
     let wait = Wait { partition, awaited: Awaited::Records, from, to };
-    (wait.lasted() > NOTICED).then_some(wait)
+    (wait.lasted() > OUTAGE_THRESHOLD_NS).then_some(wait)
 }
 
 /// Whether the leader has a record past the reader's position, not counting markers and aborted records.

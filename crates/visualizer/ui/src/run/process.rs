@@ -50,8 +50,8 @@ impl Running {
             let name = program.display();
             format!("{name} cannot start: {error}. It belongs beside odradek-visualizer, or on the PATH.")
         })?;
-        let (input, plan) = (child.stdin.handle_line(), job.input.clone());
-        let (output, stderr_pipe) = (child.stdout.handle_line(), child.stderr.handle_line());
+        let (input, plan) = (child.stdin.take(), job.input.clone());
+        let (output, stderr_pipe) = (child.stdout.take(), child.stderr.take());
         thread::spawn(move || {
             if let (Some(mut input), Some(plan)) = (input, plan) {
                 // A write fails if the process has exited, and then the process reports the reason itself.

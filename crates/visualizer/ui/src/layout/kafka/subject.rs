@@ -52,7 +52,7 @@ pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subje
     ];
     for member in own.members.values() {
         let down = state.obstacle_of_node(member.client).map_or(String::new(), |it| format!(" ({})", it.words));
-        facts.push((member.client.to_string(), format!("owns {}{down}", member.owns())));
+        facts.push((member.client.to_string(), format!("owns {}{down}", member.describe_assignment())));
     }
     Subject { title, trouble: trouble(model, state.obstacle_of_group(group)), facts }
 }

@@ -80,7 +80,7 @@ pub fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
                 commands.push(Command::Group(*name));
             }
             for member in group.members.values() {
-                let (selected, owns) = (scene.view.focus.node == Some(member.client), member.owns());
+                let (selected, owns) = (scene.view.focus.node == Some(member.client), member.describe_assignment());
                 let count = member.assigned.len().to_string();
                 let text = RichText::new(format!("   {}", member.client)).color(scene.tokens.muted);
                 let label = format!("member {} of {name}: {owns}", member.client);

@@ -176,7 +176,7 @@ fn epochs(replica: &ReplicaState, first: i64, last: i64, cell: f32) -> Vec<(i64,
         Some(run) if run.2 == epoch && run.1 >= from => run.1 = to,
         _ => runs.push((from, to, epoch)),
     };
-    let visible = replica.batches.place_of(last).saturating_sub(replica.batches.place_of(first));
+    let visible = replica.batches.index_of(last).saturating_sub(replica.batches.index_of(first));
     if Detail::of(cell) != Detail::Density || visible < 4_096 {
         replica.batches.range(first, last).for_each(|batch| add(batch.base_offset, batch.end(), batch.leader_epoch));
         return runs;
