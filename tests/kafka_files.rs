@@ -1,9 +1,8 @@
 //! Properties files and descriptions of topics as people have them: each setting is applied, refused, or named in a warning.
 
-use std::collections::BTreeMap;
 use std::fs;
 
-use scenario::{Commit, Config, Kind, Plan, Scope, TRANSACTIONS_TOPIC, Value};
+use scenario::{Commit, Config, Plan, TRANSACTIONS_TOPIC};
 use sim::{RunOptions, Verdict};
 use trace::{EventKind, Mode};
 
@@ -308,25 +307,4 @@ fn uneven_assignments_and_the_transactions_topic_are_created_as_declared() {
 #[test]
 fn the_table_of_limits_has_the_limit_of_the_trace_reader() {
     assert_eq!(scenario::limits::TRACE_LINE_BYTES, trace::LINE_LIMIT as u64);
-}
-
-#[test]
-fn nodes_accept_the_largest_value_of_every_setting() {
-    let numeric = scenario::settings()
-        .filter(|it| it.implemented() && matches!(it.kind, Kind::Count | Kind::Bytes | Kind::Milliseconds));
-    for (setting, number) in numeric.map(|setting| (setting, setting.most())) {
-        let given = BTreeMap::from([(setting.name.to_owned(), Value::Integer(number).to_string())]);
-        // A scenario checks the conflicts between a client's settings itself.
-        let unless_conflict = |error: client::ConfigError| {
-            (!matches!(error, client::ConfigError::Conflict(_))).then(|| error.to_string())
-        };
-        let error = match setting.scope {
-            Scope::Broker => broker::Settings::parse(&given).err().map(|error| error.to_string()),
-            Scope::Producer => client::ProducerConfig::from_settings(&given).err().and_then(unless_conflict),
-            Scope::Consumer => client::ConsumerConfig::from_settings(&given).err().and_then(unless_conflict),
-            Scope::ZooKeeper => i32::try_from(number).err().map(|error| error.to_string()),
-            Scope::Topic | Scope::Cluster => continue,
-        };
-        assert_eq!(error, None, "{} = {number}", setting.name);
-    }
 }

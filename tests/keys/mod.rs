@@ -133,23 +133,6 @@ fn every_setting_that_is_not_simulated_is_refused_by_name() {
     }
 }
 
-/// A broker panics at its start if its own range refuses a value that the reader has accepted.
-#[test]
-fn brokers_accept_the_least_value_of_every_setting_that_scenarios_accept() {
-    use scenario::Kind::{Bytes, Count, Milliseconds};
-    let numbers = scenario::settings().filter(|it| it.implemented() && matches!(it.kind, Bytes | Count | Milliseconds));
-    let failures = numbers.filter_map(|setting| {
-        let given = BTreeMap::from([(setting.name.to_owned(), setting.least.to_string())]);
-        let error = match setting.scope {
-            Scope::Broker => broker::Settings::parse(&given).err(),
-            Scope::Topic => broker::TopicSettings::parse(&broker::Settings::default(), &given).err(),
-            _ => None,
-        };
-        error.map(|error| error.to_string())
-    });
-    assert_no_failures(failures.collect());
-}
-
 #[test]
 fn a_setting_of_one_broker_does_not_reach_the_controllers() {
     let (cases, key) = (Cases::load(), catalogue::find("cluster/broker"));

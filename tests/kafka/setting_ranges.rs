@@ -1,0 +1,44 @@
+//! Checks that brokers and clients accept the smallest and largest values that a scenario allows for a setting.
+
+use std::collections::BTreeMap;
+
+use scenario::{Kind, Scope, Value};
+
+#[test]
+fn nodes_accept_the_largest_value_of_every_setting() {
+    let numeric = scenario::settings()
+        .filter(|it| it.implemented() && matches!(it.kind, Kind::Count | Kind::Bytes | Kind::Milliseconds));
+    for (setting, number) in numeric.map(|setting| (setting, setting.most())) {
+        let given = BTreeMap::from([(setting.name.to_owned(), Value::Integer(number).to_string())]);
+        // A scenario checks the conflicts between a client's settings itself.
+        let unless_conflict = |error: client::ConfigError| {
+            (!matches!(error, client::ConfigError::Conflict(_))).then(|| error.to_string())
+        };
+        let error = match setting.scope {
+            Scope::Broker => broker::Settings::parse(&given).err().map(|error| error.to_string()),
+            Scope::Producer => client::ProducerConfig::from_settings(&given).err().and_then(unless_conflict),
+            Scope::Consumer => client::ConsumerConfig::from_settings(&given).err().and_then(unless_conflict),
+            Scope::ZooKeeper => i32::try_from(number).err().map(|error| error.to_string()),
+            Scope::Topic | Scope::Cluster => continue,
+        };
+        assert_eq!(error, None, "{} = {number}", setting.name);
+    }
+}
+
+/// A broker panics at its start if its own range refuses a value that the reader has accepted.
+#[test]
+fn brokers_accept_the_least_value_of_every_setting_that_scenarios_accept() {
+    use scenario::Kind::{Bytes, Count, Milliseconds};
+    let numbers = scenario::settings().filter(|it| it.implemented() && matches!(it.kind, Bytes | Count | Milliseconds));
+    let failures = numbers.filter_map(|setting| {
+        let given = BTreeMap::from([(setting.name.to_owned(), setting.least.to_string())]);
+        let error = match setting.scope {
+            Scope::Broker => broker::Settings::parse(&given).err(),
+            Scope::Topic => broker::TopicSettings::parse(&broker::Settings::default(), &given).err(),
+            _ => None,
+        };
+        error.map(|error| error.to_string())
+    });
+    let failures: Vec<String> = failures.collect();
+    assert!(failures.is_empty(), "{} failures:\n{}", failures.len(), failures.join("\n"));
+}
