@@ -1,7 +1,7 @@
-//! The speed of a whole cluster: RF 3, acks=all, batches of 10 records, all oracles on.
+//! Benchmarks a whole cluster: RF 3, acks=all, batches of 10 records, all oracles on.
 //!
-//! A run is one simulated cluster from boot to verdict; the throughput that criterion prints is acknowledged records a second of
-//! one core. Events a second and the cost of full tracing stand beside it on standard error.
+//! A run is one simulated cluster from boot to verdict. The throughput that criterion prints is acknowledged records
+//! per second on one core, with and without a full trace. The event count of each run goes to standard error.
 
 use std::hint::black_box;
 
@@ -10,7 +10,7 @@ use scenario::{Plan, Scenario};
 use sim::{RunOptions, run_plan};
 use trace::Mode;
 
-/// As much as the simulated cluster takes without falling behind; batch.size holds 10 records of 100 bytes.
+/// Builds a plan with the highest load that the simulated cluster sustains. `batch.size` fits 10 records of 100 bytes.
 fn plan(producers: u32) -> Plan {
     let rate = if producers == 1 { 12_000 } else { 40_000 / producers };
     let text = format!(

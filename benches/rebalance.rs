@@ -1,10 +1,11 @@
-//! How long a large group takes to rebalance: a member joins 100 others that share 1,000 partitions, by each of the strategies.
-//! docs/rebalancing.md has the results.
+//! Measures how long a large group takes to rebalance with each strategy, when a member joins 100 others that share
+//! 1,000 partitions. docs/rebalancing.md has the results.
 //!
-//! A run is one simulated cluster from boot to verdict. What matters is measured in simulated time, which the seed decides; only wall time
-//! depends on the machine. Members hear of a rebalance by their heartbeats, so each seed joins at another time between two of them.
+//! A run is one simulated cluster from boot to verdict. The results are in simulated time, which depends only on the
+//! seed; only wall time depends on the machine. Members learn of a rebalance from heartbeat responses, so each seed
+//! joins at a different point in the heartbeat interval.
 
-// Wall time is what a bench measures.
+// The benchmark measures wall time with `Instant`.
 #![allow(clippy::disallowed_types)]
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,7 +19,7 @@ const PARTITIONS: usize = 1_000;
 const MEMBERS: usize = 100;
 const STRATEGIES: [&str; 3] = ["range", "sticky", "cooperative-sticky"];
 const SEEDS: u64 = 5;
-/// The default of `heartbeat.interval.ms`.
+/// The default of `heartbeat.interval.ms`, in milliseconds.
 const HEARTBEAT: u64 = 3_000;
 
 fn plan(strategy: &str, seed: u64) -> Plan {
@@ -70,24 +71,24 @@ allow = ["redelivery"]
     scenario.resolve(seed, None).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// What a rebalance cost, in simulated nanoseconds.
+/// The cost of a rebalance. Times are in simulated nanoseconds.
 #[derive(Default)]
 struct Cost {
-    /// When the member joined, until its join is known.
+    /// The time at which the new member joined; `None` before that.
     joined: Option<u64>,
-    /// From then until every partition had its new owner.
+    /// The time from the join until every partition had its new owner.
     took: u64,
-    /// Since when the coordinator waits for all to join again.
-    waits_since: u64,
-    /// How long it waited so, over all generations.
+    /// The time at which the coordinator began waiting for all members to rejoin.
+    waiting_since: u64,
+    /// The total time that the coordinator waited for members to rejoin, over all generations.
     waited: u64,
     generations: u64,
     owners: BTreeMap<Partition, Name>,
-    /// Partitions without an owner: since when, and whose they were.
-    given_up: BTreeMap<Partition, (u64, Name)>,
-    /// How long each partition that was given up had no owner.
+    /// Partitions without an owner, each with the time of its revocation and its previous owner.
+    revoked_at: BTreeMap<Partition, (u64, Name)>,
+    /// The time that each revoked partition spent without an owner.
     unowned: BTreeMap<Partition, u64>,
-    /// Partitions that another member got.
+    /// Partitions that moved to another member.
     moved: BTreeSet<Partition>,
 }
 
@@ -100,13 +101,15 @@ impl Cost {
                 EventKind::MemberJoined { .. } => {
                     members += 1;
                     if members > MEMBERS {
-                        assert_eq!(cost.owners.len(), PARTITIONS, "the group had not come to rest before");
+                        assert_eq!(cost.owners.len(), PARTITIONS, "the group was not stable before the join");
                         cost.joined = Some(event.at);
                     }
                 }
-                EventKind::GroupStateChanged { state, .. } if cost.joined.is_some() => cost.became(event.at, *state),
-                EventKind::PartitionsAssigned { partitions, .. } => cost.assigned(event, partitions),
-                EventKind::PartitionsRevoked { partitions, .. } => cost.revoked(event, partitions),
+                EventKind::GroupStateChanged { state, .. } if cost.joined.is_some() => {
+                    cost.on_state_change(event.at, *state)
+                }
+                EventKind::PartitionsAssigned { partitions, .. } => cost.on_assigned(event, partitions),
+                EventKind::PartitionsRevoked { partitions, .. } => cost.on_revoked(event, partitions),
                 _ => {}
             }
         }
@@ -115,23 +118,24 @@ impl Cost {
         cost
     }
 
-    fn became(&mut self, at: u64, state: GroupState) {
+    fn on_state_change(&mut self, at: u64, state: GroupState) {
         match state {
-            GroupState::PreparingRebalance => self.waits_since = at,
+            GroupState::PreparingRebalance => self.waiting_since = at,
             GroupState::CompletingRebalance => {
-                self.waited += at - self.waits_since;
+                self.waited += at - self.waiting_since;
                 self.generations += 1;
             }
             GroupState::Empty | GroupState::Stable | GroupState::Dead => {}
         }
     }
 
-    fn assigned(&mut self, event: &Event, partitions: &[Partition]) {
+    fn on_assigned(&mut self, event: &Event, partitions: &[Partition]) {
         self.owners.extend(partitions.iter().map(|partition| (*partition, event.node)));
         let Some(joined) = self.joined.filter(|_| !partitions.is_empty()) else { return };
         self.took = event.at - joined;
         for partition in partitions {
-            let (since, owner) = self.given_up.remove(partition).expect("one member has it at a time");
+            let (since, owner) =
+                self.revoked_at.remove(partition).expect("a partition is revoked before it is reassigned");
             *self.unowned.entry(*partition).or_default() += event.at - since;
             if owner != event.node {
                 self.moved.insert(*partition);
@@ -139,17 +143,17 @@ impl Cost {
         }
     }
 
-    fn revoked(&mut self, event: &Event, partitions: &[Partition]) {
+    fn on_revoked(&mut self, event: &Event, partitions: &[Partition]) {
         for partition in partitions {
             self.owners.remove(partition);
             if self.joined.is_some() {
-                self.given_up.insert(*partition, (event.at, event.node));
+                self.revoked_at.insert(*partition, (event.at, event.node));
             }
         }
     }
 }
 
-/// A run's cost, its events, and its wall time in seconds.
+/// Runs one seed. Returns the cost, the number of events, and the wall time in seconds.
 fn measure(strategy: &str, seed: u64) -> (Cost, u64, f64) {
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     let (plan, began) = (plan(strategy, seed), Instant::now());
@@ -159,11 +163,12 @@ fn measure(strategy: &str, seed: u64) -> (Cost, u64, f64) {
     (Cost::of(&outcome.events), outcome.record.events, wall)
 }
 
-/// The average, least and most of what the runs cost.
+/// Formats the mean, minimum and maximum of one measure over all runs.
 fn spread(costs: &[Cost], of: impl Fn(&Cost) -> f64) -> String {
     let values: Vec<f64> = costs.iter().map(of).collect();
-    let (least, most) = (values.iter().copied().fold(f64::MAX, f64::min), values.iter().copied().fold(0.0, f64::max));
-    format!("{:.2} s ({least:.2} to {most:.2})", values.iter().sum::<f64>() / values.len() as f64)
+    let (lowest, highest) =
+        (values.iter().copied().fold(f64::MAX, f64::min), values.iter().copied().fold(0.0, f64::max));
+    format!("{:.2} s ({lowest:.2} to {highest:.2})", values.iter().sum::<f64>() / values.len() as f64)
 }
 
 fn main() {

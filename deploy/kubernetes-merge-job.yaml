@@ -25,7 +25,7 @@ spec:
           args:
             - |
               set -euo pipefail
-              # The results of a killed pod look like those of one that its budget ended, so only `finished` tells them apart.
+              # The results of a killed pod look like those of a pod that ran out of budget, so only `finished` tells them apart.
               # Unfinished shards are left out, so that the JUnit file reports them as missing too.
               finished=() status=0
               for ((shard = 0; shard < SHARDS; shard++)); do

@@ -1,4 +1,4 @@
-//! Every violation, and every timeout during chaos, leads back to a fault.
+//! Checks that every violation, and every timeout during chaos, can be traced back to a fault.
 
 use scenario::Options;
 use sim::{Outcome, RunOptions};
@@ -7,7 +7,7 @@ use trace::{Event, EventKind, Mode, Phase};
 
 use crate::support::{Folder, file, odradek, plan};
 
-fn traced(name: &str) -> Outcome {
+fn run_traced(name: &str) -> Outcome {
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     sim::run_plan(&plan(name, 1, None, &Options::default()), &options).unwrap_or_else(|error| panic!("{error}"))
 }
@@ -20,7 +20,7 @@ fn leads_to_a_fault(events: &[Event], event: &Event) -> bool {
 #[test]
 fn the_violation_of_every_flaw_scenario_leads_back_to_a_fault() {
     for name in ["hw-truncation-loss", "fast-failover-divergence", "isr-blind-write", "no-dir-fsync"] {
-        let outcome = traced(&format!("flaws/{name}"));
+        let outcome = run_traced(&format!("flaws/{name}"));
         let events = &outcome.events;
         let first = events.iter().find(|event| matches!(event.kind, EventKind::Violation { .. }));
         let first = first.unwrap_or_else(|| panic!("{name} has a violation"));
@@ -31,10 +31,10 @@ fn the_violation_of_every_flaw_scenario_leads_back_to_a_fault() {
 #[test]
 fn every_timeout_during_chaos_leads_back_to_a_fault() {
     for name in ["mail", "split-brain"] {
-        let outcome = traced(name);
+        let outcome = run_traced(name);
         let events = &outcome.events;
         let chaos = events.iter().position(|event| event.kind == EventKind::PhaseBegan { phase: Phase::Chaos });
-        let chaos = chaos.expect("there is chaos");
+        let chaos = chaos.expect("the run has a chaos phase");
         let timeouts: Vec<&Event> =
             events[chaos..].iter().filter(|event| matches!(event.kind, EventKind::RequestTimedOut { .. })).collect();
         assert!(!timeouts.is_empty(), "{name}: nothing timed out");
@@ -45,7 +45,7 @@ fn every_timeout_during_chaos_leads_back_to_a_fault() {
 }
 
 #[test]
-fn why_names_what_is_behind_each_planted_bug() {
+fn why_names_the_cause_of_each_planted_bug() {
     let planted = [
         ("commit-acked-unreplicated", "__consumer_offsets/0 appends"),
         ("topic-recreated-same-name", "delete-topic orders"),
@@ -58,12 +58,12 @@ fn why_names_what_is_behind_each_planted_bug() {
         ("snapshot-ahead-of-its-tree", "fault member: crash"),
     ];
     let folder = Folder::new("why");
-    for (name, words) in planted {
+    for (name, expected) in planted {
         let scenario = file(&format!("scenarios/flaws/{name}.toml"));
-        let ran = odradek(&folder.0, &["run", &scenario.to_string_lossy(), "--out", name]);
-        assert!(ran.status.success(), "{name}: {}", String::from_utf8_lossy(&ran.stdout));
-        let told = odradek(&folder.0, &["show", name, "--why", "violation:1"]).stdout;
-        let told = String::from_utf8_lossy(&told);
-        assert!(told.contains(words), "{name}: no `{words}` in\n{told}");
+        let output = odradek(&folder.0, &["run", &scenario.to_string_lossy(), "--out", name]);
+        assert!(output.status.success(), "{name}: {}", String::from_utf8_lossy(&output.stdout));
+        let explanation = odradek(&folder.0, &["show", name, "--why", "violation:1"]).stdout;
+        let explanation = String::from_utf8_lossy(&explanation);
+        assert!(explanation.contains(expected), "{name}: no `{expected}` in\n{explanation}");
     }
 }

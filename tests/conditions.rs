@@ -1,4 +1,4 @@
-//! Conditions in whole runs: what expectations and faults can ask for.
+//! Tests the conditions of expectations and faults in complete runs.
 
 use scenario::Plan;
 use sim::{Outcome, RunOptions, Verdict};
@@ -45,24 +45,24 @@ down = "20s"
 "#;
 
 #[test]
-fn a_scenario_may_ask_for_failed_sends_and_for_refusals_by_their_error() {
-    let asked = r#"[expect]
+fn conditions_can_count_failed_and_refused_sends_by_error() {
+    let expectations = r#"[expect]
 never = ["failed(orders, BUFFER_EXHAUSTED) > 0"]
 eventually = [{ that = "send-failed and failed(shop) > 9 and failed(orders, DELIVERY_TIMEOUT) == 0 or refused(orders, NOT_ENOUGH_REPLICAS) > 0", within = "1s" }]
 "#;
-    let outcome = run(&format!("{OUTAGE}{asked}"));
+    let outcome = run(&format!("{OUTAGE}{expectations}"));
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
 }
 
 #[test]
-fn a_send_that_must_never_fail_fails_the_run() {
+fn never_send_failed_fails_the_run_when_a_send_fails() {
     let outcome = run(&format!("{OUTAGE}[expect]\nnever = [\"send-failed\"]\n"));
     assert_eq!(outcome.record.verdict, Verdict::Fail);
     assert!(outcome.record.reason.contains("send-failed"), "{}", outcome.record.reason);
 }
 
 #[test]
-fn a_careful_rolling_restart_takes_the_next_broker_when_all_replicas_are_in_sync() {
+fn a_rolling_restart_that_waits_for_in_sync_stops_the_next_broker_only_with_a_full_isr() {
     let outcome = run(r#"
 [[fault]]
 at = "1s"
@@ -86,7 +86,7 @@ wait_for = "in-sync()"
 }
 
 #[test]
-fn a_rolling_restart_that_waits_for_ever_fails_the_run() {
+fn a_rolling_restart_whose_condition_never_holds_fails_the_run() {
     let outcome = run(r#"
 [[fault]]
 at = "1s"

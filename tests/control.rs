@@ -1,4 +1,4 @@
-//! Faults on command: `odradek serve --control`, and the commands that ask it.
+//! Tests fault injection through `odradek serve --control` and the commands `fault`, `state` and `verdict`.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -7,78 +7,79 @@ use std::process::Output;
 use serde_json::Value;
 
 use crate::load::{Load, check_records, create_topic, read_topic, until};
-use crate::serving::Serving;
+use crate::serving::ServeProcess;
 use crate::support::{Folder, odradek};
 
 const OPTIONS: [&str; 8] = ["--port", "0", "--zookeeper-port", "0", "--zookeepers", "1", "--control", "127.0.0.1:0"];
 
-/// Asks the cluster by a command.
-fn ask(folder: &Folder, control: &str, arguments: &[&str]) -> Output {
+/// Runs a command against the control endpoint, with `--json`.
+fn run_control(folder: &Folder, control: &str, arguments: &[&str]) -> Output {
     odradek(&folder.0, &[arguments, &["--control", control, "--json"]].concat())
 }
 
-fn answer(output: &Output) -> Value {
+fn assert_ok_json(output: &Output) -> Value {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     serde_json::from_slice(&output.stdout).expect("JSON")
 }
 
 #[test]
-fn a_leader_that_is_crashed_on_command_returns_and_nothing_acknowledged_is_lost() {
+fn faults_injected_through_the_control_endpoint_heal_and_lose_no_acknowledged_record() {
     let folder = Folder::new("control");
-    let mut serving = Serving::start(&folder.0, &OPTIONS);
+    let mut serving = ServeProcess::start(&folder.0, &OPTIONS);
     let ready = serving.ready();
     let (bootstrap, control) = (ready["bootstrap"].as_str().unwrap(), ready["control"].as_str().unwrap());
     create_topic(bootstrap, "orders");
     let load = Load::start("load", bootstrap, "orders");
     load.wait_for(100);
-    let state = || answer(&ask(&folder, control, &["state"]));
-    until("it is healthy", || state()["healthy"] == true);
-    let hit = answer(&ask(&folder, control, &["fault", "crash", "leader(orders/0)", "--for", "1s"]));
+    let state = || assert_ok_json(&run_control(&folder, control, &["state"]));
+    until("the cluster is healthy", || state()["healthy"] == true);
+    let hit = assert_ok_json(&run_control(&folder, control, &["fault", "crash", "leader(orders/0)", "--for", "1s"]));
     let node = hit["nodes"][0].as_str().unwrap().to_owned();
     assert!(node.starts_with("broker-"), "{hit}");
-    until("it is down", || {
+    until("the crashed broker is down", || {
         state()["nodes"].as_array().unwrap().iter().any(|it| it["name"] == *node && it["state"] == "down")
     });
-    until("it is back and in sync", || state()["healthy"] == true);
-    answer(&ask(&folder, control, &["fault", "pause", "brokers"]));
-    until("all stand still", || {
+    until("the crashed broker is back in sync", || state()["healthy"] == true);
+    assert_ok_json(&run_control(&folder, control, &["fault", "pause", "brokers"]));
+    until("all brokers are paused", || {
         state()["nodes"].as_array().unwrap().iter().filter(|it| it["state"] == "paused").count() == 3
     });
-    let healed = answer(&ask(&folder, control, &["fault", "heal"]));
+    let healed = assert_ok_json(&run_control(&folder, control, &["fault", "heal"]));
     assert_eq!(healed["ended"][0], "control-2");
-    until("they go on", || state()["healthy"] == true);
+    until("the brokers resume", || state()["healthy"] == true);
     let leader = || {
         state()["partitions"].as_array().unwrap().iter().find(|it| it["topic"] == "orders").unwrap()["leader"].clone()
     };
     let before = leader();
-    answer(&ask(&folder, control, &["fault", "isolate", "leader(orders/0)"]));
-    until("another leads, since no one reaches the isolated one", || leader() != before && leader().is_number());
-    answer(&ask(&folder, control, &["fault", "heal"]));
-    until("the isolated one is back and in sync", || state()["healthy"] == true);
-    answer(&ask(
+    assert_ok_json(&run_control(&folder, control, &["fault", "isolate", "leader(orders/0)"]));
+    until("another broker replaces the isolated leader", || leader() != before && leader().is_number());
+    assert_ok_json(&run_control(&folder, control, &["fault", "heal"]));
+    until("the isolated broker is back in sync", || state()["healthy"] == true);
+    assert_ok_json(&run_control(
         &folder,
         control,
         &["fault", "slow-link", "brokers", "--to", "brokers", "--latency", "20ms", "--for", "1s"],
     ));
     load.wait_for(100);
-    let parted = ask(&folder, control, &["fault", "partition", "broker-1", "--to", "broker-2", "--for", "500ms"]);
-    assert_eq!(answer(&parted)["nodes"][0], "broker-1");
+    let partitioned =
+        run_control(&folder, control, &["fault", "partition", "broker-1", "--to", "broker-2", "--for", "500ms"]);
+    assert_eq!(assert_ok_json(&partitioned)["nodes"][0], "broker-1");
     load.wait_for(100);
     until("no fault is left", || state()["faults"].as_array().unwrap().is_empty());
     check_records(&load.finish(), &read_topic(bootstrap, "orders"));
-    let verdict = answer(&ask(&folder, control, &["verdict"]));
+    let verdict = assert_ok_json(&run_control(&folder, control, &["verdict"]));
     assert_eq!(verdict["verdict"], "pass", "{verdict}");
     assert!(verdict["facts"].as_u64().unwrap() > 200, "{verdict}");
     serving.signal("-TERM");
-    assert_eq!(serving.wait().code(), Some(0), "{}", serving.said());
+    assert_eq!(serving.wait().code(), Some(0), "{}", serving.stderr_text());
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_and_the_cluster_goes_on() {
+fn invalid_control_requests_are_rejected_and_the_cluster_keeps_running() {
     let folder = Folder::new("control-refusals");
-    let mut serving = Serving::start(&folder.0, &[&OPTIONS[..], &["--brokers", "1"]].concat());
+    let mut serving = ServeProcess::start(&folder.0, &[&OPTIONS[..], &["--brokers", "1"]].concat());
     let control = serving.ready()["control"].as_str().unwrap().to_owned();
-    for (arguments, words) in [
+    for (arguments, expected) in [
         (vec!["fault", "crash", "broker-9"], vec!["broker-9", "broker-1"]),
         (vec!["fault", "crash", "leader(orders/0)"], vec!["leader(orders/0)", "brokers and zookeepers"]),
         (vec!["fault", "crash", "laeder(orders/0)"], vec!["laeder", "leader"]),
@@ -88,17 +89,20 @@ fn what_makes_no_sense_is_refused_and_the_cluster_goes_on() {
         (vec!["fault", "partition", "broker-1"], vec!["to:", "isolate"]),
         (vec!["fault", "slow-link", "broker-1"], vec!["latency:", "200ms"]),
     ] {
-        let output = ask(&folder, &control, &arguments);
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {said}");
-        assert!(words.iter().all(|word| said.contains(word)), "{arguments:?} should say {words:?}: {said}");
+        let output = run_control(&folder, &control, &arguments);
+        let stderr_text = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {stderr_text}");
+        assert!(
+            expected.iter().all(|word| stderr_text.contains(word)),
+            "{arguments:?} should say {expected:?}: {stderr_text}"
+        );
     }
     let raw = |head: &str, body: &str| {
         let mut stream = TcpStream::connect(&control).unwrap();
         write!(stream, "{head}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}", body.len()).unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        answer.split_whitespace().nth(1).unwrap_or_default().to_owned()
+        let mut response = String::new();
+        stream.read_to_string(&mut response).unwrap();
+        response.split_whitespace().nth(1).unwrap_or_default().to_owned()
     };
     let json = "Content-Type: application/json";
     for (head, body, status) in [
@@ -110,18 +114,20 @@ fn what_makes_no_sense_is_refused_and_the_cluster_goes_on() {
     ] {
         assert_eq!(raw(&head, body), status, "{head}");
     }
-    // As Java's client asks: it offers HTTP/2, and keeps the connection.
+    // Like Java's HTTP client, offer an upgrade to HTTP/2 and keep the connection open.
     let mut stream = TcpStream::connect(&control).unwrap();
     stream.set_read_timeout(Some(std::time::Duration::from_secs(20))).unwrap();
     let offer = "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA";
     write!(stream, "GET /v1/state HTTP/1.1\r\nHost: localhost\r\n{offer}\r\n\r\n").unwrap();
     let mut status = [0; 12];
-    stream.read_exact(&mut status).expect("an answer that waits for no more of the request");
+    stream.read_exact(&mut status).expect("the server responds while the connection stays open");
     assert_eq!(&status, b"HTTP/1.1 200");
-    assert!(ask(&folder, &control, &["state"]).status.success());
-    let beyond = odradek(&folder.0, &["serve", "--port", "0", "--zookeeper-port", "0", "--control", "0.0.0.0:0"]);
-    assert_eq!(beyond.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&beyond.stderr).contains("ODRADEK_CONTROL_TOKEN"));
-    let lost = odradek(&folder.0, &["state", "--control", "127.0.0.1:1"]);
-    assert!(String::from_utf8_lossy(&lost.stderr).contains("is `odradek serve --control` running there?"));
+    assert!(run_control(&folder, &control, &["state"]).status.success());
+    let public_bind = odradek(&folder.0, &["serve", "--port", "0", "--zookeeper-port", "0", "--control", "0.0.0.0:0"]);
+    assert_eq!(public_bind.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&public_bind.stderr).contains("ODRADEK_CONTROL_TOKEN"));
+    let unreachable_cluster = odradek(&folder.0, &["state", "--control", "127.0.0.1:1"]);
+    assert!(
+        String::from_utf8_lossy(&unreachable_cluster.stderr).contains("is `odradek serve --control` running there?")
+    );
 }

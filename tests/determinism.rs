@@ -1,4 +1,4 @@
-//! One plan, one fingerprint: whatever the process, the folder, the environment, the trace mode.
+//! Checks that a plan has the same fingerprint in every process, folder, environment and trace mode.
 
 use std::fs;
 use std::process::Command;
@@ -34,11 +34,11 @@ fn a_seed_has_one_fingerprint_in_every_process_folder_environment_and_trace_mode
     assert_eq!(first, untraced, "tracing must not change the run");
     assert_eq!(first, fingerprint(&elsewhere), "folder and environment must not change the run");
     let other = fingerprint(&odradek(&here.0, &["run", &scenario, "--seed", "8", "--json", "--trace", "none"]));
-    assert_ne!(first, other, "another seed is another run");
+    assert_ne!(first, other, "different seeds must give different fingerprints");
 }
 
 #[test]
-fn a_run_that_is_watched_is_the_same_run() {
+fn polling_progress_does_not_change_the_fingerprint() {
     let plan = plan("mail", 7, None, &Options::default());
     let progress = Progress::default();
     let options = RunOptions { progress: progress.clone(), ..RunOptions::default() };
@@ -50,21 +50,21 @@ fn a_run_that_is_watched_is_the_same_run() {
             assert!(now >= reached, "time does not go back: {now:?} after {reached:?}");
             reached = now;
         }
-        run.join().expect("it does not panic").unwrap_or_else(|error| panic!("{error}"))
+        run.join().expect("the run does not panic").unwrap_or_else(|error| panic!("{error}"))
     });
     assert_eq!(watched.record.fingerprint, run(&plan).record.fingerprint);
     let off = progress.reached().as_secs_f64() - watched.record.simulated_seconds;
-    assert!(off.abs() < 1e-6, "the whole run was seen, but {off} s");
+    assert!(off.abs() < 1e-6, "progress differs from the run's length by {off} s");
 }
 
 #[test]
-fn a_violation_stands_at_its_time_whether_or_not_the_run_was_expected_to_pass() {
+fn an_unexpected_violation_has_the_same_time_with_and_without_a_trace() {
     let mut plan = plan("split-brain", 1, None, &Options::default());
-    // Nothing leads one to expect that this run fails, until it does.
+    // Remove the notes, so that nothing in the plan hints at the failure.
     plan.notes.clear();
     plan.expect.never.push(Condition::parse("leader-epoch(orders/0) > 0").expect("a condition"));
     let found = [Mode::None, Mode::Ring].map(|trace| {
-        let outcome = sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).expect("it runs");
+        let outcome = sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).expect("the plan runs");
         (outcome.record.fingerprint, outcome.digest.render(true))
     });
     assert!(found[0].1.contains("VIOLATION never"), "{}", found[0].1);
@@ -72,7 +72,7 @@ fn a_violation_stands_at_its_time_whether_or_not_the_run_was_expected_to_pass() 
 }
 
 #[test]
-fn check_compares_two_processes() {
+fn check_finds_the_same_fingerprint_in_two_processes() {
     let scenario = file("scenarios/mail.toml").display().to_string();
     let folder = Folder::new("check");
     let output = odradek(&folder.0, &["check", &scenario, "--seeds", "3..5"]);
@@ -104,7 +104,7 @@ fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
     let text = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(1), "{text}");
     assert!(text.contains("seed 3: NOT DETERMINISTIC") && text.contains("0 of 1 seeds"), "{text}");
-    // Warm-up lasts ten seconds: the planted fault is due at 29 seconds and as many microseconds as its process's number.
+    // The warm-up lasts ten seconds, so the planted fault is due at 29 seconds plus the process ID in microseconds.
     let common = text.lines().find(|line| line.contains("events are equal")).unwrap_or_else(|| panic!("{text}"));
     assert!(common.contains("up to 29.") || common.contains("up to 28.9"), "{common}");
     let located =
@@ -113,7 +113,7 @@ fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
 }
 
 #[test]
-fn judging_by_batch_gives_the_tables_of_judging_by_record() {
+fn judging_by_batch_and_by_record_give_the_same_tables() {
     for name in ["chaos/clients", "chaos/transactions"] {
         let plan = plan(name, 3, None, &Options::default());
         let [by_batch, by_record] = [trace::Mode::None, trace::Mode::Ring]
@@ -124,13 +124,13 @@ fn judging_by_batch_gives_the_tables_of_judging_by_record() {
 }
 
 #[test]
-fn a_run_on_madsims_executor_is_the_same_run() {
-    // Any check of a guest brings a run onto that executor.
+fn madsims_executor_gives_the_same_fingerprint() {
+    // A user-supplied check makes the run use madsim's executor.
     let check = sim::Check { name: "nothing".into(), judge: std::sync::Arc::new(|_| Vec::new()) };
     let guests = sim::Guests { checks: vec![check], ..sim::Guests::default() };
     for name in ["chaos/failovers", "chaos/groups"] {
         let plan = plan(name, 2, None, &Options::default());
-        let on_madsim = sim::run_plan_with(&plan, &RunOptions::default(), &guests).expect("it runs");
+        let on_madsim = sim::run_plan_with(&plan, &RunOptions::default(), &guests).expect("the plan runs");
         assert_eq!(on_madsim.record.fingerprint, run(&plan).record.fingerprint, "{name}");
     }
 }

@@ -1,4 +1,5 @@
-//! From a failure to its cause, and on to somebody else: reseeding, likelihood, report, export; and the flaw bench.
+//! Tests the tools for investigating and sharing a failure (reseeding, `likelihood`, `report`, `export`), and the flaw
+//! bench.
 
 use std::fs;
 use std::process::Output;
@@ -9,7 +10,8 @@ use trace::{Event, EventKind, Mode};
 
 use crate::support::{Folder, file, odradek, plan};
 
-/// Two brokers. A cut and then a crash of the leader lose what it acknowledged alone; slow links have nothing to do with it.
+/// Two brokers. A network partition and then a crash of the leader lose records written with acks=1. The slow link is
+/// irrelevant.
 pub const PLANTED: &str = r#"schema = 1
 name = "planted"
 seed = 3
@@ -59,7 +61,7 @@ down = "7s"
 always = ["lost-write"]
 "#;
 
-fn said(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
@@ -73,32 +75,33 @@ fn events(plan: &Plan) -> Vec<Event> {
     sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}")).events
 }
 
-/// 3 s of warmup, then 10 s.
-const RESEEDED: u64 = 13_000_000_000;
+/// The time of the reseed in nanoseconds: 3 s of warm-up plus 10 s.
+const RESEED_AT_NS: u64 = 13_000_000_000;
 
 #[test]
-fn a_reseeded_run_is_the_same_up_to_the_instant_and_another_from_there() {
+fn a_reseeded_run_is_identical_before_the_reseed_and_differs_after_it() {
     let reseeded = |seed: u64| events(&planted(&format!("[[reseed]]\nat = \"10s\"\nseed = {seed}\n")));
     let (plain, first, second) = (events(&planted("")), reseeded(1), reseeded(2));
-    let before = |events: &[Event]| events.iter().take_while(|event| event.at < RESEEDED).cloned().collect::<Vec<_>>();
+    let before =
+        |events: &[Event]| events.iter().take_while(|event| event.at < RESEED_AT_NS).cloned().collect::<Vec<_>>();
     assert!(before(&plain).len() > 1_000);
     assert_eq!(before(&plain), before(&first));
     assert_eq!(before(&plain), before(&second));
-    assert!(plain != first && first != second, "each seed draws another tail");
-    assert_eq!(first, reseeded(1), "the seed decides the tail");
+    assert!(plain != first && first != second, "each seed must give different events after the reseed");
+    assert_eq!(first, reseeded(1), "the same seed must give the same events");
     let began =
         |events: &[Event]| events.iter().filter(|event| matches!(event.kind, EventKind::FaultBegan { .. })).count();
     assert_eq!((began(&plain), began(&first)), (3, 3), "faults begin as planned");
 }
 
 #[test]
-fn after_a_reseeding_without_faults_none_begins() {
+fn no_fault_begins_after_a_reseed_without_faults() {
     let events = events(&planted("[[reseed]]\nat = \"10s\"\nfaults = false\n"));
     let began = |event: &&Event| matches!(event.kind, EventKind::FaultBegan { .. });
     assert_eq!(events.iter().filter(began).count(), 2, "`dead` would be the third");
-    assert!(events.iter().filter(began).all(|event| event.at < RESEEDED));
-    let ended = |event: &&Event| matches!(event.kind, EventKind::FaultEnded { .. }) && event.at > RESEEDED;
-    assert_eq!(events.iter().filter(ended).count(), 1, "`cut` heals in its time");
+    assert!(events.iter().filter(began).all(|event| event.at < RESEED_AT_NS));
+    let ended = |event: &&Event| matches!(event.kind, EventKind::FaultEnded { .. }) && event.at > RESEED_AT_NS;
+    assert_eq!(events.iter().filter(ended).count(), 1, "`cut` heals as planned");
 }
 
 #[test]
@@ -112,15 +115,15 @@ fn a_run_that_passes_says_how_many_records_were_lost() {
 }
 
 #[test]
-fn a_run_directory_is_asked_about_one_node_and_about_what_never_happened() {
+fn show_filters_by_node_and_reports_when_no_event_matches() {
     let folder = Folder::new("show");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
     odradek(&folder.0, &["run", "planted.toml", "--out", "it"]);
-    let state = said(&odradek(&folder.0, &["show", "it", "--at", "10s", "--node", "broker-1"]));
+    let state = output_text(&odradek(&folder.0, &["show", "it", "--at", "10s", "--node", "broker-1"]));
     let replicas: Vec<&str> = state.lines().filter(|line| line.starts_with("   broker-")).collect();
     assert!(replicas.len() == 1 && replicas[0].contains("broker-1"), "{state}");
-    assert!(!state.contains("because of"), "a state is no list of events: {state}");
-    let nothing = said(&odradek(&folder.0, &["show", "it", "--kind", "NodePanicked"]));
+    assert!(!state.contains("because of"), "the state must not list events: {state}");
+    let nothing = output_text(&odradek(&folder.0, &["show", "it", "--kind", "NodePanicked"]));
     assert_eq!(nothing, "no such event\n");
 }
 
@@ -128,12 +131,12 @@ fn a_run_directory_is_asked_about_one_node_and_about_what_never_happened() {
 fn likelihood_jumps_at_the_fault_that_makes_the_failure_possible() {
     let folder = Folder::new("likelihood");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
-    let ask = |more: &[&str]| {
+    let likelihood = |more: &[&str]| {
         let common = ["likelihood", "planted.toml", "--points", "8", "--tails", "2"];
         odradek(&folder.0, &[&common[..], more].concat())
     };
-    let output = ask(&["--json"]);
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    let output = likelihood(&["--json"]);
+    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
     let found: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(found["signature"], "lost-write/acked-one/after-election");
     let jump = &found["jumps"][0];
@@ -141,17 +144,17 @@ fn likelihood_jumps_at_the_fault_that_makes_the_failure_possible() {
     assert_eq!(jump["faults"], serde_json::json!(["dead"]), "{jump}");
     let (from, to) = (jump["from_ns"].as_u64().unwrap(), jump["to_ns"].as_u64().unwrap());
     assert!((from..to).contains(&15_000_000_000) && to - from < 1_000_000_000, "{jump}");
-    let text = said(&ask(&["--jobs", "1"]));
+    let text = output_text(&likelihood(&["--jobs", "1"]));
     assert!(text.contains("-- dead: crash broker-1") && text.contains("largest jump without later faults"), "{text}");
 }
 
 #[test]
-fn likelihood_of_what_does_not_fail_is_bad_input() {
+fn likelihood_rejects_a_plan_that_does_not_fail() {
     let folder = Folder::new("likelihood-of-nothing");
     fs::write(folder.0.join("planted.toml"), PLANTED.replace("acks = \"1\"", "acks = \"all\"")).unwrap();
     let healthy = odradek(&folder.0, &["likelihood", "planted.toml", "--points", "2", "--tails", "1"]);
-    assert_eq!(healthy.status.code(), Some(2), "{}", said(&healthy));
-    assert!(said(&healthy).contains("does not fail"), "{}", said(&healthy));
+    assert_eq!(healthy.status.code(), Some(2), "{}", output_text(&healthy));
+    assert!(output_text(&healthy).contains("does not fail"), "{}", output_text(&healthy));
 }
 
 #[test]
@@ -159,9 +162,9 @@ fn a_report_is_one_file_with_the_story_the_lanes_and_the_causes() {
     let folder = Folder::new("report");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
     let run = odradek(&folder.0, &["run", "planted.toml", "--out", "it"]);
-    assert_eq!(run.status.code(), Some(1), "{}", said(&run));
+    assert_eq!(run.status.code(), Some(1), "{}", output_text(&run));
     let output = odradek(&folder.0, &["report", "it"]);
-    assert_eq!((output.status.code(), said(&output).trim()), (Some(0), "it/report.html"));
+    assert_eq!((output.status.code(), output_text(&output).trim()), (Some(0), "it/report.html"));
     let page = fs::read_to_string(folder.0.join("it/report.html")).unwrap();
     for part in [
         "partition broker-1 &lt;-&gt; broker-2",
@@ -173,22 +176,22 @@ fn a_report_is_one_file_with_the_story_the_lanes_and_the_causes() {
         assert!(page.contains(part), "{part}");
     }
     assert!(page.contains("&lt;alone&gt;") && !page.contains("<alone>"), "the intent is escaped");
-    assert!(!page.contains("<script") && !page.contains("http"), "it needs nothing else");
+    assert!(!page.contains("<script") && !page.contains("http"), "the report must be self-contained");
     for wrong in ["nowhere", "."] {
         let output = odradek(&folder.0, &["report", wrong]);
-        assert_eq!(output.status.code(), Some(2), "{}", said(&output));
-        assert!(said(&output).contains("not a run directory"), "{}", said(&output));
+        assert_eq!(output.status.code(), Some(2), "{}", output_text(&output));
+        assert!(output_text(&output).contains("not a run directory"), "{}", output_text(&output));
     }
 }
 
 #[test]
-fn a_trace_is_exported_to_every_format_and_a_picture_has_bounds() {
+fn a_trace_exports_to_every_format_and_svg_rejects_too_many_events() {
     let folder = Folder::new("export");
     fs::write(folder.0.join("planted.toml"), PLANTED).unwrap();
     odradek(&folder.0, &["run", "planted.toml", "--out", "it"]);
     let export = |more: &[&str]| odradek(&folder.0, &[&["export", "it", "--format"][..], more].concat());
     let text = |output: &Output| {
-        assert_eq!(output.status.code(), Some(0), "{}", said(output));
+        assert_eq!(output.status.code(), Some(0), "{}", output_text(output));
         String::from_utf8(output.stdout.clone()).unwrap()
     };
     let perfetto: Value = serde_json::from_str(&text(&export(&["perfetto"]))).unwrap();
@@ -201,27 +204,27 @@ fn a_trace_is_exported_to_every_format_and_a_picture_has_bounds() {
     let svg = text(&export(&[&["svg"][..], &window[..]].concat()));
     assert!(svg.starts_with("<svg") && svg.contains("stops: crash"), "{svg}");
     let whole = export(&["svg"]);
-    assert_eq!(whole.status.code(), Some(2), "{}", said(&whole));
-    let refusal = said(&whole);
+    assert_eq!(whole.status.code(), Some(2), "{}", output_text(&whole));
+    let refusal = output_text(&whole);
     assert!(refusal.contains("too many for a picture"), "{refusal}");
     let (_, window) = refusal.split_once("--from ").unwrap_or_else(|| panic!("{refusal}"));
     let window: Vec<&str> = window.split(';').next().unwrap_or_default().split(' ').collect();
     text(&export(&[&["svg", "--from"][..], &window[..]].concat()));
     let empty = export(&["csv", "--from", "1000s"]);
     assert!(
-        empty.status.code() == Some(2) && said(&empty).contains("no event lies in this window"),
+        empty.status.code() == Some(2) && output_text(&empty).contains("no event lies in this window"),
         "{}",
-        said(&empty)
+        output_text(&empty)
     );
 }
 
-/// A chaos set of one small scenario, in which a power loss is all that happens.
-fn small_set(folder: &Folder) {
+/// Writes a chaos set with one small scenario, whose only kind of fault is power loss.
+fn write_small_set(folder: &Folder) {
     let mut text =
         PLANTED.replace("seed = 3\n", "").replace("acks = \"1\"", "acks = \"all\"").replace("\"planted\"", "\"small\"");
     text = text.replace("unclean.leader.election.enable = true", "log.flush.interval.messages = 1");
     text = text.replace("assignment = [[1, 2]]", "config = { segment.bytes = \"1KiB\" }");
-    text.truncate(text.find("[[fault]]").expect("it has faults"));
+    text.truncate(text.find("[[fault]]").expect("the plan has faults"));
     text +=
         "[chaos]\nkinds = \"1..1\"\ngap = \"2s\"\nweights = { power-loss = 1 }\n[expect]\nalways = [\"recovery\"]\n";
     fs::create_dir_all(folder.0.join("set/chaos")).unwrap();
@@ -231,7 +234,7 @@ fn small_set(folder: &Folder) {
 #[test]
 fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
     let folder = Folder::new("bench");
-    small_set(&folder);
+    write_small_set(&folder);
     let bench = |more: &[&str]| {
         let common = [
             "flaws",
@@ -249,7 +252,7 @@ fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
         odradek(&folder.0, &[&common[..], more].concat())
     };
     let output = bench(&["--json", "--jobs", "2"]);
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
     let score: Value = serde_json::from_slice(&output.stdout).unwrap();
     let found = score["ranges"].as_array().unwrap().iter().find(|range| !range["found"].is_null());
     let found = found.unwrap_or_else(|| panic!("{score}"));
@@ -260,16 +263,16 @@ fn the_bench_finds_a_flaw_names_its_oracle_and_resumes() {
     assert_eq!(score["shrunk"]["kinds"], serde_json::json!(["power-loss"]), "{score}");
     let kept = fs::read_to_string(folder.0.join("runs/flaw-bench/runs.jsonl")).unwrap();
     let again = bench(&["--json", "--jobs", "1", "--markdown", "bench.md"]);
-    assert_eq!(output.stdout, again.stdout, "what was finished is not run again, and the jobs do not matter");
+    assert_eq!(output.stdout, again.stdout, "finished runs are reused, whatever the number of jobs");
     assert_eq!(fs::read_to_string(folder.0.join("runs/flaw-bench/runs.jsonl")).unwrap(), kept);
     let page = fs::read_to_string(folder.0.join("bench.md")).unwrap();
     assert!(page.contains("| 28 no-dir-fsync | - | - |") && page.contains("--seeds 0..6 --ranges 2"), "{page}");
 }
 
 #[test]
-fn a_bench_of_what_does_not_exist_is_bad_input() {
+fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
     let folder = Folder::new("bench-usage");
-    small_set(&folder);
+    write_small_set(&folder);
     for (arguments, word) in [
         (&["no-such", "--bench"][..], "there is no flaw `no-such`"),
         (&["torn-hw-read", "--bench"], "not built yet"),
@@ -278,14 +281,14 @@ fn a_bench_of_what_does_not_exist_is_bad_input() {
         (&["canary"], "--bench"),
     ] {
         let output = odradek(&folder.0, &[&["flaws"][..], arguments].concat());
-        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {}", said(&output));
-        assert!(said(&output).contains(word), "{arguments:?}: {}", said(&output));
+        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {}", output_text(&output));
+        assert!(output_text(&output).contains(word), "{arguments:?}: {}", output_text(&output));
     }
 }
 
 #[test]
-fn the_canary_is_heard_where_it_was_drawn_and_only_there() {
-    // Seed 79 draws it for broker-2 at its first start; seed 80 for nobody.
+fn the_canary_is_detected_only_with_a_seed_that_activates_it() {
+    // Seed 79 activates the canary on the first start of broker-2. Seed 80 activates it on no broker.
     let options = Options { set: vec!["cluster.flaws=[\"canary\"]".into()], ..Options::default() };
     let oracles = |seed: u64, options: &Options| {
         let record = crate::support::run(&plan("chaos/storage", seed, None, options)).record;

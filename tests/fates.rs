@@ -1,4 +1,4 @@
-//! Every acknowledged record has one fate for each reader of its topic, whatever happens: counted again from the trace.
+//! Checks that every acknowledged record has exactly one fate per reader of its topic, by recounting from the trace.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use scenario::Scenario;
 use sim::{Fate, FateRecord, RunOptions};
 use trace::{Event, EventKind, Name, Phase};
 
-/// A random scenario: how readers commit and start, what is deleted, and what fails.
+/// Generates a scenario with a random commit mode, offset reset, cleanup policy and faults.
 fn scenario() -> impl Strategy<Value = String> {
     let commit = prop::sample::select(vec!["auto", "after-processing", "before-processing"]);
     let reset = prop::sample::select(vec!["earliest", "latest"]);
@@ -88,28 +88,29 @@ fn scenario() -> impl Strategy<Value = String> {
     )
 }
 
-/// What a trace says of one reader: records acknowledged, and how often it did its work for each.
-fn counted(events: &[Event], reader: &str) -> (u64, u64, u64) {
+/// Counts the acknowledged records in a trace: all of them, those that `reader` processed once, and those that it
+/// processed more often.
+fn count_processed(events: &[Event], reader: &str) -> (u64, u64, u64) {
     let mut acked: BTreeSet<(Name, u64)> = BTreeSet::new();
-    let mut worked: BTreeMap<(Name, u64), u64> = BTreeMap::new();
+    let mut processed: BTreeMap<(Name, u64), u64> = BTreeMap::new();
     for event in events {
         match &event.kind {
             EventKind::RecordAcked { sequence, .. } => drop(acked.insert((event.node, *sequence))),
             EventKind::RecordProcessed { sequence, producer, .. } if event.node.as_str().starts_with(reader) => {
-                *worked.entry((*producer, *sequence)).or_default() += 1;
+                *processed.entry((*producer, *sequence)).or_default() += 1;
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => break,
             _ => {}
         }
     }
     let times = |wanted: fn(u64) -> bool| {
-        acked.iter().filter(|record| wanted(worked.get(record).copied().unwrap_or(0))).count() as u64
+        acked.iter().filter(|record| wanted(processed.get(record).copied().unwrap_or(0))).count() as u64
     };
     (acked.len() as u64, times(|count| count == 1), times(|count| count > 1))
 }
 
-fn add_up(row: &FateRecord, events: &[Event], node: &str) -> Result<(), TestCaseError> {
-    let (acked, once, again) = counted(events, node);
+fn assert_fates_add_up(row: &FateRecord, events: &[Event], node: &str) -> Result<(), TestCaseError> {
+    let (acked, once, again) = count_processed(events, node);
     let count = |fate| row.fates.get(&fate).copied().unwrap_or(0);
     prop_assert_eq!(row.acked, acked, "{:#?}", row);
     prop_assert_eq!(row.fates.values().sum::<u64>(), acked, "{:#?}", row);
@@ -130,7 +131,7 @@ fn the_fates_of_all_records_add_up_to_what_was_acknowledged() {
         prop_assert_eq!(rows.len(), 2, "{:#?}", rows);
         for row in rows {
             let node = if row.reader == "workers" { "worker-" } else { "archive-" };
-            add_up(row, &outcome.events, node)?;
+            assert_fates_add_up(row, &outcome.events, node)?;
         }
         Ok(())
     });

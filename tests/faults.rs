@@ -1,4 +1,4 @@
-//! Every kind of fault has its effect, and heals: the run ends healthy, and its oracles have nothing to say.
+//! Checks that every kind of fault has its effect and heals: the run ends healthy, without violations.
 
 use scenario::Plan;
 use sim::{Outcome, RunOptions, Verdict};
@@ -47,22 +47,25 @@ fn run_text(scenario: &str) -> Outcome {
     sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn passes(kind: &str, parameters: &str) -> Outcome {
+fn assert_fault_passes(kind: &str, parameters: &str) -> Outcome {
     let outcome = run(&format!("[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"{kind}\"\n{parameters}\n"));
     let digest = outcome.digest.render(true);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{kind}: {}\n{digest}", outcome.record.reason);
-    assert_eq!(outcome.record.faults, 1, "{kind} hit something");
-    assert!(seconds(&outcome, |kind| matches!(kind, EventKind::FaultEnded { fault } if fault.as_str() == "it")) > 0.0);
+    assert_eq!(outcome.record.faults, 1, "{kind} must hit a node");
+    assert!(
+        first_event_seconds(&outcome, |kind| matches!(kind, EventKind::FaultEnded { fault } if fault.as_str() == "it"))
+            > 0.0
+    );
     outcome
 }
 
-/// When the first such event was, in seconds from the start of chaos; 0 if there was none.
-fn seconds(outcome: &Outcome, wanted: impl Fn(&EventKind) -> bool) -> f64 {
+/// Returns the time of the first matching event in seconds since the start of chaos, or 0 if there is none.
+fn first_event_seconds(outcome: &Outcome, wanted: impl Fn(&EventKind) -> bool) -> f64 {
     let found = outcome.events.iter().find(|event| event.at > 6_000_000_000 && wanted(&event.kind));
     found.map_or(0.0, |event| (event.at - 6_000_000_000) as f64 / 1e9)
 }
 
-fn stops(outcome: &Outcome, node: &str) -> Vec<StopReason> {
+fn stop_reasons(outcome: &Outcome, node: &str) -> Vec<StopReason> {
     let of = |event: &trace::Event| match event.kind {
         EventKind::NodeStopped { reason } if event.node.as_str() == node => Some(reason),
         _ => None,
@@ -71,7 +74,7 @@ fn stops(outcome: &Outcome, node: &str) -> Vec<StopReason> {
 }
 
 /// The longest time between two acknowledgements, in seconds.
-fn longest_silence(outcome: &Outcome) -> f64 {
+fn longest_ack_gap(outcome: &Outcome) -> f64 {
     let acked = outcome.events.iter().filter(|event| matches!(event.kind, EventKind::ProduceAcked { .. }));
     let times: Vec<u64> = acked.map(|event| event.at).collect();
     times.windows(2).map(|pair| (pair[1] - pair[0]) as f64 / 1e9).fold(0.0, f64::max)
@@ -79,20 +82,21 @@ fn longest_silence(outcome: &Outcome) -> f64 {
 
 #[test]
 fn a_lossy_link_delays_and_heals() {
-    let outcome = passes("lossy-link", "from = \"broker-1\"\nto = \"other(brokers)\"\nloss = \"60%\"\nfor = \"8s\"");
-    assert!(longest_silence(&outcome) > 0.4, "{}", longest_silence(&outcome));
+    let outcome =
+        assert_fault_passes("lossy-link", "from = \"broker-1\"\nto = \"other(brokers)\"\nloss = \"60%\"\nfor = \"8s\"");
+    assert!(longest_ack_gap(&outcome) > 0.4, "{}", longest_ack_gap(&outcome));
 }
 
 #[test]
-fn a_flapping_link_cuts_again_and_again() {
+fn a_flapping_link_causes_short_outages() {
     let flap = "from = \"broker-1\"\nto = \"other(brokers)\"\ndown = \"800ms\"\nup = \"800ms\"\nfor = \"8s\"";
-    let outcome = passes("flap", flap);
-    assert!((0.5..4.0).contains(&longest_silence(&outcome)), "{}", longest_silence(&outcome));
+    let outcome = assert_fault_passes("flap", flap);
+    assert!((0.5..4.0).contains(&longest_ack_gap(&outcome)), "{}", longest_ack_gap(&outcome));
 }
 
 #[test]
 fn a_swizzle_isolates_nodes_one_by_one_and_heals_them_in_another_order() {
-    let outcome = passes("swizzle", "nodes = \"brokers\"\ngap = \"1s\"\nfor = \"6s\"");
+    let outcome = assert_fault_passes("swizzle", "nodes = \"brokers\"\ngap = \"1s\"\nfor = \"6s\"");
     let steps = |begins: bool| -> Vec<String> {
         let step = |event: &trace::Event| match &event.kind {
             EventKind::FaultBegan { fault, .. } if begins => Some(fault.to_string()),
@@ -110,32 +114,33 @@ fn a_swizzle_isolates_nodes_one_by_one_and_heals_them_in_another_order() {
 
 #[test]
 fn a_slow_disk_slows_acknowledgements() {
-    let slow = passes("slow-disk", "node = \"brokers\"\nsync = { p50 = \"900ms\", p99 = \"1s\" }\nfor = \"8s\"");
-    assert!((0.7..6.0).contains(&longest_silence(&slow)), "{}", longest_silence(&slow));
+    let slow =
+        assert_fault_passes("slow-disk", "node = \"brokers\"\nsync = { p50 = \"900ms\", p99 = \"1s\" }\nfor = \"8s\"");
+    assert!((0.7..6.0).contains(&longest_ack_gap(&slow)), "{}", longest_ack_gap(&slow));
 }
 
 #[test]
-fn a_stalled_disk_answers_nothing_until_it_heals() {
-    let outcome = passes("stall-disk", "node = \"brokers\"\nfor = \"7s\"");
-    assert!(longest_silence(&outcome) > 6.0, "{}", longest_silence(&outcome));
-    assert!(stops(&outcome, "broker-1").is_empty());
+fn a_stalled_disk_blocks_acknowledgements_until_it_heals() {
+    let outcome = assert_fault_passes("stall-disk", "node = \"brokers\"\nfor = \"7s\"");
+    assert!(longest_ack_gap(&outcome) > 6.0, "{}", longest_ack_gap(&outcome));
+    assert!(stop_reasons(&outcome, "broker-1").is_empty());
 }
 
 #[test]
-fn a_full_disk_ends_its_broker_which_comes_back_with_the_space() {
-    let outcome = passes("full-disk", "node = \"broker-2\"\nfor = \"8s\"");
-    assert_eq!(stops(&outcome, "broker-2"), [StopReason::Exit]);
+fn a_full_disk_stops_its_broker_until_space_is_freed() {
+    let outcome = assert_fault_passes("full-disk", "node = \"broker-2\"\nfor = \"8s\"");
+    assert_eq!(stop_reasons(&outcome, "broker-2"), [StopReason::Exit]);
 }
 
 #[test]
-fn a_disk_error_ends_its_broker_which_comes_back_with_the_disk() {
-    let outcome = passes("disk-error", "node = \"leader(orders/0)\"\nfor = \"8s\"");
-    assert_eq!(stops(&outcome, "broker-1"), [StopReason::Exit]);
+fn a_disk_error_stops_its_broker_until_the_disk_heals() {
+    let outcome = assert_fault_passes("disk-error", "node = \"leader(orders/0)\"\nfor = \"8s\"");
+    assert_eq!(stop_reasons(&outcome, "broker-1"), [StopReason::Exit]);
     assert!(outcome.record.marks.contains_key("leader-changed"));
 }
 
 #[test]
-fn a_broker_goes_on_without_a_log_directory_that_fails_and_has_it_again_after_its_restart() {
+fn a_broker_survives_a_failed_log_directory_and_regains_it_after_a_restart() {
     let two = BASE
         .replace("partitions = 1\n", "partitions = 2\n")
         .replace("[[1, 2, 3]]", "[[1, 2, 3], [1, 2, 3]]")
@@ -146,7 +151,7 @@ fn a_broker_goes_on_without_a_log_directory_that_fails_and_has_it_again_after_it
         let outcome = run_text(&format!("{scenario}{fault}"));
         let digest = outcome.digest.render(true);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
-        let ended = seconds(&outcome, |kind| matches!(kind, EventKind::FaultEnded { .. }));
+        let ended = first_event_seconds(&outcome, |kind| matches!(kind, EventKind::FaultEnded { .. }));
         let orders = |partition: &trace::Partition| partition.topic.as_str() == "orders";
         let lost: Vec<i32> = outcome
             .events
@@ -163,7 +168,8 @@ fn a_broker_goes_on_without_a_log_directory_that_fails_and_has_it_again_after_it
             }
             _ => false,
         };
-        let moved = outcome.events.iter().find(|event| led_by_another(event)).expect("the others have the partition");
+        let moved =
+            outcome.events.iter().find(|event| led_by_another(event)).expect("another broker becomes the leader");
         let after = (moved.at - 7_000_000_000) as f64 / 1e9;
         assert!(after < 6.0, "another broker led after {after} s\n{digest}");
         let stopped = outcome
@@ -171,13 +177,13 @@ fn a_broker_goes_on_without_a_log_directory_that_fails_and_has_it_again_after_it
             .iter()
             .find(|event| event.node.as_str() == "broker-1" && matches!(event.kind, EventKind::NodeStopped { .. }));
         let stopped = stopped.map_or(0.0, |event| (event.at - 6_000_000_000) as f64 / 1e9);
-        assert!(stopped >= ended, "it ran on for {stopped} s, and the disk worked after {ended} s\n{digest}");
+        assert!(stopped >= ended, "the broker stopped at {stopped} s, before the disk healed at {ended} s\n{digest}");
     }
 }
 
 #[test]
 fn a_replaced_disk_is_filled_again_from_the_leader() {
-    let outcome = passes("replace-disk", "node = \"broker-3\"\ndown = \"9s\"");
+    let outcome = assert_fault_passes("replace-disk", "node = \"broker-3\"\ndown = \"9s\"");
     let refilled = |event: &trace::Event| {
         matches!(event.kind, EventKind::BecameFollower { log_end: 0, .. }) && event.node.as_str() == "broker-3"
     };
@@ -185,7 +191,7 @@ fn a_replaced_disk_is_filled_again_from_the_leader() {
 }
 
 #[test]
-fn rot_on_a_followers_disk_is_found_when_it_loads_its_log() {
+fn bit_rot_on_a_follower_is_detected_when_it_loads_its_log() {
     let rot = "[[fault]]\nid = \"rot\"\nat = \"1s\"\nkind = \"bit-rot\"\nnode = \"broker-3\"\npartition = \"orders/0\"\ncount = 5\nfor = \"12s\"\n";
     let crash = "[[fault]]\nid = \"it\"\nat = \"2s\"\nkind = \"crash\"\nnode = \"broker-3\"\ndown = \"6s\"\n";
     let loaded = |faults: &str| {
@@ -195,36 +201,38 @@ fn rot_on_a_followers_disk_is_found_when_it_loads_its_log() {
             EventKind::LogLoaded { log_end, .. } if event.node.as_str() == "broker-3" => Some(log_end),
             _ => None,
         };
-        outcome.events.iter().filter_map(log_end).next_back().expect("it loaded its log")
+        outcome.events.iter().filter_map(log_end).next_back().expect("broker-3 loads its log")
     };
-    assert!(loaded(&format!("{rot}{crash}")) < loaded(crash), "recovery cuts at the first bad batch");
+    assert!(loaded(&format!("{rot}{crash}")) < loaded(crash), "recovery truncates at the first corrupt batch");
 }
 
 #[test]
-fn a_fast_clock_expires_nothing_and_runs_true_again() {
-    passes("clock", "node = \"brokers\"\njump = \"1h\"\ndrift = \"5%\"\nfor = \"8s\"");
-    passes("clock", "node = \"zookeepers\"\njump = \"1h\"\ndrift = \"5%\"\nback = true\nfor = \"8s\"");
+fn a_clock_jump_with_drift_causes_no_violation_and_heals() {
+    assert_fault_passes("clock", "node = \"brokers\"\njump = \"1h\"\ndrift = \"5%\"\nfor = \"8s\"");
+    assert_fault_passes("clock", "node = \"zookeepers\"\njump = \"1h\"\ndrift = \"5%\"\nback = true\nfor = \"8s\"");
 }
 
 #[test]
-fn an_optional_fault_is_left_out_while_too_many_brokers_are_down() {
+fn an_optional_fault_is_skipped_while_too_many_brokers_are_down() {
     let first = "[[fault]]\nid = \"first\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     let second = "[[fault]]\nid = \"second\"\nat = \"2s\"\nkind = \"crash\"\nnode = \"broker-2\"\noptional = true\nmax_down = 1\n";
     let outcome = run(&format!("{first}{second}"));
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
     assert_eq!(outcome.record.faults, 1);
-    assert!(stops(&outcome, "broker-2").is_empty());
+    assert!(stop_reasons(&outcome, "broker-2").is_empty());
 }
 
 #[test]
-fn a_postponed_fault_comes_once_the_broker_is_back_in_every_isr() {
+fn a_postponed_fault_begins_once_the_broker_is_back_in_every_isr() {
     let first = "[[fault]]\nid = \"first\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\ndown = \"6s\"\n";
     let second = "[[fault]]\nid = \"second\"\nat = \"2s\"\nkind = \"crash\"\nnode = \"broker-2\"\ndown = \"5s\"\noptional = true\nmax_down = 1\n";
     let outcome = run(&format!("{first}{second}"));
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
     assert_eq!(outcome.record.faults, 2);
-    let began =
-        seconds(&outcome, |kind| matches!(kind, EventKind::FaultBegan { fault, .. } if fault.as_str() == "second"));
+    let began = first_event_seconds(
+        &outcome,
+        |kind| matches!(kind, EventKind::FaultBegan { fault, .. } if fault.as_str() == "second"),
+    );
     assert!(began > 7.0, "{began}");
 }
 
@@ -239,11 +247,11 @@ fn overlapping_faults_never_start_a_node_that_another_holds_down() {
     };
     let times: Vec<u64> =
         outcome.events.iter().filter(|event| restarted(event)).map(|event| event.at / 1_000_000).collect();
-    assert_eq!(times, [16_000], "once, when the crash is over");
+    assert_eq!(times, [16_000], "the broker restarts once, when the crash ends");
 }
 
 #[test]
-fn a_broker_that_is_down_can_get_another_disk() {
+fn the_disk_of_a_stopped_broker_can_be_replaced() {
     let crash = "[[fault]]\nid = \"crash\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-3\"\ndown = \"12s\"\n";
     let disk = "[[fault]]\nid = \"disk\"\nat = \"9s\"\nkind = \"replace-disk\"\nnode = \"broker-3\"\ndown = \"6s\"\n";
     let outcome = run(&format!("{crash}{disk}"));
@@ -252,12 +260,12 @@ fn a_broker_that_is_down_can_get_another_disk() {
 }
 
 #[test]
-fn a_leader_whose_disk_is_replaced_is_not_charged_with_what_it_had_acknowledged() {
-    passes("replace-disk", "node = \"leader(orders/0)\"\ndown = \"300ms\"");
+fn replacing_a_leaders_disk_causes_no_violation() {
+    assert_fault_passes("replace-disk", "node = \"leader(orders/0)\"\ndown = \"300ms\"");
 }
 
 #[test]
-fn a_topic_exists_once_its_fault_has_created_it_and_its_producer_starts_then() {
+fn a_producer_starts_once_a_fault_has_created_its_topic() {
     let service = r#"[[topic]]
 name = "later"
 partitions = 1
@@ -272,10 +280,14 @@ value = "100B"
         run(&format!("{service}[[fault]]\nid = \"it\"\nat = \"5s\"\nkind = \"create-topic\"\ntopic = \"later\"\n"));
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
     let is_later = |partition: &trace::Partition| partition.topic.as_str() == "later";
-    let created =
-        seconds(&outcome, |kind| matches!(kind, EventKind::PartitionCreated { partition, .. } if is_later(partition)));
-    let written =
-        seconds(&outcome, |kind| matches!(kind, EventKind::RecordSent { partition, .. } if is_later(partition)));
+    let created = first_event_seconds(
+        &outcome,
+        |kind| matches!(kind, EventKind::PartitionCreated { partition, .. } if is_later(partition)),
+    );
+    let written = first_event_seconds(
+        &outcome,
+        |kind| matches!(kind, EventKind::RecordSent { partition, .. } if is_later(partition)),
+    );
     assert!(5.0 < created && created < written && written < 6.0, "created at {created} s, written at {written} s");
     assert!(outcome.record.records.acked > 500, "{:?}", outcome.record.records);
 }

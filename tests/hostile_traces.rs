@@ -1,4 +1,4 @@
-//! A damaged trace gets an error or is read; it never panics, neither the reader nor the fold.
+//! Checks that a corrupt trace is either read or rejected, and never panics the reader or the state fold.
 
 use std::sync::LazyLock;
 
@@ -10,10 +10,10 @@ use trace::{Header, Mode, SCHEMA_VERSION, TraceReader, TraceWriter};
 
 use crate::support::plan;
 
-/// The first events of a real run, as a file.
-static SOUND: LazyLock<Vec<u8>> = LazyLock::new(|| {
+/// A valid trace file with the first events of a run.
+static VALID_TRACE: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let outcome = sim::run_plan(&plan("split-brain", 1, None, &Options::default()), &options).expect("it runs");
+    let outcome = sim::run_plan(&plan("split-brain", 1, None, &Options::default()), &options).expect("the plan runs");
     let header = Header {
         format: Header::FORMAT.into(),
         schema: SCHEMA_VERSION,
@@ -24,9 +24,9 @@ static SOUND: LazyLock<Vec<u8>> = LazyLock::new(|| {
         commit: "unknown".into(),
         dropped: 0,
     };
-    let mut writer = TraceWriter::new(Vec::new(), &header, false).expect("memory takes all");
-    outcome.events.iter().take(2500).for_each(|event| writer.event(event).expect("memory takes all"));
-    writer.finish().expect("memory takes all")
+    let mut writer = TraceWriter::new(Vec::new(), &header, false).expect("writing to memory cannot fail");
+    outcome.events.iter().take(2500).for_each(|event| writer.event(event).expect("writing to memory cannot fail"));
+    writer.finish().expect("writing to memory cannot fail")
 });
 
 fn read_all(bytes: &[u8]) -> usize {
@@ -44,8 +44,8 @@ fn read_all(bytes: &[u8]) -> usize {
 }
 
 #[test]
-fn a_sound_trace_is_read_whole() {
-    assert_eq!(read_all(&SOUND), 2500);
+fn a_valid_trace_is_read_completely() {
+    assert_eq!(read_all(&VALID_TRACE), 2500);
 }
 
 proptest! {
@@ -53,20 +53,20 @@ proptest! {
 
     #[test]
     fn damaged_bytes_never_panic(damage in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..20)) {
-        let mut bytes = SOUND.clone();
-        for (place, byte) in damage {
-            let place = place.index(bytes.len());
-            bytes[place] = byte;
+        let mut bytes = VALID_TRACE.clone();
+        for (position, byte) in damage {
+            let position = position.index(bytes.len());
+            bytes[position] = byte;
         }
         read_all(&bytes);
     }
 
     #[test]
-    fn absurd_numbers_never_panic(places in prop::collection::vec(any::<prop::sample::Index>(), 1..40), huge in any::<bool>()) {
-        let text = String::from_utf8(SOUND.clone()).expect("a trace is text");
+    fn extreme_numbers_never_panic(positions in prop::collection::vec(any::<prop::sample::Index>(), 1..40), huge in any::<bool>()) {
+        let text = String::from_utf8(VALID_TRACE.clone()).expect("a trace is text");
         let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
-        for place in places {
-            let line = place.index(lines.len() - 1) + 1;
+        for position in positions {
+            let line = position.index(lines.len() - 1) + 1;
             let number = if huge { "9223372036854775807" } else { "-9223372036854775808" };
             for field in ["base_offset", "to", "from", "log_end", "high_watermark", "offset", "log_start"] {
                 let key = format!("\"{field}\":");
@@ -81,7 +81,7 @@ proptest! {
     }
 
     #[test]
-    fn random_bytes_are_no_trace(bytes in prop::collection::vec(any::<u8>(), 0..400)) {
+    fn random_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..400)) {
         read_all(&bytes);
     }
 }

@@ -1,4 +1,4 @@
-//! Consumers of many partitions use fetch sessions (KIP-227).
+//! Checks that consumers of many partitions use fetch sessions (KIP-227).
 
 use scenario::Options;
 use sim::RunOptions;
@@ -18,7 +18,7 @@ fn a_consumer_reads_everything_without_naming_its_idle_partitions() {
         EventKind::FrameSent(frame) if frame.api == fetch => Some(frame.bytes),
         _ => None,
     });
-    // A partition takes 33 bytes, and a broker leads 50.
-    let (whole, short): (Vec<u32>, Vec<u32>) = sizes.partition(|bytes| *bytes > 500);
-    assert!(short.len() > 20 * whole.len(), "{} short requests, {} whole ones", short.len(), whole.len());
+    // A full Fetch request lists the 50 partitions that a broker leads, at 33 bytes each.
+    let (full, incremental): (Vec<u32>, Vec<u32>) = sizes.partition(|bytes| *bytes > 500);
+    assert!(incremental.len() > 20 * full.len(), "{} incremental fetches, {} full ones", incremental.len(), full.len());
 }

@@ -1,4 +1,4 @@
-//! Input files beyond their size limit are refused before they fill the memory.
+//! Checks that input files over their size limit are rejected before they exhaust memory.
 
 use std::fs;
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::process::Command;
 use crate::outputs::{assert_status, printed, with_tiny};
 use crate::support::Folder;
 
-/// Runs a shell command, in which `$0` is the program, with 4 GB of address space, and checks that it names the limit.
+/// Runs a shell command with 4 GB of address space, and asserts that it fails and names the limit. `$0` is the program.
 fn assert_refused(folder: &Folder, script: &str, limit: &str) {
     let script = format!("ulimit -v 4000000; {script}");
     let mut shell = Command::new("sh");

@@ -1,4 +1,4 @@
-//! Properties files and descriptions of topics as people have them: each setting is applied, refused, or named in a warning.
+//! Tests real-world properties files and topic descriptions: each setting is applied, rejected, or named in a warning.
 
 use std::fs;
 
@@ -11,8 +11,8 @@ use crate::support::{Folder, file, odradek};
 /// A folder with the files of tests/cases/input.
 struct Cases(Folder);
 
-/// The plan that a command printed, or none after exit status 2, and its standard error.
-struct Planned {
+/// The result of a command: the plan that it printed (`None` after exit status 2) and its standard error.
+struct PlanResult {
     plan: Option<Plan>,
     messages: String,
 }
@@ -26,22 +26,23 @@ impl Cases {
         Cases(folder)
     }
 
-    fn plan(&self, scenario: &str, arguments: &[&str]) -> Planned {
+    fn plan(&self, scenario: &str, arguments: &[&str]) -> PlanResult {
         let output = odradek(&self.0.0, &[&["plan", scenario, "--toml"], arguments].concat());
         let messages = String::from_utf8(output.stderr).unwrap();
         assert!(matches!(output.status.code(), Some(0 | 2)), "{messages}");
         let plan =
             output.status.success().then(|| Plan::parse("plan", &String::from_utf8(output.stdout).unwrap()).unwrap());
-        Planned { plan, messages }
+        PlanResult { plan, messages }
     }
 
-    /// base.toml with `--properties ARGUMENT`.
-    fn with(&self, argument: &str) -> Planned {
+    /// Plans base.toml with `--properties ARGUMENT`.
+    fn with(&self, argument: &str) -> PlanResult {
         self.plan("base.toml", &["--properties", argument])
     }
 
-    /// base.toml with a file of this text, behind `path` such as `producer.w=`.
-    fn with_text(&self, path: &str, text: &str) -> Planned {
+    /// Plans base.toml with a properties file that contains `text`. `path` is the argument's prefix, such as
+    /// `producer.w=`.
+    fn with_text(&self, path: &str, text: &str) -> PlanResult {
         self.write("it", text);
         self.with(&format!("{path}it"))
     }
@@ -50,20 +51,20 @@ impl Cases {
         fs::write(self.0.0.join(name), text).unwrap();
     }
 
-    /// The plan of the scenario that `new` writes into scenarios/ under the file's stem, with the messages of `new`.
-    fn described(&self, name: &str) -> Planned {
+    /// Runs `new --topics` on the file. Returns the plan of the generated scenario and the messages of `new`.
+    fn plan_from_topics(&self, name: &str) -> PlanResult {
         let stem = name.trim_end_matches(".txt");
         let output = odradek(&self.0.0, &["new", stem, "--topics", name]);
         let plan = output
             .status
             .success()
             .then(|| self.plan(&format!("scenarios/{stem}"), &[]).plan.expect("a valid scenario"));
-        Planned { plan, messages: String::from_utf8(output.stderr).unwrap() }
+        PlanResult { plan, messages: String::from_utf8(output.stderr).unwrap() }
     }
 }
 
-impl Planned {
-    /// Asserts that there is a plan, and one warning for each of `expected`, which contains it.
+impl PlanResult {
+    /// Asserts that there is a plan, and exactly one warning containing each of `expected`, in order.
     #[track_caller]
     fn assert_warnings(self, expected: &[&str]) -> Plan {
         let found: Vec<&str> = self.messages.split("warning: ").skip(1).collect();
@@ -133,7 +134,7 @@ fn librdkafkas_names_and_values_are_applied_with_its_defaults() {
 }
 
 #[test]
-fn a_librdkafka_file_fits_a_producer_that_calls_a_service_directly() {
+fn a_librdkafka_file_is_accepted_for_a_direct_producer() {
     let arguments = ["--properties", "producer.w=librdkafka-producer.properties", "--set", "producer.w.direct=r"];
     let planned = Cases::new("direct").plan("base.toml", &arguments);
     assert!(planned.plan.is_some(), "{}", planned.messages);
@@ -159,7 +160,7 @@ fn springs_keys_are_applied_with_its_precedence_and_units() {
 }
 
 #[test]
-fn a_file_of_another_format_or_owner_is_refused() {
+fn a_file_of_another_format_or_for_another_component_is_refused() {
     let cases = Cases::new("formats");
     cases.with("two-topics.strimzi.yaml").assert_refused("two-topics.strimzi.yaml:2: this looks like YAML");
     cases.with_text("", "{\n\"min.insync.replicas\": 2\n}").assert_refused("JSON");
@@ -190,7 +191,7 @@ fn a_file_that_describes_other_nodes_gets_a_warning_with_the_option_that_matches
 fn serve_warns_of_other_nodes_and_of_settings_that_it_does_not_apply() {
     let cases = Cases::new("serve-properties");
     cases.write("it", "process.roles=broker\nnode.id=1\nmax.connections=5\nbroker.rack=a\nsnapCount=5");
-    // The unknown setting ends the command before it starts a node.
+    // The unknown setting makes the command exit before it starts a node.
     let output = odradek(&cases.0.0, &["serve", "--properties", "it", "--set", "no.such=1"]);
     let messages = String::from_utf8(output.stderr).unwrap();
     for expected in
@@ -233,7 +234,7 @@ fn no_message_quotes_a_secret() {
     cases.write("jaas", "sasl.jaas.config=a.Module required\n  username=\"MADEUP\"\n  user_MADEUP=\"MADEUP\";");
     cases.write("joined", "num.partitions=1 \\\nssl.key.password=MADEUP");
     for name in ["pem.properties", "jaas", "joined"] {
-        for planned in [cases.with(name), cases.plan(name, &[]), cases.described(name)] {
+        for planned in [cases.with(name), cases.plan(name, &[]), cases.plan_from_topics(name)] {
             assert!(!planned.messages.is_empty() && !planned.messages.contains("MADEUP"), "{}", planned.messages);
         }
     }
@@ -244,34 +245,36 @@ fn no_message_quotes_a_secret() {
 #[test]
 fn a_description_keeps_its_placement_and_settings_in_every_form() {
     let cases = Cases::new("described");
-    let plan = cases.described("topics-table-form.txt").assert_warnings(&[]);
+    let plan = cases.plan_from_topics("topics-table-form.txt").assert_warnings(&[]);
     assert_eq!((plan.cluster.brokers, &plan.topics[0].assignment), (4, &Some(vec![vec![1, 2, 3], vec![2, 3, 4]])));
     assert_settings(&plan.topics[0].config, "min.insync.replicas=2");
-    let plan = cases.described("topics-wrapped.txt").assert_warnings(&[]);
+    let plan = cases.plan_from_topics("topics-wrapped.txt").assert_warnings(&[]);
     assert_settings(&plan.topics[0].config, "min.insync.replicas=2 unclean.leader.election.enable=true");
-    let plan = cases.described("topics-empty-value.txt").assert_warnings(&[]);
+    let plan = cases.plan_from_topics("topics-empty-value.txt").assert_warnings(&[]);
     assert_settings(&plan.topics[0].config, "cleanup.policy=delete retention.ms=-1");
-    let plan = cases.described("topics-one-partition-rf1.txt").assert_warnings(&[]);
+    let plan = cases.plan_from_topics("topics-one-partition-rf1.txt").assert_warnings(&[]);
     assert_eq!(plan.topics[0].assignment, Some(vec![vec![1], vec![2, 3, 1], vec![3, 1, 2]]));
 }
 
 #[test]
 fn a_description_that_is_incomplete_or_damaged_gets_a_warning_or_an_error() {
     let cases = Cases::new("incomplete");
-    cases.described("partial-describe.txt").assert_warnings(&["its settings are missing, and partitions may be"]);
+    cases
+        .plan_from_topics("partial-describe.txt")
+        .assert_warnings(&["its settings are missing, and partitions may be"]);
     let summary = "Topic: a PartitionCount: 2 ReplicationFactor: 1 Configs:\n";
     cases.write("short", &format!("{summary}Topic: a Partition: 1 Replicas: 7\nand so on"));
-    cases.described("short").assert_warnings(&["line 3 is not understood", "only 1 of the 2 partitions"]);
+    cases.plan_from_topics("short").assert_warnings(&["line 3 is not understood", "only 1 of the 2 partitions"]);
     cases.write("damaged", &format!("{summary}Topic: a Partition: 0 Replicas: 1,x"));
-    cases.described("damaged").assert_refused("line 2: `1,x` cannot be read as replicas");
+    cases.plan_from_topics("damaged").assert_refused("line 2: `1,x` cannot be read as replicas");
     cases.write("large", &summary.replace('2', "4000000000"));
-    cases.described("large").assert_refused("the limit is 1000");
+    cases.plan_from_topics("large").assert_refused("the limit is 1000");
 }
 
 #[test]
 fn a_replication_factor_that_was_raised_later_does_not_change_the_offsets_topic() {
     let cases = Cases::new("raised-later");
-    cases.described("topics-offsets-rf1.txt").assert_warnings(&[]);
+    cases.plan_from_topics("topics-offsets-rf1.txt").assert_warnings(&[]);
     let planned = cases.plan("topics-offsets-rf1", &["--properties", "offsets-raised-later.properties"]);
     let plan = planned
         .assert_warnings(&["offsets.topic.replication.factor is 3, but the scenario's own `__consumer_offsets` has 1"]);
@@ -305,6 +308,6 @@ fn uneven_assignments_and_the_transactions_topic_are_created_as_declared() {
 }
 
 #[test]
-fn the_table_of_limits_has_the_limit_of_the_trace_reader() {
+fn the_scenario_limits_list_the_trace_readers_line_limit() {
     assert_eq!(scenario::limits::TRACE_LINE_BYTES, trace::LINE_LIMIT as u64);
 }

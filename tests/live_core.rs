@@ -1,10 +1,11 @@
-//! Settle may heal a live core alone: it recovers, what stays broken stays broken, and only a proof excuses.
+//! Tests runs in which settle heals only a live core: the core must recover, other faults stay, and an exemption needs
+//! a proof.
 
 use scenario::Plan;
 use sim::{Outcome, RunOptions, Verdict};
 use trace::{EventKind, Mode};
 
-/// Broker 1 leads, and is the controller with this seed.
+/// Runs a scenario with this live core and fault. Broker 1 is the leader and, with this seed, the controller.
 fn run(core: &str, fault: &str) -> Outcome {
     let text = format!(
         r#"schema = 1
@@ -56,7 +57,7 @@ fn healed(outcome: &Outcome) -> bool {
 const CORE: &str = r#"["broker-2", "broker-3", "zk-1", "zk-2"]"#;
 
 #[test]
-fn a_core_elects_a_leader_of_its_own_when_the_old_one_is_gone_for_ever() {
+fn the_core_elects_a_new_leader_when_the_old_one_stays_isolated() {
     let outcome = run(CORE, "kind = \"isolate\"\nnode = \"broker-1\"");
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
     assert!(outcome.record.excused.is_empty(), "{:?}", outcome.record.excused);
@@ -64,17 +65,17 @@ fn a_core_elects_a_leader_of_its_own_when_the_old_one_is_gone_for_ever() {
 }
 
 #[test]
-fn a_machine_outside_the_core_that_lost_power_may_lack_what_it_had_not_synced() {
+fn a_broker_outside_the_core_may_lose_unsynced_data_in_a_power_loss() {
     let outcome = run(CORE, "kind = \"power-loss\"\nnode = \"broker-1\"");
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
-    assert!(!healed(&outcome), "it stays off");
+    assert!(!healed(&outcome), "the broker stays off");
 }
 
 #[test]
-fn a_leader_outside_the_core_that_keeps_its_session_is_an_excuse_that_is_printed() {
+fn a_leader_outside_the_core_that_keeps_its_session_is_reported_as_an_exemption() {
     let outcome = run(CORE, "kind = \"partition\"\nfrom = \"broker-1\"\nto = \"other(brokers)\"\ndirection = \"both\"");
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
-    let [excuse] = &outcome.record.excused[..] else { panic!("one excuse: {:?}", outcome.record.excused) };
+    let [excuse] = &outcome.record.excused[..] else { panic!("expected one exemption: {:?}", outcome.record.excused) };
     assert!(excuse.contains("broker-1, is outside the live core and its session lives"), "{excuse}");
     assert!(outcome.tables.contains(excuse));
 }

@@ -1,19 +1,20 @@
-//! Tests of the whole: scenarios and their digests, determinism, the command line.
+//! End-to-end tests: scenarios and their digests, determinism, and the command line.
 
-// Tests look at files and start processes; they are no part of the simulated world.
+// The tests read files and start processes, and run outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
-mod answers;
 mod as_kafka;
 mod buggify;
 mod causes;
 mod command_line;
+mod common_questions;
 mod conditions;
 mod control;
 mod determinism;
 mod evidence;
 mod fates;
 mod faults;
+mod follower_fetching;
 mod hostile_traces;
 mod idle_partitions;
 mod input_sizes;
@@ -21,19 +22,18 @@ mod kafka;
 mod kafka_files;
 mod keys;
 mod live_core;
-mod nearest;
 mod outputs;
 mod own_cluster;
 mod pages;
 mod real_sockets;
-// Our own clients against a real cluster, shared with the tests of crate serve.
+// Helpers that run Odradek's clients against a real cluster. Shared with the tests of crate `serve`.
 #[path = "../crates/serve/tests/serve/load.rs"]
 mod load;
+mod random_streams;
 mod scenarios;
 mod screen;
 mod serving;
 mod stories;
-mod streams;
 mod supervisor;
 mod support;
 mod sweeps;

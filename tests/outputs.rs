@@ -1,4 +1,4 @@
-//! Commands replace only the files that they write, and never an input.
+//! Checks that commands replace only their own output files, and never an input.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,26 +8,26 @@ use std::process::Output;
 
 use serde_json::Value;
 
-use crate::support::{Folder, command, file, odradek, odradek_reads};
+use crate::support::{Folder, command, file, odradek, odradek_with_stdin};
 
 /// A scenario named `tiny` that passes.
 pub const TINY: &str = include_str!("cases/files/tiny.toml");
-/// Added to [`TINY`], makes every run fail.
+/// Makes every run fail when appended to [`TINY`].
 pub const FAILS: &str = "[expect]\nnever = [\"acked(t) > 1\"]\n";
 
-/// A new folder that holds [`TINY`] as `tiny.toml`.
+/// Creates a folder that contains [`TINY`] as `tiny.toml`.
 pub fn with_tiny(name: &str) -> Folder {
     let folder = Folder::new(name);
     fs::write(folder.0.join("tiny.toml"), TINY).unwrap();
     folder
 }
 
-/// Standard output and standard error.
+/// Returns standard output followed by standard error.
 pub fn printed(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
-/// Runs the program with arguments that are separated by spaces, checks its exit status, and returns what it printed.
+/// Runs the program with space-separated arguments, asserts its exit status, and returns its output.
 pub fn assert_status(folder: &Folder, arguments: &str, status: i32) -> String {
     let output = odradek(&folder.0, &arguments.split(' ').collect::<Vec<_>>());
     assert_eq!(output.status.code(), Some(status), "{arguments}: {}", printed(&output));
@@ -50,7 +50,8 @@ fn names(folder: &Path) -> Vec<String> {
     contents(folder).keys().map(|path| path.strip_prefix(folder).unwrap().display().to_string()).collect()
 }
 
-/// The intent of the plan in each run directory below `root`, by the directory's first component up to a hash.
+/// Returns a name and the plan's intent for each run directory below `root`. The name is the first path component,
+/// without the hash after `@`.
 fn intents(root: &Path) -> Vec<(String, String)> {
     let plans = contents(root).into_iter().filter(|(path, _)| path.ends_with("plan.toml"));
     let intent = |(path, text): (PathBuf, Vec<u8>)| {
@@ -139,7 +140,7 @@ fn no_output_replaces_an_input_under_any_name() {
 }
 
 #[test]
-fn a_users_file_with_the_name_of_an_output_is_not_taken_for_one() {
+fn a_users_file_with_the_name_of_an_output_is_not_overwritten() {
     let folder = with_tiny("lookalikes");
     fs::create_dir(folder.0.join("mine")).unwrap();
     fs::write(folder.0.join("mine/plan.toml"), TINY).unwrap();
@@ -151,7 +152,7 @@ fn a_users_file_with_the_name_of_an_output_is_not_taken_for_one() {
 }
 
 #[test]
-fn an_export_that_fails_leaves_the_old_file_and_one_to_standard_output_follows_what_is_there() {
+fn a_failed_export_keeps_the_old_file_and_an_export_to_stdout_appends() {
     let folder = with_tiny("atomic");
     assert_status(&folder, "run tiny.toml --out r", 0);
     let trace = trace::TraceReader::new(fs::File::open(folder.0.join("r/trace.jsonl.zst")).unwrap()).unwrap();
@@ -173,7 +174,7 @@ fn an_export_that_fails_leaves_the_old_file_and_one_to_standard_output_follows_w
 }
 
 #[test]
-fn two_scenarios_of_one_name_get_a_run_directory_each() {
+fn two_scenarios_with_the_same_name_get_separate_run_directories() {
     let folder = Folder::new("one-name");
     let write = |file: &str, intent: &str| fs::write(folder.0.join(file), with_intent(intent)).unwrap();
     let assert_intents = |expected: [(&str, &str); 2]| {
@@ -193,13 +194,13 @@ fn two_scenarios_of_one_name_get_a_run_directory_each() {
 
     fs::remove_file(folder.0.join("a.toml")).unwrap();
     for intent in ["piped", "piped again"] {
-        assert!(odradek_reads(&folder.0, &["run", "-"], with_intent(intent).as_bytes()).status.success());
+        assert!(odradek_with_stdin(&folder.0, &["run", "-"], with_intent(intent).as_bytes()).status.success());
         assert_intents([("tiny", intent), ("tiny@", "b, edited")]);
     }
 }
 
 #[test]
-fn a_sweep_keeps_and_reports_two_scenarios_of_one_name_apart() {
+fn a_sweep_keeps_two_scenarios_with_the_same_name_apart() {
     let folder = Folder::new("one-name-sweep");
     for name in ["a", "b"] {
         fs::write(folder.0.join(format!("{name}.toml")), with_intent(name) + FAILS).unwrap();

@@ -1,4 +1,4 @@
-//! Runs with what someone's own cluster has: its topics, and the settings of its brokers and clients, from Kafka's own files.
+//! Tests runs that take their topics and their broker and client settings from the files of a user's Kafka cluster.
 
 use std::fs;
 use std::process::Output;
@@ -9,7 +9,7 @@ use trace::{EventKind, Mode};
 
 use crate::support::{Folder, file, odradek};
 
-/// What the files that come with Kafka set, and a few that people add.
+/// The settings of Kafka's sample `server.properties`, and a few common additions.
 const BROKER: &str = "# Server Basics\nbroker.id=0\nnum.network.threads=3\nnum.io.threads=8\nsocket.request.max.bytes=104857600\n\
     log.dirs=/var/lib/kafka-1,\\\n   /var/lib/kafka-2\nnum.partitions=1\noffsets.topic.replication.factor=3\noffsets.topic.num.partitions=50\n\
     transaction.state.log.min.isr=2\nlog.retention.hours=168\nzookeeper.connect=localhost:2181\nmin.insync.replica=2\n\
@@ -22,7 +22,7 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// `odradek COMMAND mail.toml` with the three files, and more arguments.
+/// Runs `odradek COMMAND mail.toml` with the three properties files and further arguments.
 fn with_files(folder: &Folder, command: &str, more: &[&str]) -> Output {
     for (name, text) in [("server", BROKER), ("producer", PRODUCER), ("consumer", CONSUMER)] {
         fs::write(folder.0.join(format!("{name}.properties")), text).unwrap();
@@ -40,11 +40,11 @@ fn with_files(folder: &Folder, command: &str, more: &[&str]) -> Output {
 }
 
 #[test]
-fn a_run_takes_the_settings_of_kafkas_own_files_and_names_those_that_change_nothing() {
+fn a_plan_applies_properties_files_and_lists_the_settings_that_it_ignores() {
     let folder = Folder::new("properties");
     let output = with_files(&folder, "plan", &["--toml", "--set", "cluster.config.num.io.threads=4"]);
-    let (plan, said) = (text(&output.stdout), text(&output.stderr));
-    assert!(output.status.success(), "{said}");
+    let (plan, output_text) = (text(&output.stdout), text(&output.stderr));
+    assert!(output.status.success(), "{output_text}");
     for wanted in [
         "num.io.threads = 4",
         "log.dirs = \"/var/lib/kafka-1,/var/lib/kafka-2\"",
@@ -55,22 +55,22 @@ fn a_run_takes_the_settings_of_kafkas_own_files_and_names_those_that_change_noth
         "batch.size = 32768",
         "partition.assignment.strategy = \"cooperative-sticky\"",
         "max.poll.records = 50",
-        // The scenario's own settings stay where the file says nothing.
+        // The scenario's settings remain unless the file overrides them.
         "replica.lag.time.max.ms = 10000",
     ] {
         assert!(plan.contains(wanted), "{wanted} is missing in {plan}");
     }
-    let idle = "server.properties: not simulated: broker.id, num.network.threads, socket.request.max.bytes, \
+    let not_simulated = "server.properties: not simulated: broker.id, num.network.threads, socket.request.max.bytes, \
                 zookeeper.connection.timeout.ms, ssl.keystore.password\n";
-    assert!(said.contains(idle), "{said}");
+    assert!(output_text.contains(not_simulated), "{output_text}");
     let misspelt = "warning: server.properties:14: `min.insync.replica` is not applied, and may change the result\n\
                     help: did you mean `min.insync.replicas`?";
-    assert!(said.contains(misspelt), "{said}");
-    assert!(said.contains("`__consumer_offsets` has 1, and that counts"), "{said}");
-    assert!(!said.contains("swordfish") && !plan.contains("swordfish"), "a secret stays one");
+    assert!(output_text.contains(misspelt), "{output_text}");
+    assert!(output_text.contains("`__consumer_offsets` has 1, and that counts"), "{output_text}");
+    assert!(!output_text.contains("swordfish") && !plan.contains("swordfish"), "the password must not be printed");
 }
 
-/// As Kafka 4 prints them, with a topic as Kafka 2.3 does.
+/// Topic descriptions in the format of Kafka 4, and one in that of Kafka 2.3.
 const TOPICS: &str = "\
 Topic: orders.v1\tTopicId: IzKxD9XvSfKQOtYNPSGVnQ\tPartitionCount: 2\tReplicationFactor: 3\tConfigs: cleanup.policy=compact,delete,min.insync.replicas=2
 \tTopic: orders.v1\tPartition: 0\tLeader: 101\tReplicas: 101,102,103\tIsr: 101,102,103\tElr: \tLastKnownElr: 
@@ -83,7 +83,7 @@ Topic:audit\tPartitionCount:1\tReplicationFactor:1\tConfigs:
 #[test]
 fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
     let folder = Folder::new("topics");
-    // Windows and tables in documents change what separates the columns.
+    // Pasting on Windows or from a document changes the line endings and the column separators.
     for (name, described) in [("mine", TOPICS.to_owned()), ("pasted", TOPICS.replace('\t', "  ").replace('\n', "\r\n"))]
     {
         fs::write(folder.0.join("topics.txt"), described).unwrap();
@@ -116,17 +116,17 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
 fn a_run_with_files_can_be_repeated_as_printed() {
     let folder = Folder::new("properties-again");
     let output = with_files(&folder, "run", &["--trace", "none"]);
-    let said = text(&output.stdout);
-    assert!(output.status.success(), "{said}{}", text(&output.stderr));
-    let again = said.lines().find_map(|line| line.trim().strip_prefix("again:")).expect("a command");
-    let words: Vec<&str> = again.split_whitespace().skip(1).collect();
-    assert_eq!(words.iter().filter(|word| **word == "--properties").count(), 3, "{again}");
-    let repeated = odradek(&folder.0, &words);
+    let output_text = text(&output.stdout);
+    assert!(output.status.success(), "{output_text}{}", text(&output.stderr));
+    let again = output_text.lines().find_map(|line| line.trim().strip_prefix("again:")).expect("a command");
+    let arguments: Vec<&str> = again.split_whitespace().skip(1).collect();
+    assert_eq!(arguments.iter().filter(|word| **word == "--properties").count(), 3, "{again}");
+    let repeated = odradek(&folder.0, &arguments);
     assert!(repeated.status.success(), "{}", text(&repeated.stderr));
 }
 
 #[test]
-fn a_line_that_kafka_would_refuse_is_cited() {
+fn an_invalid_properties_line_is_reported_with_file_and_line() {
     let folder = Folder::new("properties-refused");
     for (line, wanted) in [
         ("min.insync.replicas=two", "it.properties:2: `min.insync.replicas` takes a whole number, not `two`"),
@@ -193,7 +193,8 @@ settle = "10s"
             |it| matches!(&it.kind, EventKind::BecameLeader { partition, .. } if orders(partition.topic.as_str())),
         );
         let led: Vec<u64> = led.map(|event| event.at).collect();
-        let waited = led.iter().max().expect("they have leaders") - decided.expect("the controller decides").at;
+        let waited =
+            led.iter().max().expect("the partitions have leaders") - decided.expect("the controller decides").at;
         assert_eq!(led.len(), 1000, "{metadata}");
         assert!(waited < 1_000_000_000, "{metadata}: the last leader came after {waited} ns");
     }

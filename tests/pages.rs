@@ -1,4 +1,4 @@
-//! The pages of the repository: their sample output is the program's, and their links lead somewhere.
+//! Checks the repository's Markdown pages: sample output must match the program's, and links must resolve.
 //!
 //! All `console` blocks of a page run in order in one empty folder. A line that begins with `$ ` is a command, and the lines below it are its
 //! standard output and error, where a line `...` matches any lines and `[..]` any text. A `toml` block whose first line is `# NAME.toml` is
@@ -49,7 +49,7 @@ fn output(folder: &Path, command: &str) -> String {
     fs::read_to_string(log).unwrap()
 }
 
-/// The commands of a page whose output differs, each with that output.
+/// Returns the commands of a page whose actual output differs from the sample, each with its actual output.
 fn stale_samples(page: &Path) -> Vec<String> {
     let (text, folder) = (fs::read_to_string(page).unwrap(), Folder::new("page"));
     ["bin", "work"].iter().for_each(|name| fs::create_dir(folder.0.join(name)).unwrap());
@@ -109,7 +109,7 @@ fn a_sample_matches_only_output_with_its_lines_in_order() {
 }
 
 #[test]
-fn the_sample_output_of_every_page_is_what_its_commands_print() {
+fn the_sample_output_of_every_page_matches_the_program() {
     let stale: Vec<String> = pages(root()).iter().flat_map(|page| stale_samples(page)).collect();
     assert!(stale.is_empty(), "{}", stale.join("\n"));
 }

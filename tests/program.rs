@@ -1,10 +1,9 @@
-//! The binary `odradek`, for the tests of the command line.
+//! Builds the `odradek` binary for the command-line tests.
 //!
-//! Only here, never in the program that is shipped, an environment variable plants what no run may hold: a component that
-//! looks at the world outside. The worker is put behind a proxy that moves one fault by as many microseconds as the number
-//! of the process.
+//! Unlike the shipped program, this one can inject nondeterminism, selected by an environment variable: the worker then
+//! runs behind a proxy that delays one fault by the process ID in microseconds.
 
-// It starts processes and looks at its environment: it is no part of the simulated world.
+// This binary starts processes and reads its environment, outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 use std::io::{BufRead, Write};
@@ -12,7 +11,7 @@ use std::process::{Command, ExitCode, Stdio};
 
 use serde_json::Value;
 
-/// Names a fault's time, in whole seconds; it must stand in the plan once.
+/// The variable with the time of the fault to delay, in whole seconds. That time must appear exactly once in the plan.
 const PLANT: &str = "ODRADEK_TEST_PLANT_NONDETERMINISM_AT";
 
 fn main() -> ExitCode {
@@ -31,7 +30,7 @@ fn proxy(time: &str) -> ExitCode {
         let mut job: Value = serde_json::from_str(&line.expect("a job can be read")).expect("a job is JSON");
         let plan = job["plan"].as_str().expect("a job has a plan");
         let (from, to) = (format!("at = \"{time}s\""), format!("at = \"{time}.{:06}s\"", std::process::id()));
-        assert_eq!(plan.matches(&from).count(), 1, "{from} stands once in {plan}");
+        assert_eq!(plan.matches(&from).count(), 1, "{from} must appear once in {plan}");
         job["plan"] = plan.replace(&from, &to).into();
         writeln!(jobs, "{job}").expect("the worker takes a job");
     }

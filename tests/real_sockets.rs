@@ -1,4 +1,5 @@
-//! The same scenario on real sockets, files and time, judged by the same oracles. Conditions are asked for, never times.
+//! Runs one scenario both simulated and on real sockets, files and time, with the same oracles. The assertions check
+//! conditions, not latencies.
 
 use scenario::{Plan, Scenario};
 use sim::{Outcome, RunOptions, Verdict};
@@ -60,7 +61,7 @@ fn plan() -> Plan {
     scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn holds(outcome: &Outcome) {
+fn assert_passes_without_loss(outcome: &Outcome) {
     let record = &outcome.record;
     assert_eq!(record.verdict, Verdict::Pass, "{}\n{}\n{}", record.reason, outcome.digest.render(true), outcome.tables);
     assert_eq!(record.faults, 2, "both faults hit something");
@@ -74,14 +75,14 @@ fn holds(outcome: &Outcome) {
 }
 
 #[test]
-fn one_scenario_holds_simulated_and_on_real_sockets() {
+fn one_scenario_passes_both_simulated_and_on_real_sockets() {
     let plan = plan();
     let simulated = run(&plan);
-    holds(&simulated);
+    assert_passes_without_loss(&simulated);
     let folder = Folder::new("real-sockets");
     let real = sim::run_plan_really(&plan, &RunOptions::default(), &folder.0).unwrap_or_else(|error| panic!("{error}"));
-    holds(&real);
+    assert_passes_without_loss(&real);
     assert!(real.record.fingerprint.is_empty() && !simulated.record.fingerprint.is_empty());
     assert!(real.record.simulated_seconds >= 19.0, "real time is not skipped");
-    assert!(folder.0.join("broker-1/data/orders-0").is_dir(), "its files are real ones");
+    assert!(folder.0.join("broker-1/data/orders-0").is_dir(), "the log must be on the real file system");
 }

@@ -1,4 +1,4 @@
-//! Every shipped scenario passes on its pinned plans, and its digest is the one that was reviewed.
+//! Checks that every shipped scenario passes with its pinned seeds, and that its digest matches the snapshot.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,14 +8,14 @@ use sim::Verdict;
 
 use crate::support::{file, plan, run, take};
 
-/// The pinned plans of each scenario. Without `ODRADEK_ALL_SEEDS` only the first runs, under its own schedule.
+/// The pinned seeds. Without `ODRADEK_ALL_SEEDS`, only the first runs, with its default schedule.
 const SEEDS: [u64; 2] = [1, 2];
-/// Other orders of scheduling, under which a digest must stay the same.
+/// Further schedule seeds, which must not change a digest.
 const SCHEDULES: [u64; 4] = [101, 102, 103, 104];
 
-/// Scenarios whose story depends on the order of scheduling, since it is about single seconds or about who becomes the controller. Their
-/// answer does not.
-const VARIED: [&str; 6] = [
+/// Scenarios without a snapshot. Their digest depends on the schedule, through exact timing or the choice of
+/// controller; their verdict does not.
+const SCHEDULE_DEPENDENT: [&str; 6] = [
     "exactly-once",
     "rolling-update-with-reassignment",
     "throttled-reassignment",
@@ -24,36 +24,36 @@ const VARIED: [&str; 6] = [
     "flaws/aborted-list-misfilter",
 ];
 
-/// Scenarios about a race between single records. Their digests are reviewed; under another schedule the race may end otherwise, and the answer
-/// stays the same.
+/// Scenarios about a race between single records. They have snapshots, but under another schedule only the verdict must
+/// stay the same.
 const RACES: [&str; 3] =
     ["flaws/same-leader-skip-truncate", "flaws/verify-then-append-race", "flaws/stale-generation-commit"];
 
 /// A scenario's variants, or the scenario itself if it has none.
 fn variants(name: &str) -> Vec<Option<String>> {
-    let text = std::fs::read_to_string(file(&format!("scenarios/{name}.toml"))).expect("it can be read");
+    let text = std::fs::read_to_string(file(&format!("scenarios/{name}.toml"))).expect("the scenario can be read");
     let scenario = scenario::Scenario::parse(name, &text).unwrap_or_else(|error| panic!("{error}"));
     let variants: Vec<_> = scenario.variants.into_iter().map(|variant| Some(variant.name)).collect();
     if variants.is_empty() { vec![None] } else { variants }
 }
 
-fn passes_with_its_reviewed_digest(name: &str) {
+fn assert_variants_match_snapshots(name: &str) {
     let variants = variants(name);
     let count = variants.len();
-    for (place, variant) in variants.into_iter().enumerate() {
-        // The variants of a scenario share the schedules.
-        let schedules = take(SCHEDULES, 0).skip(place % SCHEDULES.len()).step_by(count);
-        passes_as_reviewed(name, variant, schedules);
+    for (index, variant) in variants.into_iter().enumerate() {
+        // The schedules are divided among a scenario's variants.
+        let schedules = take(SCHEDULES, 0).skip(index % SCHEDULES.len()).step_by(count);
+        assert_variant_matches_snapshots(name, variant, schedules);
     }
 }
 
-fn passes_as_reviewed(name: &str, variant: Option<String>, schedules: impl Iterator<Item = u64>) {
+fn assert_variant_matches_snapshots(name: &str, variant: Option<String>, schedules: impl Iterator<Item = u64>) {
     let run = |seed, schedule| {
         let plan = plan(name, seed, schedule, &Options { variant: variant.clone(), ..Options::default() });
         let options = sim::RunOptions { variant: variant.clone(), ..sim::RunOptions::default() };
         sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
     };
-    let (is_varied, is_race) = (VARIED.contains(&name), RACES.contains(&name));
+    let (is_schedule_dependent, is_race) = (SCHEDULE_DEPENDENT.contains(&name), RACES.contains(&name));
     let name = variant.as_ref().map_or(name.to_owned(), |variant| format!("{name}/{variant}"));
     // One run of a large cluster costs as much as a hundred others.
     let is_large = name.contains("/thousand-");
@@ -62,8 +62,8 @@ fn passes_as_reviewed(name: &str, variant: Option<String>, schedules: impl Itera
         let outcome = run(seed, None);
         let digest = outcome.digest.render(false);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{name}, seed {seed}: {}\n{digest}", outcome.record.reason);
-        if !is_varied {
-            is_as_reviewed(&format!("{name}-{seed}"), &digest);
+        if !is_schedule_dependent {
+            assert_digest_matches_snapshot(&format!("{name}-{seed}"), &digest);
         }
         digests.push(digest);
     }
@@ -72,7 +72,7 @@ fn passes_as_reviewed(name: &str, variant: Option<String>, schedules: impl Itera
     }
     for schedule in schedules {
         let outcome = run(SEEDS[0], Some(schedule));
-        if is_varied || is_race {
+        if is_schedule_dependent || is_race {
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{name}, {schedule}: {}", outcome.record.reason);
             continue;
         }
@@ -81,7 +81,7 @@ fn passes_as_reviewed(name: &str, variant: Option<String>, schedules: impl Itera
     }
 }
 
-fn is_as_reviewed(name: &str, digest: &str) {
+fn assert_digest_matches_snapshot(name: &str, digest: &str) {
     assert!(digest.lines().count() <= 40, "{name}: a digest has at most 40 lines\n{digest}");
     let mut settings = insta::Settings::clone_current();
     settings.set_snapshot_path(file("snapshots"));
@@ -90,33 +90,33 @@ fn is_as_reviewed(name: &str, digest: &str) {
     settings.bind(|| insta::assert_snapshot!(name.replace('/', "-"), digest));
 }
 
-/// These have controllers already, in some variant or in all, or are about ZooKeeper.
-const OF_ZOOKEEPER: [&str; 5] =
+/// Scenarios that already use KRaft in at least one variant, or that are about ZooKeeper.
+const NOT_RERUN_WITH_KRAFT: [&str; 5] =
     ["zookeeper-quorum-lost", "zookeeper-or-kraft", "eligible-leaders", "exactly-once", "duplicates-after-restart"];
 
 #[test]
-fn scenarios_that_do_not_speak_of_zookeeper_pass_without_it() {
-    for name in take(PLAIN.iter().filter(|name| !OF_ZOOKEEPER.contains(name)), 3) {
+fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
+    for name in take(PLAIN.iter().filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
         for variant in variants(name) {
             let label = variant.as_ref().map_or_else(|| (*name).to_owned(), |variant| format!("{name}/{variant}"));
             let set = vec!["cluster.controllers=3".to_owned()];
             let outcome = run(&plan(name, 1, None, &Options { variant, set, ..Options::default() }));
             let digest = outcome.digest.render(false);
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{label}: {}\n{digest}", outcome.record.reason);
-            if !VARIED.contains(name) {
-                is_as_reviewed(&format!("kraft-{label}"), &digest);
+            if !SCHEDULE_DEPENDENT.contains(name) {
+                assert_digest_matches_snapshot(&format!("kraft-{label}"), &digest);
             }
         }
     }
 }
 
 #[test]
-fn brokers_can_be_the_controllers_as_well() {
+fn a_scenario_passes_with_combined_brokers_and_controllers() {
     let set = vec![r#"cluster.controllers="combined""#.to_owned()];
     let outcome = run(&plan("broker-outage-is-invisible", 1, None, &Options { set, ..Options::default() }));
     let digest = outcome.digest.render(false);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
-    is_as_reviewed("combined-broker-outage-is-invisible", &digest);
+    assert_digest_matches_snapshot("combined-broker-outage-is-invisible", &digest);
 }
 
 #[test]
@@ -126,10 +126,10 @@ fn with_transactions_version_2_no_late_record_leaves_a_transaction_hanging() {
         run(&plan("flaws/hanging-txn", 1, None, &Options { set, ..Options::default() })).record.violations.len()
     };
     assert!(violations(&[]) > 0);
-    assert_eq!(violations(&["cluster.controllers=3"]), 0, "each transaction has an epoch of its own (KIP-890)");
+    assert_eq!(violations(&["cluster.controllers=3"]), 0, "each transaction has its own epoch (KIP-890)");
 }
 
-/// Control runs need `ODRADEK_ALL_SEEDS`.
+/// Asserts that the scenario passes without its flaws. Runs only with `ODRADEK_ALL_SEEDS`.
 fn assert_control_runs_are_clean(name: &str) {
     for seed in take(SEEDS, 0) {
         let options = Options { without_flaws: true, ..Options::default() };
@@ -143,19 +143,20 @@ macro_rules! scenarios {
     ($($test:ident: $name:literal,)*) => {
         $(#[test]
         fn $test() {
-            passes_with_its_reviewed_digest($name);
+            assert_variants_match_snapshots($name);
         })*
 
         const PLAIN: &[&str] = &[$($name),*];
     };
 }
 
-/// Scenarios that pass because something goes wrong: what it is, and that nothing does in the control run.
+/// Defines tests for scenarios that expect a violation: the digest must match, and the control run must have no
+/// violation.
 macro_rules! caught {
     ($($test:ident: $name:literal,)*) => {
         $(#[test]
         fn $test() {
-            passes_with_its_reviewed_digest($name);
+            assert_variants_match_snapshots($name);
             assert_control_runs_are_clean($name);
         })*
 
@@ -296,7 +297,7 @@ fn collect(folder: &Path, prefix: &str, names: &mut BTreeSet<String>) {
         let path = entry.expect("scenarios/ can be listed").path();
         let stem = path.file_stem().expect("every entry has a name").to_string_lossy().into_owned();
         if path.is_dir() {
-            // Regressions are plans, and chaos is for sweeps: both have tests of their own.
+            // Regression plans and chaos scenarios have separate tests.
             if stem != "regressions" && stem != "chaos" {
                 collect(&path, &format!("{prefix}{stem}/"), names);
             }
@@ -306,7 +307,7 @@ fn collect(folder: &Path, prefix: &str, names: &mut BTreeSet<String>) {
     }
 }
 
-/// A few seeds of each; sweeps run thousands.
+/// Runs only a few seeds of each scenario; sweeps run thousands.
 #[test]
 fn every_chaos_scenario_passes_on_its_first_seeds() {
     let mut names = BTreeSet::new();

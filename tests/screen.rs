@@ -1,4 +1,4 @@
-//! The screen that `run` prints, and `explain` for the words on it.
+//! Tests the output of `run`, and that `explain` knows the terms in it.
 
 use std::process::Command;
 
@@ -13,7 +13,7 @@ fn run(arguments: &[&str]) -> String {
         .replace(env!("CARGO_BIN_EXE_odradek-under-test"), "cargo run --release --")
 }
 
-/// The cells of the first line that begins with this cell.
+/// Returns the cells of the first line whose first cell is `first`.
 fn row<'a>(screen: &'a str, first: &str) -> Vec<&'a str> {
     let cells = |line: &'a str| line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect::<Vec<_>>();
     screen
@@ -36,7 +36,7 @@ fn the_mail_run_fits_50_lines_of_100_columns_and_has_one_verdict() {
 }
 
 #[test]
-fn an_expected_loss_is_in_the_verdict_line_and_the_table_but_the_json_reason_stays() {
+fn an_expected_loss_appears_in_the_verdict_line_and_the_table_but_not_in_the_json_reason() {
     let (screen, json) = (run(&["acks-one-loses"]), run(&["acks-one-loses", "--json"]));
     let record: serde_json::Value = serde_json::from_str(&json).unwrap();
     let [acked, lost] = ["acked", "lost"].map(|count| record["records"][count].as_u64().unwrap());
@@ -126,7 +126,7 @@ fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
 }
 
 #[test]
-fn a_group_that_reads_input_and_output_of_a_processor_does_nothing_twice_and_waits_per_topic() {
+fn a_group_that_reads_a_processors_input_and_output_reprocesses_nothing_and_has_a_wait_per_topic() {
     let text = include_str!("cases/screen/input-and-output.toml");
     let outcome = crate::support::run(&scenario::Scenario::parse("it", text).unwrap().resolve(1, None).unwrap());
     assert_eq!(outcome.record.groups["audit"].reprocessed, 0);

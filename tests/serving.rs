@@ -1,4 +1,4 @@
-//! `odradek serve` as a person meets it: processes, signals, ports, files.
+//! Tests `odradek serve` as a process: signals, ports and files.
 
 use std::io::{BufRead, BufReader, Read};
 use std::net::IpAddr;
@@ -12,20 +12,20 @@ use serve::{Layout, Wishes};
 use crate::load::{DEADLINE, Load, check_records, create_topic, is_in_sync, read_topic, until};
 use crate::support::{Folder, odradek};
 
-/// Sessions of a few seconds, so that nobody waits long for the dead.
-const QUICK: [&str; 4] = ["--set", "tickTime=1000", "--set", "zookeeper.session.timeout.ms=6000"];
+/// Short sessions, so that dead nodes are detected quickly.
+const SHORT_SESSIONS: [&str; 4] = ["--set", "tickTime=1000", "--set", "zookeeper.session.timeout.ms=6000"];
 
-/// A process that serves. It is killed with the test.
-pub struct Serving {
+/// A running `odradek serve` process, killed on drop.
+pub struct ServeProcess {
     pub process: Child,
     out: BufReader<ChildStdout>,
 }
 
-impl Serving {
-    pub fn start(folder: &Path, arguments: &[&str]) -> Serving {
+impl ServeProcess {
+    pub fn start(folder: &Path, arguments: &[&str]) -> ServeProcess {
         let mut process = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
             .arg("serve")
-            .args(QUICK)
+            .args(SHORT_SESSIONS)
             .args(arguments)
             .arg("--json")
             .current_dir(folder)
@@ -34,15 +34,15 @@ impl Serving {
             .spawn()
             .expect("the program starts");
         let out = BufReader::new(process.stdout.take().expect("stdout is piped"));
-        Serving { process, out }
+        ServeProcess { process, out }
     }
 
-    /// Waits for the line that says that it is ready.
+    /// Waits for the `ready` line and returns it.
     pub fn ready(&mut self) -> Value {
         let mut line = String::new();
         self.out.read_line(&mut line).unwrap();
         let ready: Value = serde_json::from_str(&line).unwrap_or_else(|error| {
-            panic!("no ready line but `{line}` ({error}): {}", self.said());
+            panic!("no ready line but `{line}` ({error}): {}", self.stderr_text());
         });
         assert_eq!(ready["type"], "ready");
         ready
@@ -54,27 +54,27 @@ impl Serving {
     }
 
     pub fn wait(&mut self) -> ExitStatus {
-        let begun = Instant::now();
+        let started = Instant::now();
         loop {
             if let Some(status) = self.process.try_wait().unwrap() {
                 return status;
             }
-            assert!(begun.elapsed() < DEADLINE, "it does not end");
+            assert!(started.elapsed() < DEADLINE, "the process did not exit in time");
             std::thread::sleep(Duration::from_millis(20));
         }
     }
 
-    /// What it said on standard error; waits for its end.
-    pub fn said(&mut self) -> String {
-        let mut said = String::new();
+    /// Reads standard error until the process exits.
+    pub fn stderr_text(&mut self) -> String {
+        let mut stderr_text = String::new();
         if let Some(mut stderr) = self.process.stderr.take() {
-            stderr.read_to_string(&mut said).unwrap();
+            stderr.read_to_string(&mut stderr_text).unwrap();
         }
-        said
+        stderr_text
     }
 }
 
-impl Drop for Serving {
+impl Drop for ServeProcess {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
@@ -82,9 +82,9 @@ impl Drop for Serving {
 }
 
 #[test]
-fn a_cluster_says_when_it_is_ready_and_ends_well_when_asked() {
+fn a_cluster_reports_readiness_and_shuts_down_cleanly_on_sigterm() {
     let folder = Folder::new("serving");
-    let mut serving = Serving::start(&folder.0, &["--port", "0", "--zookeeper-port", "0"]);
+    let mut serving = ServeProcess::start(&folder.0, &["--port", "0", "--zookeeper-port", "0"]);
     let ready = serving.ready();
     let data = ready["data"].as_str().unwrap().to_owned();
     assert!(Path::new(&data).join("broker-3").is_dir());
@@ -96,44 +96,51 @@ fn a_cluster_says_when_it_is_ready_and_ends_well_when_asked() {
     check_records(&load.finish(), &read_topic(bootstrap, "orders"));
     serving.signal("-TERM");
     assert_eq!(serving.wait().code(), Some(0));
-    let said = serving.said();
-    for told in ["zk-2       starts", "leads the ensemble", "is the controller", "creates orders: partitions 3"] {
-        assert!(said.contains(told), "`{told}` is not in {said}");
+    let stderr_text = serving.stderr_text();
+    for expected_line in
+        ["zk-2       starts", "leads the ensemble", "is the controller", "creates orders: partitions 3"]
+    {
+        assert!(stderr_text.contains(expected_line), "`{expected_line}` is not in {stderr_text}");
     }
     for node in ["broker-1", "broker-2", "broker-3", "zk-1", "zk-2", "zk-3"] {
-        assert!(said.contains(&format!("{node:<10} stops: exit")), "{node} does not end well: {said}");
+        assert!(
+            stderr_text.contains(&format!("{node:<10} stops: exit")),
+            "{node} did not shut down cleanly: {stderr_text}"
+        );
     }
-    assert!(!Path::new(&data).exists(), "a temporary directory goes away");
+    assert!(!Path::new(&data).exists(), "the temporary data directory must be deleted");
 }
 
 #[test]
-fn a_second_interrupt_ends_it_at_once() {
+fn a_second_sigint_exits_immediately() {
     let folder = Folder::new("interrupted");
     let ports = free_layout(&folder);
-    // Without its ensemble it never starts up, and so cannot end well either.
-    let mut serving = Serving::start(&folder.0, &[&ports.arguments[..], &["--node", "broker-1"]].concat());
-    let mut said = BufReader::new(serving.process.stderr.take().unwrap()).lines();
-    let mut hear = |words: &str| assert!(said.any(|line| line.unwrap().contains(words)), "it never says `{words}`");
-    hear("broker-1   starts");
+    // Without ZooKeeper the broker never finishes starting, so it cannot shut down cleanly either.
+    let mut serving = ServeProcess::start(&folder.0, &[&ports.arguments[..], &["--node", "broker-1"]].concat());
+    let mut stderr_lines = BufReader::new(serving.process.stderr.take().unwrap()).lines();
+    let mut wait_for_line = |expected: &str| {
+        assert!(stderr_lines.any(|line| line.unwrap().contains(expected)), "stderr has no line with `{expected}`")
+    };
+    wait_for_line("broker-1   starts");
     serving.signal("-INT");
-    hear("stopping");
+    wait_for_line("stopping");
     serving.signal("-INT");
     assert_eq!(serving.wait().code(), Some(130));
 }
 
 #[test]
-fn a_trace_can_be_read_while_it_grows_and_ends_whole() {
+fn a_trace_is_readable_while_it_grows_and_complete_after_shutdown() {
     let folder = Folder::new("traced");
     for name in ["trace.jsonl", "trace.jsonl.zst"] {
         let options = ["--port", "0", "--zookeeper-port", "0", "--brokers", "2", "--zookeepers", "1", "--trace", name];
-        let mut serving = Serving::start(&folder.0, &options);
+        let mut serving = ServeProcess::start(&folder.0, &options);
         serving.ready();
         let show = |arguments: &[&str]| {
             let output = odradek(&folder.0, &[&["show", name], arguments].concat());
             assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
             String::from_utf8(output.stdout).unwrap()
         };
-        until("the trace tells of the brokers", || show(&["--kind", "BrokerRegistered"]).lines().count() == 2);
+        until("the trace has both broker registrations", || show(&["--kind", "BrokerRegistered"]).lines().count() == 2);
         // The election may follow both registrations, and reach the file with a later flush.
         until("the trace has the election", || !show(&["--kind", "ControllerElected"]).is_empty());
         let elected = show(&["--kind", "ControllerElected"]);
@@ -149,12 +156,12 @@ fn a_trace_can_be_read_while_it_grows_and_ends_whole() {
 }
 
 #[test]
-fn what_cannot_be_served_is_refused_with_status_2() {
+fn invalid_serve_options_exit_with_status_2() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port().to_string();
     let folder = Folder::new("unserved");
     std::fs::write(folder.0.join("file"), "no folder").unwrap();
-    for (arguments, words) in [
+    for (arguments, expected) in [
         (vec!["--port", &port, "--zookeeper-port", "0", "--brokers", "1"], vec!["broker-1", &port, "another program"]),
         (vec!["--bind", "192.0.2.1"], vec!["--bind", "192.0.2.1"]),
         (vec!["--bind", "here"], vec!["--bind", "here"]),
@@ -167,26 +174,29 @@ fn what_cannot_be_served_is_refused_with_status_2() {
         (vec!["--port", "0", "--zookeeper-port", "0", "--trace", "no/such"], vec!["no/such"]),
     ] {
         let output = odradek(&folder.0, &[&["serve"], &arguments[..]].concat());
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {said}");
-        assert!(words.iter().all(|word| said.contains(word)), "{arguments:?} should say {words:?}: {said}");
-        assert!(!said.contains("panicked"), "{said}");
+        let stderr_text = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {stderr_text}");
+        assert!(
+            expected.iter().all(|word| stderr_text.contains(word)),
+            "{arguments:?} should say {expected:?}: {stderr_text}"
+        );
+        assert!(!stderr_text.contains("panicked"), "{stderr_text}");
     }
 }
 
-/// A layout on ports that were free, as every process is told it.
+/// A layout on ports that were free, and the arguments that pass it to each process.
 struct Ports {
     layout: Layout,
     arguments: Vec<&'static str>,
 }
 
-/// One member and three brokers, with data in this folder.
+/// Finds free ports for one ZooKeeper server and three brokers, with their data in `folder`.
 fn free_layout(folder: &Folder) -> Ports {
     let data: &'static str = folder.0.join("data").display().to_string().leak();
-    // Processes of other tests have other numbers.
+    // Start from the process ID, so that concurrent test processes try different ports.
     let first = 20_000 + (std::process::id() % 1_000) * 10;
     for port in (first..first + 8_000).step_by(10) {
-        let wishes = Wishes {
+        let layout_options = Wishes {
             brokers: 3,
             zookeepers: 1,
             port: port as u16,
@@ -194,9 +204,10 @@ fn free_layout(folder: &Folder) -> Ports {
             bind: IpAddr::from([127, 0, 0, 1]),
             advertise: None,
         };
-        let layout = Layout::new(&wishes).unwrap();
+        let layout = Layout::new(&layout_options).unwrap();
         if layout.check(&layout.nodes()).is_ok() {
-            let (brokers, zookeeper) = (wishes.port.to_string().leak(), wishes.zookeeper_port.to_string().leak());
+            let (brokers, zookeeper) =
+                (layout_options.port.to_string().leak(), layout_options.zookeeper_port.to_string().leak());
             let arguments = vec!["--data", data, "--zookeepers", "1", "--port", brokers, "--zookeeper-port", zookeeper];
             return Ports { layout, arguments };
         }
@@ -210,12 +221,12 @@ fn a_broker_process_that_is_killed_loses_nothing_that_was_acknowledged() {
     let folder = Folder::new("killed");
     let ports = free_layout(&folder);
     let start = |node: &str| {
-        let mut serving = Serving::start(&folder.0, &[&ports.arguments[..], &["--node", node]].concat());
+        let mut serving = ServeProcess::start(&folder.0, &[&ports.arguments[..], &["--node", node]].concat());
         serving.ready();
         serving
     };
     let ensemble = start("zk-1");
-    let mut brokers: Vec<Serving> = ["broker-1", "broker-2", "broker-3"].into_iter().map(start).collect();
+    let mut brokers: Vec<ServeProcess> = ["broker-1", "broker-2", "broker-3"].into_iter().map(start).collect();
     let bootstrap = ports.layout.bootstrap();
     create_topic(&bootstrap, "orders");
     let load = Load::start("load", &bootstrap, "orders");
@@ -228,36 +239,36 @@ fn a_broker_process_that_is_killed_loses_nothing_that_was_acknowledged() {
     }
     let acknowledged = load.finish();
     check_records(&acknowledged, &read_topic(&bootstrap, "orders"));
-    let second = Serving::start(&folder.0, &[&ports.arguments[..], &["--node", "broker-1"]].concat());
-    refused(second, &["broker-1"]);
-    // The whole cluster dies and comes back.
+    let second = ServeProcess::start(&folder.0, &[&ports.arguments[..], &["--node", "broker-1"]].concat());
+    assert_refused(second, &["broker-1"]);
+    // Kill and restart the whole cluster.
     drop((brokers, ensemble));
     let ensemble = start("zk-1");
-    let brokers: Vec<Serving> = ["broker-1", "broker-2", "broker-3"].into_iter().map(start).collect();
+    let brokers: Vec<ServeProcess> = ["broker-1", "broker-2", "broker-3"].into_iter().map(start).collect();
     until("all are in sync again", || is_in_sync(&bootstrap, "orders"));
     check_records(&acknowledged, &read_topic(&bootstrap, "orders"));
     for mut serving in brokers.into_iter().chain([ensemble]) {
         serving.signal("-TERM");
-        assert_eq!(serving.wait().code(), Some(0), "{}", serving.said());
+        assert_eq!(serving.wait().code(), Some(0), "{}", serving.stderr_text());
     }
     let marker = folder.0.join("data/broker-2/data/.kafka_cleanshutdown");
-    assert!(marker.exists(), "the last end was a clean one");
+    assert!(marker.exists(), "the last shutdown must be clean");
 }
 
-fn refused(mut serving: Serving, words: &[&str]) {
+fn assert_refused(mut serving: ServeProcess, expected: &[&str]) {
     assert_eq!(serving.wait().code(), Some(2));
-    let said = serving.said();
-    assert!(words.iter().all(|word| said.contains(word)), "{said}");
+    let stderr_text = serving.stderr_text();
+    assert!(expected.iter().all(|word| stderr_text.contains(word)), "{stderr_text}");
 }
 
 #[test]
 fn a_data_directory_is_used_by_one_process_at_a_time() {
     let folder = Folder::new("locked");
     let options = ["--port", "0", "--zookeeper-port", "0", "--brokers", "1", "--zookeepers", "1", "--data", "data"];
-    let mut first = Serving::start(&folder.0, &options);
+    let mut first = ServeProcess::start(&folder.0, &options);
     first.ready();
-    refused(Serving::start(&folder.0, &options), &["zk-1", "in use by another process", "--data"]);
+    assert_refused(ServeProcess::start(&folder.0, &options), &["zk-1", "in use by another process", "--data"]);
     first.signal("-INT");
     assert_eq!(first.wait().code(), Some(0));
-    assert!(folder.0.join("data/broker-1/data").is_dir(), "what was asked to be kept is kept");
+    assert!(folder.0.join("data/broker-1/data").is_dir(), "the --data directory must be kept");
 }

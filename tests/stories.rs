@@ -1,4 +1,4 @@
-//! What a run says of itself: each change has its time, and whatever the scenario forbids or expects is traced to its reason.
+//! Tests a run's story and violations: each change has its time, and each failed expectation is traced to its cause.
 
 use scenario::{Options, Plan, Scenario};
 use sim::{Outcome, RunOptions};
@@ -19,31 +19,31 @@ fn run(case: &str, schedule_seed: Option<u64>) -> Outcome {
     sim::run_plan(&plan(case, schedule_seed), &options).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// The whole seconds at which the story has a line with these words.
-fn seconds(story: &str, words: &str) -> Vec<u64> {
+/// Returns the times, in whole seconds, of the story's lines that contain `text`.
+fn seconds(story: &str, text: &str) -> Vec<u64> {
     let stamp = |line: &str| line.trim_start().split('.').next()?.parse().ok();
-    story.lines().filter(|line| line.contains(words)).filter_map(stamp).collect()
+    story.lines().filter(|line| line.contains(text)).filter_map(stamp).collect()
 }
 
 fn violation<'a>(outcome: &'a Outcome, wanted: &str) -> &'a Event {
-    let is_it =
+    let is_match =
         |event: &&Event| matches!(&event.kind, EventKind::Violation { signature, .. } if signature.as_str() == wanted);
-    outcome.events.iter().find(is_it).unwrap_or_else(|| panic!("no {wanted}: {:?}", outcome.record.violations))
+    outcome.events.iter().find(is_match).unwrap_or_else(|| panic!("no {wanted}: {:?}", outcome.record.violations))
 }
 
 fn summary(event: &Event) -> &str {
-    let EventKind::Violation { summary, .. } = &event.kind else { panic!("{event:?} is no violation") };
+    let EventKind::Violation { summary, .. } = &event.kind else { panic!("{event:?} is not a violation") };
     summary
 }
 
-/// What `--why` ends at.
-fn root(outcome: &Outcome, event: &Event) -> String {
+/// Describes the root cause of the event, which is the last line of `--why`.
+fn root_cause(outcome: &Outcome, event: &Event) -> String {
     let why = Causes::new(&outcome.events).why(event.id);
     state::describe(&why.last().expect("the event itself at least").kind)
 }
 
 #[test]
-fn brokers_that_restart_one_after_the_other_leave_at_three_times() {
+fn the_story_of_a_rolling_restart_has_the_time_of_each_stop_and_start() {
     let outcome = run("rolling-restart", None);
     let story = outcome.digest.render(true);
     for (broker, second) in [("broker-1", 15), ("broker-2", 25), ("broker-3", 35)] {
@@ -62,33 +62,33 @@ fn a_digest_of_many_restarts_is_short_and_does_not_depend_on_the_schedule() {
 }
 
 #[test]
-fn an_internal_topic_is_counted_and_comes_after_the_users() {
+fn the_story_summarises_an_internal_topic_after_the_user_topics() {
     let outcome = run("flapping-coordinator", None);
-    // The digest says what has changed in the end, and they may all be back where they were.
+    // The digest shows only net changes, and every partition may be back on its first leader.
     assert!(!outcome.digest.render(false).contains("__consumer_offsets/"));
     let story = outcome.digest.render(true);
     assert!(story.contains("of 50 partitions moved") && !story.contains("__consumer_offsets/"), "{story}");
-    let place = |words: &str| story.find(words).unwrap_or_else(|| panic!("no {words}: {story}"));
-    assert!(place(" t/") < place("__consumer_offsets"), "{story}");
+    let position = |text: &str| story.find(text).unwrap_or_else(|| panic!("no {text}: {story}"));
+    assert!(position(" t/") < position("__consumer_offsets"), "{story}");
 }
 
 #[test]
-fn a_forbidden_state_leads_to_the_fault_that_brought_it_about() {
+fn a_forbidden_state_is_traced_to_the_fault_that_caused_it() {
     let outcome = run("forbidden-states", None);
     let blocked = violation(&outcome, "never/blocked(orders) > 15s");
     assert!(summary(blocked).contains("below min.insync.replicas=2"), "{}", summary(blocked));
-    assert_eq!(root(&outcome, blocked), "fault second: crash broker-3");
+    assert_eq!(root_cause(&outcome, blocked), "fault second: crash broker-3");
     let alone = violation(&outcome, "never/isr(orders/0) == 1");
-    assert_eq!(root(&outcome, alone), "fault second: crash broker-3");
+    assert_eq!(root_cause(&outcome, alone), "fault second: crash broker-3");
 }
 
 #[test]
-fn a_group_without_a_coordinator_says_so_where_it_lags() {
+fn the_lag_violations_of_a_group_without_a_coordinator_name_that_cause() {
     let outcome = run("group-without-coordinator", None);
     for signature in ["eventually/lag(worker) == 0", "liveness/lag"] {
-        let told = summary(violation(&outcome, signature));
-        assert!(told.contains("no broker coordinates group worker"), "{told}");
-        assert!(told.contains("offsets.topic.replication.factor=3, brokers: 1"), "{told}");
+        let text = summary(violation(&outcome, signature));
+        assert!(text.contains("no broker coordinates group worker"), "{text}");
+        assert!(text.contains("offsets.topic.replication.factor=3, brokers: 1"), "{text}");
     }
     let violations = outcome.record.violations.len();
     assert_eq!(violations, 3, "one for the 50 partitions of the internal topic: {:?}", outcome.record.violations);

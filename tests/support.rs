@@ -1,4 +1,4 @@
-//! What the tests share.
+//! Helpers shared by the end-to-end tests.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -7,17 +7,17 @@ use std::process::{Command, Output, Stdio};
 use scenario::{Options, Plan, Scenario};
 use sim::{Outcome, RunOptions};
 
-/// The repository.
+/// Returns the root of the repository.
 pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests/ lies in the repository")
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests/ is in the repository")
 }
 
-/// A file of the repository.
+/// Resolves a path relative to the repository root.
 pub fn file(path: &str) -> PathBuf {
     root().join(path)
 }
 
-/// The plan of a scenario below scenarios/.
+/// Resolves `scenarios/NAME.toml` to a plan.
 pub fn plan(name: &str, seed: u64, schedule_seed: Option<u64>, options: &Options) -> Plan {
     let path = file(&format!("scenarios/{name}.toml"));
     let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
@@ -35,7 +35,7 @@ pub fn take<T>(seeds: impl IntoIterator<Item = T>, default: usize) -> impl Itera
     seeds.into_iter().take(if runs_all_seeds() { usize::MAX } else { default })
 }
 
-/// Runs a plan.
+/// Runs a plan with the default options.
 pub fn run(plan: &Plan) -> Outcome {
     sim::run_plan(plan, &RunOptions::default()).unwrap_or_else(|error| panic!("{error}"))
 }
@@ -46,23 +46,23 @@ pub fn odradek(folder: &Path, arguments: &[&str]) -> Output {
 }
 
 /// Runs the program in a folder, with these bytes as its standard input.
-pub fn odradek_reads(folder: &Path, arguments: &[&str], input: &[u8]) -> Output {
+pub fn odradek_with_stdin(folder: &Path, arguments: &[&str], input: &[u8]) -> Output {
     let mut command = command(folder, arguments);
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut program = command.spawn().expect("the program starts");
-    // A program that refuses its arguments reads nothing.
-    let _ = program.stdin.take().expect("it is piped").write_all(input);
+    // The write may fail, because a program that rejects its arguments reads nothing.
+    let _ = program.stdin.take().expect("stdin is piped").write_all(input);
     program.wait_with_output().expect("the program ends")
 }
 
-/// The program with these arguments in a folder, not yet started.
+/// Builds the command that runs the program with these arguments in `folder`.
 pub fn command(folder: &Path, arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"));
     command.args(arguments).current_dir(folder).env_remove("CARGO").env_remove("GITHUB_STEP_SUMMARY");
     command
 }
 
-/// A fresh folder that goes away with the test.
+/// A new temporary folder, deleted on drop.
 pub struct Folder(pub PathBuf);
 
 impl Folder {

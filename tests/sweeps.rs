@@ -1,4 +1,4 @@
-//! Sweeps, merging and shrinking as a person meets them.
+//! Tests the commands `sweep`, `merge` and `shrink`.
 
 use std::fs;
 use std::path::Path;
@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::support::{Folder, odradek};
 
-/// Two brokers, one short phase each: a run takes a fraction of a second.
+/// A scenario with two brokers and short phases, which runs in a fraction of a second.
 const SMALL: &str = r#"schema = 1
 name = "small"
 intent = "A small cluster under random faults."
@@ -37,11 +37,11 @@ weights = { pause = 1, slow-link = 1 }
 always = ["default"]
 "#;
 
-/// A leader crash with acks=1 loses records; 25 other faults have nothing to do with it.
+/// Returns a plan in which a leader crash with acks=1 loses records, among 25 irrelevant faults.
 fn planted() -> String {
     let mut text =
         SMALL.replace("acks = \"all\"", "acks = \"1\"").replace("name = \"small\"", "name = \"planted\"\nseed = 3");
-    text.truncate(text.find("[chaos]").expect("it has one"));
+    text.truncate(text.find("[chaos]").expect("the scenario has a [chaos] table"));
     text = text
         .replace("chaos = \"8s\"", "chaos = \"30s\"")
         .replace("replication = 2", "replication = 2\nassignment = [[1, 2]]");
@@ -62,11 +62,11 @@ fn planted() -> String {
     text + "[expect]\nalways = [\"lost-write\"]\n"
 }
 
-fn small(folder: &Folder) {
+fn write_small(folder: &Folder) {
     fs::write(folder.0.join("small.toml"), SMALL).unwrap();
 }
 
-fn said(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }
 
@@ -75,41 +75,41 @@ fn json(output: &Output) -> Vec<Value> {
     text.lines().map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"))).collect()
 }
 
-/// The last line of `--json`, without what wall time decides.
+/// Returns the last line of `--json` output, without the field that depends on wall time.
 fn summary(output: &Output) -> Value {
-    let mut summary = json(output).pop().unwrap_or_else(|| panic!("{}", said(output)));
+    let mut summary = json(output).pop().unwrap_or_else(|| panic!("{}", output_text(output)));
     summary["core_seconds"] = Value::Null;
     summary
 }
 
-fn results(folder: &Path) -> usize {
+fn count_results(folder: &Path) -> usize {
     fs::read_to_string(folder.join("results.jsonl")).map_or(0, |text| text.lines().count())
 }
 
 #[test]
 fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
     let folder = Folder::new("sweep");
-    small(&folder);
+    write_small(&folder);
     let half = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..4", "--json", "--out", "out"]);
-    assert_eq!(half.status.code(), Some(0), "{}", said(&half));
-    assert_eq!(json(&half).len(), 5, "a line a run, and the summary");
+    assert_eq!(half.status.code(), Some(0), "{}", output_text(&half));
+    assert_eq!(json(&half).len(), 5, "one line per run, and the summary");
     let kept = fs::read_to_string(folder.0.join("out/results.jsonl")).unwrap();
-    // A kill may cut the last line short.
+    // A kill may truncate the last line.
     fs::write(folder.0.join("out/results.jsonl"), &kept[..kept.len() - 20]).unwrap();
     let whole = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"]);
-    assert_eq!(whole.status.code(), Some(0), "{}", said(&whole));
+    assert_eq!(whole.status.code(), Some(0), "{}", output_text(&whole));
     assert_eq!(json(&whole).len(), 6, "three seeds were finished: five are run");
     assert_eq!((summary(&whole)["runs"].as_u64(), summary(&whole)["passed"].as_u64()), (Some(8), Some(8)));
-    assert_eq!(results(&folder.0.join("out")), 8);
+    assert_eq!(count_results(&folder.0.join("out")), 8);
     let nothing = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"]);
-    assert_eq!(json(&nothing).len(), 1, "all is known");
+    assert_eq!(json(&nothing).len(), 1, "no seed runs again");
     assert_eq!(summary(&nothing), summary(&whole));
 }
 
 #[test]
-fn a_killed_sweep_loses_nothing_and_the_same_command_goes_on() {
+fn a_killed_sweep_keeps_its_results_and_the_same_command_resumes_it() {
     let folder = Folder::new("killed");
-    small(&folder);
+    write_small(&folder);
     let arguments = ["sweep", "small.toml", "--seeds", "0..40", "--jobs", "1", "--json", "--out", "out"];
     let mut sweep = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
         .args(arguments)
@@ -118,8 +118,8 @@ fn a_killed_sweep_loses_nothing_and_the_same_command_goes_on() {
         .stderr(Stdio::null())
         .spawn()
         .expect("the program starts");
-    while results(&folder.0.join("out")) < 3 {
-        assert!(sweep.try_wait().unwrap().is_none(), "it must not end before it is killed");
+    while count_results(&folder.0.join("out")) < 3 {
+        assert!(sweep.try_wait().unwrap().is_none(), "the sweep must still be running when it is killed");
         std::thread::yield_now();
     }
     sweep.kill().unwrap();
@@ -128,26 +128,27 @@ fn a_killed_sweep_loses_nothing_and_the_same_command_goes_on() {
     let finished = text.matches('\n').count();
     assert!((3..40).contains(&finished), "{finished}");
     let rest = odradek(&folder.0, &arguments);
-    assert_eq!(rest.status.code(), Some(0), "{}", said(&rest));
-    assert_eq!(json(&rest).len(), 40 - finished + 1, "only what was not finished is run");
+    assert_eq!(rest.status.code(), Some(0), "{}", output_text(&rest));
+    assert_eq!(json(&rest).len(), 40 - finished + 1, "only the unfinished seeds run");
     assert_eq!(summary(&rest)["runs"].as_u64(), Some(40));
     assert!(
         fs::read_to_string(folder.0.join("out/results.jsonl")).unwrap().starts_with(&text[..text.rfind('\n').unwrap()])
     );
 }
 
-/// `small`, in which every run fails.
-fn failing(folder: &Folder) {
+/// Writes a form of `small.toml` in which every run fails.
+fn write_failing(folder: &Folder) {
     let failing = SMALL.replace("[expect]", "[expect]\nnever = [\"acked(orders) > 3\"]");
     fs::write(folder.0.join("small.toml"), failing).unwrap();
 }
 
 #[test]
-fn the_ledger_tells_what_is_new_and_counts_no_run_twice() {
+fn the_ledger_marks_new_failures_and_counts_no_run_twice() {
     let folder = Folder::new("ledger");
-    failing(&folder);
-    let sweep =
-        |seeds: &str, out: &str| said(&odradek(&folder.0, &["sweep", "small.toml", "--seeds", seeds, "--out", out]));
+    write_failing(&folder);
+    let sweep = |seeds: &str, out: &str| {
+        output_text(&odradek(&folder.0, &["sweep", "small.toml", "--seeds", seeds, "--out", out]))
+    };
     let count = || {
         let text = fs::read_to_string(folder.0.join("runs/ledger.jsonl")).unwrap();
         let entry: Value = serde_json::from_str(text.trim()).unwrap_or_else(|error| panic!("{error}: {text}"));
@@ -155,7 +156,10 @@ fn the_ledger_tells_what_is_new_and_counts_no_run_twice() {
     };
     for _ in 0..2 {
         let first = sweep("0..2", "one");
-        assert!(first.lines().any(|line| line.trim() == "new"), "also when it is reported again: {first}");
+        assert!(
+            first.lines().any(|line| line.trim() == "new"),
+            "a repeated sweep must also report the failure as new: {first}"
+        );
         assert_eq!(count(), 2);
     }
     let second = sweep("2..3", "two");
@@ -164,21 +168,24 @@ fn the_ledger_tells_what_is_new_and_counts_no_run_twice() {
         "{second}"
     );
     assert_eq!(count(), 3);
-    let merged = said(&odradek(&folder.0, &["merge", "one", "two"]));
-    assert!(merged.lines().any(|line| line.trim() == "new"), "all that is known comes from these: {merged}");
+    let merged = output_text(&odradek(&folder.0, &["merge", "one", "two"]));
+    assert!(
+        merged.lines().any(|line| line.trim() == "new"),
+        "the ledger has only these runs, so the failure is new: {merged}"
+    );
     assert_eq!(count(), 3);
     let other = odradek(&folder.0, &["merge", "one", "--ledger", "other.jsonl"]);
-    assert!(said(&other).lines().any(|line| line.trim() == "new") && folder.0.join("other.jsonl").is_file());
+    assert!(output_text(&other).lines().any(|line| line.trim() == "new") && folder.0.join("other.jsonl").is_file());
     fs::write(folder.0.join("bad.jsonl"), "{}\n").unwrap();
     let bad = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..1", "--ledger", "bad.jsonl"]);
-    assert_eq!(bad.status.code(), Some(2), "{}", said(&bad));
-    assert!(said(&bad).contains("bad.jsonl:1:"), "{}", said(&bad));
+    assert_eq!(bad.status.code(), Some(2), "{}", output_text(&bad));
+    assert!(output_text(&bad).contains("bad.jsonl:1:"), "{}", output_text(&bad));
 }
 
 #[test]
 fn a_job_on_github_gets_a_summary_in_markdown() {
     let folder = Folder::new("markdown");
-    failing(&folder);
+    write_failing(&folder);
     let job = |arguments: &[&str]| {
         let output = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
             .args(arguments)
@@ -190,15 +197,15 @@ fn a_job_on_github_gets_a_summary_in_markdown() {
     job(&["sweep", "small.toml", "--seeds", "0..2"]);
     job(&["merge", "runs/sweep"]);
     let summary = fs::read_to_string(folder.0.join("summary.md")).unwrap();
-    assert_eq!(summary.matches("## odradek sweep: FAIL").count(), 2, "each appends: {summary}");
+    assert_eq!(summary.matches("## odradek sweep: FAIL").count(), 2, "each command appends a summary: {summary}");
     let row = summary.lines().find(|line| line.starts_with("| `never/")).unwrap_or_else(|| panic!("{summary}"));
     assert!(row.contains("| 2 | new | 0 |") && row.contains(" run small.toml --seed "), "{row}");
 }
 
 #[test]
-fn who_reads_no_further_changes_neither_the_work_nor_its_status() {
+fn a_closed_stdout_changes_neither_the_runs_nor_the_exit_status() {
     let folder = Folder::new("unread");
-    failing(&folder);
+    write_failing(&folder);
     let other = fs::read_to_string(folder.0.join("small.toml")).unwrap().replace("\"small\"", "\"other\"");
     fs::write(folder.0.join("other.toml"), other).unwrap();
     let sweep = ["sweep", "small.toml", "--seeds", "0..3", "--jobs", "1", "--json"];
@@ -214,11 +221,11 @@ fn who_reads_no_further_changes_neither_the_work_nor_its_status() {
         assert_eq!(program.wait().unwrap().code(), Some(1), "{arguments:?}");
     }
     assert!(folder.0.join("runs/other/1/verdict.json").is_file());
-    assert_eq!(results(&folder.0.join("runs/sweep")), 3);
+    assert_eq!(count_results(&folder.0.join("runs/sweep")), 3);
 }
 
 #[test]
-fn different_sweeps_merged_add_up() {
+fn merging_different_sweeps_adds_up_their_runs() {
     let folder = Folder::new("different");
     fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
         .unwrap();
@@ -227,22 +234,22 @@ fn different_sweeps_merged_add_up() {
     let merged = odradek(&folder.0, &["merge", "whole", "half", "--json"]);
     assert_eq!((summary(&merged)["runs"].as_u64(), summary(&merged)["total"].as_u64()), (Some(4), Some(6)));
     assert_eq!(summary(&merged)["missing"], serde_json::json!(["shard 1/2 of the sweep of small with seeds 2..6"]));
-    assert_eq!(merged.status.code(), Some(1), "{}", said(&merged));
+    assert_eq!(merged.status.code(), Some(1), "{}", output_text(&merged));
 }
 
 #[test]
-fn two_shards_merged_equal_one_whole() {
+fn two_merged_shards_equal_the_unsharded_sweep() {
     let folder = Folder::new("shards");
-    small(&folder);
+    write_small(&folder);
     for shard in ["0/2", "1/2"] {
         let out = format!("part-{}", &shard[..1]);
         let part = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..6", "--shard", shard, "--out", &out]);
-        assert_eq!(part.status.code(), Some(0), "{}", said(&part));
-        assert_eq!(results(&folder.0.join(&out)), 3);
+        assert_eq!(part.status.code(), Some(0), "{}", output_text(&part));
+        assert_eq!(count_results(&folder.0.join(&out)), 3);
     }
     let merged = odradek(&folder.0, &["merge", "part-0", "part-1", "--json", "--junit", "merged.xml"]);
     let whole = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..6", "--json"]);
-    assert_eq!(summary(&merged), summary(&whole), "{}{}", said(&merged), said(&whole));
+    assert_eq!(summary(&merged), summary(&whole), "{}{}", output_text(&merged), output_text(&whole));
     let xml = fs::read_to_string(folder.0.join("merged.xml")).unwrap();
     assert!(xml.contains("6 of 6 seeds pass"), "{xml}");
     let half = odradek(&folder.0, &["merge", "part-0", "--json"]);
@@ -250,42 +257,46 @@ fn two_shards_merged_equal_one_whole() {
 }
 
 #[test]
-fn a_run_that_does_not_end_is_a_verdict_with_its_seed() {
+fn a_run_that_times_out_is_reported_as_hung_with_its_seed() {
     let folder = Folder::new("hung");
-    small(&folder);
+    write_small(&folder);
     let output =
         odradek(&folder.0, &["sweep", "small.toml", "--seeds", "7..8", "--timeout", "1ms", "--junit", "it.xml"]);
-    assert_eq!(output.status.code(), Some(3), "{}", said(&output));
-    for words in ["broken/hung", "first seed 7", "run small.toml --seed 7", "did not end"] {
-        assert!(said(&output).contains(words), "{words}: {}", said(&output));
+    assert_eq!(output.status.code(), Some(3), "{}", output_text(&output));
+    for expected in ["broken/hung", "first seed 7", "run small.toml --seed 7", "did not end"] {
+        assert!(output_text(&output).contains(expected), "{expected}: {}", output_text(&output));
     }
     assert!(
         fs::read_to_string(folder.0.join("it.xml")).unwrap().contains("<error"),
-        "JUnit tells errors from failures"
+        "JUnit must report a hung run as an error"
     );
     assert!(folder.0.join("runs/sweep/small/7/plan.toml").is_file());
 }
 
 #[test]
-fn a_run_that_does_not_end_is_shrunk_like_any_failure() {
+fn a_run_that_times_out_is_shrunk_like_any_failure() {
     let folder = Folder::new("hung-and-shrunk");
-    small(&folder);
+    write_small(&folder);
     let limits = ["--attempts", "2", "--jobs", "1", "--timeout", "1ms"];
     let shrunk = odradek(&folder.0, &[&["shrink", "small.toml", "--out", "less"][..], &limits].concat());
-    assert_eq!(shrunk.status.code(), Some(0), "{}", said(&shrunk));
-    assert!(said(&shrunk).contains("broken/hung") && said(&shrunk).contains(" replay less\n"), "{}", said(&shrunk));
+    assert_eq!(shrunk.status.code(), Some(0), "{}", output_text(&shrunk));
+    assert!(
+        output_text(&shrunk).contains("broken/hung") && output_text(&shrunk).contains(" replay less\n"),
+        "{}",
+        output_text(&shrunk)
+    );
     let replay = odradek(&folder.0, &["replay", "less"]);
-    assert_eq!(replay.status.code(), Some(1), "given more time it ends: {}", said(&replay));
-    assert!(said(&replay).contains("no fingerprint was recorded"), "{}", said(&replay));
+    assert_eq!(replay.status.code(), Some(1), "the run finishes with a longer timeout: {}", output_text(&replay));
+    assert!(output_text(&replay).contains("no fingerprint was recorded"), "{}", output_text(&replay));
 }
 
 #[test]
-fn failures_are_named_once_and_kept_with_their_trace() {
+fn failures_are_grouped_by_signature_and_kept_with_a_trace() {
     let folder = Folder::new("triage");
     let failing = SMALL.replace("[expect]", "[expect]\nnever = [\"acked(orders) > 3\"]");
     fs::write(folder.0.join("small.toml"), failing).unwrap();
     let output = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..5", "--json", "--junit", "it.xml"]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(1), "{}", output_text(&output));
     let summary = summary(&output);
     let signatures = summary["signatures"].as_array().unwrap();
     assert_eq!(signatures.len(), 1, "{summary}");
@@ -307,21 +318,21 @@ fn failures_are_named_once_and_kept_with_their_trace() {
 }
 
 #[test]
-fn a_mark_that_no_seed_reaches_fails_the_whole_sweep_and_no_shard() {
+fn a_mark_that_no_seed_reaches_fails_a_whole_sweep_but_not_a_shard() {
     let folder = Folder::new("marks");
     fs::write(folder.0.join("small.toml"), SMALL.replace("[expect]", "[expect]\nsometimes = [\"unclean-election\"]"))
         .unwrap();
     let whole = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--out", "whole"]);
-    assert_eq!(whole.status.code(), Some(1), "{}", said(&whole));
-    assert!(said(&whole).contains("never reached: small: unclean-election"), "{}", said(&whole));
+    assert_eq!(whole.status.code(), Some(1), "{}", output_text(&whole));
+    assert!(output_text(&whole).contains("never reached: small: unclean-election"), "{}", output_text(&whole));
     let part = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--shard", "0/2", "--out", "part"]);
-    assert_eq!(part.status.code(), Some(0), "{}", said(&part));
+    assert_eq!(part.status.code(), Some(0), "{}", output_text(&part));
 }
 
 #[test]
 fn bad_usage_of_a_sweep_has_status_2() {
     let folder = Folder::new("sweep-usage");
-    small(&folder);
+    write_small(&folder);
     for arguments in [
         ["sweep", "small.toml", "--seeds", "5..5"],
         ["sweep", "small.toml", "--shard", "2/2"],
@@ -332,26 +343,30 @@ fn bad_usage_of_a_sweep_has_status_2() {
     }
     let unwritable = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..2", "--junit", "small.toml/it.xml"]);
     assert!(
-        unwritable.status.code() == Some(2) && said(&unwritable).contains("small.toml/it.xml"),
+        unwritable.status.code() == Some(2) && output_text(&unwritable).contains("small.toml/it.xml"),
         "{}",
-        said(&unwritable)
+        output_text(&unwritable)
     );
-    assert!(!folder.0.join("runs").exists(), "it is refused before anything runs");
+    assert!(!folder.0.join("runs").exists(), "the path must be rejected before any run");
 }
 
 #[test]
-fn shrinking_a_planted_failure_ends_at_the_faults_it_needs() {
+fn shrinking_a_planted_failure_keeps_only_the_necessary_faults() {
     let folder = Folder::new("shrink");
     fs::write(folder.0.join("planted.toml"), planted()).unwrap();
     let shrink = |out: &str| odradek(&folder.0, &["shrink", "planted.toml", "--out", out, "--schedules", "1"]);
     let output = shrink("small");
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", output_text(&output));
     let plan = fs::read_to_string(folder.0.join("small/plan.toml")).unwrap();
     let plan = scenario::Plan::parse("plan.toml", &plan).unwrap_or_else(|error| panic!("{error}"));
     let ids: Vec<&str> = plan.faults.iter().map(|fault| fault.id.as_str()).collect();
     assert!(ids.len() <= 2 && ids.iter().all(|id| ["cut", "dead"].contains(id)), "{ids:?}");
-    assert!(said(&output).contains("before: 27 faults"), "{}", said(&output));
+    assert!(output_text(&output).contains("before: 27 faults"), "{}", output_text(&output));
     let replay = odradek(&folder.0, &["replay", "small"]);
-    assert_eq!(replay.status.code(), Some(0), "{}", said(&replay));
-    assert!(said(&replay).contains("same verdict") && said(&replay).contains("same fingerprint"), "{}", said(&replay));
+    assert_eq!(replay.status.code(), Some(0), "{}", output_text(&replay));
+    assert!(
+        output_text(&replay).contains("same verdict") && output_text(&replay).contains("same fingerprint"),
+        "{}",
+        output_text(&replay)
+    );
 }

@@ -1,4 +1,4 @@
-//! A sweep without runs and a merge that lacks a shard fail, and every report names what is missing.
+//! Checks that a sweep without runs and a merge that lacks a shard fail, and that every report names what is missing.
 
 use std::fs;
 
@@ -33,7 +33,7 @@ fn a_sweep_without_runs_fails_and_so_does_its_merge() {
 }
 
 #[test]
-fn a_sweep_that_its_budget_ends_after_some_runs_passes_and_so_does_its_merge() {
+fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() {
     let folder = with_tiny("some-runs");
     assert_status(&folder, "sweep tiny.toml --seeds 1-1 --out a", 0);
     let resumed = assert_status(&folder, "sweep tiny.toml --seeds 1..=10 --budget 1ns --out a", 0);
@@ -41,7 +41,7 @@ fn a_sweep_that_its_budget_ends_after_some_runs_passes_and_so_does_its_merge() {
     for shard in 0..2 {
         let sweep = format!("sweep tiny.toml --seeds 6 --shard {shard}/2 --jobs 1 --out s{shard}");
         assert_status(&folder, &sweep, 0);
-        // A budget leaves the first lines.
+        // Keep only the first lines, as if the budget had run out.
         let results = folder.0.join(format!("s{shard}/results.jsonl"));
         let text = fs::read_to_string(&results).unwrap();
         fs::write(&results, text.split_inclusive('\n').take(shard + 1).collect::<String>()).unwrap();

@@ -1,4 +1,4 @@
-//! Text from scenarios and traces is shown, and never obeyed by a terminal, a CI runner or a shell.
+//! Checks that text from scenarios and traces is escaped, so that no terminal, CI runner or shell interprets it.
 
 use std::fs;
 use std::process::Command;
@@ -11,7 +11,7 @@ use crate::support::{Folder, command};
 
 const HOSTILE: &str = "x\n::error::forged\r\u{1b}[31mRED\u{9b}2J \"##[error]\\ \u{202e}\nPASS forged";
 
-/// Checks that `text` holds [`HOSTILE`], and only in escaped form.
+/// Asserts that `text` contains [`HOSTILE`], and only in escaped form.
 fn assert_escaped(what: &str, text: &str) {
     assert!(text.contains("forged"), "{what} should show the text: {text}");
     for line in text.lines() {
@@ -101,7 +101,7 @@ fn text_in_results_is_escaped_in_every_report_of_a_merge() {
 }
 
 #[test]
-fn the_again_command_of_the_job_summary_is_the_printed_one_and_a_shell_reads_it_as_it_was_given() {
+fn the_again_command_in_the_job_summary_matches_the_printed_one_and_survives_shell_parsing() {
     for (index, intent) in
         ["see `$(echo RAN)` <b> & ``it's``", "a | b \\| c", "two\nlines ##[x] \u{1b}'!"].iter().enumerate()
     {

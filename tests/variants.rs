@@ -1,4 +1,4 @@
-//! Variants as a person meets them: run alone, side by side, over many seeds.
+//! Tests variants on the command line: run singly, side by side, and in sweeps.
 
 use std::process::Output;
 
@@ -17,31 +17,37 @@ fn text(output: &Output) -> String {
 }
 
 fn json(output: &Output) -> Vec<Value> {
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    said.lines().map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}"))).collect()
+    let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
+    output_text
+        .lines()
+        .map(|line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{error}: {line}")))
+        .collect()
 }
 
 #[test]
 fn all_variants_run_side_by_side_and_each_has_a_row_and_a_command() {
     let folder = Folder::new("side-by-side");
     let output = odradek(&folder.0, &["run", &scenario(), "--seed", "2", "--trace", "none"]);
-    let said = text(&output);
-    assert_eq!(output.status.code(), Some(0), "{said}");
+    let output_text = text(&output);
+    assert_eq!(output.status.code(), Some(0), "{output_text}");
     for name in NAMES {
-        assert!(said.lines().any(|line| line.starts_with(&format!("{name} "))), "{said}");
-        assert!(said.contains(&format!("odradek-under-test run {} --seed 2 --variant {name}\n", scenario())), "{said}");
+        assert!(output_text.lines().any(|line| line.starts_with(&format!("{name} "))), "{output_text}");
+        assert!(
+            output_text.contains(&format!("odradek-under-test run {} --seed 2 --variant {name}\n", scenario())),
+            "{output_text}"
+        );
         assert!(folder.0.join(format!("runs/acks-compared/{name}/2/plan.toml")).is_file(), "{name}");
     }
     let again = odradek(&folder.0, &["run", &scenario(), "--seed", "2", "--variant", "acks-1", "--json"]);
     let record = &json(&again)[0];
     assert_eq!((&record["variant"], &record["verdict"]), (&"acks-1".into(), &"pass".into()));
-    assert!(record["records"]["lost"].as_u64() > Some(0), "what a lone leader acknowledged is lost: {record}");
+    assert!(record["records"]["lost"].as_u64() > Some(0), "acks=1 must lose records: {record}");
     let replay = odradek(&folder.0, &["replay", "runs/acks-compared/acks-1/2"]);
     assert!(replay.status.success() && text(&replay).contains("same fingerprint"), "{}", text(&replay));
 }
 
 #[test]
-fn json_is_one_object_a_variant() {
+fn run_with_json_prints_one_object_per_variant() {
     let folder = Folder::new("variants-json");
     let output = odradek(&folder.0, &["run", &scenario(), "--json", "--trace", "none", "--out", "here"]);
     let records = json(&output);
@@ -51,20 +57,24 @@ fn json_is_one_object_a_variant() {
 }
 
 #[test]
-fn a_sweep_runs_every_variant_of_every_seed_and_sums_each_up() {
+fn a_sweep_runs_every_variant_with_every_seed_and_totals_each_variant() {
     let folder = Folder::new("variants-sweep");
     let whole = odradek(&folder.0, &["sweep", &scenario(), "--seeds", "1..3", "--json", "--out", "whole"]);
     assert_eq!(whole.status.code(), Some(0), "{}", text(&whole));
     let lines = json(&whole);
     assert_eq!(lines.len(), 9, "two seeds of four variants, and the summary");
-    let rows = lines[8]["variants"].as_array().expect("a row a variant");
+    let rows = lines[8]["variants"].as_array().expect("one row per variant");
     assert_eq!(rows.len(), NAMES.len());
     for row in rows {
         let own = lines.iter().filter(|line| line["variant"] == row["variant"]);
         let lost: u64 = own.filter_map(|line| line["records"]["lost"].as_u64()).sum();
         assert_eq!(row["lost"]["total"].as_f64(), Some(lost as f64), "{row}");
         assert_eq!(row["runs"], 2);
-        assert_eq!(lost > 0, row["lost"]["again"].is_string(), "what was lost names the command that shows it: {row}");
+        assert_eq!(
+            lost > 0,
+            row["lost"]["again"].is_string(),
+            "a row with losses must have a command to repeat the run: {row}"
+        );
     }
     let lost = |row: usize| rows[row]["lost"]["total"].as_f64().unwrap_or_default();
     assert!(lost(0) > 0.0 && lost(1) > 0.0 && lost(2) == 0.0 && lost(3) == 0.0, "{rows:?}");
@@ -76,7 +86,7 @@ fn a_sweep_runs_every_variant_of_every_seed_and_sums_each_up() {
 }
 
 #[test]
-fn a_variant_that_is_not_there_is_refused_with_a_suggestion() {
+fn an_unknown_variant_is_refused_with_a_suggestion() {
     let folder = Folder::new("no-variant");
     for command in ["run", "plan"] {
         let output = odradek(&folder.0, &[command, &scenario(), "--variant", "acks-2"]);

@@ -1,9 +1,9 @@
-//! Appending and reading batches of ten records of 100 bytes, on a simulated disk.
+//! Benchmarks appending and reading batches of ten 100-byte records on a simulated disk.
 //!
 //! Inside a simulation the clock is simulated too, so each measurement starts a world, runs all iterations in it, and is
 //! timed from outside. Starting the world costs about a millisecond, spread over all iterations.
 
-// The one place in this crate where real time matters.
+// The benchmark measures wall time with `Instant`.
 #![allow(clippy::disallowed_types)]
 
 use std::cell::Cell;
@@ -30,17 +30,17 @@ fn ten_records(producer: i64, sequence: i32) -> Bytes {
     builder.build(0, -1)
 }
 
-/// How long a world takes in which `body` has a disk.
+/// Runs `body` with the disk of a simulated node, and returns the wall time of the whole simulation.
 fn timed(body: impl Fn(&Disk) + Clone + Send + 'static) -> Duration {
     let start = Instant::now();
     let run = host::sim::run(WorldOptions::default(), move |world: World| {
         let done = Rc::new(Cell::new(false));
-        let told = done.clone();
+        let done_flag = done.clone();
         world.add_node("broker-1", move |host| {
-            let (body, told) = (body.clone(), told.clone());
+            let (body, done_flag) = (body.clone(), done_flag.clone());
             Box::pin(async move {
                 body(&host.disk());
-                told.set(true);
+                done_flag.set(true);
                 std::future::pending().await
             })
         });
@@ -58,13 +58,13 @@ fn open(disk: &Disk, directory: &str) -> Log {
     Log::open(disk, directory, LogConfig::default(), false, 0, 0, 0).expect("a healthy disk")
 }
 
-/// Starts anew now and then, so that the bench does not fill the memory.
+/// Appends `count` batches. Truncates the log after each pass over `batches`, to bound memory use.
 fn append(log: &mut Log, batches: &[Bytes], count: u64) {
     for n in 0..count as usize {
         if n > 0 && n.is_multiple_of(batches.len()) {
             log.truncate_fully_and_start_at(0).expect("a healthy disk");
         }
-        black_box(log.append_as_leader(batches[n % batches.len()].clone(), 0, 0).expect("sound"));
+        black_box(log.append_as_leader(batches[n % batches.len()].clone(), 0, 0).expect("the batch is valid"));
     }
 }
 
@@ -95,7 +95,7 @@ fn follow(disk: &Disk, count: u64) {
             follower.truncate_fully_and_start_at(0).expect("a healthy disk");
         }
         let read = leader.read(follower.end_offset(), 1, i64::MAX, true).expect("in range");
-        black_box(follower.append_as_follower(read.bytes).expect("continues"));
+        black_box(follower.append_as_follower(read.bytes).expect("the batch continues the log"));
     }
 }
 

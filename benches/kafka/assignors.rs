@@ -1,4 +1,4 @@
-//! Sharing out 1,000 partitions among 100 members, as the leader of a group does in each rebalance.
+//! Benchmarks assigning 1,000 partitions to 100 members, as a group leader does in each rebalance.
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
@@ -30,7 +30,7 @@ fn assignors(criterion: &mut Criterion) {
         criterion.bench_function(&format!("assign/{}", strategy.name()), |bencher| {
             bencher.iter(|| black_box(assign(strategy, black_box(&members), &counts, false)));
         });
-        // What happens most: one member of a settled group leaves.
+        // The most common case: one member leaves a stable group.
         let settled = assign(strategy, &members, &counts, false);
         let mut rest = members.clone();
         rest.iter_mut().for_each(|member| {

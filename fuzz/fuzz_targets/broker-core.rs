@@ -1,4 +1,4 @@
-//! A broker that runs: see odradek_fuzzing::BrokerCore.
+//! Fuzzes a running broker. See `odradek_fuzzing::BrokerCore`.
 
 #![no_main]
 

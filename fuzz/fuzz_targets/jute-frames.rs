@@ -1,4 +1,4 @@
-//! ZooKeeper's frames: see odradek_fuzzing::jute_frames.
+//! Fuzzes ZooKeeper's frame decoders. See `odradek_fuzzing::jute_frames`.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Kafka's frames: see odradek_fuzzing::kafka_frames.
+//! Fuzzes Kafka's frame decoders. See `odradek_fuzzing::kafka_frames`.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! A log opened on any bytes: see odradek_fuzzing::LogSegment.
+//! Opens a log on arbitrary bytes. See `odradek_fuzzing::LogSegment`.
 
 #![no_main]
 

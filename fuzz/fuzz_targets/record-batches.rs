@@ -1,4 +1,4 @@
-//! Record batches: see odradek_fuzzing::record_batches.
+//! Fuzzes the record batch decoder. See `odradek_fuzzing::record_batches`.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-"""A service that stores orders in Kafka. Written as many are: it sends, and does not look at what became of it."""
+"""A service that stores orders in Kafka. Like many services, it trusts an acknowledgement without asking how durable it is."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from confluent_kafka import Consumer, Producer
 
 
 class Orders:
-    """Orders in the topic `orders`."""
+    """Stores orders in the topic `orders`."""
 
     def __init__(self, bootstrap_servers: str, careful: bool) -> None:
         self._servers = bootstrap_servers
-        # With acks=1 a leader answers before its followers have the order. A careful service waits for them.
+        # With acks=1 the leader acknowledges before its followers have the order. A careful service waits for them.
         acks = "all" if careful else "1"
         self._producer = Producer({"bootstrap.servers": bootstrap_servers, "acks": acks, "linger.ms": 0})
         self.placed: list[str] = []
@@ -25,7 +25,7 @@ class Orders:
             self.placed.append(message.value().decode())  # type: ignore[attr-defined]
 
     def stored(self) -> list[str]:
-        """All orders that are in Kafka, in their order."""
+        """Returns all orders in Kafka, in log order."""
         consumer = Consumer({
             "bootstrap.servers": self._servers,
             "group.id": "audit",
@@ -39,7 +39,7 @@ class Orders:
             if message is None:
                 raise TimeoutError("the topic cannot be read")
             if message.error() is not None:
-                break  # the end of its only partition
+                break  # the end of the topic's only partition
             found.append(message.value().decode())
         consumer.close()
         return found

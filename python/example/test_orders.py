@@ -1,4 +1,4 @@
-"""Is an acknowledged order still there when the leader that took it is gone?"""
+"""Checks whether an acknowledged order survives the crash of the leader that accepted it."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_orders_survive_a_crash_of_their_leader(odradek: Cluster) -> None:
 
 
 def test_a_careless_service_loses_orders_when_followers_stand_still(odradek: Cluster) -> None:
-    """The bug that this finds: `acks=1`. Followers stand still, the leader acknowledges alone, and dies."""
+    """Finds the bug `acks=1`: the followers are paused, and the leader acknowledges alone and then crashes."""
     create_topic(odradek)
     Orders(odradek.bootstrap_servers, careful=True).place("order 0")
     orders = Orders(odradek.bootstrap_servers, careful=False)
@@ -39,9 +39,9 @@ def test_a_careless_service_loses_orders_when_followers_stand_still(odradek: Clu
     followers = [f"broker-{id}" for id in (1, 2, 3) if id != leader]
     for follower in followers:
         odradek.pause(follower, duration="5s")
-    time.sleep(1)  # the fetches that they had sent are answered by then
+    time.sleep(1)  # lets the followers' pending fetches complete
     orders.place("order 1")
-    odradek.crash(f"broker-{leader}", duration="12s")  # longer than its session, so that another one leads
+    odradek.crash(f"broker-{leader}", duration="12s")  # longer than the broker's session, so that a new leader is elected
     assert orders.placed == ["order 1"]
     odradek.wait_until_healthy()
     assert orders.stored() == ["order 0"], "order 1 was acknowledged, and is gone"

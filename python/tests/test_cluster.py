@@ -1,4 +1,4 @@
-"""The package by itself: no Kafka client is needed."""
+"""Tests the package without a Kafka client."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-//! KRaft and transactions, where the expected result follows from Kafka's source. The scenarios are in tests/cases/kraft.
+//! Tests of KRaft and transactions whose expected result follows from Kafka's source. The scenarios are in
+//! tests/cases/kraft.
 
 use scenario::{Options, Plan, Scenario};
 use sim::{Outcome, RunOptions, Verdict};
@@ -17,14 +18,14 @@ fn resolve(path: &str, variant: Option<&str>, set: &[&str]) -> Result<Plan, Stri
     plan.map_err(|error| error.to_string())
 }
 
-fn traced(path: &str, set: &[&str]) -> Outcome {
+fn run_traced(path: &str, set: &[&str]) -> Outcome {
     let plan = resolve(path, None, set).unwrap_or_else(|error| panic!("{error}"));
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn case(name: &str, set: &[&str]) -> Outcome {
-    traced(&format!("tests/cases/kraft/{name}.toml"), set)
+    run_traced(&format!("tests/cases/kraft/{name}.toml"), set)
 }
 
 #[track_caller]
@@ -39,7 +40,7 @@ fn during_fault(outcome: &Outcome) -> Vec<&Event> {
     events.take_while(|event| !matches!(event.kind, EventKind::FaultEnded { .. })).collect()
 }
 
-/// The KRaft variant of eligible-leaders.toml with this version and level of the feature.
+/// Resolves the KRaft variant of eligible-leaders.toml with this Kafka version and feature level.
 fn eligible_leaders(version: Option<&str>, level: Option<i64>) -> Result<Plan, String> {
     let version = version.map(|version| format!("cluster.config.inter.broker.protocol.version=\"{version}\""));
     let level = level.map(|level| format!("cluster.config.eligible.leader.replicas.version={level}"));
@@ -81,7 +82,7 @@ fn a_stored_plan_for_4_0_has_eligible_leader_replicas_unless_it_states_the_level
 }
 
 #[test]
-fn a_clean_stop_stays_clean_while_the_broker_waits_for_controllers() {
+fn a_clean_shutdown_stays_clean_while_the_broker_waits_for_controllers() {
     let snapshots = "cluster.config.metadata.log.max.record.bytes.between.snapshots=500";
     for set in [&[][..], &[snapshots]] {
         assert_passes_without_loss(&case("late-controllers", set));
@@ -90,7 +91,7 @@ fn a_clean_stop_stays_clean_while_the_broker_waits_for_controllers() {
 
 #[test]
 fn lost_metadata_is_a_named_exit_in_the_verdict_and_the_story() {
-    let outcome = traced("scenarios/hazards/metadata-lost.toml", &["expect.violation=[]"]);
+    let outcome = run_traced("scenarios/hazards/metadata-lost.toml", &["expect.violation=[]"]);
     let (reason, story) = (&outcome.record.reason, outcome.digest.render(true));
     assert_eq!(outcome.record.verdict, Verdict::Fail);
     for text in [reason, &story] {
@@ -111,7 +112,7 @@ fn a_follower_that_is_sent_to_a_snapshot_does_not_commit_its_divergent_tail() {
 }
 
 #[test]
-fn one_of_two_combined_nodes_is_no_majority() {
+fn one_of_two_combined_nodes_cannot_elect_partition_leaders() {
     let outcome = case("two-combined-nodes", &[]);
     assert_passes_without_loss(&outcome);
     let decides = |event: &&Event| matches!(event.kind, EventKind::LeadershipDecided { .. });
@@ -120,7 +121,7 @@ fn one_of_two_combined_nodes_is_no_majority() {
 }
 
 #[test]
-fn a_leader_that_no_majority_fetches_from_sends_end_quorum_epoch_to_both_voters() {
+fn a_leader_without_fetches_from_a_majority_sends_end_quorum_epoch_to_both_voters() {
     let fault = r#"fault=[{ at = "2s", kind = "isolate", node = "quorum-leader", for = "3200ms" }]"#;
     let outcome = case("divergent-tail", &[fault]);
     let is_resigned =
@@ -140,7 +141,7 @@ fn a_held_marker_does_not_delay_those_of_other_leaders() {
     let outcome = case("markers", &[]);
     assert_passes_without_loss(&outcome);
     let held =
-        outcome.events.iter().find(|event| matches!(event.kind, EventKind::FrameHeld(_))).expect("it is held").at;
+        outcome.events.iter().find(|event| matches!(event.kind, EventKind::FrameHeld(_))).expect("a frame is held").at;
     let delay = |broker: &str| {
         let is_marker =
             |event: &&Event| matches!(event.kind, EventKind::TransactionMarked { .. }) && event.node.as_str() == broker;
@@ -171,7 +172,7 @@ fn a_transaction_that_waits_for_the_markers_of_the_last_one_is_not_aborted() {
 }
 
 #[test]
-fn an_expired_transactional_id_ends_the_producer_only_with_transactions_version_2() {
+fn an_expired_transactional_id_is_fatal_to_the_producer_only_with_transactions_version_2() {
     for (version, ends) in [("4.1", true), ("3.9", false)] {
         let outcome = case("id-expires", &[&format!("cluster.config.inter.broker.protocol.version=\"{version}\"")]);
         let restarts = |event: &Event| {
@@ -190,7 +191,7 @@ fn timed_out_transactions_are_aborted_at_the_same_time() {
     };
     let times: Vec<u64> = during_fault(&outcome).into_iter().filter(aborts).map(|event| event.at).collect();
     assert_eq!(times.len(), 8, "{}", outcome.digest.render(true));
-    // One after the other, each takes a round trip to the followers of the state log.
+    // Sequential aborts would each take a round trip to the followers of the transaction state log.
     assert!(times[7] - times[0] < SECOND / 5, "{times:?}");
 }
 

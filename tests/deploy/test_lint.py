@@ -44,5 +44,5 @@ class Lint(Case):
         scripts |= {name: container(manifest(name)["Job"])["args"][0] for name in ["indexed-job", "merge-job"]}
         for name, script in scripts.items():
             (self.folder / name).write_text(script)
-        # SC2153 takes variables from the environment for misspellings.
+        # SC2153 mistakes environment variables for misspellings.
         self.assert_succeeds("shellcheck", "--shell=bash", "--exclude=SC2153", *scripts, cwd=self.folder)

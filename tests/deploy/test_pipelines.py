@@ -7,7 +7,7 @@ import yaml
 from services import GitHub, GitLab
 from support import ODRADEK, ROOT, Case, example, write_scenario
 
-# Stands in for `cargo install`: installs the built program, and counts its calls.
+# A stub for `cargo install` that installs the prebuilt program and counts its calls.
 CARGO = """#!/bin/bash
 set -eu
 while [ $# -gt 0 ]; do
@@ -22,7 +22,7 @@ echo "${RUSTUP_TOOLCHAIN:-default}" >>"$BUILDS"
 
 
 def shortened(heading):
-    """Returns an example with 4 seeds for a pull request, and 6 seeds in 3 shards for a night."""
+    """Returns an example reduced to 4 seeds for a pull request, and to 6 seeds in 3 shards for a nightly run."""
     text = example(heading)
     for old, new in [("+ 200", "+ 4"), ("}20000", "}00006"), (", 3, 4, 5, 6, 7]", "]"), ("}/8", "}/3"), ("parallel: 8", "parallel: 3")]:
         text = text.replace(old, new)

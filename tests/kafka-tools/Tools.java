@@ -23,9 +23,9 @@ import org.apache.log4j.Logger;
 import org.apache.log4j.PatternLayout;
 
 /**
- * Runs Kafka's command-line tools one after the other in this JVM, and prints what each answers.
+ * Runs Kafka's command-line tools one after another in this JVM, and prints the output of each.
  *
- * <p>Arguments: the brokers' addresses, and the file with the commands, which says how they are written.
+ * <p>Arguments: the brokers' addresses, and the file of commands, which documents its own format.
  */
 public final class Tools {
     private static final long LIMIT_MS = 60_000;
@@ -33,10 +33,10 @@ public final class Tools {
     /** The command to which a thread and the threads that it starts belong. */
     private static final InheritableThreadLocal<Command> CURRENT = new InheritableThreadLocal<>();
 
-    /** The hooks of the JVM. */
+    /** The JVM's shutdown hooks. */
     private static final Map<Thread, Thread> HOOKS = hooks();
 
-    /** Ends a tool's main in place of the JVM. */
+    /** Thrown to end a tool's main method without exiting the JVM. */
     private static final class Ended extends Error {
         private static final long serialVersionUID = 1;
 
@@ -45,7 +45,7 @@ public final class Tools {
         }
     }
 
-    /** Passes on to the command of the thread that writes. */
+    /** Forwards output to the command of the writing thread. */
     private static final class Captured extends OutputStream {
         private final Function<Command, OutputStream> stream;
 
@@ -67,7 +67,7 @@ public final class Tools {
         }
     }
 
-    /** Loads the classes of a tool's package again, since some keep counts in static fields. */
+    /** Reloads the classes of a tool's package, because some keep counters in static fields. */
     private static final class Fresh extends ClassLoader {
         private final String place;
 
@@ -106,7 +106,7 @@ public final class Tools {
         final List<Runnable> hooks = new ArrayList<>();
         private Thread thread;
         private volatile Integer status;
-        /** A tool that has ended may still write, where it catches what ended it. */
+        /** Suppresses output after the tool has exited, since a tool may catch {@code Ended} and keep writing. */
         private volatile boolean silent;
 
         Command(String line) {
@@ -120,7 +120,7 @@ public final class Tools {
                     main(brokers);
                     status = 0;
                 } catch (Ended ended) {
-                    // Its status is known.
+                    // The exit status is already recorded.
                 } catch (Throwable error) {
                     System.err.println("Exception in thread \"main\" " + error);
                     status = 1;
@@ -150,7 +150,7 @@ public final class Tools {
             }
         }
 
-        /** The tool wants the JVM to end. */
+        /** Called when the tool tries to exit the JVM. */
         void end(int status) {
             if (this.status == null) {
                 this.status = status;
@@ -158,14 +158,14 @@ public final class Tools {
             }
         }
 
-        /** A tool that runs beside others has begun when it has written something. */
+        /** Waits for the first output of a background tool, which shows that it has started. */
         void awaitOutput() throws InterruptedException {
             for (long waited = 0; out.size() == 0 && status == null && waited < LIMIT_MS; waited += 20) {
                 Thread.sleep(20);
             }
         }
 
-        /** Ends it as Ctrl-C does. */
+        /** Stops the tool as Ctrl-C would. */
         void stop() throws InterruptedException {
             end(130);
             runHooks();
@@ -192,7 +192,7 @@ public final class Tools {
             silent = false;
             last.start();
             last.join(LIMIT_MS);
-            // Those that a tool gave to the JVM itself, which would run them at its end. They began as threads of this command.
+            // Also run the hooks that a tool registered directly with the JVM. They were created as threads of this command.
             for (Thread hook : List.copyOf(HOOKS.keySet())) {
                 HOOKS.remove(hook);
                 hook.start();
@@ -226,7 +226,7 @@ public final class Tools {
             try {
                 return new Fresh(place).loadClass(place + tool);
             } catch (ClassNotFoundException error) {
-                // It may be in the next package.
+                // The class may be in the next package.
             }
         }
         throw new ClassNotFoundException(tool);

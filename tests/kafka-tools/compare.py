@@ -1,7 +1,7 @@
-"""Compares what Kafka's command-line tools answered with the answers of Apache Kafka.
+"""Compares the output of Kafka's command-line tools against Odradek with their output against Apache Kafka.
 
-compare.py normalise RAW             prints what Tools.java wrote, without what differs from run to run.
-compare.py judge RAW STORED KNOWN    prints the differences to STORED that KNOWN does not explain. Ends with status 1 if there is one.
+compare.py normalise RAW             prints the output of Tools.java without the parts that vary between runs.
+compare.py judge RAW STORED KNOWN    prints the differences from STORED that KNOWN does not explain. Exits with 1 if there are any.
 """
 
 import re
@@ -21,7 +21,7 @@ def sorted_partitions(partitions: re.Match[str]) -> str:
     return '"partitions":[' + ",".join(sorted(re.findall(r"{[^}]*}", partitions[1]))) + "]"
 
 
-# What differs from run to run, and what stands in its place.
+# Patterns that vary between runs, and their replacements.
 CHANGING: list[tuple[str, str | Callable[[re.Match[str]], str]]] = [
     (r"\s+", " "),
     (r"\d+\.\d+\.\d+\.\d+:\d+(,(\d+@)?\d+\.\d+\.\d+\.\d+:\d+)*", "ADDRESS"),
@@ -36,20 +36,20 @@ CHANGING: list[tuple[str, str | Callable[[re.Match[str]], str]]] = [
     (r'"size":[1-9]\d*', '"size":N'),
     (r'"partitions":\[([^\]]*)\]', sorted_partitions),
     (r'("logDir":"|log.dirs=)/[^", }]*', r"\1FOLDER"),
-    # What was measured.
+    # Measurements.
     (r"\d+ records sent, .* max latency\.$", "N records sent"),
     (r"records sent, .*", "records sent"),
     (r'"avg_throughput":[\d.]+', '"avg_throughput":N'),
     (r"\d{4}-\d\d-\d\d \d\d:.*", "TIME"),
-    # Brokers that were drawn: of a topic without given replicas, and of a group.
+    # Randomly chosen brokers: the replicas of a topic without an explicit assignment, and a group's coordinator.
     (r"(Topic: (?!placed).* Leader: )\d( Replicas: )[\d,]+( Isr: )[\d,]+", r"\1N\2N\3N"),
     (r"Isr: ([\d,]+)", in_order),
     (r"ADDRESS \(\d\)", "ADDRESS (N)"),
-    # Transactions: coordinators, producers' ids, how long they have lasted, and how many records they have.
+    # Transactions: coordinators, producer IDs, durations and record counts.
     (r"^( [\w-]+) \d \d+ (Prepare|Complete|Ongoing)", r"\1 N N \2"),
     (r"^ \d ([\w-]+) \d+ (\d+ \w+ \d+ TIME) \d+", r" N \1 N \2 N"),
     (r"^ \d+ (\d+ -?\d+) \d+ TIME", r" N \1 N TIME"),
-    # The quorum of controllers.
+    # The controller quorum.
     (r"(LeaderId|HighWatermark|MaxFollowerLag(TimeMs)?|CurrentVoters|CurrentObservers|Epoch): .*", r"\1: N"),
     (r"\d+ \d+ \d+ TIME TIME", "N N N TIME TIME"),
 ]
@@ -63,7 +63,7 @@ def normalise(line: str) -> str:
 
 
 def read(path: str) -> Answers:
-    """The lines of each answer by its command. The second answer to a command is that of `COMMAND (2)`."""
+    """Returns the output lines by command. The second run of a command has the key `COMMAND (2)`."""
     answers: Answers = {}
     for answer in re.split(r"^> ", Path(path).read_text(), flags=re.MULTILINE)[1:]:
         command, *lines = answer.splitlines()
@@ -76,7 +76,7 @@ def read(path: str) -> Answers:
 
 
 def difference(command: str, expected: list[str], found: list[str]) -> list[str]:
-    """The lines that only one answer has. Their order counts for records alone."""
+    """Returns the lines that only one of the outputs has. Order matters only for records."""
     missing, further = Counter(expected) - Counter(found), Counter(found) - Counter(expected)
     if not missing and not further and "Consumer " in command and expected != found:
         missing, further = Counter(expected), Counter(found)
@@ -84,13 +84,13 @@ def difference(command: str, expected: list[str], found: list[str]) -> list[str]
 
 
 def read_known(path: str) -> list[tuple[str, re.Pattern[str]]]:
-    """Rules: the beginning of a command, and a pattern of the lines that may differ in its answer."""
+    """Reads the known differences: a command prefix, and a pattern for the output lines that may differ."""
     lines = [line for line in Path(path).read_text().splitlines() if line and not line.startswith("#")]
     return [(command, re.compile(pattern)) for command, pattern in (line.split(" | ", 1) for line in lines)]
 
 
 def judge(answers: Answers, stored: Answers, known: list[tuple[str, re.Pattern[str]]]) -> int:
-    """Prints the differences of which a line is not known, and gives their number."""
+    """Prints each difference that has a line no rule explains, and returns their number."""
     differing = 0
     for command in [*stored, *(command for command in answers if command not in stored)]:
         lines = difference(command, stored.get(command, []), answers.get(command, []))

@@ -1,4 +1,4 @@
-//! What the grammar says is built, is built; and what is built can be said.
+//! Checks that the catalogues of crate `scenario` match what is implemented.
 
 use std::collections::BTreeSet;
 
@@ -15,21 +15,21 @@ fn a_hold_can_name_exactly_the_kafka_apis_that_the_broker_serves() {
 }
 
 #[test]
-fn every_setting_that_a_scenario_may_give_a_topic_is_one_the_broker_reads() {
+fn the_broker_reads_every_topic_setting_that_a_scenario_accepts() {
     for setting in scenario::settings().filter(|it| it.scope == Scope::Topic && it.implemented()) {
         assert!(broker::TopicSettings::NAMES.contains(&setting.name), "{} is accepted and ignored", setting.name);
     }
 }
 
 #[test]
-fn the_errors_that_conditions_count_are_named_as_kafka_names_them() {
+fn the_write_errors_of_conditions_have_kafkas_names() {
     for error in scenario::WRITE_ERRORS.iter().filter(|error| error.by_broker) {
         assert!(wire::kafka::ErrorCode::ALL.iter().any(|code| code.name() == error.name), "{}", error.name);
     }
 }
 
 #[test]
-fn a_flaw_of_groups_has_a_directed_scenario_with_a_group() {
+fn every_group_flaw_has_a_scenario_with_a_group() {
     for flaw in scenario::FLAWS.iter().filter(|flaw| flaw.implemented && flaw.needs_group()) {
         let path = file(&format!("scenarios/flaws/{}.toml", flaw.name));
         let text = std::fs::read_to_string(&path).unwrap();

@@ -1,4 +1,4 @@
-//! `odradek serve --data`: which directories open, what can be read from them, and which files stay untouched.
+//! Tests `odradek serve --data`: which directories open, what can be read from them, and which files stay untouched.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,14 +10,15 @@ use client::{Consumer, ConsumerConfig, Producer, ProducerConfig};
 use trace::{Name, Partition};
 
 use crate::load::{Client, DEADLINE, Load, PARTITIONS, addresses, create_topic, create_topic_with};
-use crate::serving::Serving;
+use crate::serving::ServeProcess;
 use crate::support::{Folder, file, odradek};
 
 const ZOOKEEPER: &str = "--zookeeper-port 0 --zookeepers 3";
 const KRAFT: &str = "--controller-port 0 --controllers 3";
 const MANIFEST: &str = "data/odradek-data.json";
 
-/// A folder whose `data` is a directory that a release wrote: see cases/data-directories/README.md.
+/// Unpacks a data directory written by a release into `data` in a new folder. See
+/// tests/cases/data-directories/README.md.
 fn unpack(archive: &str, test: &str) -> Folder {
     let folder = Folder::new(&format!("{test}-{archive}"));
     let archive = file(&format!("tests/cases/data-directories/{archive}.tar.gz"));
@@ -25,23 +26,23 @@ fn unpack(archive: &str, test: &str) -> Folder {
     folder
 }
 
-/// Serves `data` until it is ready; returns also its `bootstrap.servers`.
-fn start(folder: &Folder, options: &str) -> (Serving, String) {
-    // The stored offsets and transactional ids grow older with every day.
+/// Starts a cluster on `data` and waits until it is ready. Returns the process and its `bootstrap.servers`.
+fn start(folder: &Folder, options: &str) -> (ServeProcess, String) {
+    // The archived offsets and transactional IDs keep ageing, and must not expire.
     let line = format!(
         "--port 0 --data data --set offsets.retention.minutes=2000000000 \
          --set transaction.remove.expired.transaction.cleanup.interval.ms=2000000000 {options}"
     );
-    let mut serving = Serving::start(&folder.0, &line.split_whitespace().collect::<Vec<_>>());
+    let mut serving = ServeProcess::start(&folder.0, &line.split_whitespace().collect::<Vec<_>>());
     let bootstrap = serving.ready()["bootstrap"].as_str().unwrap().to_owned();
     (serving, bootstrap)
 }
 
-fn stop(mut serving: Serving) -> String {
+fn stop(mut serving: ServeProcess) -> String {
     serving.signal("-TERM");
-    let said = serving.said();
-    assert_eq!(serving.wait().code(), Some(0), "{said}");
-    said
+    let stderr_text = serving.stderr_text();
+    assert_eq!(serving.wait().code(), Some(0), "{stderr_text}");
+    stderr_text
 }
 
 /// All files and folders below a folder, with the files' bytes.
@@ -59,9 +60,9 @@ fn snapshot(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 fn assert_refused_untouched(folder: &Folder, options: &str, expected: &str) {
     let before = snapshot(&folder.0);
     let output = odradek(&folder.0, &format!("serve {options}").split_whitespace().collect::<Vec<_>>());
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{options}: {said}");
-    assert!(said.contains(expected), "{options} should say `{expected}`: {said}");
+    let stderr_text = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{options}: {stderr_text}");
+    assert!(stderr_text.contains(expected), "{options} should say `{expected}`: {stderr_text}");
     assert!(snapshot(&folder.0) == before, "{options} changed a file");
 }
 
@@ -74,7 +75,8 @@ fn consumer_config(settings: &[(&str, &str)]) -> ConsumerConfig {
     ConsumerConfig::from_settings(&settings.collect()).unwrap()
 }
 
-/// The sorted values of `orders`, up to the end that Fetch reports. ListOffsets would wait for the high watermark; Fetch does not.
+/// Reads the values of `orders`, sorted, up to the end that Fetch reports. Unlike ListOffsets, Fetch does not wait for
+/// the high watermark.
 fn read_values(bootstrap: &str, isolation: &str) -> Vec<String> {
     let servers = addresses(bootstrap);
     let config = consumer_config(&[("isolation.level", isolation), ("auto.offset.reset", "earliest")]);
@@ -105,7 +107,8 @@ fn committed_offsets(bootstrap: &str, group: &str) -> Vec<i64> {
     reader.result()
 }
 
-/// The sorted values that the stored directories hold: twelve plain records, and three of each of these transactions.
+/// Returns the sorted values in the archived directories: twelve plain records, and three from each of these
+/// transactions.
 fn stored_values(transactions: &[&str]) -> Vec<String> {
     let transactional = transactions.iter().flat_map(|word| (0..3).map(move |n| format!("{word} {n}")));
     let mut values: Vec<String> = (0..12).map(|n| format!("order {n}")).chain(transactional).collect();
@@ -113,19 +116,19 @@ fn stored_values(transactions: &[&str]) -> Vec<String> {
     values
 }
 
-/// The stored directories have three partitions of each internal topic, and are opened with the default of 50.
+/// The archived directories have three partitions per internal topic, but are opened with the default of 50.
 fn assert_offsets_are_kept(bootstrap: &str) {
     assert_eq!(committed_offsets(bootstrap, "mail"), [1, 2, 3]);
     assert_eq!(committed_offsets(bootstrap, "shipping"), [2, 3, 4]);
 }
 
-fn assert_opens_whole(archive: &str, kind: &str) {
+fn assert_opens_with_all_data(archive: &str, kind: &str) {
     let folder = unpack(archive, "whole");
     let (serving, bootstrap) = start(&folder, &format!("{kind} --brokers 2"));
     assert_eq!(read_values(&bootstrap, "read_committed"), stored_values(&["committed"]));
     assert_eq!(read_values(&bootstrap, "read_uncommitted"), stored_values(&["committed", "aborted"]));
     assert_offsets_are_kept(&bootstrap);
-    // Only the coordinator that has read the stored id appends to the partition that holds it.
+    // The coordinator appends to the partition of the stored transactional ID only if it has loaded that ID.
     let logs = |folder: &Folder| {
         let mut files = snapshot(&folder.0.join("data/broker-1/data"));
         files.retain(|path, bytes| {
@@ -153,12 +156,12 @@ fn contains(bytes: &[u8], part: &[u8]) -> bool {
 
 #[test]
 fn a_kraft_directory_of_a98499a_opens_with_its_records_offsets_and_transactions() {
-    assert_opens_whole("a98499a-kraft", KRAFT);
+    assert_opens_with_all_data("a98499a-kraft", KRAFT);
 }
 
 #[test]
 fn a_zookeeper_directory_of_a98499a_opens_with_its_records_offsets_and_transactions() {
-    assert_opens_whole("a98499a-zookeeper", ZOOKEEPER);
+    assert_opens_with_all_data("a98499a-zookeeper", ZOOKEEPER);
 }
 
 #[test]
@@ -187,7 +190,7 @@ fn options_that_do_not_fit_a_directory_without_manifest_are_refused() {
 }
 
 #[test]
-fn added_brokers_and_log_directories_keep_the_data_and_cannot_be_left_out_afterwards() {
+fn added_brokers_and_log_directories_keep_the_data_and_are_required_afterwards() {
     for (archive, kind) in [("a98499a-zookeeper", ZOOKEEPER), ("a98499a-kraft", KRAFT)] {
         let folder = unpack(archive, "grown");
         let (serving, bootstrap) = start(&folder, &format!("{kind} --brokers 3 --set log.dirs=/a,/b"));
@@ -197,7 +200,7 @@ fn added_brokers_and_log_directories_keep_the_data_and_cannot_be_left_out_afterw
         assert!(stop(serving).contains("note: broker-3 is new"));
         let help = "--brokers 3 --set log.dirs=data,data-2`";
         assert_refused_untouched(&folder, &format!("--port 0 --data data {kind} --brokers 3"), help);
-        // Now only the manifest knows of the third broker.
+        // Now only the manifest records the third broker.
         fs::remove_dir_all(folder.0.join("data/broker-3")).unwrap();
         assert_refused_untouched(&folder, &format!("--port 0 --data data {kind} --brokers 2 --set log.dirs=a,b"), help);
     }
@@ -241,7 +244,7 @@ fn a_trace_replaces_only_a_trace_that_no_process_is_writing() {
     }
 }
 
-/// No high watermark is ever written to a checkpoint, so every leader restarts with 0.
+/// The high watermark is never checkpointed here, so every leader restarts with a high watermark of 0.
 fn assert_readable_when_ready_after_a_kill(name: &str, options: &str) {
     let folder = Folder::new(name);
     let options = format!("{options} --set replica.high.watermark.checkpoint.interval.ms=3600000");

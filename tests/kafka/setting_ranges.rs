@@ -10,7 +10,7 @@ fn nodes_accept_the_largest_value_of_every_setting() {
         .filter(|it| it.implemented() && matches!(it.kind, Kind::Count | Kind::Bytes | Kind::Milliseconds));
     for (setting, number) in numeric.map(|setting| (setting, setting.most())) {
         let given = BTreeMap::from([(setting.name.to_owned(), Value::Integer(number).to_string())]);
-        // A scenario checks the conflicts between a client's settings itself.
+        // The scenario parser checks for conflicting client settings itself.
         let unless_conflict = |error: client::ConfigError| {
             (!matches!(error, client::ConfigError::Conflict(_))).then(|| error.to_string())
         };
@@ -25,9 +25,9 @@ fn nodes_accept_the_largest_value_of_every_setting() {
     }
 }
 
-/// A broker panics at its start if its own range refuses a value that the reader has accepted.
+/// A broker panics at startup if it rejects a value that the scenario parser accepted.
 #[test]
-fn brokers_accept_the_least_value_of_every_setting_that_scenarios_accept() {
+fn brokers_accept_the_smallest_value_of_every_setting() {
     use scenario::Kind::{Bytes, Count, Milliseconds};
     let numbers = scenario::settings().filter(|it| it.implemented() && matches!(it.kind, Bytes | Count | Milliseconds));
     let failures = numbers.filter_map(|setting| {

@@ -10,7 +10,7 @@ use super::catalogue::Key;
 use super::effect::Effect;
 use crate::support::file;
 
-/// Where a cluster keeps its metadata.
+/// The cluster's metadata store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Mode {
@@ -25,26 +25,26 @@ impl Mode {
 /// One change of one key, and its effect.
 #[derive(Deserialize)]
 pub struct Case {
-    /// Names of setups, with spaces between.
+    /// Space-separated names of setups.
     #[serde(default)]
     with: String,
     /// Further values of the scenario, applied after the setups.
     #[serde(default)]
     set: Table,
-    /// The element of an array of tables that has the key; the first if not given.
+    /// The name of the element to change, in an array of tables. Defaults to the first element.
     pub of: Option<String>,
-    /// The value before the change; that of the scenario, or the default, if not given.
+    /// The value before the change. If absent, the scenario's value or the default applies.
     from: Option<Value>,
     /// The value after the change.
     pub to: Value,
-    /// The one mode in which the key applies. In the other mode, the reader must warn of a setting.
+    /// The only mode in which the key applies. For a setting, the parser must warn in the other mode.
     pub only: Option<Mode>,
-    /// As `--variant`.
+    /// Same as `--variant`.
     pub variant: Option<String>,
-    /// As `--without-flaws`.
+    /// Same as `--without-flaws`.
     #[serde(default)]
     pub without_flaws: bool,
-    /// All other fields: exactly one, which names the effect.
+    /// The remaining fields. There must be exactly one, which names the effect.
     #[serde(flatten)]
     effect: Table,
 }
@@ -79,7 +79,7 @@ impl Cases {
         let setups = read(&file("tests/keys/setups.toml"));
         let (mut shared, mut by_id) = (BTreeMap::new(), BTreeMap::new());
         let files = std::fs::read_dir(file("tests/keys/cases")).expect("the folder of cases exists");
-        for (section, entries) in files.flat_map(|entry| read(&entry.expect("it can be listed").path())) {
+        for (section, entries) in files.flat_map(|entry| read(&entry.expect("the folder can be listed").path())) {
             for (name, entry) in entries.as_table().expect("a section is a table").clone() {
                 let id = format!("{section}/{name}");
                 if name == "*" {
@@ -103,7 +103,7 @@ impl Cases {
         self.by_id.get(&key.id()).map_or(&[], Vec::as_slice)
     }
 
-    /// The setup `base` in this mode.
+    /// Returns the setup `base` for this mode.
     pub fn base(&self, mode: Mode) -> Table {
         let nodes = match mode {
             Mode::ZooKeeper => "zookeepers",
@@ -114,7 +114,7 @@ impl Cases {
         document
     }
 
-    /// The scenario of a case before the change.
+    /// Builds the scenario of a case before the change.
     pub fn baseline(&self, key: &Key, case: &Case, mode: Mode) -> Table {
         let mut document = self.base(mode);
         let shared = self.shared.get(key.section).map(|shared| (&shared.with, &shared.set));
@@ -138,7 +138,8 @@ fn read(path: &Path) -> Table {
     text.parse().unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// Merges tables key by key. A table that meets an array changes the elements that its keys name. Any other value replaces the old one.
+/// Merges `changes` into `document` key by key. A table merged into an array changes the elements named by its keys.
+/// Any other value replaces the old one.
 pub fn merge(document: &mut Table, changes: &Table) {
     for (name, change) in changes {
         match (document.get_mut(name), change) {
@@ -155,7 +156,7 @@ pub fn merge(document: &mut Table, changes: &Table) {
     }
 }
 
-/// The element with this `name`, `id` or `kind`; the first if no name is given.
+/// Finds the element with this `name`, `id` or `kind`, or the first element if `name` is `None`.
 pub fn element<'a>(elements: &'a mut [Value], name: Option<&str>) -> &'a mut Table {
     let is_named = |table: &Table, name: &str| {
         let mut labels = ["name", "id", "kind"].into_iter().filter_map(|key| table.get(key));

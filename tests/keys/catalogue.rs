@@ -1,11 +1,11 @@
-//! All keys that a scenario may have, from the catalogues of crate `scenario`.
+//! Lists all keys that a scenario may have, from the catalogues of crate `scenario`.
 
 use scenario::{Scope, Setting};
 use toml::{Table, Value};
 
 use super::case::{element, merge};
 
-/// Which catalogue lists a key.
+/// The catalogue that lists a key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Group {
     Table,
@@ -17,9 +17,9 @@ pub enum Group {
 #[derive(Clone, Copy)]
 pub struct Key {
     pub group: Group,
-    /// The section of its cases.
+    /// The section in `cases/` that holds the key's cases.
     pub section: &'static str,
-    /// The path of its table in a scenario.
+    /// The dotted path of the key's table in a scenario.
     pub table: &'static str,
     pub name: &'static str,
 }
@@ -36,12 +36,12 @@ impl Key {
         Key { group: Group::Setting(setting.scope), section, table, name: setting.name }
     }
 
-    /// `SECTION/KEY`.
+    /// Returns `SECTION/KEY`.
     pub fn id(&self) -> String {
         format!("{}/{}", self.section, self.name)
     }
 
-    /// Gives this key a value. In an array of tables that is the element named `of`, or else the first.
+    /// Sets this key in `document`. In an array of tables, changes the element named `of`, or else the first.
     pub fn set(&self, document: &mut Table, of: Option<&str>, value: &Value) {
         let mut path: Vec<&str> = self.table.split_terminator('.').chain(self.name.split('.')).collect();
         let last = path.pop().expect("a key has a name");
@@ -56,7 +56,7 @@ impl Key {
     }
 }
 
-/// Every key that the reader accepts.
+/// Returns every key that the parser accepts.
 pub fn keys() -> Vec<Key> {
     let of_tables = scenario::keys().map(|key| {
         let section = if key.table.is_empty() { "scenario" } else { key.table };
@@ -69,7 +69,7 @@ pub fn keys() -> Vec<Key> {
     of_tables.chain(of_faults).chain(settings).collect()
 }
 
-/// The key with this id.
+/// Finds a key by `SECTION/KEY`.
 pub fn find(id: &str) -> Key {
     keys().into_iter().find(|key| key.id() == id).unwrap_or_else(|| panic!("there is no key {id}"))
 }

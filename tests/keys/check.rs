@@ -10,15 +10,15 @@ use toml::{Table, Value};
 use super::case::{Case, Cases, Mode};
 use super::catalogue::{self, Group, Key};
 use super::effect::{Effect, Run, require, require_gain};
-use crate::support::odradek_reads;
+use crate::support::odradek_with_stdin;
 
 /// The schedule seed of control runs.
 const OTHER_SCHEDULE: u64 = 77;
 
-/// Checks cases, and runs a baseline that several of them share only once.
+/// Checks cases, and caches the baseline runs that they share.
 pub struct Checker<'a> {
     cases: &'a Cases,
-    /// Runs by the text of their plan.
+    /// Finished runs, keyed by the plan's TOML.
     baselines: BTreeMap<String, Rc<Run>>,
     /// Whether each baseline also runs under another schedule, to find weak cases.
     pub runs_controls: bool,
@@ -97,7 +97,7 @@ fn changed(document: &Table, key: &Key, of: Option<&str>, value: &Value) -> Tabl
     document
 }
 
-/// Reads the document as the program reads a file.
+/// Parses and resolves the document as the program does a scenario file.
 fn resolve(document: &Table, case: &Case) -> Result<Plan, String> {
     let options = Options { variant: case.variant.clone(), without_flaws: case.without_flaws, ..Options::default() };
     let scenario = Scenario::parse_with("keys.toml", &document.to_string(), &options).map_err(|it| it.to_string())?;
@@ -110,19 +110,19 @@ fn run(plan: Plan) -> Run {
     Run { plan, outcome }
 }
 
-/// The output of a sweep of one seed.
+/// Sweeps one seed and returns the output.
 fn sweep(document: &Table) -> String {
     let folder = tempfile::tempdir().expect("a temporary folder can be created");
-    let output = odradek_reads(folder.path(), &["sweep", "-", "--seeds", "0..1"], document.to_string().as_bytes());
+    let output = odradek_with_stdin(folder.path(), &["sweep", "-", "--seeds", "0..1"], document.to_string().as_bytes());
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 
-/// Checks that the reader warns that the key changes nothing, or that it does not.
+/// Checks that the plan has a "changes nothing" warning for the key if and only if `expected` is true.
 fn require_warning(plan: &Plan, key: &Key, expected: bool) -> Result<(), String> {
     let text = format!("`{}` changes nothing", key.name);
     let is_warned = plan.warnings().iter().any(|warning| warning.message.contains(&text));
     require(is_warned == expected, || match expected {
-        true => "not applied, and the reader does not warn: see crates/scenario/src/warnings/unapplied.rs".into(),
-        false => "the case names an effect, but the reader warns that there is none".into(),
+        true => "not applied, and the parser does not warn: see crates/scenario/src/warnings/unapplied.rs".into(),
+        false => "the case names an effect, but the parser warns that there is none".into(),
     })
 }

@@ -1,4 +1,4 @@
-//! The effects that a case may name, and how two runs are compared for each.
+//! Defines the effects that a case may name, and compares two runs for each.
 
 use scenario::Plan;
 use serde::Deserialize;
@@ -6,8 +6,8 @@ use sim::{Outcome, Verdict};
 
 use super::events::{Selection, select};
 
-/// The least shift of an event that counts, in seconds. Another order of scheduling moves events by milliseconds.
-const LEAST_SHIFT: f64 = 0.2;
+/// The smallest shift of an event that counts, in seconds. A different schedule moves events by milliseconds.
+const MIN_SHIFT: f64 = 0.2;
 
 /// A plan and its outcome, with all events.
 pub struct Run {
@@ -19,34 +19,35 @@ pub struct Run {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Effect {
-    /// The events of this query (see `events.rs`) become more, by over a quarter.
+    /// The events that match this query (see `events.rs`) increase by more than a quarter.
     More(String),
     /// The reverse of `more`.
     Fewer(String),
-    /// The first event of this query comes sooner.
+    /// The first event that matches this query occurs sooner.
     Sooner(String),
-    /// The first event of this query comes later.
+    /// The first event that matches this query occurs later.
     Later(String),
-    /// The verdict becomes this one.
+    /// The verdict changes to this one.
     Verdict(Verdict),
-    /// The story gains this text.
+    /// This text appears in the digest.
     Says(String),
-    /// The plan gains this text.
+    /// This text appears in the plan.
     Plan(String),
-    /// The output of `odradek sweep` gains this text.
+    /// This text appears in the output of `odradek sweep`.
     Sweep(String),
     /// The fingerprint changes. Only for a value that no node stores or sends; the text says why no event shows its effect.
     Fingerprint(String),
-    /// For a topic's setting whose effect no event shows: with it, this `SETTING=NUMBER` of the brokers no longer changes the fingerprint.
+    /// For a topic setting whose effect no event shows: once it is set, this broker `SETTING=NUMBER` no longer changes
+    /// the fingerprint.
     Overrides(String),
-    /// The reader refuses the scenario with this text.
+    /// The parser rejects the scenario with this text.
     Refused(String),
-    /// The setting is not applied, and the reader says so by name.
+    /// The setting is not applied, and a warning names it.
     Warned(bool),
 }
 
 impl Effect {
-    /// Checks that `after` differs from `before` in this way. The error says what both runs show.
+    /// Checks that `after` differs from `before` by this effect. The error describes both runs.
     pub fn compare(&self, before: &Run, after: &Run) -> Result<(), String> {
         let events = |query: &str, holds: fn(&Selection, &Selection) -> bool| {
             let (before, after) = (select(&before.outcome.events, query), select(&after.outcome.events, query));
@@ -79,7 +80,7 @@ fn is_more(before: &Selection, after: &Selection) -> bool {
 }
 
 fn is_later(before: &Selection, after: &Selection) -> bool {
-    before.first_at.zip(after.first_at).is_some_and(|(before, after)| after - before >= LEAST_SHIFT)
+    before.first_at.zip(after.first_at).is_some_and(|(before, after)| after - before >= MIN_SHIFT)
 }
 
 /// Checks that only `after` contains the text.
@@ -87,7 +88,7 @@ pub fn require_gain(text: &str, before: &str, after: &str) -> Result<(), String>
     require(!before.contains(text) && after.contains(text), || format!("before:\n{before}\nafter:\n{after}"))
 }
 
-/// An error with this message, unless the condition holds.
+/// Returns an error with this message unless the condition holds.
 pub fn require(condition: bool, message: impl FnOnce() -> String) -> Result<(), String> {
     if condition { Ok(()) } else { Err(message()) }
 }

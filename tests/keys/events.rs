@@ -1,7 +1,8 @@
-//! Queries over the events of a run, such as `FrameSent api=Fetch node=broker-2 at>5`.
+//! Evaluates queries over a run's events, such as `FrameSent api=Fetch node=broker-2 at>5`.
 //!
-//! The first word is a kind of event. Each other word compares one of its fields, as a trace writes it, or `node`, or `at` in seconds:
-//! `=` is equal, `~` contains, `<` and `>` compare numbers. With `sum=FIELD` that field is added up, and events are not counted.
+//! The first word is the event kind. Each further word is a filter on a field (as a trace writes it), on `node`, or on
+//! `at` in seconds: `=` means equals, `~` means contains, and `<` and `>` compare numbers. `sum=FIELD` sums that field
+//! instead of counting events.
 
 use serde_json::Value;
 use trace::{Event, EventKind};

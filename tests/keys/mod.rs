@@ -1,20 +1,22 @@
-//! Every key of the grammar and every simulated setting has an effect.
+//! Checks that every scenario key and every simulated setting has an effect.
 //!
-//! The list of keys comes from the catalogues of crate `scenario`. Each key has a case in `cases/`, or a list of them:
+//! The keys come from the catalogues of crate `scenario`. Each key has one or more cases in `cases/`:
 //!
 //! ```toml
 //! [broker]
 //! "replica.lag.time.max.ms" = { with = "follower-paused", to = "2s", more = "IsrProposed" }
 //! ```
 //!
-//! A case runs a scenario, changes this one key, and runs it again: with ZooKeeper and with KRaft. `case.rs` lists the fields that describe the
-//! scenario, and `effect.rs` those that name the effect. The entry `"*"` holds what all cases of a section share.
+//! A case runs a scenario, changes this one key, and runs it again, with ZooKeeper and with KRaft. `case.rs` lists the
+//! fields that describe the scenario, and `effect.rs` those that name the effect. The entry `"*"` holds the fields that
+//! all cases of a section share.
 //!
-//! Another fingerprint alone proves little: a value that nothing applies still changes it, if it is stored in the metadata or sent in a request.
-//! So a case names the events that become more, fewer, sooner or later. A control run, in which only the order of scheduling changes, must not
-//! show that effect.
+//! A changed fingerprint alone proves little: an unused value changes it too, if it is stored in the metadata or sent
+//! in a request. So a case names the events that become more or less frequent, or occur sooner or later. A control run,
+//! in which only the schedule changes, must not show that effect.
 //!
-//! `ODRADEK_KEYS=retention cargo test -p odradek-tests keys::` runs the cases whose `SECTION/KEY` contains that text; commas separate several texts.
+//! `ODRADEK_KEYS=retention cargo test -p odradek-tests keys::` runs the cases whose `SECTION/KEY` contains that text.
+//! Separate several texts with commas.
 
 mod case;
 mod catalogue;
@@ -72,7 +74,7 @@ fn every_setting_of_topics_and_clients_has_its_effect() {
 
 /// Retention of 100 or 200 days cannot matter in a run of seconds, but the cluster stores the value.
 #[test]
-fn a_value_that_is_only_stored_changes_the_fingerprint_and_is_no_effect() {
+fn a_value_that_is_only_stored_changes_the_fingerprint_but_does_not_count_as_an_effect() {
     let (cases, key) = (Cases::load(), catalogue::find("topic-config/retention.ms"));
     let case = |effect: &str| Case::parse(&format!("from = \"100d\"\nto = \"200d\"\n{effect}"));
     for mode in Mode::BOTH {
@@ -85,7 +87,7 @@ fn a_value_that_is_only_stored_changes_the_fingerprint_and_is_no_effect() {
     }
 }
 
-/// The cases show that the reader accepts every key of the catalogue. This test shows that it accepts no other.
+/// The cases show that the parser accepts every key of the catalogue. This test shows that it accepts no other.
 #[test]
 fn every_table_refuses_the_keys_that_the_catalogue_lists_only_elsewhere() {
     let (cases, keys) = (Cases::load(), catalogue::keys());
@@ -97,7 +99,7 @@ fn every_table_refuses_the_keys_that_the_catalogue_lists_only_elsewhere() {
     let mut failures = Vec::new();
     for (section, key) in sections {
         let Some(case) = cases.of(key).first() else { continue };
-        // The cases of [fault] are crashes.
+        // The cases of `[fault]` use the kind `crash`, and so may have its parameters.
         let shared = match (section, key.group) {
             ("fault", _) => "crash",
             (_, Group::Fault) => "fault",
@@ -150,7 +152,7 @@ fn more_network_loss_makes_records_slower_until_the_run_does_not_pass() {
     let [none, some, most] = ["0%", "20%", "99%"].map(|loss| {
         let set = vec![format!("network.loss=\"{loss}\""), "phases.chaos=\"10s\"".to_owned()];
         let scenario = Scenario::parse_with("network-loss.toml", &text, &Options { set, ..Options::default() });
-        run(&scenario.expect("it is valid").resolve(1, None).expect("1 is a seed")).record
+        run(&scenario.expect("the scenario is valid").resolve(1, None).expect("1 is a seed")).record
     });
     assert_eq!(none.verdict, Verdict::Pass, "{}", none.reason);
     assert!(some.send_to_poll_ms.p50 > 10.0 * none.send_to_poll_ms.p50, "{:?}", some.send_to_poll_ms);

@@ -1,5 +1,5 @@
 
-/// The cluster that the example runs on: a shop fills the topic `in`, and the example takes the place of the service `it`.
+/// The cluster that the example runs on. A producer fills the topic `in`, and the example replaces the service `it`.
 const CLUSTER: &str = r#"
 schema = 1
 name   = "example"
@@ -39,7 +39,7 @@ down = "5s"
 "#;
 
 fn main() {
-    // That one gives up when a record takes longer than 5 s.
+    // `roundtrip` fails if a record takes longer than 5 s, so it runs without the crash.
     let faults = if env!("CARGO_BIN_NAME") == "roundtrip" { "" } else { CRASH };
     let outcome = odradek::Cluster::from_toml(format!("{CLUSTER}{faults}")).service("it", service).run(1);
     println!("{}", outcome.digest.render(true));

@@ -6,7 +6,7 @@ import sys
 from cluster import Cluster
 
 script, port = sys.argv[1], sys.argv[2]
-# Kafka waits for three seconds before a group's first assignment, so that more may join: the scripts have no use for that.
+# By default Kafka delays a group's first rebalance by three seconds so that more members can join. The scripts do not need that.
 with Cluster(settings=["group.initial.rebalance.delay.ms=100"]) as cluster:
     address = cluster.zookeeper if port == "zookeeper" else cluster.bootstrap
     interpreter = "node" if script.endswith(".js") else sys.executable

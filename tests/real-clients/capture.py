@@ -1,7 +1,7 @@
-"""Stores what real clients send, for fuzzing: `capture.py FOLDER`.
+"""Captures requests of real clients for the fuzzing corpus: `capture.py FOLDER`.
 
-Clients are told of 127.0.0.2, where a relay stands between them and the brokers. Of each script, API and version the first request is
-kept, if it is small.
+The brokers advertise 127.0.0.2, where a relay forwards the traffic. The first request of each script, API and version is kept, if it is
+small.
 """
 
 import os
@@ -18,7 +18,7 @@ LARGEST = 2000
 
 
 class Relay:
-    """Passes bytes between clients and one broker, and keeps requests."""
+    """Forwards bytes between clients and one broker, and records the requests."""
 
     def __init__(self, port, keep):
         self.port, self.keep = port, keep

@@ -1,6 +1,6 @@
-"""How the scripts in this folder say what they found: one line a check, and a last line with the counts.
+"""Runs and reports the checks of the scripts in this folder: one line per check, and a last line with the counts.
 
-A check is a function. It passes if it returns, and fails if it raises; what it returns, if anything, is added to its line.
+A check is a function that passes if it returns and fails if it raises. Its return value, if any, is added to its line.
 """
 
 import sys
@@ -11,7 +11,7 @@ passed = failed = skipped = 0
 
 
 def check(what, body):
-    """Runs one check; the others go on if it fails. Gives what it returned, or None."""
+    """Runs one check and returns its result, or None if it fails. A failure does not stop later checks."""
     global passed, failed
     began = time.monotonic()
     try:
@@ -27,7 +27,7 @@ def check(what, body):
 
 
 def skip(what, reason):
-    """Says what is not checked, and why."""
+    """Reports a skipped check and the reason."""
     global skipped
     skipped += 1
     print(f"skipped: {what}: {reason}", flush=True)
@@ -40,7 +40,7 @@ def equal(found, wanted, what="value"):
 
 
 def until(what, condition, seconds=60):
-    """Waits until the condition gives something true, and returns that; fails after so many seconds."""
+    """Waits until the condition returns a true value, and returns that value. Fails after `seconds`."""
     end = time.monotonic() + seconds
     while True:
         found = condition()
@@ -52,6 +52,6 @@ def until(what, condition, seconds=60):
 
 
 def finish():
-    """Ends the script: with status 1 if a check failed."""
+    """Exits the script, with status 1 if a check failed."""
     print(f"{passed} passed, {failed} failed, {skipped} skipped", flush=True)
     sys.exit(1 if failed else 0)

@@ -1,4 +1,4 @@
-"""Starts `odradek serve`, as one process or as one a node, and stops it."""
+"""Starts and stops `odradek serve`, as one process or as one process per node."""
 
 import json
 import os
@@ -11,19 +11,19 @@ import time
 ODRADEK = os.environ.get("ODRADEK", "target/release/odradek")
 # Set for a cluster of three KRaft controllers instead of three ZooKeeper members.
 CONTROLLERS = bool(os.environ.get("CONTROLLERS"))
-# One more port each is used for every further node.
+# The number of ports reserved for a cluster. Each further node uses one more.
 SPAN = 30
-# A member of the ensemble also listens 707 and 1707 ports above its own. So many clusters side by side stay clear of those.
+# A ZooKeeper server also listens 707 and 1707 ports above its client port. This many adjacent clusters stay clear of those ports.
 PLACES = 23
 BLOCK = 2500
 BLOCKS = 4
 
 
 def free_ports():
-    """A first port with SPAN free ones behind it. Another process may take one in between: then serve says so."""
-    # Others may look for ports at the same time: each process begins elsewhere.
+    """Returns the first of SPAN consecutive free ports. If another process takes one meanwhile, `serve` reports it."""
+    # Other processes may be searching too, so each starts at a different position.
     for place in range(os.getpid(), os.getpid() + BLOCKS * PLACES):
-        # All lie below 32768, where connections get their own ports.
+        # All ports are below 32768, where the ephemeral range begins.
         first = 21000 + place // PLACES % BLOCKS * BLOCK + place % PLACES * SPAN
         sockets = []
         try:
@@ -41,7 +41,7 @@ def free_ports():
 
 
 class Cluster:
-    """Three brokers, and three ZooKeeper members or controllers; `apart` gives each its own process."""
+    """Three brokers, and three ZooKeeper servers or controllers. With `apart`, each node is a separate process."""
 
     def __init__(self, apart=False, settings=(), options=()):
         self.folder = tempfile.TemporaryDirectory(prefix="odradek-real-clients-")
@@ -59,7 +59,7 @@ class Cluster:
             self.wait_until_ready(None)
 
     def start(self, node):
-        """Starts a node's process, or that of all."""
+        """Starts the process of one node, or the single process of the whole cluster."""
         command = [ODRADEK, "serve", "--brokers", "3", "--json", "--port", str(self.port)]
         if CONTROLLERS:
             command += ["--controllers", "3", "--controller-port", str(self.zookeeper_port)]
@@ -71,31 +71,31 @@ class Cluster:
         self.processes[node] = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log)
 
     def wait_until_ready(self, node):
-        """Waits for the line that says so, and gives what it says."""
+        """Waits for the `ready` line and returns it, parsed."""
         line = self.processes[node].stdout.readline()
         if not line:
             raise RuntimeError(f"serve ended before it was ready:\n{self.log(node)}")
         return json.loads(line)
 
     def log(self, node=None):
-        """What a process said."""
+        """Returns the log of a process."""
         with open(os.path.join(self.folder.name, f"{node or 'all'}.log"), encoding="utf-8") as file:
             return file.read()[-5000:]
 
     def kill(self, node):
-        """kill -9."""
+        """Kills a node's process with SIGKILL."""
         process = self.processes.pop(node)
         process.kill()
         process.wait()
 
     def stop(self, node, seconds=60):
-        """A clean end of one process; gives its exit status."""
+        """Shuts down one process gracefully and returns its exit status."""
         process = self.processes.pop(node)
         process.send_signal(signal.SIGTERM)
         return process.wait(seconds)
 
     def close(self):
-        """Ends all, brokers first, and removes their data. Whoever does not end well is a failure."""
+        """Stops all processes, brokers first, and removes their data. Fails if one does not exit cleanly."""
         bad = []
         for node in sorted(self.processes, key=lambda node: node or ""):
             process = self.processes[node]
@@ -118,7 +118,7 @@ class Cluster:
 
 
 def wait_for_port(port, seconds=60):
-    """Waits until something listens."""
+    """Waits until the port accepts connections."""
     end = time.monotonic() + seconds
     while True:
         try:

@@ -1,4 +1,4 @@
-"""A bare ZooKeeper client of one connection, for what kazoo does not send: frames by hand, nothing automatic."""
+"""A minimal ZooKeeper client on one connection, for requests that kazoo does not send. The caller builds every frame."""
 
 import socket
 import struct
@@ -38,7 +38,7 @@ class Closed(Exception):
 
 
 class Connection:
-    """A connection without a session, until `open` gives it one."""
+    """A connection, which has no session until `open` is called."""
 
     def __init__(self, address, timeout=20):
         host, port = address.rsplit(":", 1)
@@ -51,7 +51,7 @@ class Connection:
         self.socket.sendall(data)
 
     def receive_raw(self):
-        """All bytes until the server closes."""
+        """Reads until the server closes the connection."""
         data = b""
         try:
             while piece := self.socket.recv(65536):
@@ -77,7 +77,7 @@ class Connection:
         return self._exactly(length)
 
     def open(self, timeout=6000, session=0, password=bytes(16), seen=0, read_only=b"\0"):
-        """Begins or resumes a session: (timeout, session, password, whether the read-only byte came)."""
+        """Opens or resumes a session. Returns (timeout, session, password, whether the response had the read-only byte)."""
         body = integer(0) + long(seen) + integer(timeout) + long(session) + buffer(password) + read_only
         self.send_raw(buffer(body))
         answer = self.frame()
@@ -93,7 +93,7 @@ class Connection:
         return xid
 
     def receive(self):
-        """The next reply that is no event: (xid, error, body). Events on the way are kept."""
+        """Returns the next reply as (xid, error, body). Watch events that arrive first are stored."""
         while True:
             frame = self.frame()
             xid, zxid, error = struct.unpack_from(">iqi", frame)
@@ -104,7 +104,7 @@ class Connection:
             self.events.append((kind, state, frame[28 : 28 + length].decode()))
 
     def ask(self, operation, body=b"", xid=None):
-        """One request and its answer: (error, body)."""
+        """Sends one request and returns its response as (error, body)."""
         sent = self.send(operation, body, xid)
         answered, error, body = self.receive()
         assert answered == sent, f"request {sent} was answered as {answered}"

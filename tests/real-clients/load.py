@@ -1,6 +1,6 @@
-"""Measures a load of confluent-kafka on a cluster of three brokers in one process: `load.py [RECORDS]`, acks=all, replication 3, 100 bytes.
+"""Measures confluent-kafka against three brokers in one process: `load.py [RECORDS]`, with acks=all, replication 3 and 100-byte records.
 
-Says how long it took to be acknowledged, and checks that every record is there once.
+Prints the time until all records are acknowledged, and checks that each is stored once.
 """
 
 import os

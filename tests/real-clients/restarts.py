@@ -1,4 +1,4 @@
-"""A cluster of one process a node: brokers that end, and brokers that are killed, under load."""
+"""Shuts down and kills brokers under load, in a cluster with one process per node."""
 
 import threading
 
@@ -9,9 +9,9 @@ from checks import check, equal, finish, until
 from cluster import Cluster, wait_for_port
 
 LOAD = 20_000
-# Coordinators move only when a check stops their broker. By default they also move 5 s after a new controller begins. If that meets a commit,
-# librdkafka 2.16 fails the queued commit as it changes its connection, drops the new coordinator for that, and may repeat this until its
-# session ends.
+# Coordinators must move only when a check stops their broker. By default they also move 5 s after a controller election. If that coincides
+# with a commit, librdkafka 2.16 fails the queued commit while it reconnects, drops the new coordinator because of that, and may repeat this
+# until its session expires.
 SETTINGS = ["auto.leader.rebalance.enable=false"]
 
 
@@ -29,7 +29,7 @@ def ready(cluster):
     def three():
         try:
             return len(admin.list_topics(timeout=5).brokers) == 3
-        except Exception:  # nobody answers yet
+        except Exception:  # no broker responds yet
             return False
 
     until("three brokers", three, 90)
@@ -43,7 +43,7 @@ def whole(cluster, topic, partitions=3):
 
 
 def contents(cluster, topic, partitions=3):
-    """All values of a topic, partition by partition."""
+    """Returns all values of a topic, partition by partition."""
     it = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "none", "enable.auto.commit": False})
     values = []
     for place in range(partitions):
@@ -79,7 +79,7 @@ def killed(cluster):
     killer = threading.Thread(target=strike)
     killer.start()
     for n in range(LOAD):
-        # The queue is bounded: so the load outlasts the blow.
+        # Limit the queue, so that the load continues after the broker stops.
         while len(producer) > 2000:
             producer.poll(0.05)
         producer.produce("load", f"value {n}", key=str(n), on_delivery=told)
@@ -97,7 +97,7 @@ def killed(cluster):
 
 
 def committed(cluster, topic, partitions=3):
-    """What a reader of committed records gets before the end of each partition."""
+    """Returns the values that a read_committed consumer gets up to the end of each partition."""
     it = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "none", "enable.auto.commit": False,
                    "isolation.level": "read_committed", "enable.partition.eof": True})
     it.assign([TopicPartition(topic, place, 0) for place in range(partitions)])
@@ -115,10 +115,10 @@ def committed(cluster, topic, partitions=3):
 
 
 def ends(producer, commit):
-    """Ends a transaction; gives whether it was committed."""
+    """Ends a transaction and returns whether it was committed."""
     while True:
-        # An abort before the coordinator knows a partition is fatal to librdkafka if the transaction before has just been committed. Apache
-        # Kafka 3.6.1 gives it the same answer.
+        # An abort before the coordinator knows a partition is fatal to librdkafka if the previous transaction has just been committed.
+        # Apache Kafka 3.6.1 sends it the same response.
         producer.flush(60)
         try:
             producer.commit_transaction(60) if commit else producer.abort_transaction(60)

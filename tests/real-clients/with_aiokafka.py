@@ -1,4 +1,4 @@
-"""aiokafka: asks in old versions of the protocol."""
+"""Tests aiokafka, which uses old protocol versions."""
 
 import asyncio
 import sys
@@ -53,7 +53,7 @@ async def there_and_back(topic, **config):
     await create(topic)
     values = []
     if config.get("acks") == 0:
-        # What is sent to a broker that does not lead yet is lost without a word.
+        # With acks=0, records sent to a broker that is not yet the leader are lost silently.
         values += await produce(topic, 30, "before", acks="all")
     values += await produce(topic, 300, **config)
     it = consumer(topic)
@@ -68,7 +68,7 @@ async def there_and_back(topic, **config):
 
 
 async def owned(members, shares):
-    """Waits until each member owns so many partitions."""
+    """Waits until each member owns its number of partitions in `shares`."""
     while [len(it.assignment()) for it in members] != shares:
         await asyncio.gather(*(it.getmany(timeout_ms=100) for it in members))
 

@@ -1,4 +1,4 @@
-"""confluent-kafka (librdkafka): the producer with each acks and codec, idempotence, groups, admin."""
+"""Tests confluent-kafka (librdkafka): the producer with each acks value and codec, idempotence, groups, and the admin client."""
 
 import sys
 import time
@@ -16,7 +16,7 @@ admin = AdminClient({"bootstrap.servers": bootstrap})
 
 
 def done(futures, seconds=60):
-    """The results of an admin call that answers with a future for each thing."""
+    """Waits for the futures of an admin call and returns their results by key."""
     return {key: future.result(seconds) for key, future in futures.items()}
 
 
@@ -31,7 +31,7 @@ def leaders(topic):
 
 
 def produce(topic, count, name=None, **config):
-    """Sends so many records and waits for each outcome; gives their values."""
+    """Sends `count` records, waits for their delivery reports, and returns their values."""
     producer = Producer({"bootstrap.servers": bootstrap, "linger.ms": 5, **config})
     errors, values = [], [f"{name or topic} {n}" for n in range(count)]
     for n, value in enumerate(values):
@@ -49,7 +49,7 @@ def consumer(group, **config):
 
 
 def read(consumers, wanted, seconds=60, commit=True):
-    """Polls until so many records came; gives the values by consumer."""
+    """Polls until `wanted` records have arrived, and returns the values per consumer."""
     got = [[] for _ in consumers]
     end = time.monotonic() + seconds
     while sum(map(len, got)) < wanted:
@@ -80,7 +80,7 @@ def acks(level):
     create(topic)
     values = []
     if level == "0":
-        # What is sent to a broker that does not lead yet is lost without a word.
+        # With acks=0, records sent to a broker that is not yet the leader are lost silently.
         values += produce(topic, 30, "before", acks="all")
     values += produce(topic, 300, acks=level)
     one = consumer(f"readers-of-{topic}")

@@ -1,4 +1,4 @@
-"""kafka-python: pure Python, strict about what versions a broker says it speaks."""
+"""Tests kafka-python, a pure Python client that is strict about the API versions that a broker advertises."""
 
 import sys
 import time
@@ -45,7 +45,7 @@ def there_and_back(topic, **config):
     create(topic)
     values = []
     if config.get("acks") == 0:
-        # What is sent to a broker that does not lead yet is lost without a word.
+        # With acks=0, records sent to a broker that is not yet the leader are lost silently.
         values += produce(topic, 30, "before", acks="all")
     values += produce(topic, 300, **config)
     equal(sorted(read(topic, len(values))), sorted(values), "what was read")

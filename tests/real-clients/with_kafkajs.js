@@ -1,4 +1,4 @@
-// kafkajs: a client of its own making, in JavaScript. It says what it found as checks.py does.
+// Tests kafkajs, an independent client in JavaScript. Reports in the format of checks.py.
 
 const { CompressionTypes, ConfigResourceTypes, Kafka, logLevel } = require("kafkajs");
 
@@ -51,7 +51,7 @@ async function produce(topic, sent, { acks = -1, compression = CompressionTypes.
   await using(kafka.producer(options), (producer) => producer.send({ topic, acks, compression, messages }));
 }
 
-/** A member of a group that keeps what it reads. */
+/** Starts a group member that collects the records that it reads. */
 async function member(topic, groupId, read) {
   const consumer = kafka.consumer({ groupId, sessionTimeout: 6000, heartbeatInterval: 1000, rebalanceTimeout: 10000, maxWaitTimeInMs: 200 });
   const owned = { count: 0 };

@@ -1,4 +1,4 @@
-"""kcat (librdkafka 2.0.2 in Debian 12): metadata, produce and consume from the shell."""
+"""Tests kcat (librdkafka 2.0.2 in Debian 12): metadata, produce and consume from the shell."""
 
 import json
 import shutil

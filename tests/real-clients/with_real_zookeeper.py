@@ -1,4 +1,4 @@
-"""Starts a real ZooKeeper server and has zookeeper_differential.py compare: `with_real_zookeeper.py OURS`."""
+"""Starts a real ZooKeeper server and runs zookeeper_differential.py against it: `with_real_zookeeper.py OURS`."""
 
 import os
 import socket
@@ -9,14 +9,14 @@ import tempfile
 from checks import until
 from cluster import free_ports, wait_for_port
 
-# tickTime as in ZooKeeper's sample configuration, and as here.
+# The tickTime of ZooKeeper's sample configuration, and of Odradek.
 TICK = "2000"
-# Where Debian's package zookeeper puts it.
+# The default is the path in Debian's zookeeper package.
 JAR = os.environ.get("ZOOKEEPER_JAR", "/usr/share/java/zookeeper.jar")
 
 
 def serves(port):
-    """It takes connections before it serves, and closes them."""
+    """Returns whether the server is ready. Before that, it accepts connections and closes them."""
     try:
         with socket.create_connection(("127.0.0.1", port), 5) as connection:
             connection.sendall(b"srvr")

@@ -1,4 +1,4 @@
-"""Kafka Streams on Java's client: a word count with a repartition topic, a state store and its changelog."""
+"""Tests Kafka Streams on the Java client: a word count with a repartition topic, a state store and its changelog."""
 
 import os
 import subprocess

@@ -1,4 +1,4 @@
-"""confluent-kafka (librdkafka): transactions, and readers of committed records."""
+"""Tests transactions and read_committed consumers with confluent-kafka (librdkafka)."""
 
 import sys
 import time
@@ -32,7 +32,7 @@ def consumer(topic, isolation="read_committed", group=None):
 
 
 def contents(topic, isolation="read_committed", partitions=2):
-    """All values that a reader gets before the end of each partition."""
+    """Returns all values that a consumer gets up to the end of each partition."""
     it, values, ended = consumer(topic, isolation), [], set()
     it.assign([TopicPartition(topic, place, 0) for place in range(partitions)])
     try:
@@ -95,7 +95,7 @@ def offsets_within_transactions():
             writer.send_offsets_to_transaction(positions, reader.consumer_group_metadata(), 30)
             attempts += 1
             if attempts % 2 == 1:
-                # As if it had failed: the same orders come again.
+                # Abort as if processing had failed, so that the same orders are read again.
                 writer.abort_transaction(30)
                 for known in reader.committed(reader.assignment(), 30):
                     reader.seek(TopicPartition("orders", known.partition, max(known.offset, 0)))

@@ -1,4 +1,4 @@
-"""kazoo against an ensemble: `zookeeper.py HOST:PORT,...`. Prints a line for each check; ends with 1 at the first that fails."""
+"""Tests an ensemble with kazoo: `zookeeper.py HOST:PORT,...`. Prints one line per check, and exits with 1 at the first failure."""
 
 import logging
 import sys
@@ -21,7 +21,7 @@ CHECKS = []
 
 
 class Failed(Exception):
-    """A check found something else than it expected."""
+    """A check got an unexpected result."""
 
 
 def check(description):
@@ -56,7 +56,7 @@ def until(what, condition):
 
 
 class Context:
-    """A started client with a directory of its own, and more clients on demand. All are stopped at the end of the check."""
+    """A started client with its own parent znode, and more clients on demand. All are stopped at the end of the check."""
 
     def __init__(self, hosts, name):
         self.hosts, self.clients = hosts, []
@@ -336,7 +336,7 @@ def expiry(context):
     def steal():
         thief = jute.Connection(context.first())
         thief.open(session=victim.client_id[0], password=victim.client_id[1])
-        # The victim's client may come back first, which moves the session to its own member.
+        # The victim's client may reconnect first, which moves the session to its server.
         return thief.ask(jute.CLOSE)[0] == 0
 
     until("another connection closes its session", steal)
@@ -346,7 +346,7 @@ def expiry(context):
 
 
 def together(context, count, work):
-    """Runs `work(client, number)` in as many threads, and passes on what they raise."""
+    """Runs `work(client, number)` in `count` threads, and re-raises their exceptions."""
     errors = []
 
     def run(client, number):

@@ -1,7 +1,7 @@
-"""The same script against two servers: `zookeeper_differential.py OURS THEIRS`, each HOST:PORT,...
+"""Runs the same script against two servers: `zookeeper_differential.py OURS THEIRS`, each HOST:PORT,...
 
-Every answer becomes a line without times, zxids, session ids and places; the lines must be equal. Ends with 1 and prints both sides of
-each that differs."""
+Every response becomes a line without times, zxids, session IDs or the root path. The lines must be equal; otherwise the script prints both
+sides of each difference and exits with 1."""
 
 import struct
 import sys
@@ -35,7 +35,7 @@ class Script:
     def note(self, what, *answer):
         self.lines.append(f"{what}: {' '.join(str(part) for part in answer)}".replace(ROOT, ""))
 
-    # Answers in words.
+    # Formatting of responses.
 
     def stat(self, body, at=0, connection=None):
         names = ("czxid", "mzxid", "ctime", "mtime", "version", "cversion", "aversion", "owner", "length", "children", "pzxid")
@@ -85,7 +85,7 @@ class Script:
             if kind in (jute.DELETE, jute.CHECK):
                 found.append(str(kind))
 
-    # Requests, each noted with its answer.
+    # Requests. Each is recorded with its response.
 
     def create(self, path, data=b"x", flags=0, entries=OPEN, operation=jute.CREATE, by=None):
         by = by or self.main
@@ -102,7 +102,7 @@ class Script:
         self.note(name, error, read(answer) if read and not error else f"{len(answer)} bytes")
 
     def at(self, path):
-        """Paths are below the script's own directory, which is "."; what begins with no slash is no path, and is sent as it is."""
+        """Encodes a path below the script's root znode, which is ".". A path without a leading slash is invalid, and is sent unchanged."""
         return buffer(ROOT if path == "." else ROOT + path if path[:1] == "/" else path)
 
     def delete(self, path, version=-1, by=None):
@@ -160,7 +160,7 @@ class Script:
         self.note(f"auth {scheme}", error, len(body))
 
     def events(self, what, by=None, wanted=0):
-        """What watches told. A ping is answered behind every event of before."""
+        """Records the watch events so far. A ping's response follows all earlier events."""
         by = by or self.main
         deadline = time.monotonic() + 10
         while True:
@@ -177,7 +177,7 @@ class Script:
         except jute.Closed:
             self.note(what, "closed")
 
-    # The parts.
+    # The parts of the script.
 
     def basics(self):
         self.create("/a")

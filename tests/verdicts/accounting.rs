@@ -1,4 +1,4 @@
-//! Every acknowledged record is readable at the end, removed as the scenario ordered, or lost.
+//! Checks that every acknowledged record is readable at the end, removed as the scenario ordered, or counted as lost.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -12,13 +12,13 @@ use trace::{Event, EventKind, Mode, Phase};
 
 use super::{assert_verdict, outcome, plan};
 
-fn traced(plan: &scenario::Plan) -> Outcome {
+fn run_traced(plan: &scenario::Plan) -> Outcome {
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Records that were acknowledged before the final read, and that it did not return. No oracle takes part in this count.
-fn missing(events: &[Event]) -> u64 {
+/// Counts the records that were acknowledged before the final read and missing from it, independently of the oracles.
+fn count_missing(events: &[Event]) -> u64 {
     let is_verify = |event: &Event| event.kind == EventKind::PhaseBegan { phase: Phase::Verify };
     let (before, after) = events.split_at(events.iter().position(is_verify).expect("a run has that phase"));
     let mut missing = BTreeSet::new();
@@ -35,8 +35,8 @@ fn missing(events: &[Event]) -> u64 {
     missing.len() as u64
 }
 
-/// A KRaft cluster in which controllers and brokers crash and lose their disks. Half of the scenarios begin with a controller that misses
-/// the topic's creation, and later make it part of the only majority.
+/// Generates KRaft scenarios in which controllers and brokers crash and lose their disks. In half of them, a controller
+/// misses the topic's creation and later belongs to the only majority.
 fn lost_disks() -> impl Strategy<Value = String> {
     let nodes = [
         "'controller-1'",
@@ -70,7 +70,7 @@ fn lost_disks() -> impl Strategy<Value = String> {
                     text,
                     "[[fault]]\nat = '{at}s'\nkind = '{kind}'\nnode = {node}\ndown = '{down}s'\noptional = true"
                 )
-                .expect("a string takes all");
+                .expect("writing to a String cannot fail");
             }
             text
         },
@@ -84,8 +84,8 @@ fn with_lost_disks_the_lost_records_are_those_acknowledged_and_not_read_at_the_e
     let (with_loss, without_loss) = (Cell::new(0), Cell::new(0));
     let result = runner.run(&lost_disks(), |text| {
         let plan = Scenario::parse("drawn.toml", &text).and_then(|it| it.resolve(it.seed.unwrap_or(1), None));
-        let Outcome { record, events, .. } = traced(&plan.unwrap_or_else(|error| panic!("{error}")));
-        let missing = missing(&events);
+        let Outcome { record, events, .. } = run_traced(&plan.unwrap_or_else(|error| panic!("{error}")));
+        let missing = count_missing(&events);
         prop_assert_eq!(record.records.lost, missing, "{}", record.reason);
         prop_assert!(missing == 0 || record.verdict != Verdict::Pass, "{}", record.reason);
         prop_assert!(record.violations.iter().all(|it| it.oracle != "panic"), "{:#?}", record.violations);
@@ -99,9 +99,9 @@ fn with_lost_disks_the_lost_records_are_those_acknowledged_and_not_read_at_the_e
 
 #[test]
 fn records_of_a_topic_that_the_controllers_forgot_are_lost() {
-    let outcome = traced(&plan("forgotten-topic", "", &[]));
+    let outcome = run_traced(&plan("forgotten-topic", "", &[]));
     let lost = outcome.record.records.lost;
-    assert!(lost >= 90 && lost == missing(&outcome.events), "{lost}");
+    assert!(lost >= 90 && lost == count_missing(&outcome.events), "{lost}");
     assert_eq!(outcome.record.verdict, Verdict::Fail);
     let signatures = outcome.signature();
     assert!(signatures.contains(&"lost-write/acked-all/after-metadata-loss".to_owned()), "{signatures:?}");
@@ -111,15 +111,15 @@ fn records_of_a_topic_that_the_controllers_forgot_are_lost() {
 fn records_of_a_topic_that_a_fault_deletes_are_counted_as_deleted() {
     let delete = "[[fault]]\nat = '20s'\nkind = 'delete-topic'\ntopic = 't'\nrecreate = '2s'\n";
     for set in [&[][..], &["cluster.controllers=3"]] {
-        let outcome = traced(&plan("base", delete, set));
+        let outcome = run_traced(&plan("base", delete, set));
         let records = outcome.record.records;
-        assert_eq!((records.lost, records.deleted), (0, missing(&outcome.events)), "{}", outcome.record.reason);
+        assert_eq!((records.lost, records.deleted), (0, count_missing(&outcome.events)), "{}", outcome.record.reason);
         assert!(records.deleted > 200);
     }
 }
 
 #[test]
-fn retention_loses_records_only_when_a_wrong_clock_makes_it_early() {
+fn retention_counts_as_loss_only_when_a_clock_jump_triggers_it_early() {
     let set = [
         "topic.t.config={ retention.ms = '30s', segment.ms = '5s' }",
         "cluster.config={ log.retention.check.interval.ms = '1s' }",
@@ -132,7 +132,7 @@ fn retention_loses_records_only_when_a_wrong_clock_makes_it_early() {
 }
 
 #[test]
-fn records_that_cannot_be_read_at_the_end_are_lost_also_without_the_liveness_oracle() {
+fn records_unreadable_at_the_end_are_lost_even_without_the_liveness_oracle() {
     // Nothing creates the forgotten topic again.
     let set = ["cluster.config={ auto.create.topics.enable = false }", "expect.always=['lost-write']"];
     let outcome = outcome("forgotten-topic", "", &set);
@@ -162,7 +162,7 @@ fn readers_after_the_64th_are_judged_record_by_record() {
     let mut readers = "[phases]\nwarmup = '5s'\nchaos = '15s'\nsettle = '20s'\n\
                        [[consumer]]\nname = 'early'\ncount = 64\ntopics = ['t']\nconfig = { auto.offset.reset = 'earliest' }\n"
         .to_owned();
-    // Its first offset comes seconds after those of all the others, and lies behind the first records.
+    // This consumer gets its first offset seconds after all the others, when the first records are already in the log.
     readers +=
         "[[consumer]]\nname = 'late'\ngroup = 'late'\ntopics = ['t']\nconfig = { auto.offset.reset = 'latest' }\n";
     let outcome = outcome("base", &readers, &["topic.t.partitions=1", "producer.p.rate='2/s'"]);

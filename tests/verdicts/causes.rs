@@ -1,11 +1,11 @@
-//! When a client or a broker gives up, the verdict quotes the error and the setting.
+//! Checks that the verdict quotes the error and the setting when a client or a broker gives up.
 
 use sim::Verdict;
 
 use super::{assert_verdict, outcome};
 
 #[test]
-fn a_transaction_timeout_above_the_brokers_limit_is_named_also_beside_a_producer_that_works() {
+fn a_transaction_timeout_above_the_brokers_limit_is_named_even_if_another_producer_works() {
     let timeout = "transaction = 5\nconfig = { transaction.timeout.ms = '20m' }\n";
     let second = format!("[[producer]]\nname = 'q'\ntopic = 't'\nrate = '1/s'\nvalue = '1B'\n{timeout}");
     let parts =
@@ -45,7 +45,7 @@ fn a_session_timeout_that_the_coordinator_refuses_names_its_bounds() {
 }
 
 #[test]
-fn a_topic_that_takes_no_write_names_the_error_and_its_limit() {
+fn a_topic_that_rejects_every_write_names_the_error_and_its_limit() {
     let outcome = outcome("base", "", &["topic.t.config={ max.message.bytes = 100 }"]);
     assert_verdict(&outcome, Verdict::Fail, &["MESSAGE_TOO_LARGE", "max.message.bytes=100"]);
 }

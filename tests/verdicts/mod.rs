@@ -1,4 +1,5 @@
-//! A run passes only on evidence: every record is accounted for, no check is vacuous, and a failure names its cause.
+//! Checks that a run passes only on evidence: every record is accounted for, no check is vacuous, and a failure names
+//! its cause.
 
 mod accounting;
 mod causes;

@@ -1,4 +1,4 @@
-//! A check that could not have failed is no pass.
+//! Checks that a run does not pass on a vacuous check, which is one that could not have failed.
 
 use sim::Verdict;
 
@@ -12,7 +12,7 @@ fn warnings(plan: &scenario::Plan) -> String {
 }
 
 #[test]
-fn always_with_removals_alone_keeps_the_other_oracles() {
+fn always_with_only_exclusions_keeps_the_other_oracles() {
     let outcome = outcome("always-minus", "", &[]);
     assert_verdict(&outcome, Verdict::Fail, &["lost-write"]);
     assert!(outcome.record.oracles.iter().all(|it| it.oracle != "duplicate"));
@@ -98,7 +98,7 @@ fn a_bound_that_some_value_meets_is_not_vacuous() {
 }
 
 #[test]
-fn never_a_small_isr_holds_while_the_topic_is_created_and_fails_when_the_isr_shrinks() {
+fn never_with_an_isr_bound_ignores_topic_creation_and_fails_when_the_isr_shrinks() {
     for set in [&[][..], &["cluster.controllers=3"]] {
         assert_verdict(&outcome("base", "[expect]\nnever = ['isr(t/*) < 2']\n", set), Verdict::Pass, &[]);
         assert_verdict(&outcome("base", "[expect]\nnever = ['isr(t/*) < 3']\n", set), Verdict::Fail, &["never"]);

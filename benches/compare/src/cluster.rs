@@ -1,22 +1,23 @@
-//! A whole cluster, with all that judges it.
+//! Runs the load on a complete Odradek cluster with all oracles.
 
 use odradek_scenario::Scenario;
 use odradek_sim::{RunOptions, run_plan};
 
 use crate::{PRODUCERS, VALUE};
 
-/// Bytes of a record beside its value: as it is in a batch, and as the client takes it for the next one.
+/// A record's size in bytes beyond its value: the actual size in a batch, and the client's upper estimate for the next
+/// record.
 const OVERHEAD: u64 = 42;
 const LARGEST: u64 = 71;
-/// What comes before the records of a batch.
+/// The size of a record batch header in bytes.
 const HEADER: u64 = 61;
 
-/// Runs a cluster with the same load, from its boot to the verdict; returns how many records were acknowledged.
+/// Runs a cluster from boot to verdict, and returns the number of acknowledged records.
 pub fn run(batch: u64, replicas: u32) -> u64 {
     let value = VALUE as u64;
-    // The last record fits, and one more does not.
+    // `batch.size` fits exactly `batch` records.
     let size = HEADER + batch * (value + OVERHEAD) - (value + OVERHEAD) / 2 + value + LARGEST;
-    // Single records cannot come as fast: a connection has one request under way.
+    // Single records need a lower rate, because a connection has one request in progress at a time.
     let rate = if batch == 1 { 500 } else { 5000 };
     let text = format!(
         r#"

@@ -1,6 +1,8 @@
-//! What a record costs in processor time: in a simulated cluster of ours, with madsim-rdkafka's broker, and as a bare message of madsim.
+//! Compares the CPU time per record of an Odradek cluster, madsim-rdkafka's broker, and bare madsim messages.
 //!
-//! Eight producers send 5,000 records of 100 bytes a second each, in batches of 1, 10, 100 and 1,000, and a consumer reads all. Runs alternate, so that what else the machine does meets all of them alike. `cargo run --release [ROUNDS]`.
+//! Eight producers each send 5,000 records of 100 bytes per second, in batches of 1, 10, 100 and 1,000, and one
+//! consumer reads them all. The runs alternate, so that other load on the machine affects all of them equally. Usage:
+//! `cargo run --release [ROUNDS]`.
 
 mod cluster;
 mod messages;
@@ -11,18 +13,17 @@ use std::time::Duration;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Clients that send.
 const PRODUCERS: u32 = 8;
 /// The time between two records of a producer.
-const PACE: Duration = Duration::from_micros(200);
-/// Bytes of a record's value.
+const SEND_INTERVAL: Duration = Duration::from_micros(200);
+/// The size of a record's value in bytes.
 const VALUE: usize = 100;
-/// Records in all, where no scenario decides it.
+/// The total number of records, for the subjects that have no scenario.
 const RECORDS: u64 = 240_000;
-/// Records in each batch.
+/// The batch sizes to measure, in records.
 const BATCHES: [u64; 4] = [1, 10, 100, 1000];
 
-/// What is compared: its name, and a run that returns how many records were acknowledged and read.
+/// A system to compare: its name, and a function that runs it and returns the number of records acknowledged and read.
 type Subject = (&'static str, fn(batch: u64) -> u64);
 
 const SUBJECTS: [Subject; 4] = [
@@ -32,17 +33,17 @@ const SUBJECTS: [Subject; 4] = [
     ("bare messages", messages::run),
 ];
 
-/// The processor time that this process has used.
-fn used() -> Duration {
+/// Returns the CPU time that this process has used.
+fn cpu_time() -> Duration {
     let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
     Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
 
-/// Records per second of processor time.
+/// Returns records per second of CPU time.
 fn measure(run: fn(u64) -> u64, batch: u64) -> f64 {
-    let before = used();
+    let before = cpu_time();
     let records = run(batch);
-    records as f64 / (used() - before).as_secs_f64()
+    records as f64 / (cpu_time() - before).as_secs_f64()
 }
 
 fn median(samples: &mut [f64]) -> f64 {
@@ -64,8 +65,8 @@ fn main() {
         }
         let medians = samples.each_mut().map(|samples| median(samples));
         let cells = samples.iter().zip(medians).map(|(samples, median)| {
-            let (least, most) = (samples[0] / 1e3, samples[samples.len() - 1] / 1e3);
-            format!("{:.0}k ({least:.0}k to {most:.0}k), {:.2}", median / 1e3, median / medians[2])
+            let (lowest, highest) = (samples[0] / 1e3, samples[samples.len() - 1] / 1e3);
+            format!("{:.0}k ({lowest:.0}k to {highest:.0}k), {:.2}", median / 1e3, median / medians[2])
         });
         println!("| {batch} | {} |", cells.collect::<Vec<_>>().join(" | "));
     }

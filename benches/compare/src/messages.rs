@@ -1,4 +1,4 @@
-//! No broker at all: batches as messages of madsim, and an answer to each. What is left is what the simulator itself costs.
+//! Measures madsim's own overhead: sends batches as plain madsim messages, with a response to each and no broker.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use madsim::net::Endpoint;
 use madsim::runtime::{Handle, Runtime};
 
-use crate::{PACE, PRODUCERS, RECORDS, VALUE};
+use crate::{PRODUCERS, RECORDS, SEND_INTERVAL, VALUE};
 
 /// Sends all records; returns how many arrived.
 pub fn run(batch: u64) -> u64 {
@@ -19,8 +19,8 @@ pub fn run(batch: u64) -> u64 {
         };
         let receiver = node(1).spawn(receive(server));
         madsim::time::sleep(Duration::from_secs(1)).await;
-        for place in 0..PRODUCERS {
-            node(10 + place).spawn(send(server, batch));
+        for index in 0..PRODUCERS {
+            node(10 + index).spawn(send(server, batch));
         }
         receiver.await.expect("a receiver that ends")
     })
@@ -42,7 +42,7 @@ async fn send(server: SocketAddr, batch: u64) {
     for _ in 0..RECORDS / u64::from(PRODUCERS) / batch {
         let mut records = Vec::new();
         for _ in 0..batch {
-            madsim::time::sleep(PACE).await;
+            madsim::time::sleep(SEND_INTERVAL).await;
             records.push(vec![b'x'; VALUE]);
         }
         endpoint.send_to_raw(server, 1, Box::new(records)).await.expect("a sent message");

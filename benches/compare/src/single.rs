@@ -1,4 +1,4 @@
-//! madsim-rdkafka: clients with rdkafka's names, used as most services use them, and one broker that keeps records in memory.
+//! Runs the load on madsim-rdkafka: rdkafka's client API, used as most services use it, and one in-memory broker.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use madsim_rdkafka::consumer::StreamConsumer;
 use madsim_rdkafka::producer::{BaseProducer, BaseRecord};
 use madsim_rdkafka::{ClientConfig, Offset, SimBroker, TopicPartitionList};
 
-use crate::{PACE, PRODUCERS, RECORDS, VALUE};
+use crate::{PRODUCERS, RECORDS, SEND_INTERVAL, VALUE};
 
 /// Sends and reads all records; returns how many there were.
 pub fn run(batch: u64) -> u64 {
@@ -23,7 +23,7 @@ pub fn run(batch: u64) -> u64 {
         node(1).spawn(async move { SimBroker::default().serve(broker).await });
         madsim::time::sleep(Duration::from_secs(1)).await;
         node(2).spawn(create_topic()).await.expect("a topic");
-        let producers = (0..PRODUCERS).map(|place| node(10 + place).spawn(produce(place as i32, batch)));
+        let producers = (0..PRODUCERS).map(|index| node(10 + index).spawn(produce(index as i32, batch)));
         let producers: Vec<_> = producers.collect();
         let reader = node(3).spawn(read());
         for producer in producers {
@@ -55,7 +55,7 @@ async fn produce(partition: i32, batch: u64) {
     let value = vec![b'x'; VALUE];
     for _ in 0..RECORDS / u64::from(PRODUCERS) / batch {
         for _ in 0..batch {
-            madsim::time::sleep(PACE).await;
+            madsim::time::sleep(SEND_INTERVAL).await;
             let record = BaseRecord::to("load").partition(partition).key("k").payload(&value);
             assert!(producer.send(record).is_ok(), "there is room for a batch");
         }

@@ -1,4 +1,4 @@
-"""A Kafka cluster for the tests of your service, whose brokers crash when a test says so."""
+"""A Kafka cluster for testing your service, with brokers that a test can crash, pause or cut off."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ __all__ = ["BrokenPromise", "Cluster", "OdradekError"]
 
 
 class OdradekError(Exception):
-    """The cluster cannot do what it was asked for; the message says why."""
+    """The cluster could not start or could not carry out a request. The message gives the reason."""
 
 
 class BrokenPromise(AssertionError):
-    """Something happened that must never happen in a Kafka cluster."""
+    """An oracle found a violation of one of Kafka's guarantees."""
 
 
 def _program() -> str:
@@ -46,7 +46,7 @@ class Cluster:
         settings: Mapping[str, str] | None = None,
         properties: str | os.PathLike[str] | None = None,
     ) -> None:
-        """`properties` names a broker's own `server.properties`; `settings` replace what it says."""
+        """`properties` is the path of a broker's `server.properties`. `settings` override the values in that file."""
         self._options = ["--brokers", str(brokers), "--controllers", str(controllers)]
         if properties is not None:
             self._options += ["--properties", os.fspath(properties)]
@@ -59,11 +59,11 @@ class Cluster:
 
     @property
     def bootstrap_servers(self) -> str:
-        """What clients take as `bootstrap.servers`."""
+        """The value of `bootstrap.servers` for clients."""
         return self._bootstrap
 
     def start(self) -> None:
-        """Starts the cluster, and waits until it serves."""
+        """Starts the cluster and waits until it is ready."""
         ports = ["--port", "0", "--controller-port", "0", "--control", "127.0.0.1:0"]
         self._log = tempfile.TemporaryFile("w+", encoding="utf-8")
         command = [_program(), "serve", "--json", *ports, *self._options]
@@ -77,9 +77,9 @@ class Cluster:
         self._bootstrap, self._control = ready["bootstrap"], ready["control"]
 
     def stop(self) -> None:
-        """Ends the cluster; its data goes with it."""
+        """Stops the cluster and deletes its data."""
         if self._process is not None:
-            # A test's cluster has nothing to hand over, and no one waits for it.
+            # A test's cluster has no data to preserve, so it is killed if it does not stop in time.
             self._process.terminate()
             try:
                 self._process.communicate(timeout=20)
@@ -92,7 +92,7 @@ class Cluster:
             self._log = None
 
     def log(self) -> str:
-        """What the nodes have done so far, a line each."""
+        """Returns the cluster's log so far, one event per line."""
         if self._log is None:
             return ""
         self._log.seek(0)
@@ -109,7 +109,7 @@ class Cluster:
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(f"http://{self._control}/v1/{path}", data, method=method)
         request.add_header("Content-Type", "application/json")
-        # A proxy of the environment knows nothing of this machine's ports.
+        # Bypass any proxy set in the environment, which could not reach local ports.
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         try:
             with opener.open(request, timeout=30) as answer:
@@ -127,36 +127,36 @@ class Cluster:
         return nodes
 
     def crash(self, node: str, duration: str | None = None) -> list[str]:
-        """The processes that `node` means die. Returns their names."""
+        """Crashes the nodes that `node` selects. Returns their names."""
         return self._fault("crash", node, duration)
 
     def shutdown(self, node: str, duration: str | None = None) -> list[str]:
-        """The processes that `node` means are asked to end. Returns their names."""
+        """Shuts down the nodes that `node` selects, gracefully. Returns their names."""
         return self._fault("shutdown", node, duration)
 
     def pause(self, node: str, duration: str | None = None) -> list[str]:
-        """The processes that `node` means stop where they stand. Returns their names."""
+        """Pauses the nodes that `node` selects. Returns their names."""
         return self._fault("pause", node, duration)
 
     def isolate(self, node: str, duration: str | None = None) -> list[str]:
-        """The nodes that `node` means are cut off from all others, clients included. Returns their names."""
+        """Cuts off the nodes that `node` selects from all others, including clients. Returns their names."""
         return self._fault("isolate", node, duration)
 
     def partition(self, node: str, to: str, duration: str | None = None) -> list[str]:
-        """Nothing passes between the nodes that `node` and `to` mean. Returns the names of the first."""
+        """Blocks all traffic between the nodes that `node` and `to` select. Returns the names for `node`."""
         return self._fault("partition", node, duration, to=to)
 
     def slow_link(self, node: str, latency: str, to: str | None = None, duration: str | None = None) -> list[str]:
-        """What passes between `node` and `to`, or all others, takes longer. Returns the names of the first."""
+        """Adds latency between `node` and `to` (default: all other nodes). Returns the names for `node`."""
         more = {} if to is None else {"to": to}
         return self._fault("slow-link", node, duration, latency=latency, **more)
 
     def heal(self) -> None:
-        """All faults end, and who is down starts again."""
+        """Ends all faults and restarts the nodes that are down."""
         self._ask("DELETE", "faults")
 
     def state(self) -> dict[str, Any]:
-        """Nodes, partitions and faults as they are now."""
+        """Returns the current nodes, partitions and faults."""
         state: dict[str, Any] = self._ask("GET", "state")
         return state
 
@@ -172,12 +172,12 @@ class Cluster:
             time.sleep(0.1)
 
     def verdict(self) -> dict[str, Any]:
-        """What the oracles say of all that the brokers did."""
+        """Returns the oracles' verdict on the run so far."""
         verdict: dict[str, Any] = self._ask("GET", "verdict")
         return verdict
 
     def check(self) -> None:
-        """Raises `BrokenPromise` if something happened that must never happen."""
+        """Raises `BrokenPromise` if an oracle has found a violation."""
         violations = self.verdict()["violations"]
         if violations:
             raise BrokenPromise("; ".join(f"{it['oracle']}: {it['summary']}" for it in violations))

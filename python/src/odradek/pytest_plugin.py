@@ -1,4 +1,4 @@
-"""The fixture `odradek`: a cluster for one test, which fails if the brokers broke a promise of Kafka's."""
+"""Provides the fixture `odradek`: a cluster for one test. The test fails if the brokers violate one of Kafka's guarantees."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _CLUSTER = pytest.StashKey[Cluster]()
 
 @pytest.fixture
 def odradek(request: pytest.FixtureRequest) -> Iterator[Cluster]:
-    """Three brokers and a KRaft controller, new for this test."""
+    """A new cluster of three brokers and one KRaft controller."""
     with Cluster() as cluster:
         request.node.stash[_CLUSTER] = cluster
         yield cluster
@@ -21,7 +21,7 @@ def odradek(request: pytest.FixtureRequest) -> Iterator[Cluster]:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
-    """The verdict belongs to the test itself, not to what is cleaned up after it."""
+    """Checks the verdict in the call phase, so that a violation fails the test and not its teardown."""
     yield
     cluster = item.stash.get(_CLUSTER, None)
     if cluster is not None:
@@ -32,7 +32,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """A failing test shows what the nodes did."""
+    """Attaches the cluster's log to the report of a failed test."""
     report = yield
     cluster = item.stash.get(_CLUSTER, None)
     if cluster is not None and report.when == "call" and report.failed:

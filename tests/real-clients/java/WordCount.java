@@ -7,7 +7,7 @@ import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.streams.*;
 import org.apache.kafka.streams.kstream.*;
 
-/** Counts words with Kafka Streams: a repartition topic, a state store and its changelog. Prints the counts, one a line. */
+/** Counts words with Kafka Streams: a repartition topic, a state store and its changelog. Prints one count per line. */
 public class WordCount {
     public static void main(String[] arguments) throws Exception {
         String brokers = arguments[0], input = arguments[1], output = arguments[2];

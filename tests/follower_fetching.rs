@@ -1,4 +1,4 @@
-//! Consumers that read from a follower (KIP-392).
+//! Tests fetching from a follower (KIP-392).
 
 use scenario::Options;
 use sim::RunOptions;
@@ -6,22 +6,22 @@ use trace::{EventKind, Mode, Name};
 
 use crate::support::plan;
 
-/// Batches that the mail server was given by each broker.
-fn served(variant: &str) -> [usize; 3] {
+/// Counts the batches that each broker served to the mail service.
+fn batches_served(variant: &str) -> [usize; 3] {
     let options = Options { variant: Some(variant.to_owned()), ..Options::default() };
     let run = RunOptions { trace: Mode::Full, ..RunOptions::default() };
     let outcome = sim::run_plan(&plan("nearest-replica", 1, None, &options), &run).unwrap_or_else(|e| panic!("{e}"));
     ["broker-1", "broker-2", "broker-3"].map(|broker| {
         let (node, reader) = (Name::new(broker), Name::new("mail-service-0"));
-        let to_it = |kind: &EventKind| matches!(kind, EventKind::Served { client, .. } if *client == reader);
-        outcome.events.iter().filter(|event| event.node == node && to_it(&event.kind)).count()
+        let is_to_reader = |kind: &EventKind| matches!(kind, EventKind::Served { client, .. } if *client == reader);
+        outcome.events.iter().filter(|event| event.node == node && is_to_reader(&event.kind)).count()
     })
 }
 
 #[test]
-fn a_consumer_reads_from_the_follower_in_its_rack_and_from_the_leader_while_that_is_down() {
-    let [leader, near, other] = served("nearest");
+fn a_consumer_reads_from_the_follower_in_its_rack_and_falls_back_to_the_leader() {
+    let [leader, near, other] = batches_served("nearest");
     assert!(near > leader && leader > 0 && other == 0, "{leader}, {near}, {other}");
-    let [leader, others @ ..] = served("leader");
+    let [leader, others @ ..] = batches_served("leader");
     assert!(leader > 0 && others == [0, 0], "without a selector the leader serves: {leader}, {others:?}");
 }

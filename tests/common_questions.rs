@@ -1,4 +1,4 @@
-//! Questions that people ask, each with the answer that a real cluster gives: scenarios under tests/cases.
+//! Checks that the scenarios under tests/cases answer common operational questions as a real cluster does.
 
 use std::collections::BTreeMap;
 
@@ -15,11 +15,11 @@ fn plan(name: &str, set: &[&str]) -> Plan {
     scenario.resolve(scenario.seed.unwrap_or(1), None).unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn answer(name: &str, set: &[&str]) -> Outcome {
+fn run_case(name: &str, set: &[&str]) -> Outcome {
     run(&plan(name, set))
 }
 
-/// The fates of the only topic and its only reader, and what is said of them.
+/// Returns the fate counts and their causes, for a run with one topic and one reader.
 fn fates(outcome: &Outcome) -> (&BTreeMap<Fate, u64>, String) {
     let [row] = outcome.record.fates.as_slice() else { panic!("{:#?}", outcome.record.fates) };
     assert_eq!(row.fates.values().sum::<u64>(), row.acked);
@@ -28,20 +28,20 @@ fn fates(outcome: &Outcome) -> (&BTreeMap<Fate, u64>, String) {
 }
 
 #[track_caller]
-fn passes(outcome: &Outcome) {
+fn assert_passes(outcome: &Outcome) {
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
 }
 
 #[track_caller]
-fn fails(outcome: &Outcome, why: &str) {
+fn assert_fails(outcome: &Outcome, expected_reason: &str) {
     assert_eq!(outcome.record.verdict, Verdict::Fail, "{}", outcome.record.reason);
-    assert!(outcome.record.reason.contains(why), "{}", outcome.record.reason);
+    assert!(outcome.record.reason.contains(expected_reason), "{}", outcome.record.reason);
 }
 
 #[test]
 fn without_idempotence_a_rolling_restart_leaves_more_records_than_were_sent() {
-    let outcome = answer("retries-store-twice", &[]);
-    passes(&outcome);
+    let outcome = run_case("retries-store-twice", &[]);
+    assert_passes(&outcome);
     assert!(outcome.record.records.duplicated > 0);
     let repeated =
         outcome.record.fates.iter().flat_map(|row| &row.causes).find(|cause| cause.contains("processed again"));
@@ -50,24 +50,24 @@ fn without_idempotence_a_rolling_restart_leaves_more_records_than_were_sent() {
 }
 
 #[test]
-fn an_oracle_that_is_asked_for_by_name_judges_what_the_configuration_permits() {
-    fails(&answer("retries-store-twice", &[r#"expect.always=["duplicate"]"#]), "duplicate: orders/");
-    // Nothing is ever deleted here.
-    fails(&answer("retries-store-twice", &[r#"expect.always=["retention"]"#]), "asks for retention");
+fn an_oracle_listed_by_name_reports_even_what_the_configuration_permits() {
+    assert_fails(&run_case("retries-store-twice", &[r#"expect.always=["duplicate"]"#]), "duplicate: orders/");
+    // Nothing is deleted in this scenario, so the retention oracle is vacuous.
+    assert_fails(&run_case("retries-store-twice", &[r#"expect.always=["retention"]"#]), "asks for retention");
 }
 
 #[test]
 fn a_producer_whose_buffer_is_full_is_blocked_at_every_partition() {
-    let outcome = answer("one-dead-partition", &[]);
-    fails(&outcome, "blocked(single/");
+    let outcome = run_case("one-dead-partition", &[]);
+    assert_fails(&outcome, "blocked(single/");
     let blocked = outcome.record.blocked_seconds["single"];
     assert!((75.0..90.0).contains(&blocked), "{blocked}");
 }
 
 #[test]
-fn two_sites_with_a_witness_go_on_without_a_new_leader() {
-    let outcome = answer("two-sites-and-a-witness", &[]);
-    passes(&outcome);
+fn two_sites_with_a_witness_keep_their_leaders_and_lose_nothing() {
+    let outcome = run_case("two-sites-and-a-witness", &[]);
+    assert_passes(&outcome);
     assert_eq!(outcome.record.records.lost, 0);
     assert!(!outcome.record.marks.contains_key("leader-changed"), "{:?}", outcome.record.marks);
     assert!(outcome.record.blocked_seconds["orders"] > 50.0, "each site's producer waits for the other site's leaders");
@@ -75,35 +75,35 @@ fn two_sites_with_a_witness_go_on_without_a_new_leader() {
 
 #[test]
 fn a_group_whose_offsets_expired_reads_everything_again() {
-    let outcome = answer("offsets-expired", &[]);
-    passes(&outcome);
+    let outcome = run_case("offsets-expired", &[]);
+    assert_passes(&outcome);
     let (fates, causes) = fates(&outcome);
     assert!(fates[&Fate::ProcessedAgain] > 100, "{fates:?}");
     assert!(causes.contains("offsets.retention.minutes"), "{causes}");
 }
 
 #[test]
-fn one_broker_has_no_place_for_the_offsets_of_a_group() {
-    let outcome = answer("one-broker-and-a-group", &[]);
-    fails(&outcome, "jobs/0");
+fn a_group_reads_nothing_when_one_broker_cannot_hold_the_offsets_topic() {
+    let outcome = run_case("one-broker-and-a-group", &[]);
+    assert_fails(&outcome, "jobs/0");
     let (fates, causes) = fates(&outcome);
     assert_eq!(fates.keys().copied().collect::<Vec<_>>(), [Fate::Unread]);
     assert!(causes.contains("group worker never got a partition"), "{causes}");
 }
 
 #[test]
-fn what_retention_deletes_before_a_group_has_read_it_fails_the_run_unless_it_is_allowed() {
-    let outcome = answer("retention-overtakes-a-group", &[]);
-    fails(&outcome, "deleted unread: retention.ms=20s");
+fn records_that_retention_deletes_unread_fail_the_run_unless_allowed() {
+    let outcome = run_case("retention-overtakes-a-group", &[]);
+    assert_fails(&outcome, "deleted unread: retention.ms=20s");
     assert!(fates(&outcome).0[&Fate::DeletedUnread] > 500);
-    let allowed = answer("retention-overtakes-a-group", &[r#"expect.allow=["never-read/retention"]"#]);
-    passes(&allowed);
+    let allowed = run_case("retention-overtakes-a-group", &[r#"expect.allow=["never-read/retention"]"#]);
+    assert_passes(&allowed);
     assert!(allowed.record.reason.contains("deleted unread"), "{}", allowed.record.reason);
 }
 
 #[test]
-fn two_outages_of_twenty_seconds_are_not_one_of_forty() {
-    let outcome = answer("two-short-outages", &[]);
+fn two_outages_count_separately_for_blocked_time_and_add_up_for_unavailable_time() {
+    let outcome = run_case("two-short-outages", &[]);
     let (longest, sum) = (outcome.record.blocked_seconds["t"], outcome.record.unavailable_seconds["t"]);
     assert!((20.0..23.0).contains(&longest) && (40.0..46.0).contains(&sum), "{longest}, {sum}");
 }

@@ -1,4 +1,4 @@
-//! Everything random comes from a stream of its own: what is deleted from a plan changes nothing that it did not touch.
+//! Checks that random streams are independent: removing a fault from a plan does not change unrelated draws.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,8 @@ use scenario::Plan;
 use sim::{Outcome, RunOptions};
 use trace::{EventKind, Mode};
 
-/// Two services, and eight faults that each draw a broker; `first` is a ninth, of the ensemble, that touches no client.
+/// Builds a plan with two producers and eight faults that each pick a random broker. `first` is an optional ninth
+/// fault, on ZooKeeper, that affects no client.
 fn plan(first: &str) -> Plan {
     let mut text = String::from(
         r#"schema = 1
@@ -57,7 +58,7 @@ fn run(plan: &Plan) -> Outcome {
     sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Whom each fault hit.
+/// Returns the target of each fault, by fault ID.
 fn targets(outcome: &Outcome) -> BTreeMap<String, String> {
     let began = outcome.events.iter().filter_map(|event| match &event.kind {
         EventKind::FaultBegan { fault, target, .. } => Some((fault.to_string(), target.to_string())),
@@ -66,7 +67,7 @@ fn targets(outcome: &Outcome) -> BTreeMap<String, String> {
     began.collect()
 }
 
-/// Key and value of every record, by client and number.
+/// Returns the key and value of every record, by client and sequence number.
 fn records(outcome: &Outcome) -> BTreeMap<(String, u64), (String, String)> {
     let sent = outcome.events.iter().filter_map(|event| match &event.kind {
         EventKind::RecordSent { sequence, text, .. } => {
@@ -79,7 +80,7 @@ fn records(outcome: &Outcome) -> BTreeMap<(String, u64), (String, String)> {
 }
 
 #[test]
-fn deleting_a_fault_that_touched_no_client_leaves_records_and_all_other_draws_as_they_were() {
+fn removing_a_fault_that_affects_no_client_changes_no_record_or_other_draw() {
     let first = "[[fault]]\nid = \"other\"\nat = \"1s\"\nkind = \"pause\"\nnode = \"any(zookeepers)\"\nfor = \"2s\"\n";
     let (with, without) = (run(&plan(first)), run(&plan("")));
     assert_ne!(with.record.fingerprint, without.record.fingerprint, "the fault did something");
