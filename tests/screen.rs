@@ -83,11 +83,11 @@ fn a_terminal_gets_colour_unless_no_color_is_set() {
 fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
     let (verbose, variants) =
         (run(&["mail", "--verbose", "--trace", "none"]), run(&["direct-call", "--verbose", "--trace", "none"]));
-    let mut words: Vec<&str> =
+    let mut terms: Vec<&str> =
         ["service", "topic", "consumer", "group", "oracle"].iter().flat_map(|first| row(&verbose, first)).collect();
-    words.extend(variants.lines().filter(|line| line.starts_with("variant ")).flat_map(|line| row(line, "variant")));
-    words.extend(verbose.lines().rev().take_while(|line| !line.is_empty()).filter_map(|line| line.split(' ').next()));
-    words.extend([
+    terms.extend(variants.lines().filter(|line| line.starts_with("variant ")).flat_map(|line| row(line, "variant")));
+    terms.extend(verbose.lines().rev().take_while(|line| !line.is_empty()).filter_map(|line| line.split(' ').next()));
+    terms.extend([
         "send to ack: p50 / p99 / max",
         "blocked: max / sum",
         "fingerprint",
@@ -97,7 +97,7 @@ fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
         "fenced",
         "settle",
     ]);
-    words.extend([
+    terms.extend([
         "VIOLATION",
         "rebalanced",
         "shrink",
@@ -117,11 +117,11 @@ fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
         TopicDeleted,
         Lost,
     ];
-    words.extend(fates.map(sim::Fate::words));
-    words.push("LeadershipDecided");
+    terms.extend(fates.map(sim::Fate::words));
+    terms.push("LeadershipDecided");
     let folder = Folder::new("explain-words");
-    words.retain(|word| !odradek(&folder.0, &["explain", word]).status.success());
-    assert_eq!(words, [""; 0]);
+    terms.retain(|word| !odradek(&folder.0, &["explain", word]).status.success());
+    assert_eq!(terms, [""; 0]);
     assert!(trace::EventKind::names().iter().all(|name| trace::EventKind::documentation(name).is_some()));
 }
 

@@ -12,11 +12,11 @@ use crate::support::{Folder, command};
 const HOSTILE: &str = "x\n::error::forged\r\u{1b}[31mRED\u{9b}2J \"##[error]\\ \u{202e}\nPASS forged";
 
 /// Asserts that `text` contains [`HOSTILE`], and only in escaped form.
-fn assert_escaped(what: &str, text: &str) {
-    assert!(text.contains("forged"), "{what} should show the text: {text}");
+fn assert_escaped(label: &str, text: &str) {
+    assert!(text.contains("forged"), "{label} should show the text: {text}");
     for line in text.lines() {
         let is_command = line.trim_start().starts_with("::") || line.contains("##[");
-        assert!(!is_command && !line.contains(state::is_unprintable), "{what}: {line:?}");
+        assert!(!is_command && !line.contains(state::is_unprintable), "{label}: {line:?}");
     }
 }
 
@@ -115,8 +115,8 @@ fn the_again_command_in_the_job_summary_matches_the_printed_one_and_survives_she
         let markdown = fs::read_to_string(folder.0.join("it.md")).unwrap();
         let expected = [format!("| ``` {again} ``` |\n"), format!("\n```\n{again}\n```\n"), format!("| `{again}` |\n")];
         assert!(markdown.contains(&expected[index]), "{again}\n{markdown}");
-        let words = Command::new("bash").args(["-c", &format!("printf '%s\\0' {again}")]).output().unwrap().stdout;
-        let words: Vec<&str> = std::str::from_utf8(&words).unwrap().split_terminator('\0').skip(1).collect();
-        assert_eq!(words, ["run", "it.toml", "--seed", "0", "--set", &set]);
+        let arguments = Command::new("bash").args(["-c", &format!("printf '%s\\0' {again}")]).output().unwrap().stdout;
+        let arguments: Vec<&str> = std::str::from_utf8(&arguments).unwrap().split_terminator('\0').skip(1).collect();
+        assert_eq!(arguments, ["run", "it.toml", "--seed", "0", "--set", &set]);
     }
 }
