@@ -34,6 +34,7 @@ mod scenarios;
 mod screen;
 mod serving;
 mod stories;
+mod structure;
 mod supervisor;
 mod support;
 mod sweeps;
