@@ -25,6 +25,7 @@ mod encoding;
 mod export;
 mod failure;
 mod input;
+mod kafka;
 mod likelihood;
 mod lines;
 mod output;

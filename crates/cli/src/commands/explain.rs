@@ -3,11 +3,11 @@
 use std::io::Write;
 
 use trace::EventKind;
-use wire::kafka::ErrorCode;
 
 use crate::Status;
 use crate::arguments::{self, Explain};
 use crate::failure::Failure;
+use crate::kafka;
 
 /// Explains one word or phrase, or lists all.
 pub fn explain(arguments: &Explain) -> Result<Status, Failure> {
@@ -39,18 +39,8 @@ fn meanings(word: &str) -> Option<String> {
     let in_catalogues = |word: &String| scenario::explain(word);
     let known = [word.to_owned(), word.to_lowercase(), word.to_uppercase()].iter().find_map(in_catalogues);
     let event = EventKind::documentation(word).map(|text| format!("{word}: an event in traces\n  {}\n", text.trim()));
-    let parts: Vec<String> = [known.or_else(|| error_code(word)), command(word), event].into_iter().flatten().collect();
+    let parts: Vec<String> = [known.or_else(|| kafka::explain_error_code(word)), command(word), event].into_iter().flatten().collect();
     (!parts.is_empty()).then(|| parts.join("\n"))
-}
-
-fn error_code(word: &str) -> Option<String> {
-    let error = ErrorCode::ALL.iter().find(|error| error.name().eq_ignore_ascii_case(word))?;
-    let retry = if error.retriable() { "may succeed later, and clients retry it" } else { "is not retried unchanged" };
-    Some(format!(
-        "{}: error code {} of Kafka's protocol\n  A request with this response {retry}.\n",
-        error.name(),
-        *error as i16
-    ))
 }
 
 fn command(word: &str) -> Option<String> {
