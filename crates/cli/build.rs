@@ -1,6 +1,6 @@
-//! Tells the program from which commit it was built, and gives it the scenarios of the repository.
+//! Embeds the commit hash and the repository's scenarios in the program.
 
-// A build script is no part of the simulated world.
+// The build script runs outside the simulation, so it may use files and processes.
 #![allow(clippy::disallowed_methods)]
 
 use std::fmt::Write;
@@ -16,15 +16,17 @@ fn main() {
     let commit = commit.and_then(|answer| String::from_utf8(answer.stdout).ok()).unwrap_or_else(|| "unknown".into());
     println!("cargo::rustc-env=ODRADEK_COMMIT={}", commit.trim());
     scenarios();
-    // Full RELRO, which .cargo/config.toml does not ask of rustc: all symbols are bound at the start, and their table is read-only then.
+    // Full RELRO, which .cargo/config.toml does not request from rustc: all symbols are bound at startup, and their
+    // table then becomes read-only.
     if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux") {
         println!("cargo::rustc-link-arg-bins=-Wl,-z,now");
     }
 }
 
-/// Writes the table of `shipped.rs`: each scenario's name and text.
+/// Generates the table that `builtin.rs` includes: each scenario's name and text.
 fn scenarios() {
-    // A link to the repository's folder, so that a source distribution of this package has the files.
+    // `scenarios` is a symlink to the repository's folder, so that a source distribution of this package contains the
+    // files.
     println!("cargo::rerun-if-changed=scenarios");
     let root = fs::canonicalize("scenarios").expect("the repository has scenarios");
     let mut files = Vec::new();

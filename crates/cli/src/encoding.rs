@@ -1,12 +1,12 @@
-//! Text as people's editors save it.
+//! Decodes text files, whichever encoding and line endings an editor saved them with.
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
-/// The text of a file in UTF-8, or in UTF-16 with a byte-order mark. Lines end with `\n`, whatever they ended with.
+/// Decodes UTF-8, or UTF-16 with a byte-order mark, and converts all line endings to `\n`.
 ///
 /// # Errors
-/// What else the file is, and where that shows.
+/// Any other content. The message names the likely encoding and, for invalid UTF-8, the line.
 pub fn decode(bytes: &[u8]) -> Result<String, String> {
     let utf_32 = [[0xff, 0xfe, 0, 0], [0, 0, 0xfe, 0xff]];
     if utf_32.iter().any(|mark| bytes.starts_with(mark)) {
@@ -30,10 +30,10 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
     })
 }
 
-/// The text of a properties file. Java reads these as Latin-1, so that is the encoding of one that is not valid as [`decode`] reads it.
+/// Decodes a properties file like [`decode`], but falls back to Latin-1, the encoding that Java uses for these files.
 ///
 /// # Errors
-/// If it is no text, or in damaged UTF-16.
+/// If the file is binary or invalid UTF-16.
 pub fn decode_properties(bytes: &[u8]) -> Result<String, String> {
     let is_latin_1 = !bytes.contains(&0) && std::str::from_utf8(bytes).is_err();
     if !is_latin_1 {

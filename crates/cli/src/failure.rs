@@ -1,4 +1,4 @@
-//! Why a command could not do its work: a sentence that says where and what to do, and an exit status.
+//! Defines the error type of all commands.
 
 use std::fmt;
 use std::io;
@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::Status;
 
-/// A failure of a command.
+/// A command's error: an exit status, and a message that says what failed and how to fix it.
 #[derive(Debug)]
 pub struct Failure {
     status: Status,
@@ -20,7 +20,7 @@ impl Failure {
         Failure { status: Status::BadInput, message: message.to_string(), broken_pipe: false }
     }
 
-    /// A run broke.
+    /// A run hung, aborted or hit an internal error.
     pub fn broken(message: impl fmt::Display) -> Failure {
         Failure { status: Status::Broken, message: message.to_string(), broken_pipe: false }
     }
@@ -36,18 +36,18 @@ impl Failure {
         Failure::input(format!("error: cannot {what} {}: {error}{hint}", path.display()))
     }
 
-    /// Something is wrong in a file.
+    /// The content of a file is invalid.
     pub fn problem(path: &Path, problem: &scenario::Problem) -> Failure {
         let help = problem.help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default();
         Failure::input(format!("error: {}: {}{help}", path.display(), problem.message))
     }
 
-    /// The exit status.
+    /// Returns the exit status. A closed pipe counts as success.
     pub fn status(&self) -> Status {
         if self.broken_pipe { Status::Good } else { self.status }
     }
 
-    /// Whether the reader of our output has gone away.
+    /// Whether standard output is a closed pipe.
     pub fn is_broken_pipe(&self) -> bool {
         self.broken_pipe
     }

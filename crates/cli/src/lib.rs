@@ -1,8 +1,8 @@
-//! The command line of Odradek: arguments, files and terminals. What it runs lives in crate `sim`.
+//! Implements the `odradek` command line: arguments, files and terminal output. The simulation is in the crate `sim`.
 
-// The command line is outside of the simulated world: it reads files, starts processes and looks at the real clock.
+// The command line runs outside the simulation: it reads files, starts processes and uses the real clock.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
-// They panic when nobody reads any more: see `tell`.
+// `println!` and `eprintln!` panic on a closed pipe. Use `errln!` and `output` instead.
 #![deny(clippy::print_stderr, clippy::print_stdout)]
 
 /// Writes an escaped line to standard error. A closed pipe (`2>&1 | head`) does not stop the command.
@@ -13,7 +13,7 @@ macro_rules! tell {
     }};
 }
 
-/// A run allocates all the time, and this allocator is quicker at it than the system's.
+/// Runs allocate heavily, and mimalloc is faster than the system allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -49,18 +49,18 @@ use arguments::Command;
 use failure::Failure;
 use settings_file::SettingsFile;
 
-/// What a command came to: an exit status that is a contract.
+/// The exit status of a command. Scripts rely on these values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Status {
-    /// As expected.
+    /// The command succeeded and all expectations held.
     Good = 0,
     /// An expectation failed.
     Failed = 1,
     /// Bad usage or input.
     BadInput = 2,
-    /// A run itself broke.
+    /// A run ended without a result: it hung, aborted or hit an internal error.
     Broken = 3,
-    /// `confirm` alone: the simulated and the real run did not share something that may decide the result.
+    /// Only from `confirm`: the simulated and the real run differ in a condition that may decide the result.
     NotComparable = 4,
 }
 
@@ -74,7 +74,7 @@ impl From<Verdict> for Status {
     }
 }
 
-/// Runs the program.
+/// Parses the arguments of this process and runs the command.
 pub fn main() -> ExitCode {
     let arguments = match arguments::parse() {
         Ok(arguments) => arguments,
@@ -88,8 +88,8 @@ pub fn main() -> ExitCode {
     match dispatch(arguments.command) {
         Ok(status) => ExitCode::from(status as u8),
         Err(failure) => {
-            // A reader that has gone away (`odradek show ... | head`) is no error. Commands whose status tells of more than that
-            // write through `output`.
+            // A closed pipe (`odradek show ... | head`) is not an error. Commands whose exit status reports a result
+            // write through `output::stdout`, which ignores it.
             if !failure.is_broken_pipe() {
                 tell!("{failure}");
             }
@@ -98,7 +98,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// The files of settings that a command takes.
+/// Returns the command's `--properties` files.
 fn settings_files(command: &Command) -> &[SettingsFile] {
     match command {
         Command::Run(run) => &run.changes.properties,

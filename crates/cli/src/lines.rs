@@ -1,4 +1,4 @@
-//! Files of JSON lines that survive whatever ends their writer: each line is whole, or the last one is left out.
+//! Reads and appends JSON Lines files. If a writer is killed in the middle of a line, readers skip that last line.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -15,7 +15,7 @@ use crate::output;
 /// The prefix of every line.
 const BEGINNING: &[u8] = b"{\"key\":\"";
 
-/// A file that gets a line whenever something is finished. Several commands may append to it at once.
+/// An append-only file with one line per finished result. Several commands may append to it at once.
 pub struct Lines<T> {
     path: PathBuf,
     file: File,
@@ -23,7 +23,7 @@ pub struct Lines<T> {
 }
 
 impl<T: Serialize + DeserializeOwned> Lines<T> {
-    /// Opens the file, and gives `take` what is there. Its folder is created.
+    /// Opens or creates the file and its folder, and passes each existing line to `on_line`.
     pub fn open(path: &Path, mut take: impl FnMut(T)) -> Result<Lines<T>, Failure> {
         output::refuse_input(path)?;
         let folder = output::folder_of(path);
@@ -35,7 +35,7 @@ impl<T: Serialize + DeserializeOwned> Lines<T> {
                 take(line);
                 Ok(())
             })?;
-            // The next line must begin on a line of its own.
+            // Repair the end of the file, so that the next result starts on a new line.
             match end {
                 End::Complete => Ok(()),
                 End::WithoutNewline => file.write_all(b"\n").map_err(unwritten),
@@ -45,7 +45,7 @@ impl<T: Serialize + DeserializeOwned> Lines<T> {
         Ok(Lines { path: path.to_owned(), file, holds: PhantomData })
     }
 
-    /// Keeps one more.
+    /// Appends one line under the file lock.
     pub fn keep(&mut self, line: &T) -> Result<(), Failure> {
         let line = serde_json::to_string(line).map_err(|error| Failure::broken(error.to_string()))? + "\n";
         let written = locked(&self.file, |mut file| file.write_all(line.as_bytes()));
@@ -53,7 +53,8 @@ impl<T: Serialize + DeserializeOwned> Lines<T> {
     }
 }
 
-/// Runs `work` while no other command changes the file. A file system without locks still serves one command at a time.
+/// Runs `action` under an exclusive file lock. Lock errors are ignored, so a file system without locks still works for
+/// one command at a time.
 fn locked<R>(file: &File, work: impl FnOnce(&File) -> R) -> R {
     let _ = file.lock();
     let result = work(file);
@@ -65,11 +66,11 @@ fn locked<R>(file: &File, work: impl FnOnce(&File) -> R) -> R {
 enum End {
     Complete,
     WithoutNewline,
-    /// With an incomplete line that begins at this byte.
+    /// The last line is incomplete and begins at this byte offset.
     CutAt(u64),
 }
 
-/// Gives `take` the lines of a file, one at a time. A last line that was cut short is left out.
+/// Passes each line of a file to `on_line`. Skips an incomplete last line.
 pub fn read<T: DeserializeOwned>(path: &Path, take: impl FnMut(T) -> Result<(), Failure>) -> Result<(), Failure> {
     read_lines(path, take).map(drop)
 }
@@ -96,7 +97,7 @@ fn read_lines<T: DeserializeOwned>(
             )));
         }
         let is_last = !line.ends_with(b"\n");
-        // A file of one line may be somebody else's.
+        // A file with a single line may belong to another program, and must then not be truncated.
         let is_ours = start > 0 || line.iter().zip(BEGINNING).all(|(found, expected)| found == expected);
         match serde_json::from_slice(&line) {
             Ok(line) => take(line)?,

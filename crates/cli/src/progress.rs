@@ -1,5 +1,4 @@
-//! What a person sees while work goes on, on standard error: a bar on a terminal, a plain line now and then elsewhere. What
-//! is done soon is done without a word.
+//! Shows progress on standard error: a bar on a terminal, periodic plain lines otherwise. Short work prints no lines.
 
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
@@ -7,12 +6,12 @@ use std::time::{Duration, Instant};
 use indicatif::{ProgressBar, ProgressStyle};
 use scenario::Plan;
 
-/// How often a plain line is printed, in seconds.
+/// The default interval between plain progress lines.
 const SAY: u64 = 10;
-/// Has it printed more often: the visualizer shows the last line.
+/// Overrides the interval. The visualizer shortens it and shows the last line.
 const OWN: &str = "ODRADEK_PROGRESS_SECONDS";
 
-/// How often a plain line is printed.
+/// Returns the interval between plain progress lines.
 pub fn interval() -> Duration {
     let wanted = std::env::var(OWN).ok().and_then(|seconds| seconds.parse().ok());
     Duration::from_secs(wanted.unwrap_or(SAY))
@@ -23,7 +22,7 @@ fn bar(length: u64, template: &str) -> Option<ProgressBar> {
     std::io::stderr().is_terminal().then(|| ProgressBar::new(length).with_style(style()))
 }
 
-/// Plain lines, not too many.
+/// Prints at most one line per interval.
 struct Plain {
     last: Instant,
     interval: Duration,
@@ -42,7 +41,7 @@ impl Plain {
     }
 }
 
-/// How many runs of a sweep are done.
+/// Shows how many runs of a sweep have finished.
 pub struct SweepProgress {
     bar: Option<ProgressBar>,
     plain: Plain,
@@ -52,13 +51,13 @@ pub struct SweepProgress {
 }
 
 impl SweepProgress {
-    /// Of so many runs.
+    /// Starts the display for `total` runs.
     pub fn new(total: u64) -> SweepProgress {
         let bar = bar(total, "{bar:30} {pos}/{len}  {per_sec}  {eta} left  {msg}");
         SweepProgress { bar, plain: Plain::new(), began: Instant::now(), done: 0, total }
     }
 
-    /// One more is done; so many failed by now.
+    /// Counts one finished run. `failed` is the number of failed runs so far.
     pub fn step(&mut self, failed: u64) {
         self.done += 1;
         let (done, total, began) = (self.done, self.total, self.began);
@@ -75,30 +74,30 @@ impl SweepProgress {
         }
     }
 
-    /// All is done.
+    /// Clears the progress bar.
     pub fn finish(&self) {
         self.bar.iter().for_each(ProgressBar::finish_and_clear);
     }
 }
 
-/// How far one run has come in its own time, simulated or real.
+/// Shows the progress of one run on its own clock, simulated or real.
 pub struct RunProgress {
     bar: Option<ProgressBar>,
     plain: Plain,
     what: String,
-    /// Seconds of the whole run.
+    /// The planned length of the run, in seconds.
     end: u64,
-    /// Which seconds these are.
+    /// Printed after the seconds: "simulated" or "on real sockets".
     seconds: &'static str,
 }
 
 impl RunProgress {
-    /// Of a simulated run of this plan.
+    /// Starts the display for a simulated run.
     pub fn new(what: String, plan: &Plan) -> RunProgress {
         RunProgress::counting(what, plan, "simulated")
     }
 
-    /// Of a run of this plan on real sockets.
+    /// Starts the display for a run on real sockets.
     pub fn really(what: String, plan: &Plan) -> RunProgress {
         RunProgress::counting(what, plan, "on real sockets")
     }
@@ -110,9 +109,9 @@ impl RunProgress {
         RunProgress { bar, plain: Plain::new(), what, end, seconds }
     }
 
-    /// The run has come so far.
+    /// Updates the display to the run's current time.
     pub fn reached(&mut self, time: Duration) {
-        // After the last phase everything is read back, which takes time too.
+        // Reading the records back after the last phase takes the clock past the planned end.
         let reached = time.as_secs().min(self.end);
         let (what, end, seconds) = (&self.what, self.end, self.seconds);
         match &self.bar {
@@ -121,7 +120,7 @@ impl RunProgress {
         }
     }
 
-    /// The run has ended.
+    /// Clears the progress bar.
     pub fn finish(&self) {
         self.bar.iter().for_each(ProgressBar::finish_and_clear);
     }

@@ -1,4 +1,4 @@
-//! The result of a run on one screen: title, story, a table of services, and the verdict.
+//! Renders the result of a run for the terminal: title, story, a table of services, and the verdict.
 
 use anstyle::{AnsiColor, Style};
 use sim::{Activity, RunRecord, ServiceRow, Verdict};
@@ -9,7 +9,7 @@ use crate::output::Screen;
 use crate::story::Kind;
 use crate::worker::Report;
 
-/// The screen up to the verdict. `verbose` adds the detailed tables and the fingerprint.
+/// Renders everything up to and including the verdict. `verbose` adds the detailed tables and the fingerprint.
 pub fn screen(report: &Report, verbose: bool) -> Screen {
     let mut screen = Screen::default();
     screen.paragraph(Style::new().bold(), "", &report.title);
@@ -75,7 +75,7 @@ fn services(rows: &[ServiceRow]) -> String {
     table.render_to_fit()
 }
 
-/// The reasons for failed, aborted and missed records, and the signatures of violations. A run without these has no remark.
+/// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.
 fn remarks(record: &RunRecord) -> Vec<String> {
     let mut lines = Vec::new();
     for (topic, errors) in &record.errors {

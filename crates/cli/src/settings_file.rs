@@ -1,4 +1,4 @@
-//! `--properties`: settings from files of Kafka's own.
+//! Reads the Kafka properties files that `--properties` names.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -10,23 +10,23 @@ use crate::arguments::Serve;
 use crate::failure::Failure;
 use crate::{encoding, input};
 
-/// A file of settings, read.
+/// A parsed properties file.
 #[derive(Clone, Debug)]
 pub struct SettingsFile {
-    /// As it was given: `[PATH=]FILE`.
+    /// The command-line argument: `[PATH=]FILE`.
     pub argument: String,
     properties: Properties,
 }
 
 impl SettingsFile {
-    /// Reads what `[PATH=]FILE` names.
+    /// Reads and parses the file that `[PATH=]FILE` names.
     ///
     /// # Errors
-    /// If there is no such file, or Kafka would refuse a line of it.
+    /// If the file cannot be read, or Kafka would reject one of its lines.
     pub fn read(argument: &str) -> Result<SettingsFile, String> {
         let (destination, file) = Destination::split(argument);
         let unread = |failure: Failure| {
-            // The parser of the command line puts its own "error: " before it.
+            // clap adds its own "error: " prefix.
             let why = failure.to_string().trim_start_matches("error: ").to_owned();
             match destination == Destination::CLUSTER && file.contains('=') {
                 true => format!("{why}\nhelp: topic.NAME, producer.NAME or consumer.NAME can stand before `=`"),
@@ -42,24 +42,24 @@ impl SettingsFile {
         Ok(SettingsFile { argument: argument.to_owned(), properties })
     }
 
-    /// The path in a scenario that its settings go to, and the name of the file.
+    /// Returns the scenario path that the settings apply to, and the file name.
     fn path_and_file(&self) -> (&str, &str) {
         let (destination, file) = Destination::split(&self.argument);
         (destination.path, file)
     }
 
-    /// What it changes in a scenario, as `--set` takes it.
+    /// Returns the settings as `PATH=VALUE`, the form that `--set` takes.
     pub fn changes(&self) -> impl Iterator<Item = String> {
         self.properties.changes(self.path_and_file().0)
     }
 
-    /// Makes the errors that its settings caused in a scenario name this file.
+    /// Adds this file's name to the scenario errors that its settings caused.
     pub fn cite(&self, error: &mut ScenarioError) {
         let (path, file) = self.path_and_file();
         self.properties.cite(file, path, error);
     }
 
-    /// Warns of what the file says and these variants of a scenario do not do, each warning once.
+    /// Warns where the file conflicts with these variants of a scenario. Prints each warning once.
     pub fn warn_of_conflicts(&self, scenarios: &[Scenario]) {
         let (path, file) = self.path_and_file();
         let mut printed = BTreeSet::new();
@@ -70,10 +70,11 @@ impl SettingsFile {
         }
     }
 
-    /// The settings that `serve` has, as `NAME=VALUE`. Prints the others, and how the file's topology differs from the options.
+    /// Returns the settings that `serve` supports, as `NAME=VALUE`. Prints the others, and how the file's topology
+    /// differs from the options.
     ///
     /// # Errors
-    /// If it has those of a topic or a client.
+    /// If the file is meant for a topic or a client.
     pub fn of_brokers(&self, serve: &Serve) -> Result<Vec<String>, Failure> {
         let (properties, (path, file)) = (&self.properties, self.path_and_file());
         if path != Destination::CLUSTER.path {

@@ -1,18 +1,18 @@
-//! The scenarios that are part of the program.
+//! Looks up the scenarios that are built into the program.
 
 include!(concat!(env!("OUT_DIR"), "/shipped.rs"));
 
-/// The text of the scenario of this name, such as `mail` or `hazards/min-insync-one`.
+/// Returns the text of the scenario with this name, such as `mail` or `hazards/min-insync-one`.
 pub fn text(name: &str) -> Option<&'static str> {
     SHIPPED.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
 }
 
-/// All of them, by name.
+/// Returns the name and text of every built-in scenario.
 pub fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
     SHIPPED.iter().copied()
 }
 
-/// The names that someone may have meant who wrote `name`, the nearest first.
+/// Suggests scenario names for a misspelled `name`, the most similar first.
 pub fn near(name: &str) -> Vec<&'static str> {
     const MOST: usize = 4;
     let word = name.trim_start_matches("scenarios/").trim_end_matches(".toml");

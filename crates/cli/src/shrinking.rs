@@ -1,4 +1,4 @@
-//! Shrinks with worker processes: a plan that hangs or aborts costs one of them.
+//! Runs the candidates of `shrink` in worker processes, so that a plan that hangs or aborts costs only one worker.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use shrink::{Runner, Search, Trial};
 use crate::failure::Failure;
 use crate::worker::{Job, Worker};
 
-/// A worker process, and how long one run may take.
+/// Runs candidates in one worker process, with a timeout for each run.
 pub struct Patient {
     worker: Worker,
     limit: Duration,
@@ -29,7 +29,7 @@ impl Runner for Patient {
     }
 }
 
-/// Starts the processes; `most` candidates are tried at most, each for `limit`.
+/// Starts `jobs` workers for a search that tries up to `max_attempts` candidates.
 pub fn search(trial: Trial, limit: Duration, jobs: usize, most: usize) -> Result<Search<Patient>, Failure> {
     let patient = |_| Ok(Patient { worker: Worker::start()?, limit });
     let workers = (0..jobs.max(1)).map(patient).collect::<Result<_, Failure>>()?;

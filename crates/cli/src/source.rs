@@ -1,4 +1,4 @@
-//! Where a scenario's text comes from: a file, standard input, or the program itself.
+//! Finds a scenario's text: in a file, on standard input, or among the built-in scenarios.
 
 use std::path::{Path, PathBuf};
 
@@ -7,24 +7,24 @@ use scenario::{Options, Scenario, ScenarioError};
 use crate::failure::Failure;
 use crate::{encoding, input, shipped};
 
-/// Whether this path stands for standard input.
+/// Whether this path is `-`, which means standard input.
 pub fn is_standard_input(path: &Path) -> bool {
     path == Path::new("-")
 }
 
 /// A scenario's text.
 pub struct Source {
-    /// What errors call it.
+    /// The name used in error messages.
     name: String,
     text: String,
 }
 
 impl Source {
-    /// The text that `path` means: standard input for `-`; a file; a scenario by its name, such as `mail` for
-    /// `scenarios/mail.toml`; or else the one of that name in the program.
+    /// Resolves `path`, in this order: `-` for standard input; a file; a scenario name, such as `mail` for
+    /// `scenarios/mail.toml`; a built-in scenario.
     ///
     /// # Errors
-    /// If there is none, with the names that are near.
+    /// If nothing matches. The message suggests similar names.
     pub fn find(path: &Path) -> Result<Source, Failure> {
         if is_standard_input(path) {
             return standard_input();
@@ -36,7 +36,7 @@ impl Source {
         if let Some(text) = shipped::text(&name) {
             return Ok(Source { name, text: text.to_owned() });
         }
-        // Reading it says what is wrong with the path.
+        // Read the path anyway, to get the operating system's error.
         let text = input::text(path).map_err(|failure| match shipped::near(&name).as_slice() {
             [] => failure,
             near => Failure::input(format!(
@@ -47,15 +47,15 @@ impl Source {
         Ok(Source { name, text })
     }
 
-    /// The scenario, changed as `options` say.
+    /// Parses the scenario and applies `options`.
     pub fn parse(&self, options: &Options) -> Result<Scenario, ScenarioError> {
         Scenario::parse_with(&self.name, &self.text, options)
     }
 }
 
-/// The file that a path or a scenario's name stands for.
+/// Returns the file that a path or a scenario name refers to.
 pub fn on_disk(path: &Path) -> Option<PathBuf> {
-    // A named pipe is no regular file, and can be read.
+    // Not `is_file`: a named pipe can be read too.
     if path.exists() && !path.is_dir() {
         return Some(path.to_owned());
     }
@@ -64,7 +64,7 @@ pub fn on_disk(path: &Path) -> Option<PathBuf> {
     [PathBuf::from(&file), Path::new("scenarios").join(&file)].into_iter().find(|file| file.is_file())
 }
 
-/// A file's text, or that of standard input for `-`.
+/// Reads a text file, or standard input for `-`.
 pub fn text(path: &Path) -> Result<String, Failure> {
     if is_standard_input(path) { standard_input().map(|source| source.text) } else { input::text(path) }
 }

@@ -1,9 +1,9 @@
-//! The story of a run as a flat list of entries, for the terminal and the HTML report.
+//! Flattens the story of a run into a list of entries, for the terminal and the HTML report.
 
 use serde::{Deserialize, Serialize};
 use state::Digest;
 
-/// The number of violations of one oracle that are listed after one fault.
+/// The maximum number of violations of one oracle that are listed after one fault.
 const LISTED_VIOLATIONS: usize = 3;
 
 /// One line of the story.
@@ -13,7 +13,6 @@ pub struct Entry {
     pub at: u64,
     /// Decides the style and the indentation.
     pub kind: Kind,
-    /// The text.
     pub text: String,
 }
 
@@ -37,7 +36,7 @@ impl Entry {
     }
 }
 
-/// The entries in the order of time.
+/// Returns the digest's entries in time order.
 pub fn entries(digest: &Digest) -> Vec<Entry> {
     let mut entries = Vec::new();
     for chapter in &digest.chapters {

@@ -1,7 +1,7 @@
-//! What came of each variant of a scenario: one row each, under one seed or over many.
+//! Builds the tables that compare the variants of a scenario, for one seed or many.
 //!
-//! A zero says that these seeds did not show it, never that it cannot happen: so every row names its seeds, and every cell
-//! the seed that shows most.
+//! A zero means that these seeds did not show the outcome, not that it is impossible. So every row gives its number of
+//! runs, and every cell its worst seed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,56 +10,56 @@ use serde::{Deserialize, Serialize};
 use sim::{Fate, RunRecord, Verdict};
 use state::Columns;
 
-/// A variant's row.
+/// The results of one variant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Row {
-    /// The scenario.
+    /// The scenario's name.
     pub scenario: String,
-    /// The variant.
+    /// The variant's name.
     pub variant: String,
-    /// How many runs are in this row.
+    /// The number of runs.
     pub runs: u64,
-    /// How many of them passed.
+    /// The number of runs that passed.
     pub passed: u64,
     /// Records acknowledged, over all runs.
     pub acked: u64,
-    /// Records that failed, or of which nobody knows.
+    /// Records that failed or whose outcome is unknown.
     #[serde(default)]
     pub failed: Cell,
     /// Records acknowledged and not in the log at the end.
     pub lost: Cell,
-    /// Records acknowledged that a group never did its work for, whatever the reason.
+    /// Acknowledged records that a group never processed, for any reason but loss or topic deletion.
     #[serde(default)]
     pub unprocessed: Cell,
     /// Records stored more than once.
     pub duplicated: Cell,
-    /// Records stored behind a later one of the same producer and key.
+    /// Records stored after a later record of the same producer and key.
     pub out_of_order: Cell,
-    /// Seconds without a successful write: of each run, the longest outage of its worst topic.
+    /// Seconds without a successful write. Each run contributes the longest outage of any topic.
     pub unavailable_seconds: Cell,
-    /// Records that a group worked on more than once.
+    /// Records that a group processed more than once.
     #[serde(default)]
     pub reprocessed: Cell,
-    /// Seconds in which a group's partition had no owner: of each run, the longest.
+    /// Seconds in which a group's partition had no owner. Each run contributes its longest such period.
     #[serde(default)]
     pub unowned_seconds: Cell,
-    /// Whether there was a consumer group at all.
+    /// Whether any run had a consumer group.
     #[serde(default)]
     pub grouped: bool,
-    /// The command that repeats the run of the lowest seed.
+    /// The command that repeats the run with the lowest seed.
     pub again: String,
 }
 
-/// An outcome over all runs of a row.
+/// One metric, aggregated over all runs of a row.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Cell {
-    /// Over all runs.
+    /// The sum over all runs.
     pub total: f64,
-    /// How many runs show it.
+    /// The number of runs with a value above zero.
     pub runs: u64,
-    /// The most that one run shows.
+    /// The largest value of a single run.
     pub worst: f64,
-    /// The lowest seed that shows so much.
+    /// The lowest seed with that value.
     pub worst_seed: Option<u64>,
     /// The command that repeats that run.
     pub again: Option<String>,
@@ -82,20 +82,20 @@ impl Cell {
 }
 
 impl Cell {
-    /// A time: the longest.
+    /// Formats the worst value as seconds, with its seed.
     fn longest(&self) -> String {
         self.worst_seed.map_or("0 s".to_owned(), |seed| format!("{:.1} s (seed {seed})", self.worst))
     }
 }
 
-/// The rows of all variants among these runs, in the order in which they first appear. Runs of no variant are left out.
+/// Returns one row per variant, in order of first appearance. Ignores runs without a variant.
 pub fn rows(records: &[&RunRecord]) -> Vec<Row> {
     let mut rows = Rows::default();
     records.iter().for_each(|record| rows.add(record));
     rows.finish()
 }
 
-/// Rows that grow run by run. The order of the runs decides only the order of the rows.
+/// Accumulates rows run by run. The order of the runs affects only the order of the rows.
 #[derive(Default, Debug)]
 pub struct Rows(Vec<Growing>);
 
@@ -103,13 +103,13 @@ pub struct Rows(Vec<Growing>);
 struct Growing {
     row: Row,
     lowest_seed: u64,
-    /// In whole nanoseconds, whose sum does not depend on the order.
+    /// Summed in whole nanoseconds, so that the total does not depend on the order of the runs.
     unavailable: Duration,
     unowned: Duration,
 }
 
 impl Rows {
-    /// Takes a run, if it is one of a variant.
+    /// Adds a run to its variant's row. Ignores a run without a variant.
     pub fn add(&mut self, record: &RunRecord) {
         let Some(variant) = &record.variant else { return };
         let place = self.0.iter().position(|it| it.row.scenario == record.scenario && it.row.variant == *variant);
@@ -120,7 +120,7 @@ impl Rows {
         self.0[place].add(record);
     }
 
-    /// The rows.
+    /// Returns the rows with their totals.
     pub fn finish(&self) -> Vec<Row> {
         let row = |it: &Growing| {
             let mut row = it.row.clone();
@@ -180,12 +180,13 @@ impl Growing {
     }
 }
 
-/// The longest time without a successful write, by topic. Records of release 53c3105 have the sum alone.
+/// Returns the longest time without a successful write, by topic. Falls back to the total, which is all that release
+/// 53c3105 recorded.
 pub fn blocked(record: &RunRecord) -> &BTreeMap<String, f64> {
     if record.blocked_seconds.is_empty() { &record.unavailable_seconds } else { &record.blocked_seconds }
 }
 
-/// Records that a group should have done its work for, and did not. Lost ones have a column of their own.
+/// Counts the records that a group should have processed and did not. Lost records have their own column.
 fn unprocessed(record: &RunRecord) -> u64 {
     let of_groups = record.fates.iter().filter(|row| record.groups.contains_key(&row.reader));
     let counts = of_groups.flat_map(|row| &row.fates);
@@ -198,7 +199,7 @@ fn command(again: &str, program: &str) -> String {
     format!("{program} {}", again.strip_prefix("odradek ").unwrap_or(again))
 }
 
-/// The table of one seed.
+/// Renders the table for a single seed.
 pub fn one_seed(rows: &[Row]) -> String {
     let header = ["variant", "acked", "failed", "lost", "not processed", "duplicated", "out of order", "unavailable"];
     let mut table = Columns::new(&header, 1);
@@ -211,7 +212,8 @@ pub fn one_seed(rows: &[Row]) -> String {
     table.render_to_fit()
 }
 
-/// The tables of one seed that compare the variants' latencies and, if there are any, their groups. `verbose` adds a percentile.
+/// Renders the variants' latencies and, if there are any, their consumer groups, for a single seed. `verbose` adds the
+/// 99th percentile.
 pub fn of_readers(records: &[&RunRecord], verbose: bool) -> Vec<String> {
     let variant = |record: &RunRecord| record.variant.clone().unwrap_or_default();
     let header = &["variant", "network hops", "median wait", "longest wait", "p99"][..if verbose { 5 } else { 4 }];
@@ -238,7 +240,7 @@ pub fn of_readers(records: &[&RunRecord], verbose: bool) -> Vec<String> {
     [latencies.render_to_fit()].into_iter().chain(has_groups.then(|| groups.render_to_fit())).collect()
 }
 
-/// The table of many seeds: counts over all of them, in how many, and the seed that shows most.
+/// Renders the tables of a sweep. A cell has the total, the number of affected runs and the worst seed.
 pub fn many_seeds(rows: &[Row], program: &str) -> String {
     let mut text = String::new();
     let mut scenarios: Vec<&str> = rows.iter().map(|row| row.scenario.as_str()).collect();

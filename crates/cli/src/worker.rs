@@ -1,6 +1,8 @@
-//! Worker processes: a run that loops can be killed, an abort is a verdict, and leaks end with the process.
+//! Runs plans in worker processes, so that a hung run can be killed, an abort becomes a verdict, and leaked memory is
+//! freed.
 //!
-//! The protocol is one JSON object a line: a [`Job`] in; [`Reply::Reached`] out now and then, and one last [`Reply`].
+//! The protocol is JSON Lines. A worker reads a [`Job`], writes [`Reply::Reached`] periodically, and then one final
+//! [`Reply`].
 
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
@@ -23,7 +25,7 @@ pub const COMMIT: &str = env!("ODRADEK_COMMIT");
 
 /// A worker is replaced after this many runs, which frees interned names and the memory that its allocator keeps.
 const RECYCLE: u32 = 200;
-/// How often a worker tells how far a run has come.
+/// How often a worker reports a run's progress.
 const TELL: Duration = Duration::from_millis(250);
 
 /// A plan to run.
@@ -33,7 +35,7 @@ pub struct Job {
     pub plan: String,
     /// How much of the trace to keep.
     pub trace: Mode,
-    /// Where to write it.
+    /// The file to write the trace to.
     pub trace_file: Option<PathBuf>,
     /// The variant's name.
     pub variant: Option<String>,
@@ -41,27 +43,26 @@ pub struct Job {
     pub again: String,
 }
 
-/// What a run came to, without its events.
+/// The result of a run, without its events.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Report {
-    /// The record.
+    /// The verdict and the counts, as in `verdict.json`.
     pub record: RunRecord,
     /// The scenario, the seed and the cluster in one line.
     pub title: String,
     /// The story, with times.
     pub story: Vec<story::Entry>,
-    /// The records from the view of each service.
+    /// The record counts of each service.
     pub services: Vec<ServiceRow>,
     /// The digest, without times.
     pub digest: String,
     /// The detailed tables.
     pub tables: String,
-    /// How many violations the trace holds: a ring may have dropped the first.
+    /// The number of violations in the trace. A ring trace may have dropped the earliest.
     pub traced_violations: usize,
 }
 
 impl Report {
-    /// The report of a run.
     pub fn of(outcome: &Outcome) -> Report {
         let violations = outcome.events.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. }));
         Report {
@@ -78,13 +79,13 @@ impl Report {
 
 #[derive(Serialize, Deserialize)]
 enum Reply {
-    /// The simulated time of a run that goes on.
+    /// Progress: the simulated time that the run has reached.
     Reached(Duration),
     Done(Box<Report>),
     Broke(Broken),
 }
 
-/// `odradek worker`: runs what comes on standard input until it ends.
+/// Implements `odradek worker`: runs the jobs on standard input until it is closed.
 pub fn serve() -> Result<Status, Failure> {
     for line in io::stdin().lock().lines() {
         let line = line.map_err(|error| Failure::input(format!("error: cannot read a job: {error}")))?;
@@ -98,7 +99,7 @@ pub fn serve() -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-/// Writes one line, as a whole.
+/// Writes a reply as one line, in a single write.
 fn say(reply: &Reply) -> io::Result<()> {
     let mut line = serde_json::to_vec(reply)?;
     line.push(b'\n');
@@ -107,8 +108,8 @@ fn say(reply: &Reply) -> io::Result<()> {
     out.flush()
 }
 
-/// Runs, and meanwhile gives `tell` the progress from a thread of its own: it is no part of the simulated world, and
-/// outside of it clocks are real.
+/// Calls `run` while a second thread passes the progress to `on_progress` periodically. That thread is outside the
+/// simulation, so its clock is real.
 fn telling<T>(progress: &Progress, every: Duration, tell: impl Fn(Duration) + Send, run: impl FnOnce() -> T) -> T {
     let (running, ended) = channel::<()>();
     thread::scope(|scope| {
@@ -137,7 +138,7 @@ fn perform(job: &Job) -> Result<Report, Broken> {
         progress: progress.clone(),
     };
     let began = Instant::now();
-    // That nobody listens any more is told by the last reply.
+    // Ignore write errors here: the final reply detects a closed pipe.
     let tell = |reached| drop(say(&Reply::Reached(reached)));
     let outcome = telling(&progress, TELL, tell, || sim::run_plan(&plan, &options));
     let mut outcome = outcome.map_err(|error| Broken::Runner(error.to_string()))?;
@@ -149,12 +150,12 @@ fn perform(job: &Job) -> Result<Report, Broken> {
     Ok(Report::of(&outcome))
 }
 
-/// Writes a run's trace as far as it was kept.
+/// Writes the events that the run kept to a trace file.
 pub fn write_trace(path: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<()> {
     let header = outcome.trace_header(plan, COMMIT);
     let compressed = path.extension().is_some_and(|extension| extension == "zst");
     let mut writer = TraceWriter::new(OutputFile::create(path)?, &header, compressed)?;
-    // One thread makes the lines, the other compresses them.
+    // One thread serializes the events, the other compresses them.
     thread::scope(|scope| {
         let (made, lines) = sync_channel(2);
         scope.spawn(move || outcome.events.chunks(1 << 14).try_for_each(|some| made.send(lines_of(some))));
@@ -163,25 +164,25 @@ pub fn write_trace(path: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<()
     writer.finish()?.commit()
 }
 
-/// How a run broke.
+/// The reason why a worker returned no report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Broken {
-    /// It did not end.
+    /// The run exceeded this timeout.
     #[error("the run did not end within {:.1} s of wall time", .0.as_secs_f64())]
     Hung(Duration),
-    /// Its process died: an abort, a stack overflow, out of memory.
+    /// The process died, for example from an abort, a stack overflow or lack of memory.
     #[error("the worker process ended: {0}")]
     Died(String),
     /// The runner itself failed.
     #[error("{0}")]
     Runner(String),
-    /// The run was not started, since it needs more memory than the process may have.
+    /// The run was not started, because it needs more memory than the process's limit allows.
     #[error("{0} (`ulimit -v`)\nhelp: lower `rate` or `value`, shorten [phases], or raise the limit")]
     TooLarge(String),
 }
 
 impl Broken {
-    /// Under what it is filed.
+    /// Returns the signature by which sweeps group this error.
     pub fn signature(&self) -> &'static str {
         match self {
             Broken::Hung(_) => "broken/hung",
@@ -194,7 +195,7 @@ impl Broken {
         }
     }
 
-    /// As the failure of a command that wanted a verdict.
+    /// Converts this into the error of a command that needed a verdict.
     pub fn failure(&self, job: &Job) -> Failure {
         match self {
             Broken::TooLarge(_) => Failure::input(format!("error: {self}")),
@@ -202,7 +203,7 @@ impl Broken {
         }
     }
 
-    /// How long it took, where that is known.
+    /// Returns the run's wall time in seconds, or 0 if it is unknown.
     pub fn seconds(&self) -> f64 {
         match self {
             Broken::Hung(limit) => limit.as_secs_f64(),
@@ -211,7 +212,7 @@ impl Broken {
     }
 }
 
-/// This program: the same one even when a build has replaced its file since it started.
+/// Returns a path to the running executable that stays valid if a build replaces its file.
 fn this_program() -> Result<PathBuf, Failure> {
     let running = Path::new("/proc/self/exe");
     if running.exists() {
@@ -229,11 +230,12 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// Starts one.
+    /// Spawns `odradek worker`.
     pub fn start() -> Result<Worker, Failure> {
         let mut child = Command::new(this_program()?)
             .arg("worker")
-            // The next run needs as much memory as the last one: giving it back in between costs up to 10 % of a run.
+            // The next run needs about as much memory as the last one. Returning it to the operating system in between
+            // costs up to 10 % of a run.
             .env("MIMALLOC_PURGE_DELAY", "-1")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -252,13 +254,12 @@ impl Worker {
         Ok(Worker { child, input, replies, runs: 0 })
     }
 
-    /// Runs one job for at most `limit` of wall time. A worker that died, hung or broke is an error with its reason,
-    /// and a new process takes its place.
+    /// Runs one job for at most `timeout` of wall time. A worker that died or hung is replaced by a new process.
     pub fn run(&mut self, job: &Job, limit: Duration) -> Result<Report, Failure> {
         self.run_watched(job, limit, &mut |_| ())
     }
 
-    /// As [`Worker::run`]; now and then `watch` is given the simulated time that the run has reached.
+    /// Like [`Worker::run`], and periodically passes the run's simulated time to `on_progress`.
     pub fn run_watched(
         &mut self,
         job: &Job,
@@ -268,12 +269,12 @@ impl Worker {
         self.attempt_watched(job, limit, watch).map_err(|how| how.failure(job))
     }
 
-    /// As [`Worker::run`], telling how it broke.
+    /// Like [`Worker::run`], but returns the [`WorkerError`] itself.
     pub fn attempt(&mut self, job: &Job, limit: Duration) -> Result<Report, Broken> {
         self.attempt_watched(job, limit, &mut |_| ())
     }
 
-    /// As [`Worker::run_watched`], telling how it broke.
+    /// Like [`Worker::run_with_progress`], but returns the [`WorkerError`] itself.
     pub fn attempt_watched(
         &mut self,
         job: &Job,
@@ -313,10 +314,9 @@ impl Worker {
     }
 }
 
-/// What a run came to, or why it came to nothing.
 type Last = Result<Box<Report>, Broken>;
 
-/// Waits for what comes of a run; gives `watch` what is said before.
+/// Waits for a job's final reply, and passes progress replies to `on_progress`.
 fn last_reply(
     replies: &Receiver<String>,
     limit: Duration,
@@ -336,7 +336,7 @@ fn last_reply(
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        // A worker has no state worth an orderly end; a hung one would never see one.
+        // A worker has no state to save, and a hung one would ignore a graceful shutdown.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,7 +1,7 @@
-//! Delta debugging over plans (Zeller and Hildebrandt, TSE 2002): a plan is made smaller in every way that still fails with
-//! the same signature, under any of a few orders of scheduling.
+//! Shrinks a failing plan by delta debugging (Zeller and Hildebrandt, TSE 2002). A smaller plan is accepted if it fails
+//! with the same signature under any of a few schedule seeds.
 //!
-//! Deterministic: candidates come in a fixed order, and the first that fails is taken, whichever process is done first.
+//! Candidates have a fixed order, and the first that fails is taken, whichever runner finishes first.
 
 mod smaller;
 
@@ -14,25 +14,25 @@ use scenario::{Plan, SEED_LIMIT};
 
 /// Runs plans, one at a time.
 pub trait Runner: Send {
-    /// Whether this plan fails with the signature that is wanted.
+    /// Runs the plan and returns whether it fails with `signature`.
     fn fails(&mut self, plan: &Plan, wanted: &str) -> bool;
 }
 
-/// What counts as the same failure.
+/// The failure that a smaller plan must reproduce.
 pub struct Trial {
-    /// The signature.
+    /// The failure's signature.
     pub wanted: String,
-    /// How many orders of scheduling are tried.
+    /// The number of schedule seeds tried for each candidate.
     pub schedules: u64,
 }
 
 impl Trial {
-    /// The plan under the first order of scheduling in which it fails as wanted.
+    /// Returns the plan with the first schedule seed that reproduces the failure.
     fn fails(&self, plan: &Plan, runner: &mut impl Runner) -> Option<Plan> {
         for attempt in 0..self.schedules {
             let mut candidate = plan.clone();
             candidate.schedule_seed = (plan.schedule_seed + attempt * 7_919) % SEED_LIMIT;
-            // What is smaller need not make sense: an expectation may name what is gone.
+            // A candidate may be invalid: an expectation may name something that was removed.
             Plan::parse("plan.toml", &candidate.to_toml()).ok()?;
             if runner.fails(&candidate, &self.wanted) {
                 return Some(candidate);
@@ -42,7 +42,7 @@ impl Trial {
     }
 }
 
-/// How large a plan is.
+/// The dimensions of a plan that shrinking reduces, for display.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Size {
     faults: usize,
@@ -55,7 +55,7 @@ pub struct Size {
 }
 
 impl Size {
-    /// A plan's size.
+    /// Counts a plan's faults, seconds, clients, partitions and nodes.
     pub fn of(plan: &Plan) -> Size {
         Size {
             faults: plan.faults.len(),
@@ -82,17 +82,17 @@ impl fmt::Display for Size {
     }
 }
 
-/// The search.
+/// A search for a minimal plan that reproduces a failure.
 pub struct Search<R> {
     trial: Trial,
     runners: Vec<R>,
-    /// Plans that do not fail as wanted: none is tried again.
+    /// The TOML of the candidates that did not reproduce the failure. They are not tried again.
     passed: BTreeSet<String>,
     attempts: usize,
     most: usize,
 }
 
-/// There is nothing to look for.
+/// The failure is a missing expected violation, which any plan without faults reproduces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct NothingToShrink;
 
@@ -106,10 +106,10 @@ impl fmt::Display for NothingToShrink {
 impl std::error::Error for NothingToShrink {}
 
 impl<R: Runner> Search<R> {
-    /// A search by these runners, side by side; `most` candidates are tried at most.
+    /// Creates a search that uses the runners in parallel and stops after `max_attempts` candidates.
     ///
     /// # Errors
-    /// If any plan without faults would do.
+    /// If the signature begins with `missing/`: any plan without faults would reproduce it.
     pub fn new(trial: Trial, runners: Vec<R>, most: usize) -> Result<Search<R>, NothingToShrink> {
         assert!(!runners.is_empty(), "someone has to run the plans");
         match trial.wanted.starts_with("missing/") {
@@ -118,12 +118,12 @@ impl<R: Runner> Search<R> {
         }
     }
 
-    /// How many plans were tried.
+    /// Returns the number of candidates tried so far.
     pub fn attempts(&self) -> usize {
         self.attempts
     }
 
-    /// The first of the candidates, in their order, that fails as wanted.
+    /// Returns the first of the candidates, in their order, that reproduces the failure.
     pub fn first(&mut self, candidates: Vec<Plan>) -> Option<Plan> {
         let count = self.runners.len();
         let fresh: Vec<Plan> = candidates.into_iter().filter(|plan| !self.passed.contains(&plan.to_toml())).collect();
@@ -158,21 +158,21 @@ impl<R: Runner> Search<R> {
         None
     }
 
-    /// Makes a failing plan as small as it gets.
+    /// Reduces a failing plan until no candidate reproduces the failure or the attempts run out.
     pub fn shrink(&mut self, plan: Plan) -> Plan {
         let mut best = plan;
-        // One after the other: what the failure is about must stay.
+        // Remove expectations step by step, because the failure may depend on one of them.
         while let Some(simple) = self.first(smaller::without_expectations(&best)) {
             best = simple;
         }
         let (shorter, ways) = smaller::ways(&self.trial.wanted);
         loop {
             let before = best.clone();
-            // First of all: the sooner a run ends, the sooner all that follows is tried.
+            // Shorten the run first, which makes all later candidates faster.
             best = self.repeat(shorter, best);
             best = self.fewer_faults(best);
             best = self.repeat(ways, best);
-            // Another order of scheduling is no progress.
+            // A different schedule seed alone is not progress.
             let mut reseeded = before;
             reseeded.schedule_seed = best.schedule_seed;
             if best == reseeded || self.attempts >= self.most {
@@ -181,7 +181,7 @@ impl<R: Runner> Search<R> {
         }
     }
 
-    /// Goes each way for as long as it helps.
+    /// Applies each reduction for as long as one of its candidates reproduces the failure.
     fn repeat(&mut self, ways: &[smaller::Way], plan: Plan) -> Plan {
         let mut best = plan;
         for way in ways {
@@ -214,7 +214,7 @@ impl<R: Runner> Search<R> {
 mod tests {
     use super::*;
 
-    /// Fails while a crash is among the faults.
+    /// Reports a failure for every plan that has a crash fault.
     struct NeedsCrash;
 
     impl Runner for NeedsCrash {

@@ -1,25 +1,28 @@
-//! The ways in which a plan can be smaller. Each gives candidates, the boldest first.
+//! Generates smaller candidates from a plan. Each reduction returns its most aggressive candidate first.
 
 use scenario::{Duration, Plan, Rate, Trigger, Value};
 
-/// A way: from a plan to smaller ones.
+/// A function from a plan to smaller candidates.
 pub type Way = fn(&Plan) -> Vec<Plan>;
 
-/// The ways in which a run ends sooner.
+/// The reductions that shorten the run.
 const SHORTER: &[Way] = &[shorter_run, shorter_settle];
 
-/// All other ways but that of fewer faults.
+/// All other reductions, except for removing faults.
 const WAYS: &[Way] = &[fewer_clients, fewer_partitions, fewer_machines, shorter_faults, slower_clients, plainer];
 
-/// The ways for a failure of this signature: those in which a run ends sooner, and the others. None makes the failure true of itself.
+/// Selects the reductions for a signature: those that shorten the run, and the others. Omits any that would cause the
+/// failure by themselves.
 pub fn ways(signature: &str) -> (&'static [Way], &'static [Way]) {
     match signature.split('/').next().unwrap_or_default() {
-        // Less time to heal would be a failure of its own; less time to finish one of the services that the caller brings.
+        // A shorter settle phase could itself cause the failure: the cluster has less time to recover, or a user's
+        // service to finish.
         "liveness" | "service" => (&[shorter_run], WAYS),
-        // Two brokers never have an ISR of three, and nobody sends 300 records in half a second.
+        // Keep the brokers, clients and duration: two brokers never reach an ISR of three, and 300 records take time to
+        // send.
         "eventually" => (&[], &[fewer_partitions, shorter_faults, plainer]),
         "never" => (&[shorter_run], &[fewer_partitions, shorter_faults, plainer]),
-        // A fault that has no time hits nothing.
+        // Keep the durations: a fault that is too short or never begins hits nothing.
         "vacuous" => (&[], &[fewer_partitions, plainer]),
         _ => (SHORTER, WAYS),
     }
@@ -32,23 +35,23 @@ fn changed(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Plan> {
 }
 
 fn half(duration: Duration, least_ms: u64) -> Duration {
-    // Whole milliseconds: a person reads the result.
+    // Round to whole milliseconds to keep the shrunk plan readable.
     Duration::from_millis((duration.millis() / 2).max(least_ms.min(duration.millis())))
 }
 
-/// The plan without one of `parts` equal parts of its faults.
+/// Splits the faults into `parts` equal chunks, and returns the plan without each chunk.
 pub fn without_parts(plan: &Plan, parts: usize) -> Vec<Plan> {
     let count = plan.faults.len();
     let size = count.div_ceil(parts.max(1));
     (0..count)
         .step_by(size.max(1))
-        // The last faults go first: what came after the failure cannot matter.
+        // Remove the last faults first: those after the failure cannot matter.
         .rev()
         .filter_map(|from| changed(plan, |plan| drop(plan.faults.drain(from..(from + size).min(count)))))
         .collect()
 }
 
-/// Notes and conditions that the failure does not need; they name topics and clients that could go.
+/// Removes notes and conditions, because they refer to topics and clients that could otherwise be removed.
 pub fn without_expectations(plan: &Plan) -> Vec<Plan> {
     let simple = changed(plan, |plan| {
         plan.notes.clear();
@@ -111,7 +114,8 @@ fn fewer_machines(plan: &Plan) -> Vec<Plan> {
     smaller
 }
 
-/// The topic that keeps groups must fit, or none of them ever has a coordinator: another failure than the one looked for.
+/// Removes a broker, and lowers the replication factor of `__consumer_offsets` to fit. Otherwise no group would get a
+/// coordinator, which is a different failure.
 fn one_broker_less(plan: &mut Plan) {
     plan.cluster.brokers -= 1;
     let factor = "offsets.topic.replication.factor";
@@ -138,7 +142,7 @@ fn shorter_run(plan: &Plan) -> Vec<Plan> {
     [all, chaos, warmup].into_iter().flatten().collect()
 }
 
-/// A shorter settle; or a longer one that takes over half of the time in which chaos waits for nothing.
+/// Halves the settle phase, or cuts the idle end of chaos and adds half of it to settle.
 fn shorter_settle(plan: &Plan) -> Vec<Plan> {
     let shorter = changed(plan, |plan| plan.phases.settle = half(plan.phases.settle, 5_000));
     let waits = plan.phases.chaos.millis().saturating_sub(needed(plan).millis());
@@ -166,7 +170,7 @@ fn slower_clients(plan: &Plan) -> Vec<Plan> {
     (0..plan.producers.len()).filter_map(slower).collect()
 }
 
-/// A plan with a plainer network, faults without limits, and fewer rare paths.
+/// Removes the faults' `max_down`, packet loss, the bandwidth limit, or buggify marks.
 fn plainer(plan: &Plan) -> Vec<Plan> {
     let limits = changed(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
     let loss = changed(plan, |plan| plan.network.loss = scenario::Ratio(0));

@@ -1,4 +1,4 @@
-//! The program's `--help`, with its commands in groups. clap itself lists them under one heading.
+//! Builds the top-level `--help` with the commands in groups, which clap would list under one heading.
 
 use std::fmt::Write as _;
 
@@ -18,7 +18,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
 const GETTING_STARTED: &str = "Start with `odradek run mail`. `odradek COMMAND --help` lists a command's options.
 Exit status: 0 pass, 1 fail, 2 bad input, 3 the run broke.";
 
-/// The definition of the command line.
+/// Returns the clap definition with the grouped help.
 pub fn command() -> clap::Command {
     let command = Arguments::command();
     let (header, literal) = (*command.get_styles().get_header(), *command.get_styles().get_literal());

@@ -1,4 +1,4 @@
-//! The commands and their arguments.
+//! Defines the commands and their arguments. The doc comments are the `--help` text.
 
 mod help;
 mod real;

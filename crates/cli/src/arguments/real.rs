@@ -1,4 +1,5 @@
-//! The arguments of the commands that use real sockets: `serve`, `confirm`, and those that control a served cluster.
+//! Defines the arguments of the commands that use real sockets: `serve`, `confirm`, and those that control a served
+//! cluster.
 
 use std::path::PathBuf;
 

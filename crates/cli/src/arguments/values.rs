@@ -1,15 +1,15 @@
-//! Parsers for the values of arguments: seeds, shards and times.
+//! Parses argument values: seeds, shards and times.
 
 use std::ops::Range;
 use std::time::Duration;
 
-/// A seed: 0 to 2^53, so that JSON carries it exactly.
+/// Parses a seed. Seeds are below 2^53, so that JSON represents them exactly.
 pub fn seed(text: &str) -> Result<u64, String> {
     let seed: u64 = text.parse().map_err(|_| format!("`{text}` is not a seed; write a number from 0 to 2^53"))?;
     if seed < scenario::SEED_LIMIT { Ok(seed) } else { Err(format!("{seed} is not a seed; write a number below 2^53")) }
 }
 
-/// Seeds: `N` for the first N, `A..B` without B, `A..=B` or `A-B` with it.
+/// Parses a range of seeds: `N` for the first N, `A..B` without B, `A..=B` or `A-B` with it.
 pub fn seeds(text: &str) -> Result<Range<u64>, String> {
     let forms = "write a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it";
     let number = |part: &str| match part.trim() {
@@ -24,7 +24,7 @@ pub fn seeds(text: &str) -> Result<Range<u64>, String> {
     if range.is_empty() { Err(format!("`{text}` holds no seed; {forms}")) } else { Ok(range) }
 }
 
-/// Part `I/N`, I from 0.
+/// Parses a shard `I/N`, where I counts from 0.
 pub fn shard(text: &str) -> Result<(usize, usize), String> {
     let parts = text.split_once('/').and_then(|(part, of)| Some((part.parse().ok()?, of.parse().ok()?)));
     let (part, of) = parts.ok_or_else(|| format!("`{text}` is not a shard; write I/N, such as 0/4"))?;
@@ -35,17 +35,17 @@ pub fn shard(text: &str) -> Result<(usize, usize), String> {
     }
 }
 
-/// A span of wall time.
+/// Parses a duration of wall time.
 pub fn span(text: &str) -> Result<Duration, String> {
     time(text).map(Duration::from_nanos)
 }
 
-/// A time that is passed on as it was written.
+/// Validates a time and returns it unparsed.
 pub fn written_time(text: &str) -> Result<String, String> {
     time(text).map(|_| text.to_owned())
 }
 
-/// A time as scenarios have it, such as `12.5s`, `300ms` or `1h`, in nanoseconds.
+/// Parses a time in the syntax of scenarios, such as `12.5s`, `300ms` or `1h`, into nanoseconds.
 pub fn time(text: &str) -> Result<u64, String> {
     let time = scenario::Duration::parse(text).map(scenario::Duration::nanos);
     time.map_err(|_| format!("`{text}` is not a time; write a number with a unit, such as 12.5s, 300ms, 10m or 1h"))

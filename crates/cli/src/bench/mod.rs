@@ -1,7 +1,8 @@
-//! The flaw bench: what this testbed finds of the flaws that Kafka once had, and after how long.
+//! Measures which of Kafka's historical flaws the simulator detects, and after how many runs.
 //!
-//! For each flaw: its directed scenario with it and without it, and the frozen chaos set with it, over disjoint ranges of
-//! seeds. A range ends at its first detection. Every run is kept by its plan and the build, so a bench goes on where it ended.
+//! For each flaw, the bench runs its directed scenario with and without the flaw, and the frozen chaos set with the
+//! flaw over disjoint ranges of seeds. A range stops at its first detection. Results are cached by plan and build, so
+//! an interrupted bench resumes.
 
 pub mod score;
 pub mod table;
@@ -17,19 +18,18 @@ use crate::input;
 /// The seeds under which a directed scenario is run.
 pub const DIRECTED_SEEDS: std::ops::Range<u64> = 1..4;
 
-/// What a flaw is benched with.
+/// The scenarios that measure one flaw.
 pub struct Bench {
-    /// The flaw.
     pub flaw: &'static Flaw,
-    /// Its directed scenario with the flaw and without it, if it has one.
+    /// The flaw's directed scenario, if it has one: with the flaw and without it.
     pub directed: Option<[Scenario; 2]>,
-    /// The chaos set with the flaw, in the order of its files; of a flaw of groups or transactions, those that have some. A flaw of KRaft's
-    /// controllers has them in place of the ensemble.
+    /// The chaos set with the flaw switched on, sorted by file. A group or transaction flaw gets only the scenarios
+    /// that use that feature. For a KRaft flaw, controllers replace the ZooKeeper ensemble.
     pub chaos: Vec<(PathBuf, Scenario)>,
 }
 
 impl Bench {
-    /// Reads what belongs to a flaw from the folder of scenarios.
+    /// Reads a flaw's scenarios from `flaws/` and `chaos/` in `folder`.
     pub fn read(flaw: &'static Flaw, folder: &Path) -> Result<Bench, Failure> {
         let path = folder.join("flaws").join(format!("{}.toml", flaw.name));
         let with = |without_flaws| {
@@ -64,7 +64,7 @@ impl Bench {
     }
 }
 
-/// The TOML files of a folder, by name.
+/// Lists the TOML files of a folder, sorted by name.
 fn files(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
     let entries = std::fs::read_dir(folder).map_err(|error| Failure::file(folder, "read the folder", &error))?;
     let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();

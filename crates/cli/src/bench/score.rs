@@ -1,31 +1,30 @@
-//! What counts as a detection, and what a flaw's results come to.
+//! Decides whether a run detects a flaw, and aggregates each flaw's results.
 
 use scenario::Flaw;
 use serde::{Deserialize, Serialize};
 use sim::{RunRecord, Verdict};
 
-/// What is kept of a finished run.
+/// The stored result of a finished run.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Run {
-    /// Names what was run: a hash of the plan and the build.
+    /// A hash of the plan and the build.
     pub key: String,
-    /// Wall time.
+    /// Wall time in seconds.
     pub seconds: f64,
-    /// The verdict.
     pub verdict: Verdict,
-    /// Oracle and signature of each violation that the scenario did not expect, in their order.
+    /// The oracle and signature of each unexpected violation, in order.
     pub findings: Vec<(String, String)>,
 }
 
 impl Run {
-    /// What is kept of this record.
     pub fn of(key: String, record: &RunRecord) -> Run {
         let unexpected = record.violations.iter().filter(|violation| !violation.expected);
         let findings = unexpected.map(|violation| (violation.oracle.clone(), violation.signature.clone())).collect();
         Run { key, seconds: record.wall_seconds, verdict: record.verdict, findings }
     }
 
-    /// How this run gives the flaw away: by an oracle that is known to catch it, else by any other finding.
+    /// Returns the violation that reveals the flaw: the first from an oracle known to catch it, or else the first of
+    /// any oracle.
     pub fn catch(&self, flaw: &Flaw) -> Option<Catch> {
         let known = self.findings.iter().find(|(oracle, _)| catches(flaw, oracle));
         let (oracle, signature) = known.or(self.findings.first())?;
@@ -39,95 +38,93 @@ fn catches(flaw: &Flaw, slug: &str) -> bool {
     flaw.caught_by.split(", ").any(|name| name == slug || (name == number && !number.is_empty()))
 }
 
-/// What gave a flaw away.
+/// The violation that revealed a flaw.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Catch {
-    /// Whether it is an oracle that the catalogue names for this flaw.
+    /// Whether the catalogue lists the oracle for this flaw.
     pub by_known_oracle: bool,
-    /// The oracle.
+    /// The oracle's slug.
     pub oracle: String,
     /// The violation's signature.
     pub signature: String,
 }
 
-/// What came of one range of seeds under the chaos set.
+/// The result of the chaos set over one range of seeds.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct RangeScore {
-    /// Its seeds.
+    /// The range, such as `0..200`.
     pub seeds: String,
-    /// How many runs were needed: up to the detection and with it, or all.
+    /// The number of runs up to and including the detection, or of all runs if there was none.
     pub runs: u64,
     /// Their wall time in seconds, on one core each.
     pub core_seconds: f64,
-    /// Runs that found something which the same plan finds without the flaw too: they count for nothing.
+    /// Runs that do not count, because the same plan also fails without the flaw.
     pub discounted: u64,
-    /// The detection.
     pub found: Option<Detection>,
 }
 
-/// The first run of a range that gives the flaw away.
+/// The first run of a range that reveals the flaw.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Detection {
-    /// The scenario.
+    /// The scenario's name.
     pub scenario: String,
-    /// The seed.
     pub seed: u64,
-    /// What gave it away.
     pub catch: Catch,
-    /// The plan.
+    /// The failing plan, kept for shrinking.
     #[serde(skip)]
     pub plan: scenario::Plan,
 }
 
-/// What a failing plan came to when it was shrunk.
+/// The result of shrinking a detection.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Shrunk {
-    /// The plan and the signature that were shrunk.
+    /// A hash of the plan, the signature, the attempt limit and the build.
     pub key: String,
-    /// How many faults are left.
+    /// The number of faults that remain.
     pub faults: usize,
-    /// Their kinds.
+    /// The kinds of those faults.
     pub kinds: Vec<String>,
 }
 
-/// All that was seen of a flaw.
+/// All results of one flaw.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Score {
     /// Always `flaw`.
     #[serde(rename = "type")]
     pub kind: &'static str,
-    /// Its name.
+    /// The flaw's name.
     pub flaw: &'static str,
-    /// Its number in the catalogue.
+    /// The flaw's number in the catalogue.
     pub number: u32,
-    /// Seeds of its directed scenario that found it, of how many; none without a scenario.
+    /// (Seeds that found the flaw, seeds run) of the directed scenario. `None` if the flaw has no such scenario.
     pub directed: Option<(u64, u64)>,
-    /// Seeds that were clean without it, of how many.
+    /// (Seeds that passed, seeds run) of the directed scenario without the flaw.
     pub control: Option<(u64, u64)>,
-    /// The chaos set, range by range.
+    /// The results of the chaos set, one per range of seeds.
     pub ranges: Vec<RangeScore>,
     /// The first detection, shrunk.
     pub shrunk: Option<Shrunk>,
 }
 
 impl Score {
-    /// The first detection, by range.
+    /// Returns the detection of the first range that has one.
     pub fn first(&self) -> Option<&Detection> {
         self.ranges.iter().find_map(|range| range.found.as_ref())
     }
 
-    /// In how many ranges it was found.
+    /// Counts the ranges with a detection.
     pub fn found(&self) -> usize {
         self.ranges.iter().filter(|range| range.found.is_some()).count()
     }
 
-    /// Whether its scenario finds it under every seed, and finds nothing without it.
+    /// Whether the directed scenario finds the flaw under every seed, and passes without it.
     pub fn holds(&self) -> bool {
         let all = |part: Option<(u64, u64)>| part.is_none_or(|(good, of)| good == of);
         all(self.directed) && all(self.control)
     }
 
-    /// Median, least and most of a figure over the ranges; a range without a detection counts as more than any.
+    /// Returns the median, minimum and maximum of a metric over the ranges. A range without a detection sorts last and
+    /// yields `None`.
     pub fn over_ranges(&self, figure: impl Fn(&RangeScore) -> f64) -> [Option<f64>; 3] {
         let mut values: Vec<f64> =
             self.ranges.iter().map(|range| if range.found.is_some() { figure(range) } else { f64::INFINITY }).collect();
@@ -147,7 +144,7 @@ pub mod tests {
         Run { key: String::new(), seconds: 1.0, verdict: Verdict::Fail, findings }
     }
 
-    /// A score whose ranges found the flaw after so many runs, or not.
+    /// Builds a score whose ranges detect the flaw after the given numbers of runs. `None` is a miss.
     pub fn score(runs: &[Option<u64>]) -> Score {
         let range = |runs: &Option<u64>| RangeScore {
             seeds: "0..9".into(),
@@ -172,7 +169,7 @@ pub mod tests {
         }
     }
 
-    /// A plan.
+    /// Builds a minimal plan with one broker.
     pub fn plan() -> scenario::Plan {
         let text = "schema = 1\nname = \"x\"\nintent = \"x\"\nseed = 1\n[cluster]\nbrokers = 1\nzookeepers = 1\n[[topic]]\n\
                     name = \"t\"\npartitions = 1\nreplication = 1\n[phases]\nwarmup = \"1s\"\nchaos = \"1s\"\nsettle = \"9s\"\n";

@@ -1,4 +1,4 @@
-//! The bench's table, for a terminal and as Markdown.
+//! Renders the flaw bench's results for a terminal and as Markdown.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use sorted::{Map, Set};
 use super::score::Score;
 use crate::failure::Failure;
 
-/// What no run can tell, written by hand: flaw to sentence.
+/// Remarks for the Markdown page, by flaw name, from the `--reasons` file.
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Reasons {
@@ -30,7 +30,7 @@ pub fn reasons(path: &Path) -> Result<Reasons, Failure> {
 }
 
 impl Reasons {
-    /// Why a flaw was not found everywhere, and what its figures are worth.
+    /// Explains why some ranges missed the flaw, and whether the chaos set was tuned for it.
     fn remark(&self, score: &Score) -> String {
         let missed = match self.missed.get(score.flaw) {
             Some(reason) if score.found() < score.ranges.len() => reason.as_str(),
@@ -81,7 +81,7 @@ fn cells(score: &Score) -> [String; 8] {
     ]
 }
 
-/// `median (least to most)`.
+/// Formats `median (min to max)`.
 fn spread([median, least, most]: [Option<f64>; 3], digits: usize) -> String {
     let figure = |value: Option<f64>| value.map_or("missed".into(), |value| format!("{value:.digits$}"));
     if least.is_none() {
@@ -91,7 +91,7 @@ fn spread([median, least, most]: [Option<f64>; 3], digits: usize) -> String {
     }
 }
 
-/// How many flaws were found in at least one range, in words.
+/// Summarizes in a sentence how many flaws were found in at least one range.
 pub fn summary(scores: &[Score]) -> String {
     let found = scores.iter().filter(|score| score.found() > 0).count();
     let share = if scores.is_empty() { 0 } else { 100 * found / scores.len() };
@@ -108,28 +108,28 @@ pub fn summary(scores: &[Score]) -> String {
     text
 }
 
-/// The table for a terminal.
+/// Renders the table for a terminal.
 pub fn text(scores: &[Score]) -> String {
     let mut table = state::Columns::new(&HEADS, HEADS.len());
     scores.iter().for_each(|score| table.add(cells(score)));
     format!("{}\n{}\n", table.render(), summary(scores))
 }
 
-/// How a bench was made, for its page.
+/// The parameters of a bench, which its Markdown page states.
 pub struct Made<'a> {
-    /// The command.
+    /// The command that repeats the bench.
     pub command: &'a str,
-    /// The commit.
+    /// The commit of the build.
     pub commit: &'a str,
     /// The seeds, such as 0..1000.
     pub seeds: &'a str,
-    /// In how many ranges.
+    /// The number of seed ranges.
     pub ranges: usize,
-    /// Files in the chaos set.
+    /// The number of files in the chaos set.
     pub scenarios: usize,
 }
 
-/// The page.
+/// Renders the Markdown page.
 pub fn markdown(scores: &[Score], reasons: &Reasons, made: &Made<'_>) -> String {
     let Made { command, commit, seeds, ranges, scenarios } = made;
     let mut page = format!(

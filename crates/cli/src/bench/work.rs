@@ -1,4 +1,4 @@
-//! The bench at work: each process takes one part of one flaw after the other, and works it off seed by seed.
+//! Runs the flaw bench. Each worker process takes one part of one flaw at a time and runs it seed by seed.
 
 use std::ops::Range;
 use std::path::Path;
@@ -27,24 +27,23 @@ use crate::{output, shrinking};
 const RUNS: &str = "runs.jsonl";
 /// The file of shrunk detections.
 const SHRUNK: &str = "shrunk.jsonl";
-/// How often progress is told while no part is finished.
+/// How often the number of finished runs is printed.
 const SAY: Duration = Duration::from_secs(10);
 
-/// How to work.
 pub struct How<'a> {
-    /// The ranges of seeds.
+    /// The disjoint ranges of seeds to search.
     pub ranges: &'a [Range<u64>],
-    /// How many processes.
+    /// The number of worker processes.
     pub jobs: usize,
-    /// How long one run may take.
+    /// The maximum wall time of one run.
     pub limit: Duration,
-    /// Where results are kept.
+    /// The folder for results.
     pub out: &'a Path,
-    /// How many plans may be run to shrink one detection; with 0 none is shrunk.
+    /// The maximum number of plans run to shrink one detection. 0 disables shrinking.
     pub shrink: usize,
 }
 
-/// A part of a bench.
+/// A unit of work for one flaw: its directed scenario, that scenario without the flaw, or one range of seeds.
 #[derive(Clone, Copy)]
 enum Part {
     Directed,
@@ -52,9 +51,8 @@ enum Part {
     Range(usize),
 }
 
-/// What came of it.
 enum Came {
-    /// So many seeds came out as they should, of so many.
+    /// (Seeds that passed, seeds run).
     Seeds(u64, u64),
     Range(Box<RangeScore>),
 }
@@ -67,7 +65,7 @@ struct Known {
     said: Instant,
 }
 
-/// Works off every part of every bench; gives the scores in the order of the benches.
+/// Runs every part of every bench. Returns the scores in the order of the benches.
 pub fn work(benches: &[Bench], how: &How<'_>) -> Result<Vec<Score>, Failure> {
     let mut runs = Map::new();
     let file = Lines::open(&how.out.join(RUNS), |run: Run| {
@@ -101,7 +99,7 @@ fn blank(flaw: &'static Flaw) -> Score {
     Score { kind: "flaw", flaw, number, directed: None, control: None, ranges: Vec::new(), shrunk: None }
 }
 
-/// What came of each part, in their order.
+/// Runs the parts in parallel and returns their results in order.
 fn all(benches: &[Bench], parts: &[(usize, Part)], how: &How<'_>, known: &Mutex<Known>) -> Result<Vec<Came>, Failure> {
     let next = AtomicUsize::new(0);
     let done = AtomicUsize::new(0);
@@ -148,7 +146,7 @@ fn told(part: Part, came: &Came) -> String {
     }
 }
 
-/// One process and what it shares with the others.
+/// One worker process, with the options and the cache that all workers share.
 struct Hand<'a> {
     worker: &'a mut Worker,
     how: &'a How<'a>,
@@ -156,7 +154,7 @@ struct Hand<'a> {
 }
 
 impl Hand<'_> {
-    /// Runs a plan, unless that was done before.
+    /// Runs a plan, or returns its cached result.
     fn run(&mut self, plan: &Plan) -> Result<Run, Failure> {
         let text = plan.to_toml();
         let key = Key::of(&text, None).to_string();
@@ -180,7 +178,8 @@ impl Hand<'_> {
         Ok(run)
     }
 
-    /// The directed scenario: it passes only if the flaw is caught, and without the flaw only if all is well.
+    /// Runs the directed scenario. With the flaw it passes only if the flaw is caught; without it, only if nothing
+    /// fails.
     fn directed(&mut self, bench: &Bench, without: bool) -> Result<Came, Failure> {
         let scenarios = bench.directed.as_ref().expect("only flaws with a scenario have this part");
         let scenario = &scenarios[usize::from(without)];
@@ -191,7 +190,7 @@ impl Hand<'_> {
         Ok(Came::Seeds(good, DIRECTED_SEEDS.end - DIRECTED_SEEDS.start))
     }
 
-    /// One range of seeds, each under every scenario of the chaos set, up to the first detection.
+    /// Runs each seed of the range with every scenario of the chaos set, up to the first detection.
     fn range(&mut self, bench: &Bench, seeds: &Range<u64>) -> Result<RangeScore, Failure> {
         let name = format!("{}..{}", seeds.start, seeds.end);
         let mut score = RangeScore { seeds: name, runs: 0, core_seconds: 0.0, discounted: 0, found: None };

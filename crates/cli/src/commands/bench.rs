@@ -1,4 +1,4 @@
-//! `odradek flaws --bench`: what is found of the historical flaws, and after how long.
+//! `odradek flaws --bench`: measures how soon each historical flaw is detected.
 
 use std::io::Write;
 use std::ops::Range;
@@ -16,7 +16,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::worker::COMMIT;
 
-/// Runs the bench; status 1 if a flaw's own scenario misses it or is not clean without it.
+/// Runs the bench. Exits with 1 if a directed scenario misses its flaw or fails without it.
 pub fn bench(arguments: &Flaws) -> Result<Status, Failure> {
     // All input is checked before anything runs.
     let chosen = chosen(&arguments.names)?;
@@ -43,7 +43,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, Failure> {
     } else {
         stdout.write_all(table::text(&scores).as_bytes())?;
     }
-    // Last: whatever becomes of the file, the scores are told.
+    // Write the file last, so that the scores are printed even if this fails.
     if let Some(path) = &arguments.markdown {
         let made = Made {
             command: &command(arguments),
@@ -58,7 +58,7 @@ pub fn bench(arguments: &Flaws) -> Result<Status, Failure> {
     Ok(if scores.iter().all(Score::holds) { Status::Good } else { Status::Failed })
 }
 
-/// The flaws named, or every one that is built, in catalogue order.
+/// Looks up the named flaws. Without names, returns all implemented flaws in catalogue order.
 fn chosen(names: &[String]) -> Result<Vec<&'static Flaw>, Failure> {
     if names.is_empty() {
         return Ok(scenario::FLAWS.iter().filter(|flaw| flaw.implemented).collect());
@@ -71,7 +71,7 @@ fn chosen(names: &[String]) -> Result<Vec<&'static Flaw>, Failure> {
     names.iter().map(find).collect()
 }
 
-/// So many equal ranges; the last takes what is left.
+/// Splits the seeds into `count` ranges whose lengths differ by at most one.
 fn split(seeds: &Range<u64>, count: usize) -> Result<Vec<Range<u64>>, Failure> {
     let (all, parts) = (seeds.end - seeds.start, count as u64);
     if parts == 0 || parts > all {

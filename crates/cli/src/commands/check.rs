@@ -1,4 +1,4 @@
-//! `odradek check`: the meta test. The same plan in two processes must give one fingerprint.
+//! `odradek check`: verifies determinism. The same plan must give the same fingerprint in two processes.
 
 use std::io::Write;
 
@@ -16,7 +16,7 @@ use crate::progress::RunProgress;
 use crate::worker::{Job, Worker};
 use crate::{input, output};
 
-/// Checks every seed: one process traces fully, the other not at all.
+/// Runs every seed in two processes, one with a full trace and one without a trace.
 pub fn check(arguments: &Check) -> Result<Status, Failure> {
     let mut traced = Worker::start()?;
     let mut untraced = Worker::start()?;
@@ -41,10 +41,10 @@ pub fn check(arguments: &Check) -> Result<Status, Failure> {
         };
         let name = scenario.variant().map(|variant| format!("{variant}, ")).unwrap_or_default();
         let mut progress = RunProgress::new(format!("{}, {name}seed {seed}", plan.name), &plan);
-        // Two cores, two processes: both run at once.
+        // Run both processes concurrently.
         let (left, right) = std::thread::scope(|scope| {
             let left = scope.spawn(|| {
-                // The traced one is done last.
+                // Show the progress of the traced run, which is the slower one.
                 traced.run_watched(&job(Mode::Full), LIMIT, &mut |simulated| progress.reached(simulated))
             });
             let right = untraced.run(&job(Mode::None), LIMIT);
@@ -66,7 +66,7 @@ pub fn check(arguments: &Check) -> Result<Status, Failure> {
     Ok(status)
 }
 
-/// Runs both again with full traces and names the first difference.
+/// Repeats the job twice with full traces and prints the first difference.
 fn explain(out: &mut impl Write, job: &Job) -> Result<(), Failure> {
     let mut traces = Vec::new();
     for _ in 0..2 {

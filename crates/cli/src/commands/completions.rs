@@ -1,4 +1,4 @@
-//! `odradek completions`: a script that lets a shell complete this command line.
+//! `odradek completions`: generates a shell completion script.
 
 use clap::CommandFactory;
 
@@ -8,7 +8,7 @@ use crate::failure::Failure;
 
 /// Prints the script.
 pub fn completions(arguments: &Completions) -> Result<Status, Failure> {
-    // Into memory first: the generator panics where it cannot write.
+    // Generate into a buffer, because `clap_complete` panics on write errors.
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Arguments::command(), "odradek", &mut script);
     std::io::Write::write_all(&mut std::io::stdout().lock(), &script)?;

@@ -1,4 +1,4 @@
-//! `odradek confirm`: the same run on real Apache Kafka, both results side by side.
+//! `odradek confirm`: repeats a run on Apache Kafka and prints both results side by side.
 
 use std::io::Write;
 use std::path::Path;
@@ -17,7 +17,7 @@ use crate::directory::PLAN;
 use crate::failure::Failure;
 use crate::{input, output};
 
-/// Compares, and says in one line whether Kafka does the same.
+/// Runs the plan in the simulator and on Kafka, and reports whether the results agree.
 pub fn confirm(arguments: &Confirm) -> Result<Status, Failure> {
     let broken = |error: ConfirmError| Failure::broken(format!("error: {error}"));
     if confirm::is_inside() {
@@ -69,7 +69,7 @@ fn status(answer: Answer) -> Status {
     }
 }
 
-/// The plan of a run directory, of a plan or of a scenario.
+/// Loads the plan from a run directory, a plan file or a scenario.
 fn plan(arguments: &Confirm) -> Result<Plan, Failure> {
     let file = if arguments.what.is_dir() { arguments.what.join(PLAN) } else { arguments.what.clone() };
     input::resolve(&one(&file, &arguments.changes, arguments.variant.as_deref())?, arguments.seed, None)
@@ -85,7 +85,7 @@ fn table(plan: &Plan, kafka: &Kafka, Comparison { rows, .. }: &Comparison) -> St
     table.render()
 }
 
-/// The notes, the obstacles, and the answer as the last line.
+/// Renders the notes and the obstacles, with the answer as the last line.
 fn conclusion(kafka: &Kafka, comparison: &Comparison) -> String {
     let Comparison { rows, obstacles, notes } = comparison;
     let differing: Vec<&str> = rows.iter().filter(|row| !row.agrees).map(|row| row.what.as_str()).collect();
@@ -100,7 +100,7 @@ fn conclusion(kafka: &Kafka, comparison: &Comparison) -> String {
     notes.chain(reasons).chain([format!("real Kafka {} {answer}\n", kafka.version)]).collect()
 }
 
-/// What `--json` prints.
+/// The output of `--json`.
 #[derive(Serialize)]
 struct Record<'a> {
     #[serde(rename = "type")]
@@ -189,7 +189,7 @@ mod tests {
         }
     }
 
-    /// The column of real Kafka is taken from the page, since it differs from run to run.
+    /// Kafka's column is copied from the page, because it differs from run to run.
     #[test]
     fn the_manuals_sample_has_the_rows_and_figures_of_the_simulation() {
         let page = include_str!("../../../../docs/confirm.md");

@@ -1,4 +1,4 @@
-//! `odradek fault`, `state` and `verdict`: they ask a cluster that `odradek serve --control` serves.
+//! `odradek fault`, `state` and `verdict`: HTTP clients of the control API of `odradek serve --control`.
 
 use std::io::Write;
 use std::time::Duration;
@@ -11,21 +11,20 @@ use crate::arguments::{Control, Fault, FaultKind};
 use crate::failure::Failure;
 use crate::output;
 
-/// Where clusters are found that no option names.
+/// The environment variable with the default for `--control`.
 const ADDRESS: &str = "ODRADEK_CONTROL";
-/// The word that lets others than this machine's programs ask.
+/// The environment variable with the bearer token, which allows requests from other machines.
 pub(super) const TOKEN: &str = "ODRADEK_CONTROL_TOKEN";
-/// How long an answer may take.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What is asked.
+/// The HTTP method and body of a request.
 enum Request<'a> {
     Get,
     Delete,
     Post(&'a Wanted),
 }
 
-/// Asks the cluster.
+/// Sends a request to the control API and parses the JSON response.
 fn ask<T: DeserializeOwned>(control: &Control, path: &str, request: &Request) -> Result<T, Failure> {
     let address = control.control.clone().or_else(|| std::env::var(ADDRESS).ok()).ok_or_else(|| {
         let help = "help: start one with `odradek serve --control 127.0.0.1:9190`, and give the same address here";
@@ -59,7 +58,7 @@ fn ask<T: DeserializeOwned>(control: &Control, path: &str, request: &Request) ->
     serde_json::from_str(&text).map_err(unknown)
 }
 
-/// `odradek fault`.
+/// Injects a fault, or heals all faults.
 pub fn fault(arguments: &Fault) -> Result<Status, Failure> {
     let kind = match arguments.kind {
         FaultKind::Crash => Kind::Crash,
@@ -94,7 +93,7 @@ fn heal(control: &Control) -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-/// `odradek state`.
+/// Prints the cluster's nodes, faults and partitions.
 pub fn state(control: &Control) -> Result<Status, Failure> {
     let state: State = ask(control, api::STATE, &Request::Get)?;
     print(control.json, &state, || describe(&state))?;
@@ -122,13 +121,13 @@ fn describe(state: &State) -> String {
     lines.join("\n") + "\n"
 }
 
-/// `odradek verdict`.
+/// Fetches and prints the cluster's verdict.
 pub fn verdict(control: &Control) -> Result<Status, Failure> {
     let verdict: Verdict = ask(control, api::VERDICT, &Request::Get)?;
     say_verdict(&verdict, control.json)
 }
 
-/// Prints a verdict; its status is 1 if something happened that must not.
+/// Prints a verdict. The exit status is 1 if it has a violation.
 pub(super) fn say_verdict(verdict: &Verdict, json: bool) -> Result<Status, Failure> {
     print(json, verdict, || match verdict.violations.as_slice() {
         [] if verdict.facts == 0 => "NOTHING to judge yet\n".to_owned(),

@@ -1,4 +1,4 @@
-//! `odradek diff`: where two traces part, and what led there on both sides.
+//! `odradek diff`: finds the first difference between two traces, and its causes on both sides.
 
 use std::io::Write;
 
@@ -12,14 +12,13 @@ use crate::arguments::Diff;
 use crate::failure::Failure;
 use crate::{input, output};
 
-/// How many events of a causal past are told.
+/// The maximum number of events printed of a causal chain.
 const PAST: usize = 12;
 
-/// A trace and what people call it.
+/// A trace with its label in the output.
 pub struct Named<'a> {
-    /// `left`, `recorded`, ...
+    /// The label, such as `left` or `recorded`.
     pub name: &'a str,
-    /// Its events.
     pub events: &'a [Event],
 }
 
@@ -49,7 +48,7 @@ pub fn diff(arguments: &Diff) -> Result<Status, Failure> {
     Ok(if equal { Status::Good } else { Status::Failed })
 }
 
-/// Traces of different plans must differ: the first line says how the plans do.
+/// Prints the first line in which the plans differ, since different plans explain different traces.
 fn plans(out: &mut impl Write, left: &str, right: &str) -> Result<(), Failure> {
     let (mut left, mut right) = (left.lines(), right.lines());
     loop {
@@ -65,7 +64,8 @@ fn plans(out: &mut impl Write, left: &str, right: &str) -> Result<(), Failure> {
     }
 }
 
-/// Tells the first difference of two traces with both causal pasts, and the first that shows in the story.
+/// Prints the first difference between two traces with both causal chains, and then the first difference in their
+/// stories.
 pub fn tell(out: &mut impl Write, left: &Named<'_>, right: &Named<'_>) -> Result<(), Failure> {
     let Some(found) = divergence(left.events, right.events) else {
         let events = left.events.len().min(right.events.len());
@@ -119,7 +119,7 @@ pub fn tell(out: &mut impl Write, left: &Named<'_>, right: &Named<'_>) -> Result
     Ok(())
 }
 
-/// What two events of one kind on one node have otherwise; nothing if they are different events altogether.
+/// Lists the fields in which two events differ. Empty unless both have the same kind and node.
 fn fields(left: &Event, right: &Event) -> Vec<String> {
     if left.node != right.node || left.kind.name() != right.kind.name() {
         return Vec::new();
@@ -129,7 +129,7 @@ fn fields(left: &Event, right: &Event) -> Vec<String> {
         fields.insert("time".to_owned(), format!("{:.6}s", event.at as f64 / 1e9));
         fields.insert("cause".to_owned(), event.cause.to_string());
         if let Some(Value::Object(kind)) = json!(event.kind).get(event.kind.name()) {
-            // Null stands for a record's text, which rings do not keep.
+            // A record's text is null in ring traces, which do not keep it.
             let kept = kind.iter().filter(|(_, value)| !value.is_null());
             fields.extend(kept.map(|(name, value)| (name.clone(), value.to_string())));
         }
@@ -162,7 +162,7 @@ fn as_json(left: &[Event], right: &[Event], same_plan: bool) -> Value {
     })
 }
 
-/// An event with its words.
+/// Converts an event to JSON, with its description.
 fn told(event: &Event) -> Value {
     json!({
         "id": event.id,

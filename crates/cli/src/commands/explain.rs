@@ -1,4 +1,4 @@
-//! `odradek explain`: any word of a scenario or of the program's output.
+//! `odradek explain`: explains a term from a scenario or from the program's output.
 
 use std::io::Write;
 
@@ -23,7 +23,8 @@ fn explanation(phrase: &str) -> Result<String, Failure> {
     if let Some(text) = meanings(phrase) {
         return Ok(text);
     }
-    // A signature is an oracle and its circumstances: `lost-write/acked-one/after-election`. A header is a name and its units: `blocked: max / sum`.
+    // Explain each part of a signature (`lost-write/acked-one/after-election`) or of a column header (`blocked: max /
+    // sum`).
     let mut parts = phrase.split(['/', ':']).map(str::trim);
     let first = parts.next().unwrap_or(phrase);
     let text = meanings(first).ok_or_else(|| {

@@ -1,4 +1,4 @@
-//! `odradek export`: a trace in the format of another tool.
+//! `odradek export`: converts a trace to the format of another tool.
 
 use std::io::{self, BufWriter, Write};
 
@@ -11,7 +11,7 @@ use crate::failure::Failure;
 use crate::input::Events;
 use crate::output::{self, OutputFile, Printable};
 
-/// More events than this ShiViz does not show in any useful time.
+/// ShiViz is unusably slow with more events than this.
 const SHIVIZ_LIMIT: usize = 20_000;
 
 /// Writes the trace, or a window of it, to a file or to standard output. The trace is never in memory as a whole.
@@ -36,7 +36,7 @@ pub fn export(arguments: &Export) -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-/// Writes the events in a format. `unwritten` describes an error of `out`.
+/// Writes the events in a format. `write_error` converts an I/O error of `out`.
 fn write(
     out: impl Write,
     format: Format,
@@ -66,7 +66,7 @@ fn write(
     .map_err(unwritten)
 }
 
-/// Collects the events. Refuses more than `limit`, and names a window that fits.
+/// Collects the events. Fails if there are more than `limit`, and suggests a window that fits.
 fn at_most(
     events: impl Iterator<Item = Result<Event, Failure>>,
     limit: usize,
@@ -88,7 +88,7 @@ fn at_most(
     )))
 }
 
-/// A time to the nanosecond: a rounded one would let other events in.
+/// Formats a time to the nanosecond, because a rounded window would include other events.
 fn exact(at: u64) -> String {
     let digits = format!("{}.{:09}", at / 1_000_000_000, at % 1_000_000_000);
     format!("{}s", digits.trim_end_matches('0').trim_end_matches('.'))
@@ -105,7 +105,7 @@ mod tests {
         events.iter_mut().for_each(|event| event.at += 1);
         assert!(at_most(events.iter().cloned().map(Ok), events.len(), "it").is_ok());
         let refused = at_most(events.into_iter().map(Ok), 4, "it").expect_err("there are seven").to_string();
-        // Four events at 0, 1, 3 and 4 ms, and a nanosecond; the fifth comes at 5 ms.
+        // Four events at 0, 1, 3 and 4 ms, and the fifth at 5 ms, each plus one nanosecond.
         assert!(refused.contains("--from 0.000000001s --to 0.005000001s;"), "{refused}");
         assert_eq!((exact(0), exact(10_000_000_000)), ("0s".into(), "10s".into()));
     }

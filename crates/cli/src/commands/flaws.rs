@@ -1,14 +1,14 @@
-//! `odradek flaws`: the catalogue of historical flaws.
+//! `odradek flaws`: lists the catalogue of historical flaws.
 
 use std::io::Write;
 
 use crate::Status;
 use crate::failure::Failure;
 
-/// Lists the catalogue.
+/// Prints one line per flaw.
 pub fn flaws() -> Result<Status, Failure> {
     let mut out = crate::output::listing();
-    // 0 is the canary, which is ours.
+    // Flaws with number 0, such as the canary, were never in Kafka.
     let historical = || scenario::FLAWS.iter().filter(|flaw| flaw.number > 0);
     let built = historical().filter(|flaw| flaw.implemented).count();
     writeln!(

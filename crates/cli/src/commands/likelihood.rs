@@ -1,4 +1,4 @@
-//! `odradek likelihood`: where a failure became likely.
+//! `odradek likelihood`: finds the time at which a failure became likely.
 
 use std::io::Write;
 use std::path::Path;
@@ -21,7 +21,7 @@ use crate::likelihood::{self, Jump, Likelihood, Point, instants, jumps, with_tai
 use crate::progress::interval;
 use crate::worker::{Job, Worker};
 
-/// Draws the curves.
+/// Samples the failure's probability over time and prints the curves.
 pub fn likelihood(arguments: &Arguments) -> Result<Status, Failure> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
@@ -54,7 +54,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, Failure> {
     };
     let mut points = survey.points(&instants(end, arguments.points))?;
     if let Some(jump) = jumps(&points).first() {
-        // Half as many instants again where it matters.
+        // Refine the first jump with half as many instants again.
         points.extend(survey.points(&likelihood::closer(jump, starts, arguments.points / 2))?);
         points.sort_by_key(|point| point.at_ns);
     }
@@ -88,7 +88,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-/// What a run is about: its first violation that was not expected, else its first.
+/// Returns the signature of the first unexpected violation, or else of the first one.
 fn first_violation(record: &RunRecord) -> Option<String> {
     main_violation(record).map(|(_, violation)| violation.signature.clone())
 }
@@ -99,7 +99,7 @@ fn when(events: &[Event], wanted: &str) -> Option<u64> {
     events.iter().find(shows).map(|event| event.at)
 }
 
-/// Runs the plan itself, with its trace.
+/// Runs the unchanged plan with a full trace.
 fn traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result<(RunRecord, Vec<Event>), Failure> {
     let folder = scratch()?;
     let path = folder.path().join(TRACE);
@@ -115,7 +115,7 @@ fn traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result<(Ru
     Ok((report.record, events))
 }
 
-/// Many runs of one plan with other tails.
+/// Runs one plan many times with different tails (random continuations).
 struct Survey<'a> {
     plan: &'a Plan,
     signature: &'a str,
@@ -125,7 +125,7 @@ struct Survey<'a> {
 }
 
 impl Survey<'_> {
-    /// The share of failing tails at each instant.
+    /// Measures the share of failing tails at each instant.
     fn points(&mut self, instants: &[scenario::Duration]) -> Result<Vec<Point>, Failure> {
         let tail = |at: scenario::Duration, faults| (1..=self.tails).map(move |seed| (at, seed, faults));
         let plans: Vec<Plan> = instants
@@ -145,7 +145,7 @@ impl Survey<'_> {
         Ok(instants.iter().zip(failed.chunks(2 * tails)).map(point).collect())
     }
 
-    /// Whether each plan fails in the wanted way.
+    /// Runs the plans in parallel and returns whether each one fails with the signature.
     fn run(&mut self, plans: &[Plan]) -> Vec<bool> {
         let next = AtomicUsize::new(0);
         let failed = Mutex::new(vec![false; plans.len()]);

@@ -1,4 +1,4 @@
-//! The commands, one file each.
+//! Implements the subcommands, and builds the command lines that they suggest.
 
 pub mod bench;
 pub mod check;
@@ -29,7 +29,7 @@ use sim::{RunRecord, ViolationRecord};
 
 use crate::arguments::Changes;
 
-/// How a person on this terminal calls this program, so that printed commands work as printed.
+/// Returns the command with which the user started this program, so that suggested commands can be pasted.
 pub fn program() -> String {
     if std::env::var_os("CARGO").is_some() {
         let release = if cfg!(debug_assertions) { "" } else { " --release" };
@@ -38,7 +38,7 @@ pub fn program() -> String {
     std::env::args().next().map_or_else(|| "odradek".into(), |program| quoted(&program))
 }
 
-/// The words after the program's name that run this scenario under this seed.
+/// Returns the arguments, without the program's name, that run this scenario with this seed.
 pub fn again(path: &Path, changes: &Changes, variant: Option<&str>, seed: u64, schedule_seed: Option<u64>) -> String {
     let mut words = vec!["run".to_owned(), quoted(&path.display().to_string()), "--seed".into(), seed.to_string()];
     if let Some(variant) = variant {
@@ -51,7 +51,7 @@ pub fn again(path: &Path, changes: &Changes, variant: Option<&str>, seed: u64, s
     words.join(" ")
 }
 
-/// The words after the program's name that sweep this scenario over some seeds.
+/// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds.
 pub fn sweep_command(path: &Path, changes: &Changes) -> String {
     let mut words = vec!["sweep".to_owned(), quoted(&path.display().to_string()), "--seeds 50".into()];
     words.extend(change_arguments(changes));
@@ -72,18 +72,19 @@ fn change_arguments(changes: &Changes) -> Vec<String> {
     words
 }
 
-/// The violation that a run is about, with its number from 1: the first that was not expected, else the first.
+/// Returns the first unexpected violation, or else the first one, with its number counted from 1.
 pub fn main_violation(record: &RunRecord) -> Option<(usize, &ViolationRecord)> {
     let numbered = || (1..).zip(&record.violations);
     numbered().find(|(_, violation)| !violation.expected).or_else(|| numbered().next())
 }
 
-/// An argument as a shell takes it.
+/// Quotes an argument for a POSIX shell.
 pub fn quoted(argument: &str) -> String {
     if state::one_line(argument) == argument && !argument.contains('\t') {
         shell_escape::unix::escape(argument.into()).into_owned()
     } else {
-        // Output escapes these characters, so the shell gets escapes of its own (POSIX.1-2024) and the command stays on one line.
+        // Our output would escape these characters, so use the shell's `$'...'` escapes (POSIX.1-2024), which also keep
+        // the command on one line.
         let escape = |c: char| match c {
             '\\' | '\'' | '#' | '!' => format!("\\{:03o}", u32::from(c)),
             c if state::is_unprintable(c) => c.to_string().bytes().map(|byte| format!("\\{byte:03o}")).collect(),

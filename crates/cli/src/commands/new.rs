@@ -1,4 +1,4 @@
-//! `odradek new`: a commented scenario to begin with.
+//! `odradek new`: writes a commented scenario to start from.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write;
@@ -12,7 +12,7 @@ use crate::arguments::New;
 use crate::failure::Failure;
 use crate::source;
 
-/// Writes `scenarios/NAME.toml`; never over an existing file.
+/// Writes `scenarios/NAME.toml`. Fails if the file exists.
 pub fn new(arguments: &New) -> Result<Status, Failure> {
     let fits = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if arguments.name.is_empty() || !arguments.name.chars().all(fits) {

@@ -1,4 +1,4 @@
-//! `odradek plan`: validate, print the resolved timeline, run nothing.
+//! `odradek plan`: validates a scenario and prints its timeline without running it.
 
 use std::io::Write;
 
@@ -9,7 +9,7 @@ use crate::arguments::Plan;
 use crate::failure::Failure;
 use crate::input;
 
-/// Prints what would happen when.
+/// Prints the plan's cluster, phases and faults, or its TOML.
 pub fn plan(arguments: &Plan) -> Result<Status, Failure> {
     let scenario = input::scenario(&arguments.scenario, &arguments.changes, arguments.variant.as_deref())?;
     let plan = input::resolve(&scenario, arguments.seed, None)?;
@@ -73,7 +73,7 @@ pub fn plan(arguments: &Plan) -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-/// Whom a fault hits, as its selectors say.
+/// Describes a fault's target by its selectors.
 fn target(kind: &FaultKind) -> String {
     if let Some(order) = kind.order() {
         return order;

@@ -1,4 +1,4 @@
-//! `odradek replay`: run again what was recorded, and compare.
+//! `odradek replay`: repeats a recorded run and compares the results.
 
 use std::io::Write;
 use std::path::Path;
@@ -43,9 +43,9 @@ pub fn replay(arguments: &Replay) -> Result<Status, Failure> {
         writeln!(out, "fingerprint {}; there is no recorded run to compare with", report.record.fingerprint)?;
         return Ok(report.record.verdict.into());
     };
-    // A run that breaks may be what was recorded.
+    // A hang or an abort may be the recorded result, so compare it too.
     let now = report.map_or_else(|how| broken(&plan, &job, &how), |report| report.record);
-    // Verdicts of older builds tell no commit, but traces do.
+    // Verdicts of older builds lack the commit, but their traces have it.
     let traced = || Some(input::trace_so_far(&what.join(TRACE)).ok()?.0.commit);
     let commit = recorded.commit.clone().or_else(traced).unwrap_or_else(|| "unknown".to_owned());
     if commit != COMMIT {
@@ -69,7 +69,7 @@ fn verdicts(out: &mut impl Write, recorded: &RunRecord, now: &RunRecord) -> Resu
     Ok(Status::Failed.max(now.verdict.into()))
 }
 
-/// Compares the fingerprints, which runs that broke have none of; gives whether there are two different ones.
+/// Prints how the fingerprints compare. Returns true if both exist and differ; a run that hung or aborted has none.
 fn fingerprints(out: &mut impl Write, recorded: &str, now: &str) -> Result<bool, Failure> {
     match (recorded, now) {
         ("", "") => writeln!(out, "neither run has a fingerprint")?,
@@ -84,7 +84,7 @@ fn fingerprints(out: &mut impl Write, recorded: &str, now: &str) -> Result<bool,
     Ok(false)
 }
 
-/// Tells where the traces part, if one was recorded.
+/// Prints the first difference between the traces, if a trace was recorded.
 fn traces(out: &mut impl Write, recorded: &Path, now: &Path) -> Result<(), Failure> {
     if !recorded.exists() {
         return Ok(());
@@ -101,7 +101,7 @@ fn signatures(record: &RunRecord) -> Vec<&str> {
     signatures
 }
 
-/// A new temporary folder, which is removed when it is dropped.
+/// Creates a temporary folder that is removed on drop.
 pub fn scratch() -> Result<tempfile::TempDir, Failure> {
     let folder = tempfile::Builder::new().prefix("odradek-").tempdir();
     folder.map_err(|error| Failure::file(&std::env::temp_dir(), "create a folder in", &error))

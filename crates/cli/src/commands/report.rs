@@ -1,4 +1,4 @@
-//! `odradek report`: a run as one HTML file.
+//! `odradek report`: writes a run as one HTML file.
 
 use std::io::Write;
 use std::path::Path;
@@ -55,7 +55,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-/// The build and the events of a run that kept all of them.
+/// Reads the build's version and the events. `None` unless the run kept a complete trace.
 fn traced(directory: &Path) -> Result<Option<(String, Vec<Event>)>, Failure> {
     let path = directory.join(TRACE);
     if !path.exists() {
@@ -65,7 +65,7 @@ fn traced(directory: &Path) -> Result<Option<(String, Vec<Event>)>, Failure> {
     Ok((header.dropped == 0).then(|| (format!("{} ({})", header.version, header.commit), events)))
 }
 
-/// The chain of the violation that the run is about.
+/// Renders the causal chain of the run's main violation.
 fn chain(events: &[Event], record: &sim::RunRecord) -> Result<Option<String>, Failure> {
     let Some((_, violation)) = main_violation(record) else { return Ok(None) };
     let signature = violation.signature.as_str();

@@ -1,4 +1,4 @@
-//! `odradek run`: one seed, the whole story.
+//! `odradek run`: runs scenarios with one seed and prints the results.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,7 @@ use crate::source::is_standard_input;
 use crate::worker::{Job, Report, Worker};
 use crate::{input, output, result, table};
 
-/// A run that takes longer than this hangs.
+/// A run that takes more wall time than this is reported as hung.
 pub const LIMIT: Duration = Duration::from_secs(900);
 
 /// Runs every scenario named, and every variant of it.
@@ -48,13 +48,13 @@ pub fn run(arguments: &Run) -> Result<Status, Failure> {
     Ok(worst)
 }
 
-/// What is run: a plan, and the variant that it comes from.
+/// A plan to run, and the variant that it comes from.
 struct Case {
     plan: Plan,
     variant: Option<String>,
 }
 
-/// What came of it, and where it lies.
+/// A run's report, the arguments that repeat it, and its directory.
 struct Done {
     report: Report,
     again: String,
@@ -79,7 +79,7 @@ fn run_alone(arguments: &Run, path: &Path, case: &Case) -> Result<Status, Failur
     Ok(done.status())
 }
 
-/// The commands that are useful after this run, each with its label and without the program's name.
+/// Suggests follow-up commands, each with its label and without the program's name.
 fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &Done) -> Vec<(&'static str, String)> {
     let directory = quoted(&done.place.display().to_string());
     let mut commands = vec![("again", done.again.clone())];
@@ -92,14 +92,14 @@ fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &Done) -> Vec<
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
     }
-    // Kafka has none of the flaws, so it cannot show what they do.
+    // Apache Kafka has none of the flaws, so `confirm` cannot reproduce their effects.
     if done.status() == Status::Failed && plan.cluster.flaws.is_empty() {
         commands.push(("real", format!("confirm {directory} --kafka KAFKA_DIR")));
     }
     commands
 }
 
-/// All variants of a scenario under one seed, as one table.
+/// Runs all variants of a scenario with one seed and compares them in tables.
 fn side_by_side(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Status, Failure> {
     let mut done = Vec::new();
     for case in variants {
@@ -135,7 +135,7 @@ fn side_by_side(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Statu
     Ok(done.iter().map(Done::status).max().unwrap_or(Status::Good))
 }
 
-/// The traces of two variants that ended differently, one beside the other; of the first two if all ended alike.
+/// Returns the arguments of `view` that compare the first variant with one of another status, or else with the second.
 fn beside(done: &[Done]) -> String {
     let first = &done[0];
     let other = done.iter().find(|other| other.status() != first.status()).unwrap_or(&done[1]);
@@ -155,7 +155,7 @@ fn perform(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> R
     let place = location.directory.clone();
     let draft = Draft::for_plan(&place, &text)?;
     let again = match is_standard_input(path) {
-        // What came that way is gone; the plan holds all of it.
+        // Standard input cannot be read again, so repeat the run from the saved plan.
         true => again(&place.join(PLAN), &Changes::default(), None, plan.seed, None),
         false => again(path, &arguments.changes, variant.as_deref(), plan.seed, arguments.schedule_seed),
     };
@@ -182,7 +182,7 @@ fn perform(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> R
     Ok(Done { report, again, place })
 }
 
-/// The commands that open the trace of a run directory, at the run's violation if it has one.
+/// Suggests commands that open a run directory's trace, at the main violation if there is one.
 fn trace_commands(report: &Report, directory: &str) -> Vec<(&'static str, String)> {
     let Some((number, violation)) = traced_violation(report) else {
         return vec![("look", format!("view {directory}"))];
@@ -194,14 +194,14 @@ fn trace_commands(report: &Report, directory: &str) -> Vec<(&'static str, String
     ]
 }
 
-/// The violation that the run is about, with its number in the trace.
+/// Returns the main violation and its number in the trace, unless a ring trace dropped it.
 fn traced_violation(report: &Report) -> Option<(usize, &ViolationRecord)> {
     let (number, violation) = main_violation(&report.record)?;
     let dropped = report.record.violations.len().saturating_sub(report.traced_violations);
     (number > dropped).then(|| (number - dropped, violation))
 }
 
-/// The partition that a violation is about: its sentence begins with it.
+/// Extracts the `TOPIC/PARTITION` that a violation's summary begins with.
 fn partition(summary: &str) -> Option<&str> {
     let (partition, _) = summary.split_once(": ")?;
     let (topic, index) = partition.rsplit_once('/')?;
@@ -213,7 +213,7 @@ mod tests {
     use super::*;
     use crate::sweep::line::examples::hung;
 
-    /// A run with a violation in each partition, expected or not, of which the trace holds the last ones.
+    /// Builds a report with one violation per partition, of which the trace holds the last `traced_violations`.
     fn report(expected: &[bool], traced_violations: usize) -> Report {
         let mut record = hung();
         let one = record.violations.remove(0);

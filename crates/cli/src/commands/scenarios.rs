@@ -1,4 +1,4 @@
-//! `odradek scenarios`: what there is to run.
+//! `odradek scenarios`: lists the available scenarios.
 
 use std::fs;
 use std::io::Write;
@@ -12,7 +12,7 @@ use crate::arguments::Changes;
 use crate::failure::Failure;
 use crate::{input, output, shipped};
 
-/// Lists the scenarios below `scenarios/`, and those of the program, each with what it shows.
+/// Lists the scenarios below `scenarios/` and the built-in ones, each with its intent.
 pub fn scenarios() -> Result<Status, Failure> {
     let root = Path::new("scenarios");
     let mut files = Vec::new();
@@ -36,14 +36,14 @@ pub fn scenarios() -> Result<Status, Failure> {
         }
         own.insert(name(root, &file));
     }
-    // A file of the same name is what `odradek run NAME` takes.
+    // A file hides the built-in scenario of the same name, as in `odradek run NAME`.
     for (name, text) in shipped::all().filter(|(name, _)| !own.contains(*name)) {
         writeln!(out, "{name:<56} {}", Scenario::parse(name, text)?.intent())?;
     }
     Ok(status)
 }
 
-/// What a scenario's file is called without its folder and ending: `hazards/slow-poll`.
+/// Returns a file's path below `root` without its extension, such as `hazards/slow-poll`.
 fn name(root: &Path, file: &Path) -> String {
     let parts = file.strip_prefix(root).unwrap_or(file).with_extension("");
     parts.iter().map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/")

@@ -1,4 +1,4 @@
-//! `odradek serve`: the cluster of the simulations on real sockets and files, until somebody ends it.
+//! `odradek serve`: runs the simulator's nodes on real sockets and files until it is interrupted.
 
 use std::io::Write;
 use std::net::SocketAddr;
@@ -22,22 +22,22 @@ use crate::arguments::Serve;
 use crate::failure::Failure;
 use crate::worker::COMMIT;
 
-/// How often events are told and written.
+/// How often events are logged and written to the trace.
 const TICK: Duration = Duration::from_millis(100);
-/// How long a node may take to end well.
+/// How long a node may take to shut down gracefully.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// The same before it serves: it may wait for others that never come.
+/// The shorter timeout before the cluster is ready, when a node may be waiting for peers that never start.
 const EARLY_PATIENCE: Duration = Duration::from_secs(3);
-/// When `serve` first says why it is not ready. Each further report comes after twice the time.
+/// The delay before `serve` first reports why it is not ready. Each further report comes after twice the time.
 const FIRST_REPORT: Duration = Duration::from_secs(5);
-/// The most lines of one report.
+/// The maximum number of lines in one report.
 const REPORT_LINES: usize = 8;
-/// Memory that names of clients' choosing may take for good, in bytes.
+/// The memory limit for interned names that clients choose, which are never freed.
 const ROOM_FOR_NAMES: usize = 256 << 20;
-/// The exit status of a program that a signal ended.
+/// The exit status after SIGINT or SIGTERM.
 pub(super) const INTERRUPTED: i32 = 130;
 
-/// Starts the nodes and tends them until Ctrl-C, SIGTERM or the end of one of them.
+/// Starts the nodes and supervises them until Ctrl-C, SIGTERM or the exit of a node.
 pub fn serve(arguments: &Serve) -> Result<Status, Failure> {
     arguments.trace.as_deref().map(TraceFile::check).transpose()?;
     if let Some(scenario) = &arguments.scenario {
@@ -140,7 +140,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, Failure> {
     Ok(if sound { judged } else { Status::Broken })
 }
 
-/// Prints the first of some lines to standard error, and the number of the others.
+/// Prints the first lines to standard error, and the number of the others.
 fn report(prefix: &str, lines: &[String]) {
     for line in lines.iter().take(REPORT_LINES) {
         tell!("{prefix}{line}");
@@ -150,7 +150,7 @@ fn report(prefix: &str, lines: &[String]) {
     }
 }
 
-/// Gets a message when the program is asked to end. A second time it ends at once.
+/// Returns a channel that receives the first SIGINT or SIGTERM. A second signal exits the process at once.
 fn interrupts() -> Result<Receiver<()>, Failure> {
     let signals = Signals::new([SIGINT, SIGTERM]);
     let mut signals = signals.map_err(|error| Failure::broken(format!("error: cannot wait for signals: {error}")))?;
@@ -165,7 +165,7 @@ fn interrupts() -> Result<Receiver<()>, Failure> {
     Ok(receiver)
 }
 
-/// Says what the nodes do, on standard error and in the trace.
+/// Logs the nodes' events to standard error and writes them to the trace.
 struct Account {
     recorder: SharedRecorder,
     journal: Journal,

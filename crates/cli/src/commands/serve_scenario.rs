@@ -1,4 +1,5 @@
-//! `odradek serve --scenario`: a scenario on real sockets and files, with its faults, judged as a simulated run is.
+//! `odradek serve --scenario`: runs a scenario with its faults on real sockets and files, and checks it like a
+//! simulated run.
 
 use std::fmt::Display;
 use std::io::Write;
@@ -23,10 +24,10 @@ use crate::progress::RunProgress;
 use crate::worker::{Report, write_trace};
 use crate::{input, output, result};
 
-/// How often the progress is looked at.
+/// How often the progress display is updated.
 const LOOK: Duration = Duration::from_millis(250);
 
-/// Runs a scenario for real.
+/// Runs a scenario in real time and prints its result.
 pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, Failure> {
     let (set, properties) = (arguments.set.clone(), arguments.properties.clone());
     let changes = Changes { set, properties, without_flaws: arguments.without_flaws };
@@ -68,7 +69,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, Failure>
     Ok(outcome.record.verdict.into())
 }
 
-/// The scenario; of several variants one must be named, since each takes its time.
+/// Loads a scenario. If it has variants, one must be named, because each takes minutes in real time.
 pub(super) fn one(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<scenario::Scenario, Failure> {
     let scenario = input::scenario(path, changes, variant)?;
     if variant.is_none() && !scenario.variants.is_empty() {
@@ -82,7 +83,7 @@ pub(super) fn one(path: &Path, changes: &Changes, variant: Option<&str>) -> Resu
     Ok(scenario)
 }
 
-/// Runs a plan in real time, and says meanwhile how far it has come.
+/// Calls `run` on another thread and shows its progress.
 pub(super) fn perform<E: Display + Send>(
     plan: &Plan,
     options: &RunOptions,
@@ -108,14 +109,15 @@ pub(super) fn perform<E: Display + Send>(
     Ok(outcome)
 }
 
-/// Where the nodes' files are.
+/// The folder for the nodes' files. A temporary one is removed on drop.
 pub(super) struct Data {
     pub path: PathBuf,
     temporary: bool,
 }
 
 impl Data {
-    /// `given`, which must hold nothing yet: what an earlier run left would be judged as this run's.
+    /// Uses `given`, or a temporary folder. The folder must be empty, or an earlier run's data would be checked as this
+    /// run's.
     pub fn new(given: Option<&Path>) -> Result<Data, Failure> {
         let path = match given {
             Some(path) => path.to_owned(),
@@ -133,7 +135,7 @@ impl Data {
     }
 }
 
-/// A folder of its own: an earlier process of the same number may have left one.
+/// Creates a new temporary folder. The counter skips folders left by an earlier process with the same id.
 fn fresh_folder() -> Result<PathBuf, Failure> {
     let mut count = 0;
     loop {
@@ -146,14 +148,14 @@ fn fresh_folder() -> Result<PathBuf, Failure> {
     }
 }
 
-/// Ctrl-C ends a run without a verdict, and takes the nodes' files along if nobody asked for them.
+/// Makes SIGINT and SIGTERM remove a temporary data folder and exit without a verdict.
 pub(super) fn clean_up_when_interrupted(data: &Data) -> Result<(), Failure> {
     let signals = Signals::new([SIGINT, SIGTERM]);
     let mut signals = signals.map_err(|error| Failure::broken(format!("error: cannot wait for signals: {error}")))?;
     let folder = data.temporary.then(|| data.path.clone());
     std::thread::spawn(move || {
         if signals.forever().next().is_some() {
-            // Nodes may still write into it, so that something may stay.
+            // Nodes may still be writing, so some files may remain.
             let _ = folder.map(std::fs::remove_dir_all);
             tell!("interrupted: there is no verdict");
             std::process::exit(INTERRUPTED);
@@ -165,7 +167,7 @@ pub(super) fn clean_up_when_interrupted(data: &Data) -> Result<(), Failure> {
 impl Drop for Data {
     fn drop(&mut self) {
         if self.temporary {
-            // What could not be removed is in the system's folder for what may be.
+            // Errors are ignored: anything left over is in the system's temporary folder.
             let _ = std::fs::remove_dir_all(&self.path);
         }
     }

@@ -1,4 +1,4 @@
-//! `odradek show`: look into a trace.
+//! `odradek show`: prints a trace's events, the cluster's state at a time, or a causal chain.
 
 use std::io::Write;
 
@@ -11,15 +11,16 @@ use crate::arguments::Show;
 use crate::failure::Failure;
 use crate::input;
 
-/// Whether a node is the runner's own: one creates the topics, another reads all of them at the end, others change them as faults ask.
+/// Whether a node belongs to the runner: `setup` creates the topics, `auditor` reads them at the end, and operators
+/// change them for faults.
 fn is_helper(node: &Name) -> bool {
-    // A service may be called `operator`: its nodes have numbers.
+    // A service may also be called `operator`, but its nodes are numbered.
     let operator = node.as_str().strip_prefix("operator-");
     let is_fault = |name: &str| !name.bytes().all(|byte| byte.is_ascii_digit());
     matches!(node.as_str(), "setup" | "auditor") || operator.is_some_and(is_fault)
 }
 
-/// Shows what was asked for; without a question, an overview.
+/// Prints the view that the options select, or an overview.
 pub fn show(arguments: &Show) -> Result<Status, Failure> {
     let (header, events) = input::trace_so_far(&arguments.trace)?;
     let mut out = crate::output::listing();
@@ -42,7 +43,7 @@ pub fn show(arguments: &Show) -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-/// The cluster at this time.
+/// Replays the events up to `at` and returns the cluster's state.
 fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, Failure> {
     if header.dropped > 0 {
         return Err(Failure::input(format!(
@@ -56,7 +57,7 @@ fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, 
     Ok(state)
 }
 
-/// Leaves what one node has, or takes part in; without a node, all but the runner's own.
+/// Keeps only the state that involves `node`. Without a node, removes only the runner's nodes.
 fn leave_out_others(state: &mut ClusterState, node: Option<&str>) {
     let stays = |name: &Name| node.map_or(!is_helper(name), |node| name.as_str() == node);
     state.nodes.retain(|name, _| stays(name));
@@ -158,7 +159,7 @@ pub fn why(out: &mut impl Write, events: &[Event], what: &str) -> Result<(), Fai
     }
 }
 
-/// The n-th violation.
+/// Finds the violation with this number, counted from 1.
 fn violation(events: &[Event], number: &str) -> Result<EventId, String> {
     let violations = events.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. }));
     let place = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
@@ -168,7 +169,7 @@ fn violation(events: &[Event], number: &str) -> Result<EventId, String> {
         .ok_or_else(|| format!("the trace holds {} violations, numbered from 1", violations.count()))
 }
 
-/// The first event that reached a mark.
+/// Finds the first event that reached a mark.
 fn marked(events: &[Event], mark: &str) -> Result<Option<EventId>, Failure> {
     let marks = scenario::MARKS.iter().map(|mark| mark.slug).chain(scenario::BUGGIFY.iter().map(|mark| mark.name));
     if !marks.clone().any(|known| known == mark) {
@@ -179,7 +180,7 @@ fn marked(events: &[Event], mark: &str) -> Result<Option<EventId>, Failure> {
     Ok(sim::first_mark(events, mark))
 }
 
-/// Says what did not happen, and the faults that did not bring it about.
+/// Prints the meaning of a mark that the run never reached, and the run's faults.
 fn missed(out: &mut impl Write, events: &[Event], mark: &str) -> Result<(), Failure> {
     let meaning = scenario::MARKS.iter().find(|known| known.slug == mark).map_or("", |mark| mark.meaning);
     writeln!(out, "the run never reached the mark {mark}. What it stands for: {meaning}")?;

@@ -1,4 +1,4 @@
-//! `odradek shrink`: the fewest faults, the shortest run, the smallest cluster that still fails the same way.
+//! `odradek shrink`: finds the fewest faults, the shortest run and the smallest cluster that still fail the same way.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -28,12 +28,12 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, Failure> {
     let root = Path::new("runs/shrunk");
     let location = match &arguments.out {
         Some(out) => Location::given(out.clone(), source),
-        // The shrunk plan is not known yet, and equals no earlier one.
+        // The shrunk plan is not known yet, so pass a text that matches no earlier plan.
         None => Location::below(root, &plan.name, variant, plan.seed, source).or_with_suffix(root, ""),
     };
     location.note_if_moved();
     let place = &location.directory;
-    // The search may take hours: whether its result can be written is tried before.
+    // The search may take hours, so check first that its result can be written.
     drop(Draft::begin(place)?);
     let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
     let wanted = match (&arguments.signature, recorded.as_ref().and_then(sim::RunRecord::signature)) {
@@ -83,14 +83,14 @@ fn job(plan: &scenario::Plan, trace_file: Option<PathBuf>) -> Job {
     Job { plan: plan.to_toml(), trace, trace_file, variant: None, again: String::new() }
 }
 
-/// Writes the run directory of what is left.
+/// Runs the shrunk plan with a full trace and writes its run directory.
 fn keep(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> Result<(), Failure> {
     let place = &location.directory;
     let draft = Draft::begin(place)?;
     let mut job = job(plan, Some(draft.trace()));
     job.again = format!("odradek replay {}", quoted(&place.display().to_string()));
     draft.write(PLAN, &job.plan)?;
-    // What hangs or aborts may be what was to be shrunk.
+    // The failure being shrunk may itself be a hang or an abort.
     let record = match Worker::start()?.attempt(&job, arguments.timeout) {
         Ok(report) => {
             draft.write(DIGEST, &report.digest)?;

@@ -1,4 +1,4 @@
-//! `odradek sweep` and `odradek merge`: many seeds, and what they came to together.
+//! `odradek sweep` and `odradek merge`: run many seeds and summarize their results.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ use crate::sweep::pool::{Work, work};
 use crate::sweep::{Fold, Key, Line, Summary, junit, ledger, markdown};
 use crate::{directory, input, output};
 
-/// Sweeps.
+/// Runs the seeds that have no stored result yet, and prints the summary.
 pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
     // All input is checked before anything runs.
     ledger::read(&arguments.ledger)?;
@@ -45,7 +45,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
     arguments.junit.as_deref().map(output::check).transpose()?;
     let (mut results, mut fold) = resume(&out.join(RESULTS), &items)?;
-    // Opening the results may have created the very file that --junit names.
+    // Opening the results may have created the same file that --junit names.
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
     let old = fold.seen().clone();
     let mut progress = SweepProgress::new(items.len());
@@ -92,9 +92,9 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
     report.conclude(&mut stdout, &fold)
 }
 
-/// Opens the file of results; what it holds of these items is finished.
+/// Opens the results file and aggregates the stored results of these items.
 fn resume(path: &Path, items: &Items<'_>) -> Result<(Results, Fold), Failure> {
-    // Other sweeps may have left their results in this file. A new one need not be asked.
+    // The file may also hold results of other sweeps. Without a file, skip computing the keys.
     let own: Set<Key> = match path.exists() {
         true => items.iter().map(|item| item.key()).collect::<Result<_, _>>()?,
         false => Set::new(),
@@ -145,7 +145,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, Failure> {
     Ok(if absent.is_empty() { status } else { status.max(Status::BadInput) })
 }
 
-/// How to report what a sweep came to.
+/// The options for reporting a sweep's results.
 struct Report<'a> {
     total: u64,
     missing: Vec<String>,
@@ -162,7 +162,7 @@ impl Report<'_> {
             // A shard cannot tell whether another one reached a mark; `merge` can.
             summary.unreached_marks.clear();
         }
-        // What was found must be told even where the ledger cannot be written.
+        // Report the failures even if the ledger cannot be written.
         let known = ledger::update(self.ledger, fold.failing(), SystemTime::now()).unwrap_or_else(|failure| {
             tell!("{failure}\nwarning: the ledger was not updated");
             ledger::Known::new()
@@ -174,7 +174,7 @@ impl Report<'_> {
         } else {
             stdout.write_all(summary.text(&program(), &known).as_bytes())?;
         }
-        // Last: whatever becomes of the file, the summary is told.
+        // Write the file last, so that the summary is printed even if this fails.
         if let Some(path) = self.junit {
             junit::write(path, fold, &summary)?;
         }

@@ -11,7 +11,7 @@ use crate::failure::Failure;
 
 const APP: &str = "odradek-visualizer";
 
-/// Starts the visualizer and waits for its end.
+/// Starts the visualizer and waits for it to exit.
 pub fn view(arguments: &View) -> Result<Status, Failure> {
     let own = env::current_exe().map_err(|error| Failure::broken(format!("error: {error}")))?;
     let program = find(&own).ok_or_else(|| {
@@ -35,7 +35,7 @@ pub fn view(arguments: &View) -> Result<Status, Failure> {
     })
 }
 
-/// The app beside this program, or else on the PATH.
+/// Looks for the app next to this executable, and then on the PATH.
 fn find(own: &Path) -> Option<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
     let folders =
@@ -43,7 +43,7 @@ fn find(own: &Path) -> Option<PathBuf> {
     folders.map(|folder| folder.join(APP)).find(|file| file.is_file())
 }
 
-/// The command that adds the app to the program `own`, which was built from the package in the folder `source`.
+/// Returns the command that installs the app for `executable`, which was built from the package in the folder `source`.
 fn install_command(own: &Path, source: &Path) -> String {
     let app_source = source.with_file_name("visualizer");
     // Cargo keeps this file in its build folder.

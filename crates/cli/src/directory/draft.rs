@@ -30,7 +30,7 @@ impl Draft {
         Draft::new(directory, false)
     }
 
-    /// As [`Draft::begin`], but also runs the directory's own plan again if that is `plan`.
+    /// Like [`Draft::begin`], but allows the directory's own plan as an input if it equals `plan`.
     pub fn for_plan(directory: &Path, plan: &str) -> Result<Draft, Failure> {
         Draft::new(directory, input::file::same_as(&directory.join(PLAN)).is_some() && holds_plan(directory, plan))
     }
@@ -51,7 +51,7 @@ impl Draft {
         Ok(Draft { directory: directory.to_owned(), temporary, keeps_plan })
     }
 
-    /// Where the worker shall write the trace.
+    /// Returns the path to which the worker writes the trace.
     pub fn trace(&self) -> PathBuf {
         self.temporary.path().join(TRACE)
     }
@@ -70,7 +70,8 @@ impl Draft {
 
     fn move_files(&self) -> io::Result<()> {
         fs::create_dir_all(&self.directory)?;
-        // Two commands that end at once must not mix their files. Some network file systems cannot lock a directory.
+        // Two commands that finish at once must not mix their files. Lock errors are ignored: some network file systems
+        // cannot lock a directory.
         let lock = File::open(&self.directory)?;
         let _ = lock.lock();
         for (name, beginning) in DERIVED {

@@ -14,8 +14,8 @@ use crate::{input, shipped, source};
 /// The source of every scenario that comes from standard input or a pipe.
 const STREAM: &str = "-";
 
-/// Identifies the scenario that a command-line argument names: the path of its file without links, relative to the current folder if
-/// it is below it; the name of a scenario that is part of the program; or `-` for a stream.
+/// Identifies the scenario that a command-line argument names. The result is its file's canonical path, relative to the
+/// current folder if it is below it; the name of a built-in scenario; or `-` for a stream.
 pub fn source_of(argument: &Path) -> String {
     if source::is_standard_input(argument) {
         return STREAM.into();
@@ -28,7 +28,6 @@ pub fn source_of(argument: &Path) -> String {
 
 /// The directory of a run, and the scenario that it belongs to.
 pub struct Location {
-    /// The run directory.
     pub directory: PathBuf,
     /// The default directory, if the run cannot be written there.
     instead_of: Option<PathBuf>,
@@ -36,12 +35,12 @@ pub struct Location {
 }
 
 impl Location {
-    /// The directory that `--out` names.
+    /// Uses the directory that `--out` names.
     pub fn given(directory: PathBuf, source: String) -> Location {
         Location { directory, instead_of: None, source }
     }
 
-    /// `ROOT/SCENARIO/SEED`, or `ROOT/SCENARIO/VARIANT/SEED`. No variant is called as a seed.
+    /// Uses `ROOT/SCENARIO/SEED` or `ROOT/SCENARIO/VARIANT/SEED`. A variant's name cannot look like a seed.
     pub fn below(root: &Path, scenario: &str, variant: Option<&str>, seed: u64, source: String) -> Location {
         let mut directory = root.join(scenario);
         directory.extend(variant);
@@ -49,7 +48,7 @@ impl Location {
         Location::given(directory, source)
     }
 
-    /// The same below `ROOT/SCENARIO@HASH`, with a hash of the source. No scenario has `@` in its name.
+    /// Moves the location below `ROOT/SCENARIO@HASH`, with a hash of the source. No scenario has `@` in its name.
     pub fn with_suffix(self, root: &Path) -> Location {
         let mut parts = self.directory.strip_prefix(root).expect("the location is below its root").iter();
         let mut name = parts.next().expect("the location names a scenario").to_owned();
@@ -58,14 +57,14 @@ impl Location {
         Location { directory, instead_of: Some(self.directory), source: self.source }
     }
 
-    /// This location if a run of `plan` may replace what it holds, else [`Location::with_suffix`].
+    /// Keeps this location if a run of `plan` may replace its content, and otherwise applies [`Location::with_suffix`].
     pub fn or_with_suffix(self, root: &Path, plan: &str) -> Location {
         let owner = owner(&self.directory);
         if !is_replaceable(&self.directory) {
             self.with_suffix(root)
         } else if holds_plan(&self.directory, plan) {
-            // A copy of the plan gives the same run, and does not take the directory from its scenario. The directory's own plan
-            // does, because its user may have edited it.
+            // A copy of the plan gives the same run, so the directory keeps its owner. Running the directory's own plan
+            // changes the owner, because the user may have edited it.
             let is_own_plan = self.source == source_of(&self.directory.join(PLAN));
             let owner = owner.filter(|_| !is_own_plan);
             Location { source: owner.unwrap_or(self.source), ..self }
@@ -86,14 +85,15 @@ impl Location {
         }
     }
 
-    /// The content of `verdict.json` for a run in this location.
+    /// Returns the content of `verdict.json` for a run in this location.
     pub fn verdict(&self, record: &RunRecord) -> Result<String, Failure> {
         let directory = self.instead_of.is_some().then(|| self.directory.clone());
         json_line(&Recorded { record, commit: Some(COMMIT.into()), source: Some(self.source.clone()), directory })
     }
 }
 
-/// The source of the run in `directory`, if that scenario still exists. A file that was renamed keeps its directories.
+/// Returns the source of the run in `directory`, if that scenario still exists. So a renamed file keeps its
+/// directories.
 fn owner(directory: &Path) -> Option<String> {
     let run = EarlierRun::read(directory)?;
     // A verdict without `source` names the file in its command.

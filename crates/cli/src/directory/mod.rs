@@ -1,4 +1,4 @@
-//! Run directories: their files, and the record of the run.
+//! Defines the files of a run directory, and reads and writes its `verdict.json`.
 
 mod draft;
 mod location;
@@ -15,21 +15,21 @@ use crate::failure::Failure;
 use crate::input;
 use crate::worker::COMMIT;
 
-/// The trace's name in a run directory.
+/// The file name of the trace in a run directory.
 pub const TRACE: &str = "trace.jsonl.zst";
-/// The plan's name.
+/// The file name of the plan.
 pub const PLAN: &str = "plan.toml";
-/// The record's name.
+/// The file name of the run's record.
 pub const VERDICT: &str = "verdict.json";
-/// The digest's name.
+/// The file name of the digest.
 pub const DIGEST: &str = "digest.txt";
-/// The name under which `odradek report` writes by default.
+/// The default file name for `odradek report`.
 pub const REPORT: &str = "report.html";
 
 /// The files that a run writes. The verdict is the last, so that a reader who sees a new verdict sees the new run.
 const FILES: [&str; 4] = [TRACE, DIGEST, PLAN, VERDICT];
 
-/// Counts all files of a run among the inputs of this command.
+/// Registers all files of a run as inputs of this command, so that no output replaces them.
 pub fn protect(directory: &Path) {
     FILES.iter().for_each(|name| input::file::protect(&directory.join(name)));
 }
@@ -37,10 +37,9 @@ pub fn protect(directory: &Path) {
 /// The content of `verdict.json`: a run's record, and the build that ran it.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Recorded<Record = RunRecord> {
-    /// The record.
     #[serde(flatten)]
     pub record: Record,
-    /// The commit of the program that ran it; older ones did not tell.
+    /// The commit of the build. Older builds did not record it.
     pub commit: Option<String>,
     /// The scenario that the directory belongs to: see [`source_of`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -50,7 +49,7 @@ pub struct Recorded<Record = RunRecord> {
     pub directory: Option<PathBuf>,
 }
 
-/// The line for `verdict.json` and `--json` of a run that this program made.
+/// Serializes a record with this build's commit, for `verdict.json` and `--json`.
 pub fn line(record: &RunRecord) -> Result<String, Failure> {
     json_line(&Recorded { record, commit: Some(COMMIT.into()), source: None, directory: None })
 }
@@ -76,7 +75,7 @@ impl EarlierRun {
     }
 }
 
-/// The run that a directory records, if it holds a verdict.
+/// Reads a directory's `verdict.json`, if it has one.
 pub fn recorded(directory: &Path) -> Result<Option<Recorded>, Failure> {
     protect(directory);
     let path = directory.join(VERDICT);
@@ -95,7 +94,7 @@ pub fn recorded(directory: &Path) -> Result<Option<Recorded>, Failure> {
     Ok(Some(recorded))
 }
 
-/// The record in a run directory, if it holds one.
+/// Like [`read_verdict`], but returns only the record.
 pub fn record(directory: &Path) -> Result<Option<RunRecord>, Failure> {
     Ok(recorded(directory)?.map(|recorded| recorded.record))
 }

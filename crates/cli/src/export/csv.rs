@@ -1,19 +1,19 @@
-//! Events as comma-separated values (RFC 4180), one a line under a head.
+//! Writes events as comma-separated values (RFC 4180), one per line.
 
 use state::{describe, one_line};
 use trace::Event;
 
-/// The head.
 pub const HEAD: &str = "id,at_ns,node,cause,kind,description,fields";
 
-/// An event's line. `fields` is the kind's JSON, as in the trace file.
+/// Formats an event as a row. `fields` is the kind's JSON, as in the trace file.
 pub fn row(event: &Event) -> String {
     let fields = serde_json::to_string(&event.kind).expect("every kind of event can be written as JSON");
     let [node, description, fields] = [event.node.as_str(), &describe(&event.kind), &fields].map(cell);
     format!("{},{},{node},{},{},{description},{fields}\r\n", event.id, event.at, event.cause, event.kind.name())
 }
 
-/// A cell of text. A spreadsheet evaluates a cell that begins like a formula, even in quotes, unless an apostrophe comes first.
+/// Escapes a text cell. A spreadsheet evaluates a cell that begins like a formula, even in quotes, unless an apostrophe
+/// comes first.
 fn cell(text: &str) -> String {
     let apostrophe = if text.trim_start().starts_with(['=', '+', '-', '@']) { "'" } else { "" };
     let cell = format!("{apostrophe}{}", one_line(text));
@@ -27,7 +27,7 @@ mod tests {
     use super::*;
     use crate::export::examples::events;
 
-    /// A reader of its own: fields by RFC 4180.
+    /// An independent RFC 4180 parser.
     fn parse(text: &str) -> Vec<Vec<String>> {
         let (mut rows, mut row, mut cell, mut inside) = (Vec::new(), Vec::new(), String::new(), false);
         let mut characters = text.chars().peekable();

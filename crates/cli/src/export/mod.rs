@@ -1,4 +1,5 @@
-//! Traces in the formats of other tools. Perfetto and CSV are written event by event; ShiViz and SVG take a limited number of events.
+//! Converts traces to the formats of other tools. Perfetto and CSV are streamed; ShiViz and SVG take a limited number
+//! of events.
 
 pub mod csv;
 pub mod perfetto;
@@ -8,19 +9,19 @@ pub mod svg;
 use sorted::Map;
 use trace::{Event, Name};
 
-/// The nodes of these events, the world first, then by name with numbers in their order.
+/// Returns the nodes of these events: `world` first, and then in the order of [`sort_key`].
 pub fn nodes(events: &[Event]) -> Vec<Name> {
     let mut nodes: Vec<Name> = events.iter().map(|event| event.node).collect::<sorted::Set<_>>().into_iter().collect();
     sort(&mut nodes);
     nodes
 }
 
-/// Puts nodes into the order of [`nodes`].
+/// Sorts nodes into the order of [`nodes`].
 fn sort(nodes: &mut [Name]) {
     nodes.sort_by_key(|node| (node.as_str() != "world", rank(node.as_str())));
 }
 
-/// The ensemble or the controllers, brokers, then clients; `broker-10` after `broker-9`.
+/// Orders ZooKeeper nodes and controllers before brokers, brokers before clients, and `broker-9` before `broker-10`.
 fn rank(name: &str) -> (u8, String, u64) {
     let (stem, number) = name.rsplit_once('-').unwrap_or((name, ""));
     let kind = match stem {
@@ -31,12 +32,12 @@ fn rank(name: &str) -> (u8, String, u64) {
     (kind, stem.to_owned(), number.parse().unwrap_or(0))
 }
 
-/// The place of each node in a list.
+/// Maps each node to its index in the list.
 pub fn places(nodes: &[Name]) -> Map<Name, usize> {
     nodes.iter().enumerate().map(|(place, node)| (*node, place)).collect()
 }
 
-/// Text that XML and HTML take, also inside of quoted attributes.
+/// Escapes text for XML and HTML, including quoted attributes.
 pub fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
@@ -46,7 +47,7 @@ pub fn escaped(text: &str) -> String {
             '>' => escaped.push_str("&gt;"),
             '"' => escaped.push_str("&quot;"),
             '\'' => escaped.push_str("&#39;"),
-            // No control character but these is allowed in XML.
+            // XML forbids most other control characters.
             '\t' | '\n' => escaped.push(character),
             control if state::is_unprintable(control) => escaped.push('\u{fffd}'),
             other => escaped.push(other),
@@ -60,7 +61,7 @@ pub fn escaped(text: &str) -> String {
 pub mod examples {
     use trace::{Event, EventId, EventKind, FrameInfo, Name, Protocol};
 
-    /// A fault, a frame that arrives, one that does not, and a text that wants escaping.
+    /// Returns a fault whose target needs escaping, a delivered frame and a dropped frame.
     pub fn events() -> Vec<Event> {
         let name = Name::new;
         let frame = |peer: &str| FrameInfo {

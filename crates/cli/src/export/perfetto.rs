@@ -1,5 +1,5 @@
-//! Chrome's trace format (JSON), which Perfetto (<https://ui.perfetto.dev>) opens: a process for each node, tracks for its
-//! process, its frames and its partitions, and an arrow for each frame.
+//! Writes Chrome's JSON trace format, which Perfetto (<https://ui.perfetto.dev>) opens. Each node is a process with
+//! tracks for its lifetime, frames and partitions, and each frame is an arrow.
 
 use std::fmt;
 use std::io::{self, Write};
@@ -42,7 +42,8 @@ impl fmt::Display for Micros {
     }
 }
 
-/// Writes one JSON object, with one entry of `traceEvents` a line. Its memory grows with the tracks, not with the events.
+/// Writes one JSON object, with one entry of `traceEvents` per line. Memory use grows with the tracks, not with the
+/// events.
 pub struct Writer<W> {
     out: W,
     /// The text before the next entry of the JSON array.
@@ -55,13 +56,13 @@ pub struct Writer<W> {
 }
 
 impl<W: Write> Writer<W> {
-    /// Begins the object.
+    /// Writes the start of the JSON object.
     pub fn new(mut out: W) -> io::Result<Writer<W>> {
         out.write_all(br#"{"displayTimeUnit":"ms","traceEvents":["#)?;
         Ok(Writer { out, separator: "\n", process_ids: Map::new(), thread_ids: Map::new(), open: Map::new(), now: 0 })
     }
 
-    /// Takes the next event.
+    /// Writes the entries of the next event.
     pub fn event(&mut self, event: &Event) -> io::Result<()> {
         self.now = event.at;
         let node = event.node;
@@ -85,7 +86,7 @@ impl<W: Write> Writer<W> {
                 self.begin(event, Track::Process, format!("up, start {}", u128::from(*incarnation) + 1), None)
             }
             EventKind::NodeStopped { .. } => {
-                // A process ends, and with it all that it did.
+                // A stopped process ends all slices of its node.
                 self.end_all(|of, _| of == node)?;
                 self.instant(event, Track::Process)
             }
@@ -127,7 +128,7 @@ impl<W: Write> Writer<W> {
         self.out.write_all(b"\n]}\n")
     }
 
-    /// Begins an entry with the fields that all have. The caller adds the others and the closing brace.
+    /// Begins an entry with the common fields. The caller adds the others and the closing brace.
     fn entry(&mut self, phase: &str, (node, track): (Name, Track), at: u64, name: &str) -> io::Result<()> {
         let (next_pid, next_tid) = (self.process_ids.len() + 1, self.thread_ids.len() + 1);
         let pid = *self.process_ids.entry(node).or_insert(next_pid);
@@ -176,7 +177,7 @@ impl<W: Write> Writer<W> {
         self.arguments(event)
     }
 
-    /// The start (`s`) or the finish (`f`) of an arrow, which has the number of the frame's `FrameSent`.
+    /// Writes the start (`s`) or the finish (`f`) of an arrow, whose id is that of the frame's `FrameSent`.
     fn arrow(&mut self, event: &Event, phase: &str, sent: EventId) -> io::Result<()> {
         self.entry(phase, (event.node, Track::Network), event.at, "frame")?;
         // Without this, a finish binds to the next slice instead of the enclosing one.
@@ -185,7 +186,7 @@ impl<W: Write> Writer<W> {
     }
 }
 
-/// Where a moment stands.
+/// Chooses the track of an instant event.
 fn track_of(kind: &EventKind) -> Track {
     use EventKind as K;
     match kind {

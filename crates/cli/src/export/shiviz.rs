@@ -1,7 +1,7 @@
-//! A log with vector clocks for ShiViz (<https://bestchai.bitbucket.io/shiviz/>).
+//! Writes a log with vector clocks for ShiViz (<https://bestchai.bitbucket.io/shiviz/>).
 //!
-//! ShiViz takes its parser from the file's first line and the delimiter of executions from the second, which is empty here.
-//! A host's clock counts the events of this file, so a window of a trace is a log of its own.
+//! ShiViz reads its parser from the file's first line and the delimiter of executions from the second, which is empty
+//! here. Clocks count only the exported events, so a window of a trace is a valid log too.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,14 @@ use serde_json::{Map, Value};
 use state::{describe, one_line};
 use trace::{Event, EventId, Name};
 
-/// The regular expression that reads the log: also its first line.
+/// The regular expression that parses the log, written as its first line.
 pub const REGEX: &str = r"(?<host>\S*) (?<clock>{.*})\n(?<event>.*)";
 
-/// The whole log.
+/// Renders the events with their vector clocks.
 pub fn log(events: &[Event]) -> String {
     let mut text = format!("{REGEX}\n\n");
     let mut clocks: BTreeMap<Name, BTreeMap<Name, u64>> = BTreeMap::new();
-    // What other nodes may learn from: the clock at each event so far.
+    // The vector clock at each event so far. An event on another node merges the clock of its cause.
     let mut at_event: BTreeMap<EventId, (Name, BTreeMap<Name, u64>)> = BTreeMap::new();
     for event in events {
         let learned =
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
     use crate::export::examples::events;
 
-    /// Host, clock and text of each event, read as the regular expression reads them.
+    /// Parses the host, clock and text of each event, as [`REGEX`] would.
     fn parse(text: &str) -> Vec<(String, BTreeMap<String, u64>, String)> {
         let lines: Vec<&str> = text.lines().collect();
         assert_eq!((lines[0], lines[1]), (REGEX, ""));

@@ -1,6 +1,8 @@
-//! A space-time diagram as SVG: a column for each node, a row for each event, time downwards, an arrow for each frame.
+//! Draws a space-time diagram as SVG: a column for each node, a row for each event, time downwards, an arrow for each
+//! frame.
 //!
-//! Rows are evenly spaced, not by time: events come in bursts, and nothing may overlap. The time stands at the left.
+//! Rows are evenly spaced rather than proportional to time, because events come in bursts and must not overlap. Times
+//! are on the left.
 
 use sorted::Map;
 use state::describe;
@@ -8,7 +10,7 @@ use trace::{Event, EventId, EventKind, FrameInfo};
 
 use super::{escaped, nodes, places};
 
-/// More rows than this nobody reads.
+/// The maximum number of rows. A longer diagram is unreadable.
 pub const LIMIT: usize = 2_000;
 
 const ROW: usize = 16;
@@ -16,13 +18,13 @@ const TOP: usize = 40;
 const LEFT: usize = 100;
 const COLUMN: usize = 110;
 
-/// Whether an event gets a row. A frame's own row is the one where it is sent.
+/// Whether an event gets a row.
 pub fn is_drawn(kind: &EventKind) -> bool {
-    // Who polls tells nothing that the served batch does not.
+    // Polled records add nothing to the event of the fetched batch.
     !matches!(kind, EventKind::SessionView { .. } | EventKind::RecordPolled { .. } | EventKind::RecordProcessed { .. })
 }
 
-/// The diagram of these events.
+/// Renders the events as an SVG document.
 pub fn diagram(title: &str, events: &[Event]) -> String {
     let drawn: Vec<&Event> = events.iter().filter(|event| is_drawn(&event.kind)).collect();
     let nodes = nodes(events);
@@ -80,11 +82,11 @@ fn row_y(row: usize) -> usize {
     TOP + ROW + row * ROW
 }
 
-/// From where a frame was sent to where it arrived.
+/// Draws a frame from its sender to its receiver.
 fn arrow(sent: EventId, frame: &FrameInfo, from: (usize, usize), to: (usize, usize)) -> String {
     let class = if frame.response { "frame answer" } else { "frame" };
     let ((from_x, from_y), (x, y)) = (from, to);
-    // The head, seven wide, on the side that the frame comes from.
+    // The arrowhead is 7 units wide, on the sender's side.
     let back = if from_x < x { x - 7 } else { x + 7 };
     format!(
         "<line class=\"{class}\" data-frame=\"{sent}\" x1=\"{from_x}\" y1=\"{from_y}\" x2=\"{x}\" y2=\"{y}\"/>\n\
@@ -94,7 +96,7 @@ fn arrow(sent: EventId, frame: &FrameInfo, from: (usize, usize), to: (usize, usi
     )
 }
 
-/// A frame that did not arrive: its cause is what swallowed it, so that only its direction is known.
+/// Draws a dropped frame. Its cause is the event that dropped it, not the send, so only its direction is known.
 fn lost(from_left: bool, (x, y): (usize, usize)) -> String {
     let from = if from_left { x - 30 } else { x + 30 };
     format!(
@@ -138,7 +140,7 @@ mod tests {
     use super::*;
     use crate::export::examples::events;
 
-    /// The elements of a document, by name, if every tag is closed in its order.
+    /// Returns the names of a document's elements. Panics unless the tags are properly nested.
     fn elements(text: &str) -> Vec<String> {
         let (mut open, mut found) = (Vec::new(), Vec::new());
         for tag in text.split('<').skip(1) {

@@ -14,7 +14,7 @@ pub const TEXT_LIMIT: u64 = scenario::limits::FILE_BYTES;
 /// The inputs of this command.
 static INPUTS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
-/// Counts `path` among the inputs of this command, whether or not it exists yet.
+/// Registers `path` as an input of this command, whether or not it exists yet.
 pub fn protect(path: &Path) {
     let mut inputs = INPUTS.lock().unwrap_or_else(PoisonError::into_inner);
     if !inputs.iter().any(|input| input == path) {
@@ -22,7 +22,7 @@ pub fn protect(path: &Path) {
     }
 }
 
-/// The input that is the same regular file as `path`, under any spelling and through any link.
+/// Returns the input that is the same regular file as `path`, under any spelling and through any link.
 pub fn same_as(path: &Path) -> Option<PathBuf> {
     let identity = |path: &Path| fs::metadata(path).ok().filter(fs::Metadata::is_file).map(|it| (it.dev(), it.ino()));
     let wanted = identity(path)?;
@@ -36,19 +36,20 @@ pub fn open(path: &Path) -> Result<File, Failure> {
     File::open(path).map_err(|error| Failure::file(path, "read", &error))
 }
 
-/// The content of an input of at most `limit` bytes.
+/// Reads an input. Fails if it is larger than `limit` bytes.
 pub fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Failure> {
     read_limited(open(path)?, limit).map_err(|error| Failure::file(path, "read", &error))
 }
 
-/// The content of standard input, of at most [`TEXT_LIMIT`] bytes.
+/// Reads standard input. Fails if it is larger than [`TEXT_LIMIT`] bytes.
 pub fn standard_input() -> io::Result<Vec<u8>> {
     // The shell may have redirected a file to it.
     protect(Path::new("/dev/stdin"));
     read_limited(io::stdin(), TEXT_LIMIT)
 }
 
-/// The first `limit` bytes of a regular file that is no input, such as an earlier output. `None` if they cannot be read.
+/// Reads the first `limit` bytes of a regular file, such as an earlier output, without registering it as an input.
+/// `None` on any error.
 pub fn peek(path: &Path, limit: u64) -> Option<Vec<u8>> {
     let mut bytes = Vec::new();
     // Opening a named pipe would block.
@@ -61,7 +62,7 @@ pub fn begins_with(path: &Path, text: &str) -> bool {
     peek(path, text.len() as u64).is_some_and(|bytes| bytes == text.as_bytes())
 }
 
-/// Counts while it reads, because a pipe has no size.
+/// Enforces the limit while reading, because a pipe has no size.
 fn read_limited(input: impl Read, limit: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     input.take(limit + 1).read_to_end(&mut bytes)?;

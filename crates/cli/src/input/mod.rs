@@ -14,13 +14,13 @@ use crate::failure::Failure;
 use crate::settings_file::SettingsFile;
 use crate::source::Source;
 
-/// A file's text.
+/// Reads and decodes a text file.
 pub fn text(path: &Path) -> Result<String, Failure> {
     let bytes = file::bytes(path, file::TEXT_LIMIT)?;
     encoding::decode(&bytes).map_err(|reason| Failure::input(format!("error: {}: {reason}", path.display())))
 }
 
-/// A scenario, changed as the command line says, under one of its variants if one is named.
+/// Loads a scenario with the command line's changes and, if one is named, a variant.
 pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Scenario, Failure> {
     let scenario = parse(&Source::find(path)?, changes, variant)?;
     changes.properties.iter().for_each(|file| file.warn_of_conflicts(std::slice::from_ref(&scenario)));
@@ -36,9 +36,9 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
     })
 }
 
-/// A scenario once for each of its variants, or as it is if it has none; only `variant` if one is named.
+/// Loads a scenario once per variant, or once if it has none. If `variant` is given, loads only that one.
 pub fn variants(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Vec<Scenario>, Failure> {
-    // Standard input can be read once.
+    // Find the source only once, because standard input cannot be read again.
     let source = Source::find(path)?;
     let it = parse(&source, changes, variant)?;
     let all = match variant.is_some() || it.variants.is_empty() {
@@ -51,22 +51,22 @@ pub fn variants(path: &Path, changes: &Changes, variant: Option<&str>) -> Result
     Ok(all)
 }
 
-/// A scenario under a seed. A plan file brings its own seeds; without any, the seed is 1.
+/// Resolves a scenario to a plan. The seeds default to those of a plan file, or else the seed is 1.
 pub fn resolve(scenario: &Scenario, seed: Option<u64>, schedule_seed: Option<u64>) -> Result<Plan, Failure> {
     let seed = seed.or(scenario.seed).unwrap_or(1);
-    // Also a plan's own seed may be given: the commands that are printed name it.
+    // Keep a plan's schedule seed when its own seed is passed, as the suggested commands do.
     let own = scenario.schedule_seed.filter(|_| scenario.seed == Some(seed));
     Ok(scenario.resolve(seed, schedule_seed.or(own))?)
 }
 
-/// The plan of a scenario, as it is, under a seed; warns of what is probably not meant.
+/// Loads and resolves a scenario without selecting a variant, and prints the plan's warnings.
 pub fn plan(path: &Path, changes: &Changes, seed: Option<u64>, schedule_seed: Option<u64>) -> Result<Plan, Failure> {
     let plan = resolve(&scenario(path, changes, None)?, seed, schedule_seed)?;
     warn([&plan]);
     Ok(plan)
 }
 
-/// Prints what is legal in these plans but probably not meant, each warning once.
+/// Warns of settings in these plans that are legal but probably unintended. Prints each warning once.
 pub fn warn<'a>(plans: impl IntoIterator<Item = &'a Plan>) {
     let mut said = std::collections::BTreeSet::new();
     for warning in plans.into_iter().flat_map(Plan::warnings) {
@@ -78,12 +78,12 @@ pub fn warn<'a>(plans: impl IntoIterator<Item = &'a Plan>) {
     }
 }
 
-/// A whole trace: a file, or that of a run directory.
+/// Reads a complete trace from a file or a run directory.
 pub fn trace(path: &Path) -> Result<(Header, Vec<Event>), Failure> {
     Events::open(path, false)?.read_all()
 }
 
-/// A trace as far as it is there: one that is being written ends anywhere. Warns of that.
+/// Like [`trace`], but only warns if the trace is truncated, as it is while being written.
 pub fn trace_so_far(path: &Path) -> Result<(Header, Vec<Event>), Failure> {
     Events::so_far(path)?.read_all()
 }
@@ -92,12 +92,12 @@ pub fn trace_so_far(path: &Path) -> Result<(Header, Vec<Event>), Failure> {
 pub struct Events {
     path: PathBuf,
     reader: TraceReader<'static>,
-    /// Whether a trace that is cut off gives a warning instead of an error.
+    /// Whether a truncated trace gives a warning instead of an error.
     may_be_cut: bool,
 }
 
 impl Events {
-    /// The events of [`trace_so_far`].
+    /// Opens a trace that may be truncated, like [`partial_trace`].
     pub fn so_far(path: &Path) -> Result<Events, Failure> {
         Events::open(path, true)
     }
@@ -108,7 +108,6 @@ impl Events {
         Ok(Events { path, reader, may_be_cut })
     }
 
-    /// The trace's header.
     pub fn header(&self) -> &Header {
         self.reader.header()
     }
@@ -132,7 +131,7 @@ impl Iterator for Events {
     }
 }
 
-/// The file of a trace, which a run directory may stand for.
+/// Resolves a trace file or a run directory to the trace file.
 fn trace_file(path: &Path) -> Result<PathBuf, Failure> {
     if !path.is_dir() {
         return Ok(path.to_owned());

@@ -1,8 +1,9 @@
-//! Where a failure became likely: prefixes of a failing run are replayed, each with several tails whose randomness is drawn
-//! anew, and the share of tails that fail in the same way is a curve over time. Where it jumps, the cause is near.
+//! Finds the time at which a failure became likely. Prefixes of a failing run are replayed, each with several tails
+//! (continuations with new random choices). The share of tails that fail the same way forms a curve over time, which
+//! jumps near the cause.
 //!
-//! Two curves: with the plan's later faults, and without any fault that begins after the instant. The first tells how much
-//! was chance; the second, from which fault on the failure could come.
+//! There are two curves. The one with the plan's later faults shows how much was chance. The one without them shows
+//! which fault made the failure possible.
 
 mod plot;
 
@@ -13,7 +14,7 @@ use trace::{Event, EventKind};
 
 pub use plot::text;
 
-/// A plan whose tail is drawn anew from `at` on, counted from the start of chaos.
+/// Returns the plan reseeded at `at`, which counts from the start of chaos. `faults` keeps the later faults.
 pub fn with_tail(plan: &Plan, at: Duration, seed: u64, faults: bool) -> Plan {
     let mut tail = plan.clone();
     tail.reseeds.retain(|reseed| reseed.at < at);
@@ -21,7 +22,7 @@ pub fn with_tail(plan: &Plan, at: Duration, seed: u64, faults: bool) -> Plan {
     tail
 }
 
-/// `count` instants from 0 up to just before `end`, evenly, in whole milliseconds.
+/// Returns up to `count` evenly spaced instants from 0 to just before `end`, in whole milliseconds.
 pub fn instants(end: Duration, count: u64) -> Vec<Duration> {
     between(0, end.millis().saturating_sub(1), count)
 }
@@ -33,7 +34,7 @@ fn between(from: u64, to: u64, count: u64) -> Vec<Duration> {
     instants.into_iter().map(Duration::from_millis).collect()
 }
 
-/// Further instants inside of a jump, without its ends.
+/// Returns up to `count` instants strictly inside a jump.
 pub fn closer(jump: &Jump, chaos_starts: u64, count: u64) -> Vec<Duration> {
     let millis = |ns: u64| (ns - chaos_starts) / 1_000_000;
     let (from, to) = (millis(jump.from_ns), millis(jump.to_ns));
@@ -41,40 +42,40 @@ pub fn closer(jump: &Jump, chaos_starts: u64, count: u64) -> Vec<Duration> {
     inner.into_iter().filter(|it| it.millis() > from && it.millis() < to).collect()
 }
 
-/// How likely the failure is from one instant on.
+/// The probability of the failure when the run is reseeded at one instant.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize)]
 pub struct Point {
-    /// The instant, ns since the start of the run.
+    /// Nanoseconds since the start of the run.
     pub at_ns: u64,
-    /// Share of tails that fail, where later faults begin as planned.
+    /// The share of tails that fail when later faults begin as planned.
     pub with_later_faults: f64,
-    /// Share of tails that fail, where no fault begins any more.
+    /// The share of tails that fail when no further fault begins.
     pub without_later_faults: f64,
 }
 
-/// A step of a curve.
+/// The change of a curve between two adjacent points.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Jump {
     /// `with_later_faults` or `without_later_faults`.
     pub curve: &'static str,
-    /// The instant before, ns since the start of the run.
+    /// The earlier instant, in nanoseconds since the start of the run.
     pub from_ns: u64,
-    /// The instant after.
+    /// The later instant.
     pub to_ns: u64,
-    /// The share of failing tails before.
+    /// The share of failing tails at `from_ns`.
     pub before: f64,
-    /// And after.
+    /// The share of failing tails at `to_ns`.
     pub after: f64,
     /// Faults that began or ended in between, by id in the plan.
     pub faults: Vec<String>,
-    /// Events in between that tell something, by id in the trace.
+    /// Notable events in between, by id in the trace.
     pub events: Vec<u64>,
 }
 
-/// A curve's name, and how it reads a point.
+/// A curve's name, and the getter for its value at a point.
 type Curve = (&'static str, fn(&Point) -> f64);
 
-/// The largest rise of each curve, if it rises by a tenth or more at all.
+/// Returns the largest rise of each curve, if it is at least 0.1.
 pub fn jumps(points: &[Point]) -> Vec<Jump> {
     let curves: [Curve; 2] = [
         ("without_later_faults", |point| point.without_later_faults),
@@ -90,7 +91,7 @@ pub fn jumps(points: &[Point]) -> Vec<Jump> {
             faults: Vec::new(),
             events: Vec::new(),
         });
-        // Of equal ones the first: `max_by` would give the last.
+        // Prefer the first of equal rises; `max_by` would return the last.
         let rise = |jump: &Jump| jump.after - jump.before;
         steps
             .reduce(|best, next| if rise(&next) > rise(&best) { next } else { best })
@@ -100,7 +101,8 @@ pub fn jumps(points: &[Point]) -> Vec<Jump> {
 }
 
 impl Jump {
-    /// Adds what happened meanwhile. The instant before is included: a fault of the same time begins after the reseeding.
+    /// Collects the jump's events and faults. `from_ns` is included, because a fault at that time begins after the
+    /// reseeding.
     pub fn find_events(&mut self, events: &[Event]) {
         let meanwhile = |event: &&Event| (self.from_ns..self.to_ns).contains(&event.at) && tells(&event.kind);
         for event in events.iter().filter(meanwhile) {
@@ -115,7 +117,7 @@ impl Jump {
     }
 }
 
-/// Whether an event is a turn of the story.
+/// Whether an event is worth listing as a possible cause of a jump.
 fn tells(kind: &EventKind) -> bool {
     matches!(
         kind,
@@ -136,7 +138,7 @@ fn tells(kind: &EventKind) -> bool {
     )
 }
 
-/// A curve over time, and what it points at: `--json`.
+/// The result of `odradek likelihood`, and its `--json` output.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Likelihood {
     /// Always `likelihood`.
@@ -146,21 +148,20 @@ pub struct Likelihood {
     pub schema: u32,
     /// The scenario's name.
     pub scenario: String,
-    /// The seed.
     pub seed: u64,
-    /// What failed.
+    /// The failure's signature.
     pub signature: String,
-    /// When the run failed, ns since its start.
+    /// The time of the failure, in nanoseconds since the start of the run.
     pub failed_at_ns: u64,
-    /// How many tails each instant of each curve got.
+    /// The number of tails per instant and curve.
     pub tails: u64,
-    /// The curves.
+    /// The points of both curves, in time order.
     pub points: Vec<Point>,
-    /// Their largest rises.
+    /// The largest rise of each curve.
     pub jumps: Vec<Jump>,
 }
 
-/// An event on one line, with its time.
+/// Formats an event on one line, with its time and node.
 fn told(event: &Event) -> String {
     format!("{:>9.3}s  {:<16} {}", event.at as f64 / 1e9, event.node.to_string(), describe(&event.kind))
 }

@@ -1,15 +1,15 @@
-//! The curves as text, time downwards, with the faults between their instants.
+//! Plots the likelihood curves as text, with time downwards and the faults between the points.
 
 use trace::{Event, EventKind};
 
 use super::{Jump, Likelihood, Point, told};
 
-/// So many characters are 100 %.
+/// The width of a 100 % bar, in characters.
 const WIDTH: usize = 20;
-/// So many events of a jump are listed.
+/// The maximum number of events listed for a jump.
 const LISTED: usize = 14;
 
-/// The whole answer for a terminal. `events` is the trace of the run that failed.
+/// Renders the plot and the jumps for a terminal. `events` is the trace of the failing run.
 pub fn text(found: &Likelihood, events: &[Event]) -> String {
     let mut text = format!(
         "{}, seed {}: {}\nit failed at {}; each point stands for {} runs with new random choices from that instant on\n\n",
@@ -81,7 +81,7 @@ fn told_jump(jump: &Jump, events: &[Event]) -> String {
     if jump.events.is_empty() {
         text += "   no fault, election, ISR change or truncation in between: the order of frames and tasks decides\n";
     }
-    // `events` has no gaps in a full trace, but a search does not rely on it.
+    // Search by id instead of indexing, so that gaps in the trace do no harm.
     let find = |id: &u64| events.binary_search_by_key(id, |event| event.id.0).ok().map(|place| &events[place]);
     for event in jump.events.iter().take(LISTED).filter_map(find) {
         text += &format!("   {}\n", told(event));

@@ -1,4 +1,4 @@
-//! Writes output files: as a whole or not at all, and never over an input of the command.
+//! Writes output files atomically, and never over an input of the command.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, Write};
@@ -12,11 +12,11 @@ use crate::input;
 /// The name prefix of temporary files and folders.
 pub const TEMPORARY: &str = ".odradek-";
 
-/// Linux follows at most so many symbolic links.
+/// Linux's limit on the symbolic links in one path.
 const MAX_LINKS: usize = 40;
 
-/// Checks that a file can be written, before the work whose result it is to hold, and creates its folder. Call it after the inputs
-/// have been read.
+/// Checks that a file can be written before the work begins, and creates its folder. Call it after the inputs have been
+/// read.
 pub fn check(path: &Path) -> Result<(), Failure> {
     refuse_input(path)?;
     let checked = fs::create_dir_all(folder_of(path)).and_then(|()| match regular_file(path)? {
@@ -32,7 +32,7 @@ pub fn write(path: &Path, content: &str) -> Result<(), Failure> {
     written.map_err(|error| Failure::file(path, "write", &error))
 }
 
-/// Adds to the end of a file that other programs write as well.
+/// Appends to a file that other programs write as well.
 pub fn append(path: &Path, content: &str) -> Result<(), Failure> {
     refuse_input(path)?;
     let file = OpenOptions::new().create(true).append(true).open(path);
@@ -65,7 +65,7 @@ fn ensure_no_input(path: &Path) -> io::Result<()> {
     Err(io::Error::other(format!("it is {which}an input of this command; choose another path for the output")))
 }
 
-/// The folder that holds `path`.
+/// Returns the parent folder of `path`, or `.` for a bare file name.
 pub fn folder_of(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
@@ -80,7 +80,7 @@ enum Target {
 }
 
 impl OutputFile {
-    /// Begins to write `path`, unless it is an input. A symbolic link stays, and its target is written.
+    /// Opens `path` for writing, unless it is an input. A symbolic link is kept, and its target is written.
     pub fn create(path: &Path) -> io::Result<OutputFile> {
         ensure_no_input(path)?;
         OutputFile::open(path)
@@ -125,7 +125,7 @@ pub fn is_stream(path: &Path) -> bool {
     matches!(regular_file(path), Ok(None))
 }
 
-/// The regular file, existing or not, that `path` leads to through symbolic links. `None` for a stream.
+/// Follows symbolic links from `path` to a regular file, which need not exist. `None` for a stream.
 fn regular_file(path: &Path) -> io::Result<Option<PathBuf>> {
     let mut path = path.to_owned();
     for _ in 0..MAX_LINKS {

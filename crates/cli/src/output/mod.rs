@@ -1,4 +1,4 @@
-//! Where results go: standard output and files.
+//! Writes results to standard output and to files.
 
 mod file;
 mod screen;
@@ -8,13 +8,13 @@ use std::io::{self, StdoutLock, Write};
 pub use file::{OutputFile, TEMPORARY, append, check, folder_of, is_stream, refuse_input, update, write};
 pub use screen::Screen;
 
-/// Standard output of a command whose exit status says something. When its reader goes away (`odradek sweep ... | head -1`),
-/// the work goes on without a word, to its true status.
+/// Returns standard output for a command whose exit status reports a result. After the pipe is closed (`odradek sweep
+/// ... | head -1`), the command continues silently and exits with its true status.
 pub fn stdout() -> Printable<Steady<StdoutLock<'static>>> {
     Printable::new(Steady(io::stdout().lock()))
 }
 
-/// Standard output of a command that only prints, and ends when its reader goes away.
+/// Returns standard output for a command that only prints, and so stops at a closed pipe.
 pub fn listing() -> Printable<StdoutLock<'static>> {
     Printable::new(io::stdout().lock())
 }
@@ -27,7 +27,6 @@ pub struct Printable<W: Write> {
 }
 
 impl<W: Write> Printable<W> {
-    /// Writes to `out`.
     pub fn new(out: W) -> Printable<W> {
         Printable { out, pending: Vec::new() }
     }
@@ -87,7 +86,7 @@ fn unless_unread<T>(done: io::Result<T>, otherwise: T) -> io::Result<T> {
 mod tests {
     use super::*;
 
-    /// An output whose reader has gone away, or that is full.
+    /// A writer that always fails with this error.
     struct Closed(io::ErrorKind);
 
     impl Write for Closed {

@@ -1,4 +1,4 @@
-//! Text for a terminal: wrapped to the screen's width, and coloured where standard output allows it.
+//! Formats text for a terminal: wrapped to the screen's width, and coloured if standard output allows it.
 
 use std::io::{self, Write};
 
@@ -40,7 +40,7 @@ impl Screen {
         }
     }
 
-    /// The text, with ANSI styles if `colour`.
+    /// Returns the text, with ANSI styles if `colour` is set.
     pub fn render(&self, colour: bool) -> String {
         let line = |(style, text): &(Style, String)| match colour {
             true => format!("{style}{text}{style:#}\n"),

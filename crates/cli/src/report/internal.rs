@@ -1,11 +1,12 @@
-//! The brokers' own topics, which may have 50 partitions: one lane each, for the worst among them.
+//! Builds the timeline lanes of internal topics. These may have 50 partitions, so each topic gets one lane that shows
+//! its worst partition.
 
 use sorted::Map;
 use trace::{BrokerList, Name, Partition};
 
 use super::lanes::{Growing, Lane};
 
-/// How a partition is, the worst last.
+/// A partition's replication state, from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Health {
     Whole,
@@ -19,12 +20,12 @@ struct Topic {
     lane: Growing,
 }
 
-/// The lanes of internal topics while they are folded.
+/// Builds one lane per internal topic.
 #[derive(Default)]
 pub struct Internal(Map<Name, Topic>);
 
 impl Internal {
-    /// A partition has this leader, where one was decided now, and this ISR of `replicas` replicas.
+    /// Records a partition's ISR. `leader` is `None` if only the ISR changed, and `replicas` is the replication factor.
     pub fn turn(&mut self, at: u64, partition: Partition, leader: Option<i32>, isr: BrokerList, replicas: usize) {
         let topic = self.0.entry(partition.topic).or_default();
         let health = match leader {
@@ -41,7 +42,7 @@ impl Internal {
         topic.lane.turn(at, Some((class.into(), what.into(), format!("{}: {what}", partition.topic))));
     }
 
-    /// The lanes, at the end of the run.
+    /// Closes the lanes at the end of the run.
     pub fn end(self, at: u64) -> impl Iterator<Item = Lane> {
         self.0.into_iter().map(move |(name, topic)| Lane { name: name.to_string(), segments: topic.lane.end(at) })
     }

@@ -1,4 +1,4 @@
-//! Folds a trace to the lanes of the report's timeline: faults, machines, and for each partition its leader and its ISR.
+//! Builds the lanes of the report's timeline from a trace: faults, nodes, and each partition's leader and ISR.
 
 use sorted::Map;
 use trace::{BrokerList, Event, EventKind, Name, Partition, Phase};
@@ -8,49 +8,49 @@ use super::internal::Internal;
 /// Partitions beyond this many get no lane.
 const PARTITIONS: usize = 16;
 
-/// A deposed leader that goes on for less than this, ns, is everyday life.
+/// A stale leader is shown only if it lasts at least this long, because a short overlap is normal.
 const DEPOSED: u64 = 1_000_000_000;
 
-/// A stretch of a lane.
+/// A time range of a lane, drawn as one bar.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Segment {
-    /// From when, ns.
+    /// The start, in nanoseconds.
     pub from: u64,
-    /// To when, ns.
+    /// The end, in nanoseconds.
     pub to: u64,
-    /// What it looks like: a class of the page's style.
+    /// The bar's CSS class.
     pub class: String,
-    /// What is written on it, where there is room.
+    /// The bar's label, drawn if it fits.
     pub text: String,
-    /// What it says when pointed at.
+    /// The bar's tooltip.
     pub hint: String,
 }
 
-/// A lane.
+/// One row of the timeline.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Lane {
-    /// Its name.
+    /// The row's label.
     pub name: String,
-    /// Its segments, in order.
+    /// The row's bars, in time order.
     pub segments: Vec<Segment>,
 }
 
-/// What the picture shows.
+/// The content of the timeline.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Lanes {
     /// All lanes from top to bottom.
     pub lanes: Vec<Lane>,
-    /// When each phase began, ns.
+    /// The start of each phase in nanoseconds, and its name.
     pub phases: Vec<(u64, String)>,
-    /// When something was violated, ns, and what.
+    /// The time of each violation in nanoseconds, and its oracle.
     pub violations: Vec<(u64, String)>,
-    /// When the run ended, ns.
+    /// The end of the run, in nanoseconds.
     pub end: u64,
-    /// Partitions without a lane.
+    /// The number of partitions without a lane.
     pub left_out: usize,
 }
 
-/// A lane that is being folded: the stretch that goes on.
+/// A lane's finished segments and its open one.
 #[derive(Default)]
 pub(super) struct Growing {
     done: Vec<Segment>,
@@ -58,7 +58,7 @@ pub(super) struct Growing {
 }
 
 impl Growing {
-    /// From now on it looks like this: class, text and hint.
+    /// Ends the open segment at `at` and begins `next` (class, text, tooltip), unless both look the same.
     pub fn turn(&mut self, at: u64, next: Option<(String, String, String)>) {
         if let Some(mut open) = self.open.take() {
             let same = next.as_ref().is_some_and(|(class, text, _)| *class == open.class && *text == open.text);
@@ -74,14 +74,14 @@ impl Growing {
         self.open = next.map(|(class, text, hint)| Segment { from: at, to: at, class, text, hint });
     }
 
-    /// All its stretches.
+    /// Ends the open segment and returns all segments.
     pub fn end(mut self, at: u64) -> Vec<Segment> {
         self.turn(at, None);
         self.done
     }
 }
 
-/// Folds a trace to its lanes.
+/// Builds all lanes in one pass over the trace.
 pub fn lanes(events: &[Event]) -> Lanes {
     let end = events.last().map_or(0, |event| event.at);
     let mut found = Lanes { end, ..Lanes::default() };
@@ -161,7 +161,7 @@ pub fn lanes(events: &[Event]) -> Lanes {
     found
 }
 
-/// Who believes to lead what, and since when another leads by the stored state.
+/// Tracks brokers that still act as a partition's leader after the controller has deposed them, and since when.
 #[derive(Default)]
 struct Beliefs {
     leading: Map<(Partition, Name), Option<u64>>,
@@ -210,7 +210,7 @@ impl Beliefs {
         });
     }
 
-    /// The stretches in which a deposed leader went on, those that end with the run included.
+    /// Returns the periods in which a partition had a stale leader, including those that last until the end of the run.
     fn stale(&mut self, partition: Partition, end: u64) -> Vec<Segment> {
         let open: Vec<Name> = self.leading.keys().filter(|(of, _)| *of == partition).map(|(_, node)| *node).collect();
         open.into_iter().for_each(|node| self.end(partition, node, end));

@@ -1,4 +1,4 @@
-//! A run as one HTML file that needs nothing else: to send to a colleague. It has no scripts, and all text is escaped.
+//! Renders a run as one self-contained HTML file. It has no scripts, and all text is escaped.
 
 mod internal;
 pub mod lanes;
@@ -10,35 +10,34 @@ use state::Digest;
 
 use crate::story::{self, Kind};
 
-/// So many violations are told one by one.
+/// The maximum number of violations listed.
 const VIOLATIONS: usize = 40;
 
-/// How every report begins, which distinguishes it from other HTML files.
+/// The first bytes of every report, which distinguish it from other HTML files.
 pub const BEGINNING: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
     <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
     <meta name=\"color-scheme\" content=\"light dark\">\n<title>";
 
-/// All that a report shows.
+/// The content of a report.
 pub struct Report<'a> {
-    /// The run's record.
     pub record: &'a RunRecord,
-    /// What the scenario shows, in a sentence.
+    /// The scenario's purpose, in a sentence.
     pub intent: &'a str,
-    /// The story with times, from the trace; none without one.
+    /// The story with times. `None` without a complete trace.
     pub story: Option<Digest>,
-    /// The digest as it was written.
+    /// The content of `digest.txt`.
     pub digest: &'a str,
-    /// The picture; none without a trace.
+    /// The timeline. `None` without a complete trace.
     pub lanes: Option<lanes::Lanes>,
-    /// The causal chain of the first violation that matters, as text.
+    /// The causal chain of the main violation, as text.
     pub why: Option<String>,
     /// The plan as TOML.
     pub plan: &'a str,
-    /// Version and commit of the build that ran it, where known.
+    /// The version and commit of the build that made the run. Empty if unknown.
     pub build: &'a str,
 }
 
-/// The file.
+/// Renders the HTML document.
 pub fn html(report: &Report<'_>) -> String {
     let record = report.record;
     let title = format!("{}, seed {}", record.scenario, record.seed);
@@ -85,7 +84,7 @@ fn section(title: &str, content: Markup) -> Markup {
     html! { "\n" section { h2 { (title) } (content) } }
 }
 
-/// A table of figures, with these headers.
+/// Renders a table of numbers with these headers.
 fn numbers(headers: &[&str], rows: Markup) -> Markup {
     html! { table.numbers { tr { @for header in headers { th { (header) } } } (rows) } }
 }

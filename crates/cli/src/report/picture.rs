@@ -9,7 +9,7 @@ const WIDTH: f64 = 900.0;
 const ROW: f64 = 20.0;
 const BAR: f64 = 14.0;
 
-/// The picture.
+/// Renders the lanes with phases, violations and a time axis.
 pub fn picture(lanes: &Lanes) -> Markup {
     let x = |at: u64| LABELS + WIDTH * at as f64 / lanes.end.max(1) as f64;
     let top = 22.0;
@@ -63,7 +63,7 @@ fn time(nanos: u64) -> String {
     format!("{:.3}s", nanos as f64 / 1e9)
 }
 
-/// At most a dozen round times.
+/// Chooses round times for the axis, with at most 12 intervals.
 fn ticks(end: u64) -> Vec<u64> {
     let second = 1_000_000_000;
     let steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_800, 3_600, 7_200, 36_000, 86_400];

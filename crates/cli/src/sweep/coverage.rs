@@ -1,4 +1,4 @@
-//! Finds the shards that a merge lacks. A shard that its budget ended after some runs is not missing.
+//! Finds the shards that are missing from a merge. A shard that ran out of `--budget` after some runs is not missing.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use sorted::{Map, Set};
 
 use super::{Extent, Key, Line, extent};
 
-/// At most so many shards of one sweep are named.
+/// The maximum number of missing shards listed for one sweep.
 const NAMED: usize = 16;
 
 /// The sweeps and shards that some result files cover.
@@ -37,7 +37,7 @@ impl Coverage {
         self.files.push((name, false));
     }
 
-    /// Takes a run of the current file.
+    /// Adds a run of the current file.
     pub fn add(&mut self, line: &Line) {
         let file = self.files.len() - 1;
         self.files[file].1 = true;
@@ -55,12 +55,12 @@ impl Coverage {
         self.runs.extend(line.extent.scenarios.get(position.scenario).map(|scenario| (*scenario, line.record.seed)));
     }
 
-    /// How many runs the sweeps have when they are complete.
+    /// Counts the runs that the sweeps have when they are complete.
     pub fn total(&self) -> u64 {
         extent::runs(self.sweeps.keys()).saturating_add(self.largest_without_extent)
     }
 
-    /// One sentence for each file without runs, and for each sweep that lacks a shard.
+    /// Returns a message for each file without runs, and for each sweep that lacks a shard.
     pub fn missing(&self) -> Vec<String> {
         let mut missing = Vec::new();
         // With more shards than runs, some files must be empty.
@@ -78,7 +78,7 @@ impl Coverage {
         missing
     }
 
-    /// One sentence for each incomplete sweep whose results do not show why it is incomplete.
+    /// Returns a warning for each incomplete sweep whose results do not show why it is incomplete.
     pub fn warnings(&self) -> Vec<String> {
         let warning = |(extent, sweep): (&Extent, &Sweep)| {
             Some(format!(
@@ -119,14 +119,14 @@ impl Sweep {
         format!("the sweep of {} with seeds {}..{}", scenarios.join(", "), extent.seeds.0, extent.seeds.1)
     }
 
-    /// How many runs a sweep without positions lacks, if any.
+    /// Describes how many runs a sweep without positions lacks, if any.
     fn lacking(&self, extent: &Extent) -> Option<String> {
         let runs: BTreeSet<_> = self.without_position.values().flatten().collect();
         let (found, whole) = (runs.len() as u64, extent::runs([extent]));
         (found > 0 && found < whole).then(|| format!("{} of the {whole} runs", whole - found))
     }
 
-    /// Whether every file without positions is a shard that no budget ended: it skips runs, and reaches the last seeds.
+    /// Whether every file without positions looks like a finished shard: it skips runs, and reaches the last seeds.
     fn has_only_finished_shards(&self, extent: &Extent) -> bool {
         let (from, to) = extent.seeds;
         self.without_position.values().all(|runs| {
@@ -145,7 +145,7 @@ mod tests {
     use super::*;
     use crate::sweep::line::{Position, examples::hung};
 
-    /// A file of results: the sweep's seeds, the shard, and how many runs it finished.
+    /// A results file: the sweep's seeds, the shard, and the number of finished runs.
     type File = ((u64, u64), (u64, u64), usize);
 
     /// The coverage of sweeps of two scenarios.

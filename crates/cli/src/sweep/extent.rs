@@ -1,20 +1,21 @@
-//! What sweeps cover. Every line of their results says it, so that a merge knows how many runs there should be.
+//! Describes the runs that a sweep covers. Every result line records this, so that a merge knows how many runs to
+//! expect.
 
 use serde::{Deserialize, Serialize};
 use sorted::Map;
 
 use super::Key;
 
-/// What a whole sweep covers, whatever its shard ran: each scenario under each seed.
+/// The scenarios and seeds of a whole sweep, across all shards. Every scenario runs with every seed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
 pub struct Extent {
-    /// Scenarios, and variants, by the keys of their plans under seed 0.
+    /// Each scenario or variant, identified by the key of its plan for seed 0.
     pub scenarios: Vec<Key>,
     /// The first seed, and the one after the last.
     pub seeds: (u64, u64),
 }
 
-/// How many runs these sweeps have together. What several cover counts once.
+/// Counts the distinct runs of these sweeps.
 pub fn runs<'a>(extents: impl IntoIterator<Item = &'a Extent>) -> u64 {
     let mut seeds: Map<Key, Vec<(u64, u64)>> = Map::new();
     for extent in extents {
@@ -25,7 +26,7 @@ pub fn runs<'a>(extents: impl IntoIterator<Item = &'a Extent>) -> u64 {
     seeds.into_values().map(distinct).sum()
 }
 
-/// How many seeds lie in any of these ranges.
+/// Counts the seeds in the union of these ranges.
 fn distinct(mut ranges: Vec<(u64, u64)>) -> u64 {
     ranges.sort_unstable();
     let (mut count, mut counted_to) = (0, 0);

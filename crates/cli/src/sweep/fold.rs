@@ -1,5 +1,5 @@
-//! The results of a sweep, folded as they come: of a run that passed nothing stays but its key, so that ten thousand runs need
-//! hardly more memory than ten. Runs may come in any order, and more than once.
+//! Aggregates the results of a sweep as they arrive. Only the key of a passing run is kept, so ten thousand runs need
+//! hardly more memory than ten. Runs may arrive in any order, and more than once.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::line::{Key, Line};
 use super::summary::{Signature, Summary};
 use crate::table::Rows;
 
-/// What a sweep came to so far.
+/// The aggregated results of a sweep so far.
 #[derive(Default, Debug)]
 pub struct Fold {
     seen: Set<Key>,
@@ -24,7 +24,7 @@ pub struct Fold {
 }
 
 impl Fold {
-    /// Takes a finished run; one that was taken before counts for nothing.
+    /// Adds a finished run. Ignores a run that was already added.
     pub fn add(&mut self, line: &Line) {
         if !self.seen.insert(line.key) {
             return;
@@ -43,7 +43,7 @@ impl Fold {
         self.by_name.entry(name).or_default().add(line);
     }
 
-    /// The runs that were taken.
+    /// The keys of all added runs.
     pub fn seen(&self) -> &Set<Key> {
         &self.seen
     }
@@ -53,12 +53,12 @@ impl Fold {
         &self.failing
     }
 
-    /// What came of each scenario, or variant.
+    /// The counts of each scenario or variant.
     pub fn by_name(&self) -> &Map<String, Counts> {
         &self.by_name
     }
 
-    /// Sums up, of `total` runs.
+    /// Builds the summary of a sweep that has `total` runs when complete.
     pub fn summary(&self, total: u64) -> Summary {
         let whole = &self.whole;
         let unreached = |(name, counts): (&String, &Counts)| {
@@ -89,28 +89,27 @@ impl Fold {
     }
 }
 
-/// Counts over some runs. Times are whole nanoseconds: their sums do not depend on the order of the runs.
+/// Counts over some runs. Times are whole nanoseconds, so that their sums do not depend on the order of the runs.
 #[derive(Default, Debug)]
 pub struct Counts {
-    /// Runs.
     pub runs: u64,
     /// Runs that passed.
     pub passed: u64,
-    /// Wall time of all.
+    /// The wall time of all runs.
     pub wall: Duration,
-    /// Wall time of those that passed.
+    /// The wall time of the runs that passed.
     pub passed_wall: Duration,
     failed: u64,
     errors: u64,
     rechecked: u64,
     simulated: Duration,
     marks: Map<String, u64>,
-    /// Whether a mark that is wanted was reached.
+    /// Whether each mark of `expect.sometimes` was reached.
     wanted: Map<String, bool>,
     signatures: Map<String, Shown>,
 }
 
-/// A distinct failure, the key of the fastest run that shows it, and the wall time of all that do.
+/// The runs with one signature: their summary, the key of the fastest, and their total wall time.
 #[derive(Debug)]
 struct Shown {
     signature: Signature,
@@ -119,7 +118,7 @@ struct Shown {
 }
 
 impl Shown {
-    /// As this run shows it, which is not counted yet.
+    /// Starts a group with this run as its example, without counting the run.
     fn by(signature: String, line: &Line) -> Shown {
         let record = &line.record;
         let signature = Signature {
@@ -190,7 +189,7 @@ impl Counts {
     }
 }
 
-/// Seconds of a record; none of what no clock shows.
+/// Converts a record's seconds. A negative, infinite or NaN value becomes zero.
 fn duration(seconds: f64) -> Duration {
     Duration::try_from_secs_f64(seconds).unwrap_or_default()
 }
@@ -200,7 +199,7 @@ mod tests {
     use super::*;
     use crate::worker::{Broken, Job};
 
-    /// A run of `scenario` under `seed`: it passes, or it hangs.
+    /// Builds the result of a run that passes or hangs.
     fn line(scenario: &str, seed: u64, passes: bool) -> Line {
         let text = format!(
             "schema = 1\nname = \"{scenario}\"\nintent = \"i\"\nseed = {seed}\n[cluster]\nbrokers = 1\nzookeepers = 1\n\
@@ -247,7 +246,7 @@ mod tests {
         let kept = |seeds: u64| {
             let mut fold = fold(&(1_000..1_000 + seeds).map(|seed| line("s", seed, true)).collect::<Vec<_>>());
             assert_eq!(std::mem::take(&mut fold.seen).len() as u64, seeds);
-            // Numbers may be larger; there must not be more of them.
+            // Strip the digits: numbers may grow, but there must not be more of them.
             format!("{fold:?}")
                 .replace(|c: char| c.is_ascii_digit() || c == '.', "")
                 .replace("ns", "s")

@@ -1,4 +1,4 @@
-//! The runs of a sweep.
+//! Enumerates the runs of a sweep, and assigns them to shards.
 
 use std::ops::Range;
 use std::path::Path;
@@ -17,18 +17,15 @@ use crate::failure::Failure;
 pub struct Item<'a> {
     /// The scenario's file.
     pub file: &'a Path,
-    /// The scenario.
     pub scenario: &'a Scenario,
-    /// The seed.
     pub seed: u64,
-    /// Its position in the sweep.
     pub position: Position,
-    /// The words of the command that repeats it.
+    /// The command that repeats the run.
     pub again: String,
 }
 
 impl Item<'_> {
-    /// Its key, under which a finished run is found.
+    /// Returns the key under which the run's result is stored.
     pub fn key(&self) -> Result<Key, Failure> {
         key(self.scenario, self.seed)
     }
@@ -38,37 +35,37 @@ fn key(scenario: &Scenario, seed: u64) -> Result<Key, Failure> {
     Ok(Key::of(&scenario.resolve(seed, None)?.to_toml(), scenario.variant()))
 }
 
-/// Every scenario under every seed, seed by seed. An item is made when it is asked for: seeds need no memory.
+/// Every scenario with every seed, ordered by seed. Items are created on demand, so the number of seeds does not affect
+/// memory use.
 pub struct Items<'a> {
-    /// The scenarios, and the variants, with their files.
+    /// Each scenario or variant, with its file.
     pub scenarios: &'a [(&'a Path, Scenario)],
-    /// The seeds.
     pub seeds: Range<u64>,
-    /// Which part of how many.
+    /// I and N of `--shard I/N`.
     pub shard: (u64, u64),
-    /// What the command line changes.
+    /// The command line's changes to the scenarios.
     pub changes: &'a Changes,
 }
 
 impl<'a> Items<'a> {
-    /// How many there are in all parts.
+    /// Counts the runs of all shards.
     pub fn whole(&self) -> u64 {
         (self.seeds.end - self.seeds.start) * self.scenarios.len() as u64
     }
 
-    /// Which those are.
+    /// Returns the scenarios and seeds of the whole sweep.
     pub fn extent(&self) -> Result<Extent, Failure> {
         let scenarios = self.scenarios.iter().map(|(_, scenario)| key(scenario, 0)).collect::<Result<_, _>>()?;
         Ok(Extent { scenarios, seeds: (self.seeds.start, self.seeds.end) })
     }
 
-    /// How many there are in this part.
+    /// Counts the runs of this shard.
     pub fn len(&self) -> u64 {
         let (part, of) = self.shard;
         self.whole().saturating_sub(part).div_ceil(of)
     }
 
-    /// One of this part's, counted from 0.
+    /// Returns this shard's run at `index`.
     pub fn get(&self, place: u64) -> Option<Item<'a>> {
         if place >= self.len() {
             return None;
@@ -82,7 +79,7 @@ impl<'a> Items<'a> {
         Some(Item { file, scenario, seed, position, again })
     }
 
-    /// For each scenario its source, and whether the first scenario of its name has another source.
+    /// Returns each scenario's source, and whether the first scenario with its name has another source.
     pub fn sources(&self) -> Vec<(String, bool)> {
         let mut first_sources = Map::new();
         let source = |(file, scenario): &'a (&Path, Scenario)| {
@@ -93,7 +90,7 @@ impl<'a> Items<'a> {
         self.scenarios.iter().map(source).collect()
     }
 
-    /// All of this part's.
+    /// Iterates over this shard's runs.
     pub fn iter(&self) -> impl Iterator<Item = Item<'a>> + '_ {
         (0..self.len()).filter_map(|place| self.get(place))
     }

@@ -1,8 +1,9 @@
-//! JUnit XML: a suite for each scenario (or variant), a case for each distinct failure, so that a page of CI names each once.
+//! Writes JUnit XML with a suite per scenario or variant and a case per distinct failure, so that CI lists each failure
+//! once.
 //!
-//! GitLab and Jenkins compare cases by their names from run to run, so names hold no counts and no seeds. GitLab shows the
-//! body of a failure and not its message, Jenkins and most GitHub actions show both: so the body says it all. Every case
-//! has a time, which all of them add up.
+//! GitLab and Jenkins match cases by name from run to run, so names contain no counts or seeds. Jenkins and most GitHub
+//! actions show a failure's message and body, but GitLab shows only the body, so the body repeats everything. Every
+//! case has a time, which all of them add up.
 
 use std::path::Path;
 use std::time::Duration;

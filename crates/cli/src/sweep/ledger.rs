@@ -1,8 +1,9 @@
-//! The ledger: when each distinct failure was first and last seen, over all sweeps. One JSON object a line, one line a
-//! signature.
+//! Maintains the ledger, which records when each distinct failure was first and last seen over all sweeps. It has one
+//! JSON line per signature.
 //!
-//! A line remembers which runs it counted (16 digits of each run's key), so that a sweep that is resumed, reported again or
-//! merged counts nothing twice. It is updated when a sweep concludes: a killed one is entered by the command that resumes it.
+//! A line lists the runs that it counted (16 digits of each run's key), so that a sweep that is resumed, reported again
+//! or merged counts nothing twice. The ledger is updated when a sweep finishes; a killed sweep is recorded by the
+//! command that resumes it.
 
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -19,11 +20,10 @@ use crate::{encoding, input, output};
 pub struct Sighting {
     /// The day of the report, in UTC: `2026-03-01`.
     pub date: String,
-    /// The commit of the program that ran it.
+    /// The commit of the build.
     pub commit: String,
     /// `SCENARIO`, or `SCENARIO/VARIANT`.
     pub scenario: String,
-    /// The seed.
     pub seed: u64,
 }
 
@@ -32,36 +32,32 @@ pub struct Sighting {
 pub struct Fastest {
     /// `SCENARIO`, or `SCENARIO/VARIANT`.
     pub scenario: String,
-    /// The seed.
     pub seed: u64,
-    /// Its wall time.
+    /// The run's wall time.
     pub seconds: f64,
-    /// The command that repeats it.
+    /// The command that repeats the run.
     pub again: String,
 }
 
 /// A distinct failure.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Oracle, kind of evidence, place in the protocol.
+    /// The oracle, the kind of evidence and the protocol step.
     pub signature: String,
-    /// How many runs showed it, over all sweeps.
+    /// The number of runs with this signature, over all sweeps.
     pub count: u64,
-    /// The first.
     pub first: Sighting,
-    /// The last.
     pub last: Sighting,
-    /// The fastest.
     pub fastest: Fastest,
-    /// The runs that were counted.
+    /// The shortened keys of the runs that were counted.
     pub runs: Set<String>,
 }
 
-/// A run that did not pass: what the ledger asks of it.
+/// The data that the ledger needs about a run that did not pass.
 #[derive(Clone, Debug)]
 pub struct Failing {
     signature: String,
-    /// 16 digits of its key.
+    /// The first 16 digits of the run's key.
     run: String,
     commit: String,
     /// `SCENARIO`, or `SCENARIO/VARIANT`.
@@ -72,7 +68,7 @@ pub struct Failing {
 }
 
 impl Failing {
-    /// The run of this line, if it did not pass.
+    /// Returns `None` if the line's run passed.
     pub fn of(line: &Line) -> Option<Failing> {
         Some(Failing {
             signature: line.signature()?,
@@ -86,10 +82,11 @@ impl Failing {
     }
 }
 
-/// What the ledger knew of the failures of a sweep, by signature: the entry without this sweep's runs, if any.
+/// The entries, by signature, of a sweep's failures that other sweeps had already recorded, as they were before the
+/// update.
 pub type Known = Map<String, Entry>;
 
-/// All entries of a ledger; none if there is no file yet.
+/// Reads all entries of a ledger. A missing file is an empty ledger.
 pub fn read(path: &Path) -> Result<Map<String, Entry>, Failure> {
     input::file::protect(path);
     if !path.exists() {
@@ -108,7 +105,7 @@ pub fn read(path: &Path) -> Result<Map<String, Entry>, Failure> {
     Ok(entries)
 }
 
-/// Enters the failures of a sweep, and tells what was known of them from other sweeps.
+/// Records the failures of a sweep, and returns those already known from other sweeps.
 pub fn update(path: &Path, failing: &[Failing], now: SystemTime) -> Result<Known, Failure> {
     if failing.is_empty() {
         return Ok(Known::new());
@@ -125,7 +122,7 @@ pub fn update(path: &Path, failing: &[Failing], now: SystemTime) -> Result<Known
 
 fn enter(entries: &mut Map<String, Entry>, failing: &[Failing], date: &str) -> Known {
     let own: Set<String> = failing.iter().map(|it| it.run.clone()).collect();
-    // What is known comes from other sweeps: to report one twice makes none of its failures older.
+    // Only runs of other sweeps make a failure known, so reporting a sweep twice leaves its failures new.
     let elsewhere = entries.iter().filter(|(_, entry)| !entry.runs.is_subset(&own));
     let before: Known = elsewhere.map(|(signature, entry)| (signature.clone(), entry.clone())).collect();
     let mut failing: Vec<&Failing> = failing.iter().collect();
@@ -156,7 +153,7 @@ fn enter(entries: &mut Map<String, Entry>, failing: &[Failing], date: &str) -> K
     known
 }
 
-/// `new`, or since when a failure is known.
+/// Returns `new`, or says since when a failure is known.
 pub fn age(known: &Known, signature: &str) -> String {
     match known.get(signature) {
         None => "new".into(),
@@ -167,7 +164,7 @@ pub fn age(known: &Known, signature: &str) -> String {
     }
 }
 
-/// A day in UTC, by Howard Hinnant's civil-from-days.
+/// Formats the UTC date, using Howard Hinnant's `civil_from_days` algorithm.
 fn date(now: SystemTime) -> String {
     let days = now.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs() / 86_400) + 719_468;
     let (era, of_era) = (days / 146_097, days % 146_097);

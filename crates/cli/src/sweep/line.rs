@@ -1,4 +1,5 @@
-//! What is kept of one finished seed: a line of `results.jsonl`, from which a sweep resumes and shards merge.
+//! Defines a line of `results.jsonl`, the stored result of one run. Sweeps resume and shards are merged from these
+//! lines.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,13 +15,13 @@ use crate::worker::{Broken, COMMIT, Job};
 /// The file of a sweep's results.
 pub const RESULTS: &str = "results.jsonl";
 
-/// Names what was run: a hash of the plan and the build. Equal keys are the same run.
+/// Identifies a run by a hash of its plan, its variant and the build.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Key(u128);
 
 impl Key {
-    /// The key of a plan.
+    /// Hashes a plan's TOML, the variant's name and this build's commit.
     pub fn of(plan: &str, variant: Option<&str>) -> Key {
         let hash = |start| fnv(start, plan.bytes().chain(COMMIT.bytes()).chain(variant.unwrap_or_default().bytes()));
         Key(u128::from(hash(0xcbf2_9ce4_8422_2325)) << 64 | u128::from(hash(0x84222325cbf29ce4)))
@@ -61,32 +62,30 @@ pub struct Position {
     pub scenario: usize,
 }
 
-/// A finished seed.
+/// The stored result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Line {
-    /// Names what was run.
     pub key: Key,
-    /// The commit of the program that ran it.
+    /// The commit of the build.
     #[serde(default)]
     pub commit: String,
     /// The scenario's file.
     pub file: String,
-    /// The marks that the scenario wants to see over a sweep.
+    /// The marks that the scenario expects some run of the sweep to reach.
     pub sometimes: Vec<String>,
-    /// The runs of the whole sweep.
+    /// The number of runs in the whole sweep.
     pub total: u64,
-    /// Which these are; older programs told only how many.
+    /// The scenarios and seeds of the whole sweep. Older builds recorded only `total`.
     #[serde(default)]
     pub extent: Extent,
-    /// The run's position in the sweep. Older programs did not record it.
+    /// The run's position in the sweep. Older builds did not record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<Position>,
     /// Whether an earlier scenario of the sweep, from another file, has the same name.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub name_is_taken: bool,
-    /// Whether a second run gave the same fingerprint, where there was one.
+    /// Whether a second run gave the same fingerprint. `None` if the run was not repeated.
     pub same: Option<bool>,
-    /// What came of it.
     pub record: RunRecord,
 }
 
@@ -97,19 +96,19 @@ impl Line {
         if self.name_is_taken { format!("{name} ({})", self.file) } else { name.clone() }
     }
 
-    /// What was run, as people call it: `SCENARIO`, or `SCENARIO/VARIANT`.
+    /// The run's display name: `SCENARIO` or `SCENARIO/VARIANT`.
     pub fn name(&self) -> String {
         let scenario = self.scenario();
         self.record.variant.as_ref().map_or(scenario.clone(), |variant| format!("{scenario}/{variant}"))
     }
 
-    /// The signature under which a failure is filed; `None` if the run passed.
+    /// The signature by which the failure is grouped. `None` if the run passed.
     pub fn signature(&self) -> Option<String> {
         self.record.signature()
     }
 }
 
-/// The record of a run that gave none.
+/// Builds the record of a run for which the worker returned no report.
 pub fn broken(plan: &Plan, job: &Job, how: &Broken) -> RunRecord {
     let violation = ViolationRecord {
         oracle: "broken".into(),
@@ -150,7 +149,7 @@ pub fn broken(plan: &Plan, job: &Job, how: &Broken) -> RunRecord {
     }
 }
 
-/// The results of a folder, written line by line: what was finished survives whatever ends the sweep.
+/// A sweep's results file. Lines are appended as runs finish, so they survive if the sweep is killed.
 pub type Results = Lines<Line>;
 
 /// A record that the tests of several commands share.
@@ -160,7 +159,7 @@ pub mod examples {
 
     use super::*;
 
-    /// A run that did not end.
+    /// Builds the record of a run that timed out.
     pub fn hung() -> RunRecord {
         let again = "odradek run x.toml --seed 1".into();
         let job = Job { plan: String::new(), trace: trace::Mode::None, trace_file: None, variant: None, again };

@@ -1,4 +1,5 @@
-//! A summary in Markdown, for the page of a CI job. GitHub shows what is appended to the file that `GITHUB_STEP_SUMMARY` names.
+//! Writes a sweep's summary as Markdown for a CI job. GitHub shows the file that `GITHUB_STEP_SUMMARY` names on the
+//! job's page.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -9,7 +10,7 @@ use super::ledger::{self, Known};
 use super::summary::Summary;
 use crate::{output, table};
 
-/// Appends the summary where a CI job wants one. That it cannot be written fails no sweep.
+/// Appends the summary to `GITHUB_STEP_SUMMARY`, if it is set. A write error is only a warning.
 pub fn append(summary: &Summary, program: &str, known: &Known) {
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|path| !path.is_empty()) else { return };
     if let Err(failure) = output::append(Path::new(&path), &text(summary, program, known)) {
@@ -67,7 +68,7 @@ fn text(summary: &Summary, program: &str, known: &Known) -> String {
     text
 }
 
-/// Text that is shown as it is, and stays within a cell of a table.
+/// Escapes text so that it is shown literally and stays within its table cell.
 fn cell(text: &str) -> String {
     let escape = |character| match character {
         '\\' | '|' | '`' | '*' | '_' | '~' | '[' | ']' | '<' | '&' | '$' => format!("\\{character}"),
@@ -89,7 +90,7 @@ fn block(text: &str) -> String {
     format!("{fence}\n{}\n{fence}", text.trim_end_matches('\n'))
 }
 
-/// At least `least` backticks, and more than `text` has in a row.
+/// Returns at least `min` backticks, and more than `text` has in a row.
 fn backticks(text: &str, least: usize) -> String {
     let longest = text.split(|character| character != '`').map(str::len).max().unwrap_or(0);
     "`".repeat(least.max(longest + 1))

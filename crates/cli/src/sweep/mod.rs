@@ -1,4 +1,4 @@
-//! Sweeps: many seeds, each distinct failure named once.
+//! Runs many seeds and groups their failures by signature.
 
 pub mod coverage;
 pub mod extent;

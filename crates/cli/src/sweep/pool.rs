@@ -1,4 +1,4 @@
-//! Worker processes at work: each thread holds one process and takes the next item when it is free.
+//! Runs a sweep on a pool of worker processes. Each thread owns one process and takes the next item when it is free.
 
 use std::path::Path;
 use std::sync::Mutex;
@@ -17,30 +17,30 @@ use crate::directory::{DIGEST, Draft, Location, PLAN, VERDICT};
 use crate::failure::Failure;
 use crate::worker::{Broken, COMMIT, Job, Report, Worker};
 
-/// Every so many seeds one is run twice.
+/// A passing seed that is a multiple of this is run twice, to check determinism.
 const RECHECK: u64 = 20;
-/// So many failures of a signature keep their trace.
+/// The number of failing runs per signature that keep a trace.
 const TRACES: usize = 3;
 
-/// How to work.
 pub struct Work<'a> {
-    /// How many processes.
+    /// The number of worker processes.
     pub jobs: usize,
-    /// How long one run may take.
+    /// The maximum wall time of one run.
     pub limit: Duration,
-    /// When to take no more items.
+    /// No run is started after this time.
     pub deadline: Option<Instant>,
     /// Whether to stop after the first failure.
     pub fail_fast: bool,
-    /// Where failing runs go.
+    /// The folder for the directories of failing runs.
     pub out: &'a Path,
-    /// What the whole sweep covers.
+    /// The scenarios and seeds of the whole sweep.
     pub extent: &'a Extent,
     /// See [`Items::sources`].
     pub sources: &'a [(String, bool)],
 }
 
-/// Works off the items that are not `known`; gives every line to `take`, in the order in which they are finished.
+/// Runs the items that are not in `known`. Passes each result to `on_result` as it finishes, and `None` for each
+/// skipped item.
 pub fn work(
     items: &Items<'_>,
     work: &Work<'_>,
@@ -58,7 +58,7 @@ pub fn work(
                 let failed = one_process(items, work, known, next, stop, traced, &sender);
                 if let Err(failure) = failed {
                     stop.store(true, Ordering::Relaxed);
-                    // The receiver is gone only when another failure ends the sweep already.
+                    // Sending fails only if another error is already ending the sweep.
                     let _ = sender.send(Err(failure));
                 }
             });
@@ -148,7 +148,8 @@ fn one_process(
     Ok(())
 }
 
-/// Runs a failing seed again with a full trace and keeps its run directory. Gives whether the fingerprint was the same.
+/// Writes the directory of a failing run. If `traced`, repeats the run with a full trace and returns whether the
+/// fingerprint was the same.
 fn keep_failure(
     worker: &mut Worker,
     work: &Work<'_>,
@@ -159,7 +160,7 @@ fn keep_failure(
 ) -> Result<Option<bool>, Failure> {
     let record = &line.record;
     let location = Location::below(work.out, &record.scenario, record.variant.as_deref(), record.seed, source.into());
-    // The other scenario of this name may be running the same seed, and not have written its directory yet.
+    // The other scenario with this name may be running the same seed, and may not have written its directory yet.
     let location =
         if line.name_is_taken { location.with_suffix(work.out) } else { location.or_with_suffix(work.out, &job.plan) };
     let draft = Draft::for_plan(&location.directory, &job.plan)?;

@@ -1,4 +1,4 @@
-//! What a sweep came to: counts, each distinct failure once, marks, determinism.
+//! Summarizes a sweep: counts, distinct failures, marks and determinism checks.
 
 use std::fmt::Write as _;
 
@@ -12,11 +12,11 @@ use crate::table::{self, Row};
 /// A distinct failure.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Signature {
-    /// Oracle, kind of evidence, place in the protocol.
+    /// The oracle, the kind of evidence and the protocol step.
     pub signature: String,
     /// The scenario of the fastest run, `SCENARIO/VARIANT` for a variant.
     pub scenario: String,
-    /// How many runs show it.
+    /// The number of runs with this signature.
     pub count: u64,
     /// The lowest seed that shows it.
     pub first_seed: u64,
@@ -24,9 +24,9 @@ pub struct Signature {
     pub fastest_seed: u64,
     /// That run's wall time.
     pub fastest_seconds: f64,
-    /// What happened in the fastest run.
+    /// The reason for the fastest run's verdict.
     pub summary: String,
-    /// The command that repeats the fastest.
+    /// The arguments that repeat the fastest run, without the program's name.
     pub again: String,
 }
 
@@ -40,29 +40,29 @@ pub struct Summary {
     pub schema: u32,
     /// Runs that finished.
     pub runs: u64,
-    /// Of how many.
+    /// The number of runs in the complete sweep.
     pub total: u64,
-    /// Runs without which the sweep cannot pass: all of them, or those of a shard.
+    /// Messages about missing runs, of the whole sweep or of a shard. Any entry fails the sweep.
     #[serde(default)]
     pub missing: Vec<String>,
     /// Runs that passed.
     pub passed: u64,
     /// Runs in which an expectation failed.
     pub failed: u64,
-    /// Runs that broke: hung, aborted, ran out of memory.
+    /// Runs that hung, aborted or ran out of memory.
     pub errors: u64,
     /// Distinct failures, the most frequent first.
     pub signatures: Vec<Signature>,
-    /// What came of each variant; empty where no scenario has any.
+    /// The results of each variant. Empty if no scenario has variants.
     #[serde(default)]
     pub variants: Vec<Row>,
     /// Marks reached, with their counts.
     pub marks: Map<String, u64>,
-    /// Marks that a scenario wants to see and no run reached: `SCENARIO: MARK`.
+    /// Marks that a scenario expects and no run reached: `SCENARIO: MARK`.
     pub unreached_marks: Vec<String>,
     /// Runs that gave another fingerprint when repeated: `SCENARIO seed N`.
     pub mismatches: Vec<String>,
-    /// How many.
+    /// The length of `mismatches`.
     pub fingerprint_mismatches: u64,
     /// How many runs were repeated.
     pub rechecked: u64,
@@ -73,12 +73,12 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Whether every seed was run: only then an unreached mark says something.
+    /// Whether every seed was run. Only then does an unreached mark fail the sweep.
     pub fn is_complete(&self) -> bool {
         self.runs >= self.total
     }
 
-    /// What the sweep came to.
+    /// Returns the sweep's exit status.
     pub fn status(&self) -> Status {
         let marks = self.is_complete() && !self.unreached_marks.is_empty();
         let lacks_runs = self.runs == 0 || !self.missing.is_empty();
@@ -89,7 +89,7 @@ impl Summary {
         }
     }
 
-    /// The verdict in words.
+    /// Returns the verdict as printed, such as `PASS`.
     pub fn word(&self) -> &'static str {
         match self.status() {
             Status::Good if self.is_complete() => "PASS",
@@ -99,7 +99,7 @@ impl Summary {
         }
     }
 
-    /// For people, with what the ledger knows of the failures.
+    /// Renders the summary for a terminal, with each failure's history from the ledger.
     pub fn text(&self, program: &str, known: &Known) -> String {
         let mut text = String::new();
         let speed = self.simulated_seconds / self.core_seconds.max(1e-9);
