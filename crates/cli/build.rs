@@ -11,11 +11,11 @@ use std::{env, fs};
 fn main() {
     println!("cargo::rerun-if-changed=../../.git/HEAD");
     println!("cargo::rerun-if-changed=../../.git/refs/heads");
-    let answer = Command::new("git").args(["rev-parse", "--short=12", "HEAD"]).output();
-    let commit = answer.ok().filter(|answer| answer.status.success());
-    let commit = commit.and_then(|answer| String::from_utf8(answer.stdout).ok()).unwrap_or_else(|| "unknown".into());
+    let output = Command::new("git").args(["rev-parse", "--short=12", "HEAD"]).output();
+    let commit = output.ok().filter(|output| output.status.success());
+    let commit = commit.and_then(|output| String::from_utf8(output.stdout).ok()).unwrap_or_else(|| "unknown".into());
     println!("cargo::rustc-env=ODRADEK_COMMIT={}", commit.trim());
-    scenarios();
+    generate_scenario_table();
     // Full RELRO, which .cargo/config.toml does not request from rustc: all symbols are bound at startup, and their
     // table then becomes read-only.
     if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux") {
@@ -24,7 +24,7 @@ fn main() {
 }
 
 /// Generates the table that `builtin.rs` includes: each scenario's name and text.
-fn scenarios() {
+fn generate_scenario_table() {
     // `scenarios` is a symlink to the repository's folder, so that a source distribution of this package contains the
     // files.
     println!("cargo::rerun-if-changed=scenarios");
@@ -32,20 +32,20 @@ fn scenarios() {
     let mut files = Vec::new();
     collect(&root, &mut files);
     files.sort();
-    let mut table = "static SHIPPED: &[(&str, &str)] = &[\n".to_owned();
+    let mut table = "static BUILTIN: &[(&str, &str)] = &[\n".to_owned();
     for file in files {
-        let parts = file.strip_prefix(&root).expect("it lies there").with_extension("");
+        let parts = file.strip_prefix(&root).expect("the file is below the scenarios folder").with_extension("");
         let name = parts.iter().map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/");
-        writeln!(table, "    ({name:?}, include_str!({file:?})),").expect("a String takes all");
+        writeln!(table, "    ({name:?}, include_str!({file:?})),").expect("writing to a string cannot fail");
     }
     table.push_str("];\n");
-    let out = env::var("OUT_DIR").expect("cargo names it");
-    fs::write(Path::new(&out).join("shipped.rs"), table).expect("it can be written");
+    let out = env::var("OUT_DIR").expect("cargo sets OUT_DIR");
+    fs::write(Path::new(&out).join("builtin.rs"), table).expect("OUT_DIR is writable");
 }
 
 fn collect(folder: &Path, files: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(folder).expect("it can be listed") {
-        let path = entry.expect("it can be listed").path();
+    for entry in fs::read_dir(folder).expect("the scenarios folder is readable") {
+        let path = entry.expect("the scenarios folder is readable").path();
         if path.is_dir() {
             collect(&path, files);
         } else if path.extension().is_some_and(|extension| extension == "toml") {

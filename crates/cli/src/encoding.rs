@@ -12,8 +12,8 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
     if utf_32.iter().any(|mark| bytes.starts_with(mark)) {
         return Err("this is UTF-32; save it as UTF-8".into());
     }
-    let marked = Encoding::for_bom(bytes);
-    if marked.is_none() && bytes.contains(&0) {
+    let bom = Encoding::for_bom(bytes);
+    if bom.is_none() && bytes.contains(&0) {
         let pairs = bytes.chunks_exact(2);
         let is_wide = pairs.clone().filter(|pair| pair.contains(&0)).count() * 2 > pairs.len();
         return Err(match is_wide {
@@ -21,9 +21,9 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
             false => "this is no text: it holds zero bytes".into(),
         });
     }
-    let (encoding, mark) = marked.unwrap_or((UTF_8, 0));
+    let (encoding, mark) = bom.unwrap_or((UTF_8, 0));
     let text = encoding.decode_without_bom_handling_and_without_replacement(&bytes[mark..]);
-    let text = text.ok_or_else(|| refused(bytes, encoding))?;
+    let text = text.ok_or_else(|| describe_invalid(bytes, encoding))?;
     Ok(match text.contains('\r') {
         true => text.replace("\r\n", "\n").replace('\r', "\n"),
         false => text.into_owned(),
@@ -39,11 +39,11 @@ pub fn decode_properties(bytes: &[u8]) -> Result<String, String> {
     if !is_latin_1 {
         return decode(bytes);
     }
-    let unmarked = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    decode(encoding_rs::mem::decode_latin1(unmarked).as_bytes())
+    let without_bom = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+    decode(encoding_rs::mem::decode_latin1(without_bom).as_bytes())
 }
 
-fn refused(bytes: &[u8], encoding: &'static Encoding) -> String {
+fn describe_invalid(bytes: &[u8], encoding: &'static Encoding) -> String {
     if encoding == UTF_16LE || encoding == UTF_16BE {
         return format!("this is damaged {}: a character is cut in half; save it as UTF-8", encoding.name());
     }
@@ -62,7 +62,7 @@ mod tests {
     const TEXT: &str = "intent = \"Grüße, 안녕\"\nbrokers = 3\n";
 
     #[test]
-    fn a_text_reads_the_same_however_an_editor_saved_it() {
+    fn utf_8_and_utf_16_with_any_line_ending_decode_to_the_same_text() {
         let windows = TEXT.replace('\n', "\r\n");
         let wide = |text: &str, mark: u16, bytes: fn(u16) -> [u8; 2]| {
             std::iter::once(mark).chain(text.encode_utf16()).flat_map(bytes).collect::<Vec<u8>>()
@@ -79,14 +79,14 @@ mod tests {
     }
 
     #[test]
-    fn properties_may_be_in_latin_1_too() {
+    fn properties_decode_from_latin_1_and_utf_8() {
         for saved in [&b"# r\xe9plication\r\n"[..], "# réplication\n".as_bytes()] {
             assert_eq!(decode_properties(saved).as_deref(), Ok("# réplication\n"));
         }
     }
 
     #[test]
-    fn another_encoding_is_refused_by_its_name() {
+    fn an_unsupported_encoding_is_named_in_the_error() {
         let korean = encoding_rs::EUC_KR.encode("# 리더가 사라졌습니다. 아직 아무도 모릅니다.\n").0.into_owned();
         let german = b"schema = 1\n# Die Gr\xfc\xdfe der Partition \xe4ndert sich\n".to_vec();
         let bare: Vec<u8> = "schema = 1\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -98,8 +98,8 @@ mod tests {
             (vec![0xff, 0xfe, b's'], "damaged UTF-16LE"),
             (b"\x28\xb5\x2f\xfd\x00\x58".to_vec(), "no text"),
         ] {
-            let refused = decode(&bytes).expect_err(name);
-            assert!(refused.contains(name), "{refused}");
+            let error = decode(&bytes).expect_err(name);
+            assert!(error.contains(name), "{error}");
         }
     }
 }

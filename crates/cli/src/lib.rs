@@ -6,7 +6,7 @@
 #![deny(clippy::print_stderr, clippy::print_stdout)]
 
 /// Writes an escaped line to standard error. A closed pipe (`2>&1 | head`) does not stop the command.
-macro_rules! tell {
+macro_rules! errln {
     ($($line:tt)*) => {{
         let line = ::state::printable(&format!($($line)*)) + "\n";
         let _ = std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes());
@@ -19,11 +19,12 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 mod arguments;
 mod bench;
+mod builtin;
 mod commands;
 mod directory;
 mod encoding;
+mod error;
 mod export;
-mod failure;
 mod input;
 mod kafka;
 mod likelihood;
@@ -33,7 +34,6 @@ mod progress;
 mod report;
 mod result;
 mod settings_file;
-mod shipped;
 mod shrinking;
 mod source;
 mod story;
@@ -46,7 +46,7 @@ use std::process::ExitCode;
 use sim::Verdict;
 
 use arguments::Command;
-use failure::Failure;
+use error::CliError;
 use settings_file::SettingsFile;
 
 /// The exit status of a command. Scripts rely on these values.
@@ -80,20 +80,20 @@ pub fn main() -> ExitCode {
         Ok(arguments) => arguments,
         // The message quotes arguments and files, so it is escaped like all other output.
         Err(error) if error.use_stderr() => {
-            tell!("{}", error.to_string().trim_end());
+            errln!("{}", error.to_string().trim_end());
             return ExitCode::from(Status::BadInput as u8);
         }
         Err(help) => help.exit(),
     };
     match dispatch(arguments.command) {
         Ok(status) => ExitCode::from(status as u8),
-        Err(failure) => {
+        Err(error) => {
             // A closed pipe (`odradek show ... | head`) is not an error. Commands whose exit status reports a result
             // write through `output::stdout`, which ignores it.
-            if !failure.is_broken_pipe() {
-                tell!("{failure}");
+            if !error.is_broken_pipe() {
+                errln!("{error}");
             }
-            ExitCode::from(failure.status() as u8)
+            ExitCode::from(error.status() as u8)
         }
     }
 }
@@ -111,8 +111,8 @@ fn settings_files(command: &Command) -> &[SettingsFile] {
     }
 }
 
-fn dispatch(command: Command) -> Result<Status, Failure> {
-    settings_files(&command).iter().for_each(SettingsFile::tell);
+fn dispatch(command: Command) -> Result<Status, CliError> {
+    settings_files(&command).iter().for_each(SettingsFile::warn_of_unapplied);
     match command {
         Command::Run(run) => commands::run::run(&run),
         Command::Plan(plan) => commands::plan::plan(&plan),

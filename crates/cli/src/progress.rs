@@ -7,14 +7,14 @@ use indicatif::{ProgressBar, ProgressStyle};
 use scenario::Plan;
 
 /// The default interval between plain progress lines.
-const SAY: u64 = 10;
+const DEFAULT_INTERVAL_SECONDS: u64 = 10;
 /// Overrides the interval. The visualizer shortens it and shows the last line.
-const OWN: &str = "ODRADEK_PROGRESS_SECONDS";
+const INTERVAL_ENV: &str = "ODRADEK_PROGRESS_SECONDS";
 
 /// Returns the interval between plain progress lines.
 pub fn interval() -> Duration {
-    let wanted = std::env::var(OWN).ok().and_then(|seconds| seconds.parse().ok());
-    Duration::from_secs(wanted.unwrap_or(SAY))
+    let configured = std::env::var(INTERVAL_ENV).ok().and_then(|seconds| seconds.parse().ok());
+    Duration::from_secs(configured.unwrap_or(DEFAULT_INTERVAL_SECONDS))
 }
 
 fn bar(length: u64, template: &str) -> Option<ProgressBar> {
@@ -23,20 +23,20 @@ fn bar(length: u64, template: &str) -> Option<ProgressBar> {
 }
 
 /// Prints at most one line per interval.
-struct Plain {
+struct LineThrottle {
     last: Instant,
     interval: Duration,
 }
 
-impl Plain {
-    fn new() -> Plain {
-        Plain { last: Instant::now(), interval: interval() }
+impl LineThrottle {
+    fn new() -> LineThrottle {
+        LineThrottle { last: Instant::now(), interval: interval() }
     }
 
-    fn say(&mut self, line: impl FnOnce() -> String) {
+    fn print(&mut self, line: impl FnOnce() -> String) {
         if self.last.elapsed() >= self.interval {
             self.last = Instant::now();
-            tell!("{}", line());
+            errln!("{}", line());
         }
     }
 }
@@ -44,8 +44,8 @@ impl Plain {
 /// Shows how many runs of a sweep have finished.
 pub struct SweepProgress {
     bar: Option<ProgressBar>,
-    plain: Plain,
-    began: Instant,
+    throttle: LineThrottle,
+    started: Instant,
     done: u64,
     total: u64,
 }
@@ -54,20 +54,20 @@ impl SweepProgress {
     /// Starts the display for `total` runs.
     pub fn new(total: u64) -> SweepProgress {
         let bar = bar(total, "{bar:30} {pos}/{len}  {per_sec}  {eta} left  {msg}");
-        SweepProgress { bar, plain: Plain::new(), began: Instant::now(), done: 0, total }
+        SweepProgress { bar, throttle: LineThrottle::new(), started: Instant::now(), done: 0, total }
     }
 
     /// Counts one finished run. `failed` is the number of failed runs so far.
     pub fn step(&mut self, failed: u64) {
         self.done += 1;
-        let (done, total, began) = (self.done, self.total, self.began);
+        let (done, total, started) = (self.done, self.total, self.started);
         match &self.bar {
             Some(bar) => {
                 bar.inc(1);
                 bar.set_message(format!("{failed} failed"));
             }
-            None => self.plain.say(|| {
-                let rate = done as f64 / began.elapsed().as_secs_f64().max(1e-9);
+            None => self.throttle.print(|| {
+                let rate = done as f64 / started.elapsed().as_secs_f64().max(1e-9);
                 let left = (total.saturating_sub(done)) as f64 / rate.max(1e-9);
                 format!("{done} of {total} runs, {failed} failed, {rate:.1}/s, {left:.0} s left")
             }),
@@ -83,8 +83,8 @@ impl SweepProgress {
 /// Shows the progress of one run on its own clock, simulated or real.
 pub struct RunProgress {
     bar: Option<ProgressBar>,
-    plain: Plain,
-    what: String,
+    throttle: LineThrottle,
+    label: String,
     /// The planned length of the run, in seconds.
     end: u64,
     /// Printed after the seconds: "simulated" or "on real sockets".
@@ -93,30 +93,30 @@ pub struct RunProgress {
 
 impl RunProgress {
     /// Starts the display for a simulated run.
-    pub fn new(what: String, plan: &Plan) -> RunProgress {
-        RunProgress::counting(what, plan, "simulated")
+    pub fn new(label: String, plan: &Plan) -> RunProgress {
+        RunProgress::with_clock_label(label, plan, "simulated")
     }
 
     /// Starts the display for a run on real sockets.
-    pub fn really(what: String, plan: &Plan) -> RunProgress {
-        RunProgress::counting(what, plan, "on real sockets")
+    pub fn real_time(label: String, plan: &Plan) -> RunProgress {
+        RunProgress::with_clock_label(label, plan, "on real sockets")
     }
 
-    fn counting(what: String, plan: &Plan, seconds: &'static str) -> RunProgress {
+    fn with_clock_label(label: String, plan: &Plan, seconds: &'static str) -> RunProgress {
         let end = plan.phases.end().millis().div_ceil(1_000);
         let bar = bar(end, &format!("{{msg}}  [{{bar:30}}] {{pos}} s of {{len}} s {seconds}"));
-        let bar = bar.map(|bar| bar.with_message(what.clone()));
-        RunProgress { bar, plain: Plain::new(), what, end, seconds }
+        let bar = bar.map(|bar| bar.with_message(label.clone()));
+        RunProgress { bar, throttle: LineThrottle::new(), label, end, seconds }
     }
 
     /// Updates the display to the run's current time.
     pub fn reached(&mut self, time: Duration) {
         // Reading the records back after the last phase takes the clock past the planned end.
         let reached = time.as_secs().min(self.end);
-        let (what, end, seconds) = (&self.what, self.end, self.seconds);
+        let (label, end, seconds) = (&self.label, self.end, self.seconds);
         match &self.bar {
             Some(bar) => bar.set_position(reached),
-            None => self.plain.say(|| format!("{what}: {reached} s of {end} s {seconds}")),
+            None => self.throttle.print(|| format!("{label}: {reached} s of {end} s {seconds}")),
         }
     }
 

@@ -7,7 +7,7 @@ use scenario::{Destination, Properties, Scenario, ScenarioError, Scope};
 use serve::ClusterSettings;
 
 use crate::arguments::Serve;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::{encoding, input};
 
 /// A parsed properties file.
@@ -25,15 +25,15 @@ impl SettingsFile {
     /// If the file cannot be read, or Kafka would reject one of its lines.
     pub fn read(argument: &str) -> Result<SettingsFile, String> {
         let (destination, file) = Destination::split(argument);
-        let unread = |failure: Failure| {
+        let read_error = |error: CliError| {
             // clap adds its own "error: " prefix.
-            let why = failure.to_string().trim_start_matches("error: ").to_owned();
+            let why = error.to_string().trim_start_matches("error: ").to_owned();
             match destination == Destination::CLUSTER && file.contains('=') {
                 true => format!("{why}\nhelp: topic.NAME, producer.NAME or consumer.NAME can stand before `=`"),
                 false => why,
             }
         };
-        let bytes = input::file::bytes(Path::new(file), input::file::TEXT_LIMIT).map_err(unread)?;
+        let bytes = input::file::bytes(Path::new(file), input::file::TEXT_LIMIT).map_err(read_error)?;
         let text = encoding::decode_properties(&bytes).map_err(|reason| format!("{file}: {reason}"))?;
         let properties = Properties::parse(&text, destination.scope).map_err(|(line, problem)| {
             let help = problem.help.map(|help| format!("\nhelp: {help}")).unwrap_or_default();
@@ -65,7 +65,7 @@ impl SettingsFile {
         let mut printed = BTreeSet::new();
         for warning in scenarios.iter().flat_map(|scenario| self.properties.conflicts(file, path, scenario)) {
             if printed.insert(warning.to_string()) {
-                tell!("warning: {warning}");
+                errln!("warning: {warning}");
             }
         }
     }
@@ -75,51 +75,55 @@ impl SettingsFile {
     ///
     /// # Errors
     /// If the file is meant for a topic or a client.
-    pub fn of_brokers(&self, serve: &Serve) -> Result<Vec<String>, Failure> {
+    pub fn broker_settings(&self, serve: &Serve) -> Result<Vec<String>, CliError> {
         let (properties, (path, file)) = (&self.properties, self.path_and_file());
         if path != Destination::CLUSTER.path {
-            return Err(Failure::input(format!("error: --properties {}: only a scenario has {path}", self.argument)));
+            return Err(CliError::input(format!("error: --properties {}: only a scenario has {path}", self.argument)));
         }
         // `serve` also has some settings that a scenario lacks, such as max.connections.
-        let is_own = |name: &str| {
+        let is_serve_only = |name: &str| {
             ClusterSettings::has(name)
                 && !scenario::setting(Scope::Cluster, name).is_some_and(scenario::Setting::implemented)
         };
-        self.list(properties.not_simulated.iter().filter(|name| !is_own(name)));
-        for warning in properties.warnings_except(file, is_own) {
-            tell!("warning: {warning}");
+        self.print_not_simulated(properties.not_simulated.iter().filter(|name| !is_serve_only(name)));
+        for warning in properties.warnings_except(file, is_serve_only) {
+            errln!("warning: {warning}");
         }
-        let (shared, lacking): (Vec<_>, Vec<_>) =
+        let (shared, unsupported): (Vec<_>, Vec<_>) =
             properties.simulated.iter().partition(|(name, _)| ClusterSettings::has(name));
-        for (name, _) in lacking {
-            tell!("warning: {file}: `{name}` is not applied by `serve`, and may change the result");
+        for (name, _) in unsupported {
+            errln!("warning: {file}: `{name}` is not applied by `serve`, and may change the result");
         }
         if let Some(topology) = properties.topology
             && let Some(difference) = topology.difference(serve.zookeepers, serve.controllers, false)
         {
             let (line, key, count) = (topology.line, topology.key(), topology.count.unwrap_or(3));
-            tell!("warning: {file}:{line}: {difference}\nhelp: --{key} {count} starts as many, as nodes of their own");
+            errln!("warning: {file}:{line}: {difference}\nhelp: --{key} {count} starts as many, as nodes of their own");
         }
-        let own = properties.given.iter().filter(|(name, _)| is_own(name)).map(|(name, text)| format!("{name}={text}"));
-        Ok(shared.into_iter().map(|(name, value)| format!("{name}={value}")).chain(own).collect())
+        let serve_only = properties
+            .given
+            .iter()
+            .filter(|(name, _)| is_serve_only(name))
+            .map(|(name, text)| format!("{name}={text}"));
+        Ok(shared.into_iter().map(|(name, value)| format!("{name}={value}")).chain(serve_only).collect())
     }
 
     /// Prints the settings that are not applied to a scenario: the harmless ones in a list, and a warning for each of the others.
-    pub fn tell(&self) {
+    pub fn warn_of_unapplied(&self) {
         let file = self.path_and_file().1;
         if self.properties.is_librdkafka {
-            tell!("{file}: has librdkafka's names, so its defaults apply (client = \"librdkafka\")");
+            errln!("{file}: has librdkafka's names, so its defaults apply (client = \"librdkafka\")");
         }
-        self.list(self.properties.not_simulated.iter());
+        self.print_not_simulated(self.properties.not_simulated.iter());
         for warning in self.properties.warnings(file) {
-            tell!("warning: {warning}");
+            errln!("warning: {warning}");
         }
     }
 
-    fn list<'a>(&self, harmless: impl Iterator<Item = &'a String>) {
+    fn print_not_simulated<'a>(&self, harmless: impl Iterator<Item = &'a String>) {
         let harmless: Vec<&str> = harmless.map(String::as_str).collect();
         if !harmless.is_empty() {
-            tell!("{}: not simulated: {}", self.argument, harmless.join(", "));
+            errln!("{}: not simulated: {}", self.argument, harmless.join(", "));
         }
     }
 }

@@ -3,35 +3,40 @@
 use std::time::Duration;
 
 use scenario::Plan;
-use shrink::{Runner, Search, Trial};
+use shrink::{Runner, Search, ShrinkTarget};
 
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::worker::{Job, Worker};
 
 /// Runs candidates in one worker process, with a timeout for each run.
-pub struct Patient {
+pub struct WorkerRunner {
     worker: Worker,
-    limit: Duration,
+    timeout: Duration,
 }
 
-impl Runner for Patient {
+impl Runner for WorkerRunner {
     fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
         let (trace, again) = (trace::Mode::None, String::new());
         let job = Job { plan: plan.to_toml(), trace, trace_file: None, variant: None, again };
-        match self.worker.attempt(&job, self.limit) {
+        match self.worker.try_run(&job, self.timeout) {
             Ok(report) => {
                 let mut unexpected = report.record.violations.iter().filter(|violation| !violation.expected);
                 unexpected.any(|violation| violation.signature == wanted)
                     || report.record.signature().is_some_and(|signature| signature == wanted)
             }
-            Err(how) => how.signature() == wanted,
+            Err(error) => error.signature() == wanted,
         }
     }
 }
 
 /// Starts `jobs` workers for a search that tries up to `max_attempts` candidates.
-pub fn search(trial: Trial, limit: Duration, jobs: usize, most: usize) -> Result<Search<Patient>, Failure> {
-    let patient = |_| Ok(Patient { worker: Worker::start()?, limit });
-    let workers = (0..jobs.max(1)).map(patient).collect::<Result<_, Failure>>()?;
-    Search::new(trial, workers, most).map_err(|nothing| Failure::input(format!("error: {nothing}")))
+pub fn search(
+    target: ShrinkTarget,
+    timeout: Duration,
+    jobs: usize,
+    max_attempts: usize,
+) -> Result<Search<WorkerRunner>, CliError> {
+    let start_runner = |_| Ok(WorkerRunner { worker: Worker::start()?, timeout });
+    let workers = (0..jobs.max(1)).map(start_runner).collect::<Result<_, CliError>>()?;
+    Search::new(target, workers, max_attempts).map_err(|error| CliError::input(format!("error: {error}")))
 }

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use scenario::{Options, Scenario, ScenarioError};
 
-use crate::failure::Failure;
-use crate::{encoding, input, shipped};
+use crate::error::CliError;
+use crate::{builtin, encoding, input};
 
 /// Whether this path is `-`, which means standard input.
 pub fn is_standard_input(path: &Path) -> bool {
@@ -25,7 +25,7 @@ impl Source {
     ///
     /// # Errors
     /// If nothing matches. The message suggests similar names.
-    pub fn find(path: &Path) -> Result<Source, Failure> {
+    pub fn find(path: &Path) -> Result<Source, CliError> {
         if is_standard_input(path) {
             return standard_input();
         }
@@ -33,14 +33,14 @@ impl Source {
             return Ok(Source { name: file.display().to_string(), text: input::text(&file)? });
         }
         let name = path.display().to_string();
-        if let Some(text) = shipped::text(&name) {
+        if let Some(text) = builtin::text(&name) {
             return Ok(Source { name, text: text.to_owned() });
         }
         // Read the path anyway, to get the operating system's error.
-        let text = input::text(path).map_err(|failure| match shipped::near(&name).as_slice() {
-            [] => failure,
-            near => Failure::input(format!(
-                "{failure}\nhelp: scenarios of a similar name are part of the program: {}",
+        let text = input::text(path).map_err(|error| match builtin::similar_names(&name).as_slice() {
+            [] => error,
+            near => CliError::input(format!(
+                "{error}\nhelp: scenarios of a similar name are part of the program: {}",
                 near.join(", ")
             )),
         })?;
@@ -65,17 +65,17 @@ pub fn on_disk(path: &Path) -> Option<PathBuf> {
 }
 
 /// Reads a text file, or standard input for `-`.
-pub fn text(path: &Path) -> Result<String, Failure> {
+pub fn text(path: &Path) -> Result<String, CliError> {
     if is_standard_input(path) { standard_input().map(|source| source.text) } else { input::text(path) }
 }
 
-fn standard_input() -> Result<Source, Failure> {
+fn standard_input() -> Result<Source, CliError> {
     let name = "standard input";
-    let bytes =
-        input::file::standard_input().map_err(|error| Failure::input(format!("error: cannot read {name}: {error}")))?;
+    let bytes = input::file::standard_input()
+        .map_err(|error| CliError::input(format!("error: cannot read {name}: {error}")))?;
     if bytes.is_empty() {
-        return Err(Failure::input(format!("error: {name} is empty")));
+        return Err(CliError::input(format!("error: {name} is empty")));
     }
-    let text = encoding::decode(&bytes).map_err(|reason| Failure::input(format!("error: {name}: {reason}")))?;
+    let text = encoding::decode(&bytes).map_err(|reason| CliError::input(format!("error: {name}: {reason}")))?;
     Ok(Source { name: name.into(), text })
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use state::Digest;
 
 /// The maximum number of violations of one oracle that are listed after one fault.
-const LISTED_VIOLATIONS: usize = 3;
+const MAX_LISTED_VIOLATIONS: usize = 3;
 
 /// One line of the story.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -52,7 +52,7 @@ pub fn entries(digest: &Digest) -> Vec<Entry> {
             if kind == Kind::Violation {
                 let count = violations.entry(&line.text).or_default();
                 *count += 1;
-                if *count > LISTED_VIOLATIONS {
+                if *count > MAX_LISTED_VIOLATIONS {
                     unlisted += 1;
                     continue;
                 }

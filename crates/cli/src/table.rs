@@ -97,10 +97,10 @@ pub fn rows(records: &[&RunRecord]) -> Vec<Row> {
 
 /// Accumulates rows run by run. The order of the runs affects only the order of the rows.
 #[derive(Default, Debug)]
-pub struct Rows(Vec<Growing>);
+pub struct Rows(Vec<RowBuilder>);
 
 #[derive(Debug)]
-struct Growing {
+struct RowBuilder {
     row: Row,
     lowest_seed: u64,
     /// Summed in whole nanoseconds, so that the total does not depend on the order of the runs.
@@ -112,17 +112,17 @@ impl Rows {
     /// Adds a run to its variant's row. Ignores a run without a variant.
     pub fn add(&mut self, record: &RunRecord) {
         let Some(variant) = &record.variant else { return };
-        let place = self.0.iter().position(|it| it.row.scenario == record.scenario && it.row.variant == *variant);
-        let place = place.unwrap_or_else(|| {
-            self.0.push(Growing::blank(record, variant));
+        let index = self.0.iter().position(|it| it.row.scenario == record.scenario && it.row.variant == *variant);
+        let index = index.unwrap_or_else(|| {
+            self.0.push(RowBuilder::new(record, variant));
             self.0.len() - 1
         });
-        self.0[place].add(record);
+        self.0[index].add(record);
     }
 
     /// Returns the rows with their totals.
     pub fn finish(&self) -> Vec<Row> {
-        let row = |it: &Growing| {
+        let row = |it: &RowBuilder| {
             let mut row = it.row.clone();
             row.unavailable_seconds.total = it.unavailable.as_secs_f64();
             row.unowned_seconds.total = it.unowned.as_secs_f64();
@@ -132,8 +132,8 @@ impl Rows {
     }
 }
 
-impl Growing {
-    fn blank(record: &RunRecord, variant: &str) -> Growing {
+impl RowBuilder {
+    fn new(record: &RunRecord, variant: &str) -> RowBuilder {
         let row = Row {
             scenario: record.scenario.clone(),
             variant: variant.to_owned(),
@@ -151,7 +151,7 @@ impl Growing {
             grouped: false,
             again: record.again.clone(),
         };
-        Growing { row, lowest_seed: record.seed, unavailable: Duration::ZERO, unowned: Duration::ZERO }
+        RowBuilder { row, lowest_seed: record.seed, unavailable: Duration::ZERO, unowned: Duration::ZERO }
     }
 
     fn add(&mut self, record: &RunRecord) {
@@ -164,16 +164,16 @@ impl Growing {
         row.unprocessed.add(unprocessed(record) as f64, record);
         row.duplicated.add(counts.duplicated as f64, record);
         row.out_of_order.add(counts.out_of_order as f64, record);
-        let unavailable = blocked(record).values().copied().fold(0.0, f64::max);
+        let unavailable = longest_outages(record).values().copied().fold(0.0, f64::max);
         row.unavailable_seconds.add(unavailable, record);
         let groups = record.groups.values();
         row.reprocessed.add(groups.clone().map(|group| group.reprocessed as f64).sum(), record);
         let unowned = groups.map(|group| group.unowned_seconds).fold(0.0, f64::max);
         row.unowned_seconds.add(unowned, record);
         row.grouped |= !record.groups.is_empty();
-        let exactly = |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default();
-        self.unavailable = self.unavailable.saturating_add(exactly(unavailable));
-        self.unowned = self.unowned.saturating_add(exactly(unowned));
+        let to_duration = |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default();
+        self.unavailable = self.unavailable.saturating_add(to_duration(unavailable));
+        self.unowned = self.unowned.saturating_add(to_duration(unowned));
         if (record.seed, &record.again) < (self.lowest_seed, &row.again) {
             (self.lowest_seed, row.again) = (record.seed, record.again.clone());
         }
@@ -182,7 +182,7 @@ impl Growing {
 
 /// Returns the longest time without a successful write, by topic. Falls back to the total, which is all that release
 /// 53c3105 recorded.
-pub fn blocked(record: &RunRecord) -> &BTreeMap<String, f64> {
+pub fn longest_outages(record: &RunRecord) -> &BTreeMap<String, f64> {
     if record.blocked_seconds.is_empty() { &record.unavailable_seconds } else { &record.blocked_seconds }
 }
 
@@ -190,9 +190,9 @@ pub fn blocked(record: &RunRecord) -> &BTreeMap<String, f64> {
 fn unprocessed(record: &RunRecord) -> u64 {
     let of_groups = record.fates.iter().filter(|row| record.groups.contains_key(&row.reader));
     let counts = of_groups.flat_map(|row| &row.fates);
-    let is_left =
+    let is_unprocessed =
         |fate: &Fate| !matches!(fate, Fate::Processed | Fate::ProcessedAgain | Fate::Lost | Fate::TopicDeleted);
-    counts.filter(|(fate, _)| is_left(fate)).map(|(_, count)| count).sum()
+    counts.filter(|(fate, _)| is_unprocessed(fate)).map(|(_, count)| count).sum()
 }
 
 fn command(again: &str, program: &str) -> String {
@@ -214,7 +214,7 @@ pub fn one_seed(rows: &[Row]) -> String {
 
 /// Renders the variants' latencies and, if there are any, their consumer groups, for a single seed. `verbose` adds the
 /// 99th percentile.
-pub fn of_readers(records: &[&RunRecord], verbose: bool) -> Vec<String> {
+pub fn reader_tables(records: &[&RunRecord], verbose: bool) -> Vec<String> {
     let variant = |record: &RunRecord| record.variant.clone().unwrap_or_default();
     let header = &["variant", "network hops", "median wait", "longest wait", "p99"][..if verbose { 5 } else { 4 }];
     let mut latencies = Columns::new(header, 1);
@@ -225,11 +225,11 @@ pub fn of_readers(records: &[&RunRecord], verbose: bool) -> Vec<String> {
         let times = [latency.p50, latency.max, latency.p99].map(|ms| format!("{ms:.1} ms"));
         latencies.add([variant(record), record.hops.to_string()].into_iter().chain(times).take(header.len()));
         for (name, group) in &record.groups {
-            let a_minute = group.generations as f64 * 60.0 / record.simulated_seconds.max(1.0);
+            let per_minute = group.generations as f64 * 60.0 / record.simulated_seconds.max(1.0);
             groups.add([
                 variant(record),
                 name.clone(),
-                format!("{a_minute:.1}"),
+                format!("{per_minute:.1}"),
                 group.reprocessed.to_string(),
                 format!("{:.1} s", group.unowned_seconds),
                 format!("{:.1} s", group.unowned_seconds_total),

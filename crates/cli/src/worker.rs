@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use sim::{Outcome, Progress, RunOptions, RunRecord, ServiceRow};
 use trace::{EventKind, Mode, TraceWriter, lines_of};
 
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::output::OutputFile;
 use crate::{Status, story};
 
@@ -24,9 +24,9 @@ use crate::{Status, story};
 pub const COMMIT: &str = env!("ODRADEK_COMMIT");
 
 /// A worker is replaced after this many runs, which frees interned names and the memory that its allocator keeps.
-const RECYCLE: u32 = 200;
+const MAX_RUNS_PER_PROCESS: u32 = 200;
 /// How often a worker reports a run's progress.
-const TELL: Duration = Duration::from_millis(250);
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A plan to run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -82,25 +82,25 @@ enum Reply {
     /// Progress: the simulated time that the run has reached.
     Reached(Duration),
     Done(Box<Report>),
-    Broke(Broken),
+    Broke(WorkerError),
 }
 
 /// Implements `odradek worker`: runs the jobs on standard input until it is closed.
-pub fn serve() -> Result<Status, Failure> {
+pub fn serve() -> Result<Status, CliError> {
     for line in io::stdin().lock().lines() {
-        let line = line.map_err(|error| Failure::input(format!("error: cannot read a job: {error}")))?;
+        let line = line.map_err(|error| CliError::input(format!("error: cannot read a job: {error}")))?;
         let job: Job = serde_json::from_str(&line)
-            .map_err(|error| Failure::input(format!("error: standard input: not a job: {error}")))?;
-        say(&match perform(&job) {
+            .map_err(|error| CliError::input(format!("error: standard input: not a job: {error}")))?;
+        write_reply(&match run_job(&job) {
             Ok(report) => Reply::Done(Box::new(report)),
-            Err(how) => Reply::Broke(how),
+            Err(error) => Reply::Broke(error),
         })?;
     }
     Ok(Status::Good)
 }
 
 /// Writes a reply as one line, in a single write.
-fn say(reply: &Reply) -> io::Result<()> {
+fn write_reply(reply: &Reply) -> io::Result<()> {
     let mut line = serde_json::to_vec(reply)?;
     line.push(b'\n');
     let mut out = io::stdout().lock();
@@ -110,12 +110,17 @@ fn say(reply: &Reply) -> io::Result<()> {
 
 /// Calls `run` while a second thread passes the progress to `on_progress` periodically. That thread is outside the
 /// simulation, so its clock is real.
-fn telling<T>(progress: &Progress, every: Duration, tell: impl Fn(Duration) + Send, run: impl FnOnce() -> T) -> T {
+fn with_progress<T>(
+    progress: &Progress,
+    interval: Duration,
+    on_progress: impl Fn(Duration) + Send,
+    run: impl FnOnce() -> T,
+) -> T {
     let (running, ended) = channel::<()>();
     thread::scope(|scope| {
         scope.spawn(move || {
-            while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(every) {
-                tell(progress.reached());
+            while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(interval) {
+                on_progress(progress.reached());
             }
         });
         let result = run();
@@ -124,11 +129,11 @@ fn telling<T>(progress: &Progress, every: Duration, tell: impl Fn(Duration) + Se
     })
 }
 
-fn perform(job: &Job) -> Result<Report, Broken> {
-    let plan = Plan::parse("plan.toml", &job.plan).map_err(|error| Broken::Runner(error.to_string()))?;
+fn run_job(job: &Job) -> Result<Report, WorkerError> {
+    let plan = Plan::parse("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
     let address_space = rustix::process::getrlimit(rustix::process::Resource::As).current;
     if let Some(message) = address_space.and_then(|limit| plan.exceeds_memory(limit, job.trace == Mode::Full)) {
-        return Err(Broken::TooLarge(message));
+        return Err(WorkerError::TooLarge(message));
     }
     let progress = Progress::default();
     let options = RunOptions {
@@ -137,15 +142,15 @@ fn perform(job: &Job) -> Result<Report, Broken> {
         again: job.again.clone(),
         progress: progress.clone(),
     };
-    let began = Instant::now();
+    let started = Instant::now();
     // Ignore write errors here: the final reply detects a closed pipe.
-    let tell = |reached| drop(say(&Reply::Reached(reached)));
-    let outcome = telling(&progress, TELL, tell, || sim::run_plan(&plan, &options));
-    let mut outcome = outcome.map_err(|error| Broken::Runner(error.to_string()))?;
-    outcome.record.wall_seconds = began.elapsed().as_secs_f64();
+    let on_progress = |reached| drop(write_reply(&Reply::Reached(reached)));
+    let outcome = with_progress(&progress, PROGRESS_INTERVAL, on_progress, || sim::run_plan(&plan, &options));
+    let mut outcome = outcome.map_err(|error| WorkerError::Runner(error.to_string()))?;
+    outcome.record.wall_seconds = started.elapsed().as_secs_f64();
     if let Some(path) = &job.trace_file {
         write_trace(path, &plan, &outcome)
-            .map_err(|error| Broken::Runner(format!("cannot write {}: {error}", path.display())))?;
+            .map_err(|error| WorkerError::Runner(format!("cannot write {}: {error}", path.display())))?;
     }
     Ok(Report::of(&outcome))
 }
@@ -157,16 +162,16 @@ pub fn write_trace(path: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<()
     let mut writer = TraceWriter::new(OutputFile::create(path)?, &header, compressed)?;
     // One thread serializes the events, the other compresses them.
     thread::scope(|scope| {
-        let (made, lines) = sync_channel(2);
-        scope.spawn(move || outcome.events.chunks(1 << 14).try_for_each(|some| made.send(lines_of(some))));
-        lines.into_iter().try_for_each(|some| writer.lines(&some))
+        let (sender, lines) = sync_channel(2);
+        scope.spawn(move || outcome.events.chunks(1 << 14).try_for_each(|chunk| sender.send(lines_of(chunk))));
+        lines.into_iter().try_for_each(|chunk| writer.lines(&chunk))
     })?;
     writer.finish()?.commit()
 }
 
 /// The reason why a worker returned no report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum Broken {
+pub enum WorkerError {
     /// The run exceeded this timeout.
     #[error("the run did not end within {:.1} s of wall time", .0.as_secs_f64())]
     Hung(Duration),
@@ -181,44 +186,44 @@ pub enum Broken {
     TooLarge(String),
 }
 
-impl Broken {
+impl WorkerError {
     /// Returns the signature by which sweeps group this error.
     pub fn signature(&self) -> &'static str {
         match self {
-            Broken::Hung(_) => "broken/hung",
-            Broken::Died(how) if how.contains("signal: 9") => "broken/killed-or-out-of-memory",
-            Broken::Died(how) if how.contains("signal: 6") => "broken/aborted",
-            Broken::Died(how) if how.contains("signal: 11") => "broken/stack-overflow",
-            Broken::Died(_) => "broken/died",
-            Broken::Runner(_) => "broken/runner",
-            Broken::TooLarge(_) => "broken/too-large",
+            WorkerError::Hung(_) => "broken/hung",
+            WorkerError::Died(status) if status.contains("signal: 9") => "broken/killed-or-out-of-memory",
+            WorkerError::Died(status) if status.contains("signal: 6") => "broken/aborted",
+            WorkerError::Died(status) if status.contains("signal: 11") => "broken/stack-overflow",
+            WorkerError::Died(_) => "broken/died",
+            WorkerError::Runner(_) => "broken/runner",
+            WorkerError::TooLarge(_) => "broken/too-large",
         }
     }
 
     /// Converts this into the error of a command that needed a verdict.
-    pub fn failure(&self, job: &Job) -> Failure {
+    pub fn error(&self, job: &Job) -> CliError {
         match self {
-            Broken::TooLarge(_) => Failure::input(format!("error: {self}")),
-            _ => Failure::broken(format!("error: {self}\nagain: {}", job.again)),
+            WorkerError::TooLarge(_) => CliError::input(format!("error: {self}")),
+            _ => CliError::broken(format!("error: {self}\nagain: {}", job.again)),
         }
     }
 
     /// Returns the run's wall time in seconds, or 0 if it is unknown.
     pub fn seconds(&self) -> f64 {
         match self {
-            Broken::Hung(limit) => limit.as_secs_f64(),
+            WorkerError::Hung(timeout) => timeout.as_secs_f64(),
             _ => 0.0,
         }
     }
 }
 
 /// Returns a path to the running executable that stays valid if a build replaces its file.
-fn this_program() -> Result<PathBuf, Failure> {
+fn current_executable() -> Result<PathBuf, CliError> {
     let running = Path::new("/proc/self/exe");
     if running.exists() {
         return Ok(running.to_owned());
     }
-    std::env::current_exe().map_err(|error| Failure::broken(format!("error: {error}")))
+    std::env::current_exe().map_err(|error| CliError::broken(format!("error: {error}")))
 }
 
 /// A worker process and the thread that reads its replies.
@@ -231,8 +236,8 @@ pub struct Worker {
 
 impl Worker {
     /// Spawns `odradek worker`.
-    pub fn start() -> Result<Worker, Failure> {
-        let mut child = Command::new(this_program()?)
+    pub fn start() -> Result<Worker, CliError> {
+        let mut child = Command::new(current_executable()?)
             .arg("worker")
             // The next run needs about as much memory as the last one. Returning it to the operating system in between
             // costs up to 10 % of a run.
@@ -240,7 +245,7 @@ impl Worker {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
-            .map_err(|error| Failure::broken(format!("error: cannot start a worker process: {error}")))?;
+            .map_err(|error| CliError::broken(format!("error: cannot start a worker process: {error}")))?;
         let input = child.stdin.take().expect("stdin is piped");
         let output = child.stdout.take().expect("stdout is piped");
         let (sender, replies) = channel();
@@ -255,81 +260,81 @@ impl Worker {
     }
 
     /// Runs one job for at most `timeout` of wall time. A worker that died or hung is replaced by a new process.
-    pub fn run(&mut self, job: &Job, limit: Duration) -> Result<Report, Failure> {
-        self.run_watched(job, limit, &mut |_| ())
+    pub fn run(&mut self, job: &Job, timeout: Duration) -> Result<Report, CliError> {
+        self.run_with_progress(job, timeout, &mut |_| ())
     }
 
     /// Like [`Worker::run`], and periodically passes the run's simulated time to `on_progress`.
-    pub fn run_watched(
+    pub fn run_with_progress(
         &mut self,
         job: &Job,
-        limit: Duration,
-        watch: &mut dyn FnMut(Duration),
-    ) -> Result<Report, Failure> {
-        self.attempt_watched(job, limit, watch).map_err(|how| how.failure(job))
+        timeout: Duration,
+        on_progress: &mut dyn FnMut(Duration),
+    ) -> Result<Report, CliError> {
+        self.try_run_with_progress(job, timeout, on_progress).map_err(|error| error.to_cli_error(job))
     }
 
     /// Like [`Worker::run`], but returns the [`WorkerError`] itself.
-    pub fn attempt(&mut self, job: &Job, limit: Duration) -> Result<Report, Broken> {
-        self.attempt_watched(job, limit, &mut |_| ())
+    pub fn try_run(&mut self, job: &Job, timeout: Duration) -> Result<Report, WorkerError> {
+        self.try_run_with_progress(job, timeout, &mut |_| ())
     }
 
     /// Like [`Worker::run_with_progress`], but returns the [`WorkerError`] itself.
-    pub fn attempt_watched(
+    pub fn try_run_with_progress(
         &mut self,
         job: &Job,
-        limit: Duration,
-        watch: &mut dyn FnMut(Duration),
-    ) -> Result<Report, Broken> {
+        timeout: Duration,
+        on_progress: &mut dyn FnMut(Duration),
+    ) -> Result<Report, WorkerError> {
         let restart = |worker: &mut Worker| match Worker::start() {
             Ok(fresh) => {
                 *worker = fresh;
                 Ok(())
             }
-            Err(failure) => Err(Broken::Runner(failure.to_string())),
+            Err(error) => Err(WorkerError::Runner(error.to_string())),
         };
-        if self.runs >= RECYCLE {
+        if self.runs >= MAX_RUNS_PER_PROCESS {
             restart(self)?;
         }
         self.runs += 1;
-        let mut line = serde_json::to_string(job).map_err(|error| Broken::Runner(error.to_string()))?;
+        let mut line = serde_json::to_string(job).map_err(|error| WorkerError::Runner(error.to_string()))?;
         line.push('\n');
         let sent = self.input.write_all(line.as_bytes()).and_then(|()| self.input.flush());
         let reply = match sent {
-            Ok(()) => last_reply(&self.replies, limit, watch),
+            Ok(()) => wait_for_result(&self.replies, timeout, on_progress),
             Err(_) => Err(RecvTimeoutError::Disconnected),
         };
         match reply {
             Ok(last) => last.map(|report| *report),
             Err(RecvTimeoutError::Timeout) => {
                 restart(self)?;
-                Err(Broken::Hung(limit))
+                Err(WorkerError::Hung(timeout))
             }
             Err(RecvTimeoutError::Disconnected) => {
                 let ended = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
                 restart(self)?;
-                Err(Broken::Died(ended))
+                Err(WorkerError::Died(ended))
             }
         }
     }
 }
 
-type Last = Result<Box<Report>, Broken>;
+type JobResult = Result<Box<Report>, WorkerError>;
 
 /// Waits for a job's final reply, and passes progress replies to `on_progress`.
-fn last_reply(
+fn wait_for_result(
     replies: &Receiver<String>,
-    limit: Duration,
-    watch: &mut dyn FnMut(Duration),
-) -> Result<Last, RecvTimeoutError> {
-    let began = Instant::now();
+    timeout: Duration,
+    on_progress: &mut dyn FnMut(Duration),
+) -> Result<JobResult, RecvTimeoutError> {
+    let started = Instant::now();
     loop {
-        let reply = replies.recv_timeout(limit.saturating_sub(began.elapsed()))?;
+        let reply = replies.recv_timeout(timeout.saturating_sub(started.elapsed()))?;
         match serde_json::from_str(&reply) {
-            Ok(Reply::Reached(simulated)) => watch(simulated),
+            Ok(Reply::Reached(simulated)) => on_progress(simulated),
             Ok(Reply::Done(report)) => return Ok(Ok(report)),
-            Ok(Reply::Broke(how)) => return Ok(Err(how)),
-            Err(error) => return Ok(Err(Broken::Runner(format!("cannot parse the worker's reply: {error}")))),
+            Ok(Reply::Broke(error)) => return Ok(Err(error)),
+            Err(error) => return Ok(Err(WorkerError::Runner(format!("cannot parse the worker's reply: {error}")))),
         }
     }
 }
@@ -347,33 +352,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_dead_worker_is_filed_by_what_killed_it() {
-        let died = |how: &str| Broken::Died(how.into()).signature();
+    fn the_signature_of_a_dead_worker_depends_on_the_signal() {
+        let died = |status: &str| WorkerError::Died(status.into()).signature();
         assert_eq!(died("signal: 6 (SIGABRT) (core dumped)"), "broken/aborted");
         assert_eq!(died("signal: 9 (SIGKILL)"), "broken/killed-or-out-of-memory");
         assert_eq!(died("signal: 11 (SIGSEGV)"), "broken/stack-overflow");
         assert_eq!(died("exit status: 1"), "broken/died");
-        assert_eq!(Broken::Hung(Duration::from_secs(2)).seconds(), 2.0);
+        assert_eq!(WorkerError::Hung(Duration::from_secs(2)).seconds(), 2.0);
     }
     #[test]
-    fn a_run_that_goes_on_is_watched_until_its_last_reply() {
+    fn progress_replies_are_forwarded_until_the_final_reply() {
         let (sender, replies) = channel();
         let seconds = |seconds: f64| serde_json::to_string(&Reply::Reached(Duration::from_secs_f64(seconds))).unwrap();
-        let broke = serde_json::to_string(&Reply::Broke(Broken::Runner("it broke".into()))).unwrap();
+        let broke = serde_json::to_string(&Reply::Broke(WorkerError::Runner("it broke".into()))).unwrap();
         [seconds(0.5), seconds(63.0), broke, seconds(1.0)].into_iter().for_each(|line| sender.send(line).unwrap());
         let mut seen = Vec::new();
-        let last = last_reply(&replies, Duration::from_secs(60), &mut |reached| seen.push(reached.as_secs_f64()));
+        let last = wait_for_result(&replies, Duration::from_secs(60), &mut |reached| seen.push(reached.as_secs_f64()));
         assert_eq!(last.unwrap().unwrap_err().to_string(), "it broke");
         assert_eq!(seen, [0.5, 63.0]);
     }
 
     #[test]
-    fn progress_is_told_while_a_run_goes_on_and_never_after() {
-        let (told, tells) = channel();
-        let tell = move |reached| told.send(reached).expect("the test listens");
+    fn progress_is_reported_during_a_run_and_stops_after_it() {
+        let (sender, receiver) = channel();
+        let on_progress = move |reached| sender.send(reached).expect("the receiver is open");
         let progress = Progress::default();
-        let first = telling(&progress, Duration::from_millis(1), tell, || tells.recv());
+        let first = with_progress(&progress, Duration::from_millis(1), on_progress, || receiver.recv());
         assert_eq!(first, Ok(Duration::ZERO));
-        assert!(tells.iter().all(|reached| reached == Duration::ZERO), "the thread that tells has ended");
+        assert!(receiver.iter().all(|reached| reached == Duration::ZERO), "the progress thread has exited");
     }
 }

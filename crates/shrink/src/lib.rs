@@ -3,7 +3,8 @@
 //!
 //! Candidates have a fixed order, and the first that fails is taken, whichever runner finishes first.
 
-mod smaller;
+mod compat;
+mod reductions;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,21 +13,24 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use scenario::{Plan, SEED_LIMIT};
 
+#[allow(deprecated)]
+pub use compat::Trial;
+
 /// Runs plans, one at a time.
 pub trait Runner: Send {
     /// Runs the plan and returns whether it fails with `signature`.
-    fn fails(&mut self, plan: &Plan, wanted: &str) -> bool;
+    fn fails(&mut self, plan: &Plan, signature: &str) -> bool;
 }
 
 /// The failure that a smaller plan must reproduce.
-pub struct Trial {
+pub struct ShrinkTarget {
     /// The failure's signature.
     pub wanted: String,
     /// The number of schedule seeds tried for each candidate.
     pub schedules: u64,
 }
 
-impl Trial {
+impl ShrinkTarget {
     /// Returns the plan with the first schedule seed that reproduces the failure.
     fn fails(&self, plan: &Plan, runner: &mut impl Runner) -> Option<Plan> {
         for attempt in 0..self.schedules {
@@ -84,12 +88,12 @@ impl fmt::Display for Size {
 
 /// A search for a minimal plan that reproduces a failure.
 pub struct Search<R> {
-    trial: Trial,
+    target: ShrinkTarget,
     runners: Vec<R>,
     /// The TOML of the candidates that did not reproduce the failure. They are not tried again.
     passed: BTreeSet<String>,
     attempts: usize,
-    most: usize,
+    max_attempts: usize,
 }
 
 /// The failure is a missing expected violation, which any plan without faults reproduces.
@@ -110,11 +114,11 @@ impl<R: Runner> Search<R> {
     ///
     /// # Errors
     /// If the signature begins with `missing/`: any plan without faults would reproduce it.
-    pub fn new(trial: Trial, runners: Vec<R>, most: usize) -> Result<Search<R>, NothingToShrink> {
-        assert!(!runners.is_empty(), "someone has to run the plans");
-        match trial.wanted.starts_with("missing/") {
+    pub fn new(target: ShrinkTarget, runners: Vec<R>, max_attempts: usize) -> Result<Search<R>, NothingToShrink> {
+        assert!(!runners.is_empty(), "a search needs at least one runner");
+        match target.wanted.starts_with("missing/") {
             true => Err(NothingToShrink),
-            false => Ok(Search { trial, runners, passed: BTreeSet::new(), attempts: 0, most }),
+            false => Ok(Search { target, runners, passed: BTreeSet::new(), attempts: 0, max_attempts }),
         }
     }
 
@@ -124,11 +128,11 @@ impl<R: Runner> Search<R> {
     }
 
     /// Returns the first of the candidates, in their order, that reproduces the failure.
-    pub fn first(&mut self, candidates: Vec<Plan>) -> Option<Plan> {
+    pub fn first_failing(&mut self, candidates: Vec<Plan>) -> Option<Plan> {
         let count = self.runners.len();
         let fresh: Vec<Plan> = candidates.into_iter().filter(|plan| !self.passed.contains(&plan.to_toml())).collect();
         for batch in fresh.chunks(count) {
-            if self.attempts >= self.most {
+            if self.attempts >= self.max_attempts {
                 return None;
             }
             self.attempts += batch.len();
@@ -136,18 +140,18 @@ impl<R: Runner> Search<R> {
             let found: Mutex<Vec<Option<Plan>>> = Mutex::new(vec![None; batch.len()]);
             std::thread::scope(|scope| {
                 for runner in &mut self.runners {
-                    let (trial, next, found) = (&self.trial, &next, &found);
+                    let (target, next, found) = (&self.target, &next, &found);
                     scope.spawn(move || {
-                        while let Some((place, plan)) = Some(next.fetch_add(1, Ordering::Relaxed))
-                            .and_then(|place| Some((place, batch.get(place)?)))
+                        while let Some((index, plan)) = Some(next.fetch_add(1, Ordering::Relaxed))
+                            .and_then(|index| Some((index, batch.get(index)?)))
                         {
-                            let failed = trial.fails(plan, runner);
-                            found.lock().expect("no thread panics while it holds this")[place] = failed;
+                            let failed = target.fails(plan, runner);
+                            found.lock().expect("the lock is not poisoned")[index] = failed;
                         }
                     });
                 }
             });
-            let found = found.into_inner().expect("no thread panics while it holds this");
+            let found = found.into_inner().expect("the lock is not poisoned");
             for (plan, failed) in batch.iter().zip(found) {
                 match failed {
                     Some(smaller) => return Some(smaller),
@@ -162,30 +166,30 @@ impl<R: Runner> Search<R> {
     pub fn shrink(&mut self, plan: Plan) -> Plan {
         let mut best = plan;
         // Remove expectations step by step, because the failure may depend on one of them.
-        while let Some(simple) = self.first(smaller::without_expectations(&best)) {
+        while let Some(simple) = self.first_failing(reductions::without_expectations(&best)) {
             best = simple;
         }
-        let (shorter, ways) = smaller::ways(&self.trial.wanted);
+        let (shorter, reductions) = reductions::for_signature(&self.target.wanted);
         loop {
             let before = best.clone();
             // Shorten the run first, which makes all later candidates faster.
             best = self.repeat(shorter, best);
             best = self.fewer_faults(best);
-            best = self.repeat(ways, best);
+            best = self.repeat(reductions, best);
             // A different schedule seed alone is not progress.
             let mut reseeded = before;
             reseeded.schedule_seed = best.schedule_seed;
-            if best == reseeded || self.attempts >= self.most {
+            if best == reseeded || self.attempts >= self.max_attempts {
                 return best;
             }
         }
     }
 
     /// Applies each reduction for as long as one of its candidates reproduces the failure.
-    fn repeat(&mut self, ways: &[smaller::Way], plan: Plan) -> Plan {
+    fn repeat(&mut self, reductions: &[reductions::Reduction], plan: Plan) -> Plan {
         let mut best = plan;
-        for way in ways {
-            while let Some(smaller) = self.first(way(&best)) {
+        for reduction in reductions {
+            while let Some(smaller) = self.first_failing(reduction(&best)) {
                 best = smaller;
             }
         }
@@ -197,7 +201,7 @@ impl<R: Runner> Search<R> {
         let mut best = plan;
         let mut parts = 1;
         while !best.faults.is_empty() {
-            match self.first(smaller::without_parts(&best, parts)) {
+            match self.first_failing(reductions::without_parts(&best, parts)) {
                 Some(smaller) => {
                     best = smaller;
                     parts = parts.saturating_sub(1).max(1);
@@ -224,11 +228,11 @@ mod tests {
     }
 
     fn search(wanted: &str) -> Result<Search<NeedsCrash>, NothingToShrink> {
-        Search::new(Trial { wanted: wanted.into(), schedules: 1 }, vec![NeedsCrash, NeedsCrash], 1_000)
+        Search::new(ShrinkTarget { wanted: wanted.into(), schedules: 1 }, vec![NeedsCrash, NeedsCrash], 1_000)
     }
 
     #[test]
-    fn only_the_fault_that_is_needed_is_left() {
+    fn shrinking_keeps_only_the_fault_that_causes_the_failure() {
         let fault =
             |at: u32, kind: &str| format!("[[fault]]\nat = \"{at}s\"\nkind = \"{kind}\"\nnode = \"broker-1\"\n");
         let faults: String = (1..6).map(|at| fault(at, if at == 4 { "crash" } else { "pause" })).collect();
@@ -237,13 +241,13 @@ mod tests {
              [[producer]]\nname = \"p\"\ntopic = \"t\"\nrate = \"1/s\"\nvalue = \"1B\"\n{faults}"
         );
         let plan = Plan::parse("plan.toml", &text).expect("a plan");
-        let small = search("lost-write").expect("something to find").shrink(plan);
+        let small = search("lost-write").expect("the signature can be shrunk").shrink(plan);
         let left: Vec<&str> = small.faults.iter().map(|fault| fault.kind.name()).collect();
         assert_eq!(left, ["crash"]);
     }
 
     #[test]
-    fn a_violation_that_is_missing_is_not_looked_for_in_smaller_plans() {
-        assert!(search("missing/expected-violation").is_err(), "any plan without faults would do");
+    fn a_missing_expected_violation_cannot_be_shrunk() {
+        assert!(search("missing/expected-violation").is_err(), "any plan without faults reproduces it");
     }
 }

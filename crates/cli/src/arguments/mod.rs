@@ -12,7 +12,7 @@ use clap::{Args, Parser, Subcommand};
 
 pub use help::{command, parse};
 pub use real::{Confirm, Control, Fault, FaultKind, Serve};
-use values::{seed, seeds, shard, span, time};
+use values::{duration, seed, seeds, shard, time};
 
 use crate::settings_file::SettingsFile;
 
@@ -165,10 +165,10 @@ pub struct Sweep {
     #[arg(long, value_name = "I/N", value_parser = shard)]
     pub shard: Option<(usize, usize)>,
     /// Start no further run after this time, such as 10m.
-    #[arg(long, value_name = "TIME", value_parser = span)]
+    #[arg(long, value_name = "TIME", value_parser = duration)]
     pub budget: Option<Duration>,
     /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = span, default_value = "300s")]
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "300s")]
     pub timeout: Duration,
     /// Stop after the first failure.
     #[arg(long)]
@@ -225,7 +225,7 @@ pub struct Shrink {
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
     /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = span, default_value = "120s")]
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "120s")]
     pub timeout: Duration,
     /// Where to write the reduced run, instead of runs/shrunk/SCENARIO/SEED.
     #[arg(long, value_name = "DIR")]
@@ -413,7 +413,7 @@ pub struct Likelihood {
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
     /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = span, default_value = "120s")]
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "120s")]
     pub timeout: Duration,
     /// Print one JSON object instead of a plot.
     #[arg(long)]
@@ -439,7 +439,7 @@ pub struct Flaws {
     #[arg(long, value_name = "N")]
     pub jobs: Option<usize>,
     /// Stop a run after this wall time and report it as hung.
-    #[arg(long, value_name = "TIME", value_parser = span, default_value = "120s")]
+    #[arg(long, value_name = "TIME", value_parser = duration, default_value = "120s")]
     pub timeout: Duration,
     /// The maximum number of plans to shrink a detection; 0: do not shrink.
     #[arg(long, value_name = "N", default_value_t = 400)]

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 
 use super::Changes;
-use super::values::{seed, written_time};
+use super::values::{seed, validated_time};
 use crate::settings_file::SettingsFile;
 
 /// `odradek serve`
@@ -151,10 +151,10 @@ pub struct Fault {
     #[arg(long, value_name = "NODE")]
     pub to: Option<String>,
     /// The latency that a slow link adds, such as 200ms.
-    #[arg(long, value_name = "TIME", value_parser = written_time)]
+    #[arg(long, value_name = "TIME", value_parser = validated_time)]
     pub latency: Option<String>,
     /// For how long; default: until `odradek fault heal`.
-    #[arg(long = "for", value_name = "TIME", value_parser = written_time)]
+    #[arg(long = "for", value_name = "TIME", value_parser = validated_time)]
     pub lasts: Option<String>,
     /// Which cluster.
     #[command(flatten)]

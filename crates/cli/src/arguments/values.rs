@@ -26,22 +26,22 @@ pub fn seeds(text: &str) -> Result<Range<u64>, String> {
 
 /// Parses a shard `I/N`, where I counts from 0.
 pub fn shard(text: &str) -> Result<(usize, usize), String> {
-    let parts = text.split_once('/').and_then(|(part, of)| Some((part.parse().ok()?, of.parse().ok()?)));
-    let (part, of) = parts.ok_or_else(|| format!("`{text}` is not a shard; write I/N, such as 0/4"))?;
-    if part < of {
-        Ok((part, of))
+    let parts = text.split_once('/').and_then(|(part, count)| Some((part.parse().ok()?, count.parse().ok()?)));
+    let (part, count) = parts.ok_or_else(|| format!("`{text}` is not a shard; write I/N, such as 0/4"))?;
+    if part < count {
+        Ok((part, count))
     } else {
-        Err(format!("`{text}`: parts are counted from 0, so the last is {}/{of}", of.saturating_sub(1)))
+        Err(format!("`{text}`: parts are counted from 0, so the last is {}/{count}", count.saturating_sub(1)))
     }
 }
 
 /// Parses a duration of wall time.
-pub fn span(text: &str) -> Result<Duration, String> {
+pub fn duration(text: &str) -> Result<Duration, String> {
     time(text).map(Duration::from_nanos)
 }
 
 /// Validates a time and returns it unparsed.
-pub fn written_time(text: &str) -> Result<String, String> {
+pub fn validated_time(text: &str) -> Result<String, String> {
     time(text).map(|_| text.to_owned())
 }
 
@@ -60,10 +60,10 @@ mod tests {
         for (text, range) in [("0..20", 0..20), ("100", 0..100), ("1-10", 1..11), ("1..=10", 1..11), ("7-7", 7..8)] {
             assert_eq!(seeds(text), Ok(range), "{text}");
         }
-        for wrong in
+        for invalid in
             ["0", "", "-5", "5-", "6-5", "1-2-3", "1..-3", "..5", "5..5", "6..5", "a..b", "0..9007199254740993"]
         {
-            assert!(seeds(wrong).is_err(), "{wrong}");
+            assert!(seeds(invalid).is_err(), "{invalid}");
         }
     }
 
@@ -71,10 +71,10 @@ mod tests {
     fn times_need_a_unit() {
         assert_eq!(time("12.5s").unwrap(), 12_500_000_000);
         assert_eq!(time("300ms").unwrap(), 300_000_000);
-        assert_eq!(span("1h").unwrap(), Duration::from_secs(3_600));
+        assert_eq!(duration("1h").unwrap(), Duration::from_secs(3_600));
         assert_eq!(time("14.900400123s").unwrap(), 14_900_400_123, "to the nanosecond");
-        for wrong in ["12", "s", "-1s", "1 parsec", "NaNs"] {
-            assert!(time(wrong).is_err(), "{wrong}");
+        for invalid in ["12", "s", "-1s", "1 parsec", "NaNs"] {
+            assert!(time(invalid).is_err(), "{invalid}");
         }
     }
 }

@@ -4,15 +4,15 @@
 //! flaw over disjoint ranges of seeds. A range stops at its first detection. Results are cached by plan and build, so
 //! an interrupted bench resumes.
 
+pub mod runner;
 pub mod score;
 pub mod table;
-pub mod work;
 
 use std::path::{Path, PathBuf};
 
 use scenario::{Flaw, Options, Scenario};
 
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input;
 
 /// The seeds under which a directed scenario is run.
@@ -30,12 +30,12 @@ pub struct Bench {
 
 impl Bench {
     /// Reads a flaw's scenarios from `flaws/` and `chaos/` in `folder`.
-    pub fn read(flaw: &'static Flaw, folder: &Path) -> Result<Bench, Failure> {
+    pub fn read(flaw: &'static Flaw, folder: &Path) -> Result<Bench, CliError> {
         let path = folder.join("flaws").join(format!("{}.toml", flaw.name));
         let with = |without_flaws| {
             let options = Options { without_flaws, ..Options::default() };
             let text = input::text(&path)?;
-            Ok::<_, Failure>(Scenario::parse_with(&path.display().to_string(), &text, &options)?)
+            Ok::<_, CliError>(Scenario::parse_with(&path.display().to_string(), &text, &options)?)
         };
         let directed = if path.exists() { Some([with(false)?, with(true)?]) } else { None };
         let mut set = vec![format!("cluster.flaws=[\"{}\"]", flaw.name)];
@@ -58,15 +58,15 @@ impl Bench {
                 (false, false) => "no scenario",
             };
             let message = format!("error: {} holds {what}", folder.join("chaos").display());
-            return Err(Failure::input(message));
+            return Err(CliError::input(message));
         }
         Ok(Bench { flaw, directed, chaos })
     }
 }
 
 /// Lists the TOML files of a folder, sorted by name.
-fn files(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
-    let entries = std::fs::read_dir(folder).map_err(|error| Failure::file(folder, "read the folder", &error))?;
+fn files(folder: &Path) -> Result<Vec<PathBuf>, CliError> {
+    let entries = std::fs::read_dir(folder).map_err(|error| CliError::file(folder, "read the folder", &error))?;
     let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
     files.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
     files.sort();

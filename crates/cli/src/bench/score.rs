@@ -25,7 +25,7 @@ impl Run {
 
     /// Returns the violation that reveals the flaw: the first from an oracle known to catch it, or else the first of
     /// any oracle.
-    pub fn catch(&self, flaw: &Flaw) -> Option<Catch> {
+    pub fn find_catch(&self, flaw: &Flaw) -> Option<Catch> {
         let known = self.findings.iter().find(|(oracle, _)| catches(flaw, oracle));
         let (oracle, signature) = known.or(self.findings.first())?;
         Some(Catch { by_known_oracle: known.is_some(), oracle: oracle.clone(), signature: signature.clone() })
@@ -108,28 +108,28 @@ pub struct Score {
 
 impl Score {
     /// Returns the detection of the first range that has one.
-    pub fn first(&self) -> Option<&Detection> {
+    pub fn first_detection(&self) -> Option<&Detection> {
         self.ranges.iter().find_map(|range| range.found.as_ref())
     }
 
     /// Counts the ranges with a detection.
-    pub fn found(&self) -> usize {
+    pub fn detections(&self) -> usize {
         self.ranges.iter().filter(|range| range.found.is_some()).count()
     }
 
     /// Whether the directed scenario finds the flaw under every seed, and passes without it.
-    pub fn holds(&self) -> bool {
-        let all = |part: Option<(u64, u64)>| part.is_none_or(|(good, of)| good == of);
+    pub fn directed_passes(&self) -> bool {
+        let all = |part: Option<(u64, u64)>| part.is_none_or(|(passed, total)| passed == total);
         all(self.directed) && all(self.control)
     }
 
     /// Returns the median, minimum and maximum of a metric over the ranges. A range without a detection sorts last and
     /// yields `None`.
-    pub fn over_ranges(&self, figure: impl Fn(&RangeScore) -> f64) -> [Option<f64>; 3] {
+    pub fn over_ranges(&self, metric: impl Fn(&RangeScore) -> f64) -> [Option<f64>; 3] {
         let mut values: Vec<f64> =
-            self.ranges.iter().map(|range| if range.found.is_some() { figure(range) } else { f64::INFINITY }).collect();
+            self.ranges.iter().map(|range| if range.found.is_some() { metric(range) } else { f64::INFINITY }).collect();
         values.sort_by(f64::total_cmp);
-        let at = |place: usize| values.get(place).copied().filter(|value| value.is_finite());
+        let at = |index: usize| values.get(index).copied().filter(|value| value.is_finite());
         [at(values.len() / 2), at(0), at(values.len().saturating_sub(1))]
     }
 }
@@ -177,22 +177,27 @@ pub mod tests {
     }
 
     #[test]
-    fn an_oracle_that_catches_the_flaw_counts_before_any_other_finding() {
-        let flaw = scenario::flaw("hw-truncation-loss").expect("it is in the catalogue");
-        let caught = |findings: &[(&str, &str)]| run(findings).catch(flaw).map(|it| (it.by_known_oracle, it.oracle));
+    fn a_known_oracle_is_preferred_over_other_findings() {
+        let flaw = scenario::flaw("hw-truncation-loss").expect("the flaw is in the catalogue");
+        let caught =
+            |findings: &[(&str, &str)]| run(findings).find_catch(flaw).map(|it| (it.by_known_oracle, it.oracle));
         assert_eq!(caught(&[]), None);
-        assert_eq!(caught(&[("liveness", "liveness/x")]), Some((false, "liveness".into())), "named as another");
+        assert_eq!(
+            caught(&[("liveness", "liveness/x")]),
+            Some((false, "liveness".into())),
+            "any other oracle also counts"
+        );
         let both = [("liveness", "liveness/x"), ("committed-durability", "committed-durability/x")];
-        assert_eq!(caught(&both), Some((true, "committed-durability".into())), "O1 is its number");
+        assert_eq!(caught(&both), Some((true, "committed-durability".into())), "the catalogue lists this oracle as O1");
         assert_eq!(caught(&[("lost-write", "lost-write/x")]), Some((true, "lost-write".into())));
     }
 
     #[test]
-    fn a_range_without_a_detection_is_worse_than_any_other() {
+    fn a_range_without_a_detection_sorts_last() {
         let runs = |score: &Score| score.over_ranges(|range| range.runs as f64);
         assert_eq!(runs(&score(&[Some(5), Some(1), Some(3)])), [Some(3.0), Some(1.0), Some(5.0)]);
         assert_eq!(runs(&score(&[Some(5), None, Some(3)])), [Some(5.0), Some(3.0), None]);
         assert_eq!(runs(&score(&[None, None, Some(3)])), [None, Some(3.0), None]);
-        assert_eq!(score(&[None, Some(2), Some(3)]).first().map(|it| it.seed), Some(2));
+        assert_eq!(score(&[None, Some(2), Some(3)]).first_detection().map(|it| it.seed), Some(2));
     }
 }

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use sorted::{Map, Set};
 
 use super::score::Score;
-use crate::failure::Failure;
+use crate::error::CliError;
 
 /// Remarks for the Markdown page, by flaw name, from the `--reasons` file.
 #[derive(Default, Deserialize)]
@@ -20,11 +20,11 @@ pub struct Reasons {
 }
 
 /// Reads the reasons; every name must be in the catalogue.
-pub fn reasons(path: &Path) -> Result<Reasons, Failure> {
-    let wrong = |error: String| Failure::input(format!("error: {}: {error}", path.display()));
-    let reasons: Reasons = toml::from_str(&crate::input::text(path)?).map_err(|error| wrong(error.to_string()))?;
+pub fn reasons(path: &Path) -> Result<Reasons, CliError> {
+    let invalid = |error: String| CliError::input(format!("error: {}: {error}", path.display()));
+    let reasons: Reasons = toml::from_str(&crate::input::text(path)?).map_err(|error| invalid(error.to_string()))?;
     if let Some(name) = reasons.missed.keys().chain(reasons.tuned.keys()).find(|name| scenario::flaw(name).is_none()) {
-        return Err(wrong(format!("there is no flaw `{name}`; `odradek flaws` lists all")));
+        return Err(invalid(format!("there is no flaw `{name}`; `odradek flaws` lists all")));
     }
     Ok(reasons)
 }
@@ -33,8 +33,8 @@ impl Reasons {
     /// Explains why some ranges missed the flaw, and whether the chaos set was tuned for it.
     fn remark(&self, score: &Score) -> String {
         let missed = match self.missed.get(score.flaw) {
-            Some(reason) if score.found() < score.ranges.len() => reason.as_str(),
-            None if score.found() == 0 => "not looked into yet",
+            Some(reason) if score.detections() < score.ranges.len() => reason.as_str(),
+            None if score.detections() == 0 => "not looked into yet",
             _ => "",
         };
         let tuned = self.tuned.get(score.flaw).map_or("", String::as_str);
@@ -42,7 +42,7 @@ impl Reasons {
     }
 }
 
-const HEADS: [&str; 8] = [
+const HEADERS: [&str; 8] = [
     "flaw",
     "scenario finds it",
     "clean without it",
@@ -54,7 +54,7 @@ const HEADS: [&str; 8] = [
 ];
 
 fn cells(score: &Score) -> [String; 8] {
-    let seeds = |part: Option<(u64, u64)>| part.map_or("-".into(), |(good, of)| format!("{good} of {of}"));
+    let seeds = |part: Option<(u64, u64)>| part.map_or("-".into(), |(passed, total)| format!("{passed} of {total}"));
     let shrunk = match &score.shrunk {
         Some(shrunk) if shrunk.faults == 0 => "0".into(),
         Some(shrunk) => format!("{} ({})", shrunk.faults, shrunk.kinds.join(", ")),
@@ -73,7 +73,7 @@ fn cells(score: &Score) -> [String; 8] {
         format!("{} {}", score.number, score.flaw),
         seeds(score.directed),
         seeds(score.control),
-        format!("{} of {}", score.found(), score.ranges.len()),
+        format!("{} of {}", score.detections(), score.ranges.len()),
         spread(score.over_ranges(|range| range.runs as f64), 0),
         spread(score.over_ranges(|range| range.core_seconds), 1),
         shrunk,
@@ -82,20 +82,16 @@ fn cells(score: &Score) -> [String; 8] {
 }
 
 /// Formats `median (min to max)`.
-fn spread([median, least, most]: [Option<f64>; 3], digits: usize) -> String {
+fn spread([median, min, max]: [Option<f64>; 3], digits: usize) -> String {
     let figure = |value: Option<f64>| value.map_or("missed".into(), |value| format!("{value:.digits$}"));
-    if least.is_none() {
-        "missed".into()
-    } else {
-        format!("{} ({} to {})", figure(median), figure(least), figure(most))
-    }
+    if min.is_none() { "missed".into() } else { format!("{} ({} to {})", figure(median), figure(min), figure(max)) }
 }
 
 /// Summarizes in a sentence how many flaws were found in at least one range.
 pub fn summary(scores: &[Score]) -> String {
-    let found = scores.iter().filter(|score| score.found() > 0).count();
+    let found = scores.iter().filter(|score| score.detections() > 0).count();
     let share = if scores.is_empty() { 0 } else { 100 * found / scores.len() };
-    let held = scores.iter().filter(|score| score.directed.is_some() && score.holds()).count();
+    let held = scores.iter().filter(|score| score.directed.is_some() && score.directed_passes()).count();
     let directed = scores.iter().filter(|score| score.directed.is_some()).count();
     let discounted: u64 = scores.iter().flat_map(|score| &score.ranges).map(|range| range.discounted).sum();
     let mut text = format!(
@@ -110,13 +106,13 @@ pub fn summary(scores: &[Score]) -> String {
 
 /// Renders the table for a terminal.
 pub fn text(scores: &[Score]) -> String {
-    let mut table = state::Columns::new(&HEADS, HEADS.len());
+    let mut table = state::Columns::new(&HEADERS, HEADERS.len());
     scores.iter().for_each(|score| table.add(cells(score)));
     format!("{}\n{}\n", table.render(), summary(scores))
 }
 
 /// The parameters of a bench, which its Markdown page states.
-pub struct Made<'a> {
+pub struct BenchInfo<'a> {
     /// The command that repeats the bench.
     pub command: &'a str,
     /// The commit of the build.
@@ -130,15 +126,15 @@ pub struct Made<'a> {
 }
 
 /// Renders the Markdown page.
-pub fn markdown(scores: &[Score], reasons: &Reasons, made: &Made<'_>) -> String {
-    let Made { command, commit, seeds, ranges, scenarios } = made;
+pub fn markdown(scores: &[Score], reasons: &Reasons, info: &BenchInfo<'_>) -> String {
+    let BenchInfo { command, commit, seeds, ranges, scenarios } = info;
     let mut page = format!(
         "# Flaw bench\n\nWritten by `{command}` at commit {commit}. Do not edit: the remarks come from\n\
          `docs/flaw-bench.toml`.\n\n{}.\n\n",
         summary(scores)
     );
     page += "| ";
-    page += &HEADS.join(" | ");
+    page += &HEADERS.join(" | ");
     page += " | remarks |\n|---|---|---|---|---|---|---|---|---|\n";
     for score in scores {
         let row = cells(score).map(|cell| escaped(&cell)).join(" | ");
@@ -169,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_says_what_was_missed() {
+    fn the_table_marks_ranges_without_a_detection_as_missed() {
         let scores = [score(&[Some(3), Some(1), None]), score(&[None, None, None])];
         let text = text(&scores);
         let lines: Vec<&str> = text.lines().collect();
@@ -180,13 +176,16 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_by_hand_about_a_flaw_is_on_the_page() {
-        let made = Made { command: "odradek", commit: "abc", seeds: "0..9", ranges: 3, scenarios: 3 };
-        let page = |reasons: &Reasons, runs: &[Option<u64>]| markdown(&[score(runs)], reasons, &made);
-        let said = |what: &str| [("no-dir-fsync".to_owned(), what.to_owned())].into();
-        let reasons = Reasons { missed: said("needs a | power loss"), tuned: said("tuned on 0..9") };
+    fn remarks_from_the_reasons_file_appear_on_the_page() {
+        let info = BenchInfo { command: "odradek", commit: "abc", seeds: "0..9", ranges: 3, scenarios: 3 };
+        let page = |reasons: &Reasons, runs: &[Option<u64>]| markdown(&[score(runs)], reasons, &info);
+        let remarks = |what: &str| [("no-dir-fsync".to_owned(), what.to_owned())].into();
+        let reasons = Reasons { missed: remarks("needs a | power loss"), tuned: remarks("tuned on 0..9") };
         assert!(page(&reasons, &[None]).contains("| needs a \\| power loss tuned on 0..9 |"));
         assert!(page(&Reasons::default(), &[None]).contains("| not looked into yet |"));
-        assert!(page(&reasons, &[Some(1)]).contains("| tuned on 0..9 |\n"), "it is not missed, but tuned for");
+        assert!(
+            page(&reasons, &[Some(1)]).contains("| tuned on 0..9 |\n"),
+            "a detected flaw has only its tuning remark"
+        );
     }
 }

@@ -9,19 +9,19 @@ use scenario::Flaw;
 use super::quoted;
 use crate::Status;
 use crate::arguments::Flaws;
-use crate::bench::table::{self, Made};
-use crate::bench::work::{How, work};
+use crate::bench::runner::{BenchOptions, run_benches};
+use crate::bench::table::{self, BenchInfo};
 use crate::bench::{Bench, score::Score};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::output;
 use crate::worker::COMMIT;
 
 /// Runs the bench. Exits with 1 if a directed scenario misses its flaw or fails without it.
-pub fn bench(arguments: &Flaws) -> Result<Status, Failure> {
+pub fn bench(arguments: &Flaws) -> Result<Status, CliError> {
     // All input is checked before anything runs.
-    let chosen = chosen(&arguments.names)?;
+    let flaws = select_flaws(&arguments.names)?;
     let benches =
-        chosen.into_iter().map(|flaw| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
+        flaws.into_iter().map(|flaw| Bench::read(flaw, &arguments.scenarios)).collect::<Result<Vec<_>, _>>()?;
     let ranges = split(&arguments.seeds, arguments.ranges)?;
     let reasons = match &arguments.reasons {
         Some(path) => table::reasons(path)?,
@@ -32,8 +32,14 @@ pub fn bench(arguments: &Flaws) -> Result<Status, Failure> {
     let out = arguments.out.clone().unwrap_or_else(|| PathBuf::from("runs/flaw-bench"));
     arguments.markdown.as_deref().map(output::check).transpose()?;
     let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
-    let how = How { ranges: &ranges, jobs, limit: arguments.timeout, out: &out, shrink: arguments.attempts };
-    let scores = work(&benches, &how)?;
+    let options = BenchOptions {
+        ranges: &ranges,
+        jobs,
+        timeout: arguments.timeout,
+        out: &out,
+        shrink_attempts: arguments.attempts,
+    };
+    let scores = run_benches(&benches, &options)?;
     let mut stdout = output::stdout();
     if arguments.json {
         for score in &scores {
@@ -45,49 +51,49 @@ pub fn bench(arguments: &Flaws) -> Result<Status, Failure> {
     }
     // Write the file last, so that the scores are printed even if this fails.
     if let Some(path) = &arguments.markdown {
-        let made = Made {
+        let info = BenchInfo {
             command: &command(arguments),
             commit: COMMIT,
             seeds: &format!("{}..{}", arguments.seeds.start, arguments.seeds.end),
             ranges: arguments.ranges,
             scenarios: benches.iter().map(|bench| bench.chaos.len()).max().unwrap_or(0),
         };
-        let page = table::markdown(&scores, &reasons, &made);
+        let page = table::markdown(&scores, &reasons, &info);
         output::write(path, &page)?;
     }
-    Ok(if scores.iter().all(Score::holds) { Status::Good } else { Status::Failed })
+    Ok(if scores.iter().all(Score::directed_passes) { Status::Good } else { Status::Failed })
 }
 
 /// Looks up the named flaws. Without names, returns all implemented flaws in catalogue order.
-fn chosen(names: &[String]) -> Result<Vec<&'static Flaw>, Failure> {
+fn select_flaws(names: &[String]) -> Result<Vec<&'static Flaw>, CliError> {
     if names.is_empty() {
         return Ok(scenario::FLAWS.iter().filter(|flaw| flaw.implemented).collect());
     }
     let find = |name: &String| match scenario::flaw(name) {
         Some(flaw) if flaw.implemented => Ok(flaw),
-        Some(_) => Err(Failure::input(format!("error: flaw `{name}` is in the catalogue but not built yet"))),
-        None => Err(Failure::input(format!("error: there is no flaw `{name}`\nhelp: `odradek flaws` lists all"))),
+        Some(_) => Err(CliError::input(format!("error: flaw `{name}` is in the catalogue but not built yet"))),
+        None => Err(CliError::input(format!("error: there is no flaw `{name}`\nhelp: `odradek flaws` lists all"))),
     };
     names.iter().map(find).collect()
 }
 
 /// Splits the seeds into `count` ranges whose lengths differ by at most one.
-fn split(seeds: &Range<u64>, count: usize) -> Result<Vec<Range<u64>>, Failure> {
+fn split(seeds: &Range<u64>, count: usize) -> Result<Vec<Range<u64>>, CliError> {
     let (all, parts) = (seeds.end - seeds.start, count as u64);
     if parts == 0 || parts > all {
         let message = format!("error: --ranges {count}: {all} seeds can be split into 1 to {all} ranges");
-        return Err(Failure::input(message));
+        return Err(CliError::input(message));
     }
     let at = |part: u64| seeds.start + all * part / parts;
     Ok((0..parts).map(|part| at(part)..at(part + 1)).collect())
 }
 
 fn command(arguments: &Flaws) -> String {
-    let mut words = vec!["odradek flaws".to_owned()];
-    words.extend(arguments.names.iter().map(|name| quoted(name)));
-    words.push(format!("--bench --seeds {}..{}", arguments.seeds.start, arguments.seeds.end));
-    words.push(format!("--ranges {}", arguments.ranges));
-    words.join(" ")
+    let mut args = vec!["odradek flaws".to_owned()];
+    args.extend(arguments.names.iter().map(|name| quoted(name)));
+    args.push(format!("--bench --seeds {}..{}", arguments.seeds.start, arguments.seeds.end));
+    args.push(format!("--ranges {}", arguments.ranges));
+    args.join(" ")
 }
 
 #[cfg(test)]
@@ -102,10 +108,10 @@ mod tests {
     }
 
     #[test]
-    fn only_built_flaws_can_be_benched() {
-        assert!(chosen(&[]).unwrap().iter().any(|flaw| flaw.name == "canary"));
-        for wrong in ["no-such", "torn-hw-read"] {
-            assert!(chosen(&[wrong.to_owned()]).is_err(), "{wrong}");
+    fn unknown_and_unimplemented_flaws_are_rejected() {
+        assert!(select_flaws(&[]).unwrap().iter().any(|flaw| flaw.name == "canary"));
+        for invalid in ["no-such", "torn-hw-read"] {
+            assert!(select_flaws(&[invalid.to_owned()]).is_err(), "{invalid}");
         }
     }
 }

@@ -4,28 +4,28 @@ use std::io::Write;
 
 use trace::Mode;
 
-use super::diff::{self, Named};
+use super::diff::{self, NamedTrace};
 use super::quoted;
-use super::replay::scratch;
-use super::run::LIMIT;
+use super::replay::temp_folder;
+use super::run::RUN_TIMEOUT;
 use crate::Status;
 use crate::arguments::Check;
 use crate::directory::TRACE;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::progress::RunProgress;
 use crate::worker::{Job, Worker};
 use crate::{input, output};
 
 /// Runs every seed in two processes, one with a full trace and one without a trace.
-pub fn check(arguments: &Check) -> Result<Status, Failure> {
+pub fn check(arguments: &Check) -> Result<Status, CliError> {
     let mut traced = Worker::start()?;
     let mut untraced = Worker::start()?;
     let mut out = output::stdout();
     let mut status = Status::Good;
     let mut equal = 0_u64;
     let variants = input::variants(&arguments.scenario, &arguments.changes, None)?;
-    let own = variants[0].seed.map(|seed| seed..seed + 1);
-    let seeds = arguments.seeds.clone().or(own).unwrap_or(1..4);
+    let plan_seeds = variants[0].seed.map(|seed| seed..seed + 1);
+    let seeds = arguments.seeds.clone().or(plan_seeds).unwrap_or(1..4);
     let cases = seeds.flat_map(|seed| variants.iter().map(move |variant| (seed, variant)));
     let file = arguments.scenario.display().to_string();
     let mut total = 0_u64;
@@ -45,9 +45,9 @@ pub fn check(arguments: &Check) -> Result<Status, Failure> {
         let (left, right) = std::thread::scope(|scope| {
             let left = scope.spawn(|| {
                 // Show the progress of the traced run, which is the slower one.
-                traced.run_watched(&job(Mode::Full), LIMIT, &mut |simulated| progress.reached(simulated))
+                traced.run_with_progress(&job(Mode::Full), RUN_TIMEOUT, &mut |simulated| progress.reached(simulated))
             });
-            let right = untraced.run(&job(Mode::None), LIMIT);
+            let right = untraced.run(&job(Mode::None), RUN_TIMEOUT);
             (left.join().expect("the thread only waits for a process"), right)
         });
         progress.finish();
@@ -59,7 +59,7 @@ pub fn check(arguments: &Check) -> Result<Status, Failure> {
         }
         status = Status::Failed;
         writeln!(out, "{name}seed {seed}: NOT DETERMINISTIC: {} and {}", left.fingerprint, right.fingerprint)?;
-        explain(&mut out, &job(Mode::Full))?;
+        print_first_difference(&mut out, &job(Mode::Full))?;
     }
     let what = if variants.len() > 1 { "runs" } else { "seeds" };
     writeln!(out, "{equal} of {total} {what} have one fingerprint")?;
@@ -67,15 +67,16 @@ pub fn check(arguments: &Check) -> Result<Status, Failure> {
 }
 
 /// Repeats the job twice with full traces and prints the first difference.
-fn explain(out: &mut impl Write, job: &Job) -> Result<(), Failure> {
+fn print_first_difference(out: &mut impl Write, job: &Job) -> Result<(), CliError> {
     let mut traces = Vec::new();
     for _ in 0..2 {
-        let folder = scratch()?;
+        let folder = temp_folder()?;
         let file = folder.path().join(TRACE);
         let job = Job { trace_file: Some(file.clone()), ..job.clone() };
-        Worker::start()?.run(&job, LIMIT)?;
+        Worker::start()?.run(&job, RUN_TIMEOUT)?;
         traces.push(input::trace(&file)?.1);
     }
-    let (left, right) = (Named { name: "first", events: &traces[0] }, Named { name: "second", events: &traces[1] });
-    diff::tell(out, &left, &right)
+    let (left, right) =
+        (NamedTrace { name: "first", events: &traces[0] }, NamedTrace { name: "second", events: &traces[1] });
+    diff::print_difference(out, &left, &right)
 }

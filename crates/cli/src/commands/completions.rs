@@ -4,10 +4,10 @@ use clap::CommandFactory;
 
 use crate::Status;
 use crate::arguments::{Arguments, Completions};
-use crate::failure::Failure;
+use crate::error::CliError;
 
 /// Prints the script.
-pub fn completions(arguments: &Completions) -> Result<Status, Failure> {
+pub fn completions(arguments: &Completions) -> Result<Status, CliError> {
     // Generate into a buffer, because `clap_complete` panics on write errors.
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Arguments::command(), "odradek", &mut script);

@@ -10,50 +10,50 @@ use sim::{Outcome, RunOptions};
 use trace::Mode;
 
 use super::serve::INTERRUPTED;
-use super::serve_scenario::{Data, one, perform};
+use super::serve_scenario::{DataFolder, load_one_variant, run_in_real_time};
 use crate::Status;
 use crate::arguments::Confirm;
 use crate::directory::PLAN;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::{input, output};
 
 /// Runs the plan in the simulator and on Kafka, and reports whether the results agree.
-pub fn confirm(arguments: &Confirm) -> Result<Status, Failure> {
-    let broken = |error: ConfirmError| Failure::broken(format!("error: {error}"));
+pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
+    let broken = |error: ConfirmError| CliError::broken(format!("error: {error}"));
     if confirm::is_inside() {
         std::thread::spawn(|| {
             confirm::wait_for_parent_exit();
-            tell!("interrupted: there is no answer");
+            errln!("interrupted: there is no answer");
             std::process::exit(INTERRUPTED);
         });
     }
-    let kafka = Kafka::find(&arguments.kafka).map_err(|error| Failure::input(format!("error: {error}")))?;
+    let kafka = Kafka::find(&arguments.kafka).map_err(|error| CliError::input(format!("error: {error}")))?;
     let mut plan = plan(arguments)?;
-    confirm::check_mode(&plan, &kafka).map_err(|error| Failure::input(format!("error: {error}")))?;
+    confirm::check_mode(&plan, &kafka).map_err(|error| CliError::input(format!("error: {error}")))?;
     if !confirm::is_inside() {
         let code = confirm::go_inside().map_err(broken)?.code();
         let statuses = [Status::Good, Status::Failed, Status::BadInput, Status::NotComparable];
         return Ok(statuses.into_iter().find(|status| code == Some(*status as i32)).unwrap_or(Status::Broken));
     }
     let in_memory = Path::new(confirm::MEMORY_FOLDER).join("data");
-    let data = Data::new(Some(arguments.data.as_deref().unwrap_or(&in_memory)))?;
-    tell!("{} seed {}: simulating", plan.name, plan.seed);
+    let data = DataFolder::new(Some(arguments.data.as_deref().unwrap_or(&in_memory)))?;
+    errln!("{} seed {}: simulating", plan.name, plan.seed);
     let ours = confirm::ours(&mut plan).map_err(broken)?;
     let real = RealPlan::new(&plan, &ours.events, &kafka);
     for obstacle in &real.left_out {
-        tell!("left out: {obstacle}");
+        errln!("left out: {obstacle}");
     }
     if !real.left_out.is_empty() {
-        tell!("the answer will be \"not comparable\"; running the rest of the plan");
+        errln!("the answer will be \"not comparable\"; running the rest of the plan");
     }
-    let cluster = Cluster::start(&real, &kafka, &data.path, &|line| tell!("{line}")).map_err(broken)?;
+    let cluster = Cluster::start(&real, &kafka, &data.path, &|line| errln!("{line}")).map_err(broken)?;
     let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let theirs = perform(&real.plan, &options, || cluster.run(&options))?;
+    let theirs = run_in_real_time(&real.plan, &options, || cluster.run(&options))?;
     let comparison = Comparison::new(&real, &ours, &theirs);
     let text = match arguments.json {
         true => {
             let record = Record::new(&plan, &kafka, &comparison, [&ours, &theirs]);
-            serde_json::to_string(&record).map_err(Failure::broken)? + "\n"
+            serde_json::to_string(&record).map_err(CliError::broken)? + "\n"
         }
         false => table(&plan, &kafka, &comparison) + "\n" + &conclusion(&kafka, &comparison),
     };
@@ -70,9 +70,9 @@ fn status(answer: Answer) -> Status {
 }
 
 /// Loads the plan from a run directory, a plan file or a scenario.
-fn plan(arguments: &Confirm) -> Result<Plan, Failure> {
+fn plan(arguments: &Confirm) -> Result<Plan, CliError> {
     let file = if arguments.what.is_dir() { arguments.what.join(PLAN) } else { arguments.what.clone() };
-    input::resolve(&one(&file, &arguments.changes, arguments.variant.as_deref())?, arguments.seed, None)
+    input::resolve(&load_one_variant(&file, &arguments.changes, arguments.variant.as_deref())?, arguments.seed, None)
 }
 
 fn table(plan: &Plan, kafka: &Kafka, Comparison { rows, .. }: &Comparison) -> String {
@@ -113,13 +113,13 @@ struct Record<'a> {
     agrees: bool,
     not_comparable: Vec<Obstacle<'a>>,
     notes: &'a [String],
-    rows: Vec<Compared<'a>>,
+    rows: Vec<ComparedRow<'a>>,
     simulated: &'a sim::RunRecord,
     real: &'a sim::RunRecord,
 }
 
 #[derive(Serialize)]
-struct Compared<'a> {
+struct ComparedRow<'a> {
     what: &'a str,
     simulated: &'a str,
     real: &'a str,
@@ -139,7 +139,7 @@ impl<'a> Record<'a> {
         comparison: &'a Comparison,
         [ours, theirs]: [&'a Outcome; 2],
     ) -> Record<'a> {
-        let compared = comparison.rows.iter().map(|row| Compared {
+        let compared = comparison.rows.iter().map(|row| ComparedRow {
             what: &row.what,
             simulated: &row.ours,
             real: &row.theirs,
@@ -191,7 +191,7 @@ mod tests {
 
     /// Kafka's column is copied from the page, because it differs from run to run.
     #[test]
-    fn the_manuals_sample_has_the_rows_and_figures_of_the_simulation() {
+    fn the_sample_in_the_docs_matches_the_simulation() {
         let page = include_str!("../../../../docs/confirm.md");
         let sample = page.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
         let plan = input::plan(Path::new("acks-one-loses"), &Default::default(), None, None).unwrap();

@@ -8,14 +8,14 @@ use serve::control::api::{self, Begun, Healed, Kind, Refusal, State, Verdict, Wa
 
 use crate::Status;
 use crate::arguments::{Control, Fault, FaultKind};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::output;
 
 /// The environment variable with the default for `--control`.
-const ADDRESS: &str = "ODRADEK_CONTROL";
+const ADDRESS_ENV: &str = "ODRADEK_CONTROL";
 /// The environment variable with the bearer token, which allows requests from other machines.
-pub(super) const TOKEN: &str = "ODRADEK_CONTROL_TOKEN";
-const PATIENCE: Duration = Duration::from_secs(30);
+pub(super) const TOKEN_ENV: &str = "ODRADEK_CONTROL_TOKEN";
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The HTTP method and body of a request.
 enum Request<'a> {
@@ -25,41 +25,45 @@ enum Request<'a> {
 }
 
 /// Sends a request to the control API and parses the JSON response.
-fn ask<T: DeserializeOwned>(control: &Control, path: &str, request: &Request) -> Result<T, Failure> {
-    let address = control.control.clone().or_else(|| std::env::var(ADDRESS).ok()).ok_or_else(|| {
+fn send_request<T: DeserializeOwned>(control: &Control, path: &str, request: &Request) -> Result<T, CliError> {
+    let address = control.control.clone().or_else(|| std::env::var(ADDRESS_ENV).ok()).ok_or_else(|| {
         let help = "help: start one with `odradek serve --control 127.0.0.1:9190`, and give the same address here";
-        Failure::input(format!("error: which cluster? Neither --control nor {ADDRESS} says so\n{help}"))
+        CliError::input(format!("error: which cluster? Neither --control nor {ADDRESS_ENV} says so\n{help}"))
     })?;
     let agent = ureq::Agent::new_with_config(
-        ureq::Agent::config_builder().timeout_global(Some(PATIENCE)).http_status_as_error(false).proxy(None).build(),
+        ureq::Agent::config_builder()
+            .timeout_global(Some(REQUEST_TIMEOUT))
+            .http_status_as_error(false)
+            .proxy(None)
+            .build(),
     );
     let url = format!("http://{}{path}", address.trim_start_matches("http://").trim_end_matches('/'));
-    let token = std::env::var(TOKEN).map(|token| format!("Bearer {token}")).unwrap_or_default();
-    let answer = match request {
+    let token = std::env::var(TOKEN_ENV).map(|token| format!("Bearer {token}")).unwrap_or_default();
+    let response = match request {
         Request::Get => agent.get(&url).header("Authorization", &token).call(),
         Request::Delete => agent.delete(&url).header("Authorization", &token).call(),
         Request::Post(wanted) => {
-            let body = serde_json::to_string(wanted).expect("plain data becomes JSON");
+            let body = serde_json::to_string(wanted).expect("the value serializes to JSON");
             agent.post(&url).header("Authorization", &token).header("Content-Type", "application/json").send(body)
         }
     };
     let unreachable = |error: ureq::Error| {
         let help = "help: is `odradek serve --control` running there?";
-        Failure::input(format!("error: no answer from {address}: {error}\n{help}"))
+        CliError::input(format!("error: no answer from {address}: {error}\n{help}"))
     };
-    let mut answer = answer.map_err(unreachable)?;
-    let good = answer.status().is_success();
-    let text = answer.body_mut().read_to_string().map_err(unreachable)?;
-    if !good {
+    let mut response = response.map_err(unreachable)?;
+    let is_success = response.status().is_success();
+    let text = response.body_mut().read_to_string().map_err(unreachable)?;
+    if !is_success {
         let refusal = serde_json::from_str(&text).map_or(text, |refusal: Refusal| refusal.error);
-        return Err(Failure::input(format!("error: {refusal}")));
+        return Err(CliError::input(format!("error: {refusal}")));
     }
-    let unknown = |error| Failure::input(format!("error: {address} answers, but not as odradek does: {error}"));
+    let unknown = |error| CliError::input(format!("error: {address} answers, but not as odradek does: {error}"));
     serde_json::from_str(&text).map_err(unknown)
 }
 
 /// Injects a fault, or heals all faults.
-pub fn fault(arguments: &Fault) -> Result<Status, Failure> {
+pub fn fault(arguments: &Fault) -> Result<Status, CliError> {
     let kind = match arguments.kind {
         FaultKind::Crash => Kind::Crash,
         FaultKind::Shutdown => Kind::Shutdown,
@@ -70,22 +74,22 @@ pub fn fault(arguments: &Fault) -> Result<Status, Failure> {
         FaultKind::Heal => return heal(&arguments.control),
     };
     let node = arguments.node.clone().unwrap_or_default();
-    let wanted = Wanted {
+    let body = Wanted {
         kind,
         node,
         to: arguments.to.clone(),
         latency: arguments.latency.clone(),
         lasts: arguments.lasts.clone(),
     };
-    let begun: Begun = ask(&arguments.control, api::FAULTS, &Request::Post(&wanted))?;
+    let begun: Begun = send_request(&arguments.control, api::FAULTS, &Request::Post(&body))?;
     let until =
         arguments.lasts.as_ref().map_or("until `odradek fault heal`".to_owned(), |lasts| format!("for {lasts}"));
     print(arguments.control.json, &begun, || format!("{} hits {} {until}\n", begun.fault, begun.nodes.join(", ")))?;
     Ok(Status::Good)
 }
 
-fn heal(control: &Control) -> Result<Status, Failure> {
-    let healed: Healed = ask(control, api::FAULTS, &Request::Delete)?;
+fn heal(control: &Control) -> Result<Status, CliError> {
+    let healed: Healed = send_request(control, api::FAULTS, &Request::Delete)?;
     print(control.json, &healed, || match healed.ended.as_slice() {
         [] => "there was no fault\n".to_owned(),
         ended => format!("ended {}\n", ended.join(", ")),
@@ -94,8 +98,8 @@ fn heal(control: &Control) -> Result<Status, Failure> {
 }
 
 /// Prints the cluster's nodes, faults and partitions.
-pub fn state(control: &Control) -> Result<Status, Failure> {
-    let state: State = ask(control, api::STATE, &Request::Get)?;
+pub fn state(control: &Control) -> Result<Status, CliError> {
+    let state: State = send_request(control, api::STATE, &Request::Get)?;
     print(control.json, &state, || describe(&state))?;
     Ok(Status::Good)
 }
@@ -122,13 +126,13 @@ fn describe(state: &State) -> String {
 }
 
 /// Fetches and prints the cluster's verdict.
-pub fn verdict(control: &Control) -> Result<Status, Failure> {
-    let verdict: Verdict = ask(control, api::VERDICT, &Request::Get)?;
-    say_verdict(&verdict, control.json)
+pub fn verdict(control: &Control) -> Result<Status, CliError> {
+    let verdict: Verdict = send_request(control, api::VERDICT, &Request::Get)?;
+    print_verdict(&verdict, control.json)
 }
 
 /// Prints a verdict. The exit status is 1 if it has a violation.
-pub(super) fn say_verdict(verdict: &Verdict, json: bool) -> Result<Status, Failure> {
+pub(super) fn print_verdict(verdict: &Verdict, json: bool) -> Result<Status, CliError> {
     print(json, verdict, || match verdict.violations.as_slice() {
         [] if verdict.facts == 0 => "NOTHING to judge yet\n".to_owned(),
         [] => format!("PASS: {} facts, and nothing that must not happen\n", verdict.facts),
@@ -139,7 +143,8 @@ pub(super) fn say_verdict(verdict: &Verdict, json: bool) -> Result<Status, Failu
     Ok(if verdict.violations.is_empty() { Status::Good } else { Status::Failed })
 }
 
-fn print(json: bool, answer: &impl serde::Serialize, text: impl FnOnce() -> String) -> Result<(), Failure> {
-    let text = if json { serde_json::to_string(answer).expect("plain data becomes JSON") + "\n" } else { text() };
+fn print(json: bool, response: &impl serde::Serialize, text: impl FnOnce() -> String) -> Result<(), CliError> {
+    let text =
+        if json { serde_json::to_string(response).expect("the value serializes to JSON") + "\n" } else { text() };
     Ok(output::stdout().write_all(text.as_bytes())?)
 }

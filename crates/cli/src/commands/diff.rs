@@ -9,21 +9,21 @@ use trace::{Event, Header};
 
 use crate::Status;
 use crate::arguments::Diff;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::{input, output};
 
 /// The maximum number of events printed of a causal chain.
-const PAST: usize = 12;
+const MAX_CAUSES: usize = 12;
 
 /// A trace with its label in the output.
-pub struct Named<'a> {
+pub struct NamedTrace<'a> {
     /// The label, such as `left` or `recorded`.
     pub name: &'a str,
     pub events: &'a [Event],
 }
 
 /// Compares two traces: status 0 if they are equal, 1 if not.
-pub fn diff(arguments: &Diff) -> Result<Status, Failure> {
+pub fn diff(arguments: &Diff) -> Result<Status, CliError> {
     let (left_header, left) = input::trace(&arguments.left)?;
     let (right_header, right) = input::trace(&arguments.right)?;
     let mut out = output::stdout();
@@ -40,16 +40,16 @@ pub fn diff(arguments: &Diff) -> Result<Status, Failure> {
             let ring = if *dropped > 0 { format!(", without its first {dropped} events") } else { String::new() };
             writeln!(out, "{name:<6} {}: {scenario}, seed {seed}, commit {commit}{ring}", path.display())?;
         }
-        plans(&mut out, &left_header.plan, &right_header.plan)?;
+        print_plan_difference(&mut out, &left_header.plan, &right_header.plan)?;
         writeln!(out)?;
-        let (left, right) = (Named { name: "left", events: &left }, Named { name: "right", events: &right });
-        tell(&mut out, &left, &right)?;
+        let (left, right) = (NamedTrace { name: "left", events: &left }, NamedTrace { name: "right", events: &right });
+        print_difference(&mut out, &left, &right)?;
     }
     Ok(if equal { Status::Good } else { Status::Failed })
 }
 
 /// Prints the first line in which the plans differ, since different plans explain different traces.
-fn plans(out: &mut impl Write, left: &str, right: &str) -> Result<(), Failure> {
+fn print_plan_difference(out: &mut impl Write, left: &str, right: &str) -> Result<(), CliError> {
     let (mut left, mut right) = (left.lines(), right.lines());
     loop {
         match (left.next(), right.next()) {
@@ -66,7 +66,7 @@ fn plans(out: &mut impl Write, left: &str, right: &str) -> Result<(), Failure> {
 
 /// Prints the first difference between two traces with both causal chains, and then the first difference in their
 /// stories.
-pub fn tell(out: &mut impl Write, left: &Named<'_>, right: &Named<'_>) -> Result<(), Failure> {
+pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &NamedTrace<'_>) -> Result<(), CliError> {
     let Some(found) = divergence(left.events, right.events) else {
         let events = left.events.len().min(right.events.len());
         writeln!(out, "the traces are equal: {events} events (a fingerprint also covers the disks and the scheduler)")?;
@@ -83,12 +83,12 @@ pub fn tell(out: &mut impl Write, left: &Named<'_>, right: &Named<'_>) -> Result
             continue;
         };
         writeln!(out, "{} goes on with this event; its causes follow:", own.name)?;
-        let past = Causes::new(own.events).why(event.id);
-        for link in past.iter().take(PAST) {
+        let causes = Causes::new(own.events).why(event.id);
+        for link in causes.iter().take(MAX_CAUSES) {
             writeln!(out, "   {}", line(link))?;
         }
-        if past.len() > PAST {
-            writeln!(out, "   ... and {} more causes", past.len() - PAST)?;
+        if causes.len() > MAX_CAUSES {
+            writeln!(out, "   ... and {} more causes", causes.len() - MAX_CAUSES)?;
         }
         match elsewhere {
             Some(there) => {
@@ -99,7 +99,7 @@ pub fn tell(out: &mut impl Write, left: &Named<'_>, right: &Named<'_>) -> Result
         }
     }
     if let (Some(one), Some(two)) = (found.left.event, found.right.event) {
-        let fields = fields(one, two);
+        let fields = differing_fields(one, two);
         if !fields.is_empty() {
             writeln!(out, "\nthe two events differ only in {}", fields.join(", "))?;
         }
@@ -120,7 +120,7 @@ pub fn tell(out: &mut impl Write, left: &Named<'_>, right: &Named<'_>) -> Result
 }
 
 /// Lists the fields in which two events differ. Empty unless both have the same kind and node.
-fn fields(left: &Event, right: &Event) -> Vec<String> {
+fn differing_fields(left: &Event, right: &Event) -> Vec<String> {
     if left.node != right.node || left.kind.name() != right.kind.name() {
         return Vec::new();
     }
@@ -144,12 +144,12 @@ fn as_json(left: &[Event], right: &[Event], same_plan: bool) -> Value {
     let found = divergence(left, right);
     let side = |events: &[Event], side: Option<Side<'_>>| {
         let event = side?.event?;
-        let past = Causes::new(events).why(event.id);
-        let past: Vec<Value> = past.iter().skip(1).map(|event| told(event)).collect();
-        Some(json!({ "event": told(event), "past": past, "elsewhere": side?.elsewhere.map(told) }))
+        let causes = Causes::new(events).why(event.id);
+        let causes: Vec<Value> = causes.iter().skip(1).map(|event| event_json(event)).collect();
+        Some(json!({ "event": event_json(event), "past": causes, "elsewhere": side?.elsewhere.map(event_json) }))
     };
     let story = story_divergence(left, right)
-        .map(|it| json!({ "subject": it.subject, "left": it.left.map(told), "right": it.right.map(told) }));
+        .map(|it| json!({ "subject": it.subject, "left": it.left.map(event_json), "right": it.right.map(event_json) }));
     json!({
         "type": "diff",
         "schema": 1,
@@ -163,7 +163,7 @@ fn as_json(left: &[Event], right: &[Event], same_plan: bool) -> Value {
 }
 
 /// Converts an event to JSON, with its description.
-fn told(event: &Event) -> Value {
+fn event_json(event: &Event) -> Value {
     json!({
         "id": event.id,
         "at": event.at,

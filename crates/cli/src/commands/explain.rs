@@ -6,11 +6,11 @@ use trace::EventKind;
 
 use crate::Status;
 use crate::arguments::{self, Explain};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::kafka;
 
 /// Explains one word or phrase, or lists all.
-pub fn explain(arguments: &Explain) -> Result<Status, Failure> {
+pub fn explain(arguments: &Explain) -> Result<Status, CliError> {
     let mut out = crate::output::listing();
     match arguments.words.join(" ").as_str() {
         "" => writeln!(out, "{}events:\n  {}", scenario::explain_index(), EventKind::names().join(", "))?,
@@ -19,28 +19,29 @@ pub fn explain(arguments: &Explain) -> Result<Status, Failure> {
     Ok(Status::Good)
 }
 
-fn explanation(phrase: &str) -> Result<String, Failure> {
-    if let Some(text) = meanings(phrase) {
+fn explanation(phrase: &str) -> Result<String, CliError> {
+    if let Some(text) = look_up(phrase) {
         return Ok(text);
     }
     // Explain each part of a signature (`lost-write/acked-one/after-election`) or of a column header (`blocked: max /
     // sum`).
     let mut parts = phrase.split(['/', ':']).map(str::trim);
     let first = parts.next().unwrap_or(phrase);
-    let text = meanings(first).ok_or_else(|| {
+    let text = look_up(first).ok_or_else(|| {
         let nearest = scenario::explain_nearest(first).map(|nearest| format!("; {nearest}")).unwrap_or_default();
-        Failure::input(format!(
+        CliError::input(format!(
             "error: nothing is known about `{phrase}`{nearest}\nhelp: `odradek explain` lists what can be explained"
         ))
     })?;
-    Ok([text].into_iter().chain(parts.filter_map(meanings)).collect::<Vec<_>>().join("\n"))
+    Ok([text].into_iter().chain(parts.filter_map(look_up)).collect::<Vec<_>>().join("\n"))
 }
 
-fn meanings(word: &str) -> Option<String> {
+fn look_up(word: &str) -> Option<String> {
     let in_catalogues = |word: &String| scenario::explain(word);
     let known = [word.to_owned(), word.to_lowercase(), word.to_uppercase()].iter().find_map(in_catalogues);
     let event = EventKind::documentation(word).map(|text| format!("{word}: an event in traces\n  {}\n", text.trim()));
-    let parts: Vec<String> = [known.or_else(|| kafka::explain_error_code(word)), command(word), event].into_iter().flatten().collect();
+    let parts: Vec<String> =
+        [known.or_else(|| kafka::explain_error_code(word)), command(word), event].into_iter().flatten().collect();
     (!parts.is_empty()).then(|| parts.join("\n"))
 }
 

@@ -6,33 +6,33 @@ use trace::Event;
 
 use crate::Status;
 use crate::arguments::{Export, Format};
+use crate::error::CliError;
 use crate::export::{csv, perfetto, shiviz, svg};
-use crate::failure::Failure;
 use crate::input::Events;
 use crate::output::{self, OutputFile, Printable};
 
 /// ShiViz is unusably slow with more events than this.
-const SHIVIZ_LIMIT: usize = 20_000;
+const MAX_SHIVIZ_EVENTS: usize = 20_000;
 
 /// Writes the trace, or a window of it, to a file or to standard output. The trace is never in memory as a whole.
-pub fn export(arguments: &Export) -> Result<Status, Failure> {
-    let trace = Events::so_far(&arguments.trace)?;
+pub fn export(arguments: &Export) -> Result<Status, CliError> {
+    let trace = Events::open_partial(&arguments.trace)?;
     let title = format!("{}, seed {}", trace.header().scenario, trace.header().seed);
     arguments.out.as_deref().map(output::refuse_input).transpose()?;
     let window = arguments.from.unwrap_or(0)..arguments.to.unwrap_or(u64::MAX);
     let mut events = trace.filter(|event| event.as_ref().map_or(true, |event| window.contains(&event.at)));
     let Some(first) = events.next().transpose()? else {
-        return Err(Failure::input(format!("error: {}: no event lies in this window", arguments.trace.display())));
+        return Err(CliError::input(format!("error: {}: no event lies in this window", arguments.trace.display())));
     };
     let events = std::iter::once(Ok(first)).chain(events);
     let Some(path) = &arguments.out else {
-        write(io::stdout().lock(), arguments.format, &title, events, Failure::from)?;
+        write(io::stdout().lock(), arguments.format, &title, events, CliError::from)?;
         return Ok(Status::Good);
     };
-    let unwritten = |error| Failure::file(path, "write", &error);
-    let mut file = OutputFile::create(path).map_err(unwritten)?;
-    write(&mut file, arguments.format, &title, events, unwritten)?;
-    file.commit().map_err(unwritten)?;
+    let write_error = |error| CliError::file(path, "write", &error);
+    let mut file = OutputFile::create(path).map_err(write_error)?;
+    write(&mut file, arguments.format, &title, events, write_error)?;
+    file.commit().map_err(write_error)?;
     Ok(Status::Good)
 }
 
@@ -41,37 +41,37 @@ fn write(
     out: impl Write,
     format: Format,
     title: &str,
-    mut events: impl Iterator<Item = Result<Event, Failure>>,
-    unwritten: impl Fn(io::Error) -> Failure + Copy,
-) -> Result<(), Failure> {
+    mut events: impl Iterator<Item = Result<Event, CliError>>,
+    write_error: impl Fn(io::Error) -> CliError + Copy,
+) -> Result<(), CliError> {
     let mut out = BufWriter::with_capacity(1 << 16, Printable::new(out));
     match format {
         Format::Perfetto => {
-            let mut writer = perfetto::Writer::new(&mut out).map_err(unwritten)?;
-            events.try_for_each(|event| writer.event(&event?).map_err(unwritten))?;
+            let mut writer = perfetto::Writer::new(&mut out).map_err(write_error)?;
+            events.try_for_each(|event| writer.event(&event?).map_err(write_error))?;
             writer.finish()
         }
         Format::Csv => {
-            write!(out, "{}\r\n", csv::HEAD).map_err(unwritten)?;
-            events.try_for_each(|event| out.write_all(csv::row(&event?).as_bytes()).map_err(unwritten))?;
+            write!(out, "{}\r\n", csv::HEADER).map_err(write_error)?;
+            events.try_for_each(|event| out.write_all(csv::row(&event?).as_bytes()).map_err(write_error))?;
             Ok(())
         }
-        Format::Shiviz => out.write_all(shiviz::log(&at_most(events, SHIVIZ_LIMIT, "ShiViz")?).as_bytes()),
+        Format::Shiviz => out.write_all(shiviz::log(&collect_limited(events, MAX_SHIVIZ_EVENTS, "ShiViz")?).as_bytes()),
         Format::Svg => {
             let drawn = events.filter(|event| event.as_ref().map_or(true, |event| svg::is_drawn(&event.kind)));
-            out.write_all(svg::diagram(title, &at_most(drawn, svg::LIMIT, "a picture")?).as_bytes())
+            out.write_all(svg::diagram(title, &collect_limited(drawn, svg::MAX_ROWS, "a picture")?).as_bytes())
         }
     }
     .and_then(|()| out.flush())
-    .map_err(unwritten)
+    .map_err(write_error)
 }
 
 /// Collects the events. Fails if there are more than `limit`, and suggests a window that fits.
-fn at_most(
-    events: impl Iterator<Item = Result<Event, Failure>>,
+fn collect_limited(
+    events: impl Iterator<Item = Result<Event, CliError>>,
     limit: usize,
     what: &str,
-) -> Result<Vec<Event>, Failure> {
+) -> Result<Vec<Event>, CliError> {
     let (mut kept, mut count, mut last) = (Vec::new(), 0_u64, 0);
     for event in events {
         let event = event?;
@@ -81,15 +81,15 @@ fn at_most(
         }
     }
     let Some(beyond) = kept.get(limit) else { return Ok(kept) };
-    let [from, to, end] = [kept[0].at, beyond.at, last].map(exact);
-    Err(Failure::input(format!(
+    let [from, to, end] = [kept[0].at, beyond.at, last].map(format_exact_time);
+    Err(CliError::input(format!(
         "error: {count} events between {from} and {end} are too many for {what}, which takes {limit}\n\
          help: the first events that fit are in --from {from} --to {to}; `odradek show TRACE` lists faults with their times"
     )))
 }
 
 /// Formats a time to the nanosecond, because a rounded window would include other events.
-fn exact(at: u64) -> String {
+fn format_exact_time(at: u64) -> String {
     let digits = format!("{}.{:09}", at / 1_000_000_000, at % 1_000_000_000);
     format!("{}s", digits.trim_end_matches('0').trim_end_matches('.'))
 }
@@ -103,10 +103,12 @@ mod tests {
     fn too_many_events_are_refused_with_a_window_that_fits() {
         let mut events = events();
         events.iter_mut().for_each(|event| event.at += 1);
-        assert!(at_most(events.iter().cloned().map(Ok), events.len(), "it").is_ok());
-        let refused = at_most(events.into_iter().map(Ok), 4, "it").expect_err("there are seven").to_string();
+        assert!(collect_limited(events.iter().cloned().map(Ok), events.len(), "it").is_ok());
+        let error = collect_limited(events.into_iter().map(Ok), 4, "it")
+            .expect_err("seven events exceed the limit")
+            .to_string();
         // Four events at 0, 1, 3 and 4 ms, and the fifth at 5 ms, each plus one nanosecond.
-        assert!(refused.contains("--from 0.000000001s --to 0.005000001s;"), "{refused}");
-        assert_eq!((exact(0), exact(10_000_000_000)), ("0s".into(), "10s".into()));
+        assert!(error.contains("--from 0.000000001s --to 0.005000001s;"), "{error}");
+        assert_eq!((format_exact_time(0), format_exact_time(10_000_000_000)), ("0s".into(), "10s".into()));
     }
 }

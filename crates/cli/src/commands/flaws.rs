@@ -3,10 +3,10 @@
 use std::io::Write;
 
 use crate::Status;
-use crate::failure::Failure;
+use crate::error::CliError;
 
 /// Prints one line per flaw.
-pub fn flaws() -> Result<Status, Failure> {
+pub fn flaws() -> Result<Status, CliError> {
     let mut out = crate::output::listing();
     // Flaws with number 0, such as the canary, were never in Kafka.
     let historical = || scenario::FLAWS.iter().filter(|flaw| flaw.number > 0);

@@ -10,52 +10,52 @@ use scenario::Plan;
 use sim::RunRecord;
 use trace::{Event, EventKind, Mode};
 
-use super::replay::scratch;
+use super::replay::temp_folder;
 use super::{main_violation, program, quoted};
 use crate::Status;
 use crate::arguments::{Changes, Likelihood as Arguments};
 use crate::directory::{self, PLAN, TRACE};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input;
 use crate::likelihood::{self, Jump, Likelihood, Point, instants, jumps, with_tail};
 use crate::progress::interval;
 use crate::worker::{Job, Worker};
 
 /// Samples the failure's probability over time and prints the curves.
-pub fn likelihood(arguments: &Arguments) -> Result<Status, Failure> {
+pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let plan = input::plan(&path, &Changes::default(), None, None)?;
-    let recorded = directory.map(directory::record).transpose()?.flatten();
+    let recorded = directory.map(directory::read_record).transpose()?.flatten();
     let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
     let mut workers = (0..jobs.max(1)).map(|_| Worker::start()).collect::<Result<Vec<_>, _>>()?;
 
-    let (record, events) = traced(&plan, &mut workers[0], arguments)?;
+    let (record, events) = run_traced(&plan, &mut workers[0], arguments)?;
     let known = arguments.signature.clone().or_else(|| recorded.as_ref().and_then(first_violation));
     let Some(signature) = known.or_else(|| first_violation(&record)) else {
         let message = format!("error: {} does not fail: {}", path.display(), record.reason);
-        return Err(Failure::input(format!("{message}\nhelp: give a run directory or a plan that shows a violation")));
+        return Err(CliError::input(format!("{message}\nhelp: give a run directory or a plan that shows a violation")));
     };
-    let Some(failed_at) = when(&events, &signature) else {
+    let Some(failed_at) = violation_time(&events, &signature) else {
         let message = format!("error: {} does not fail with {signature}: {}", path.display(), record.reason);
-        return Err(Failure::input(message));
+        return Err(CliError::input(message));
     };
     let starts = plan.phases.chaos_starts().nanos();
     let end = scenario::Duration::from_nanos(failed_at.saturating_sub(starts)).min(plan.phases.chaos);
-    tell!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
+    errln!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
 
-    let mut survey = Survey {
+    let mut sampler = TailSampler {
         plan: &plan,
         signature: &signature,
         tails: arguments.tails,
-        limit: arguments.timeout,
+        timeout: arguments.timeout,
         workers: &mut workers,
     };
-    let mut points = survey.points(&instants(end, arguments.points))?;
+    let mut points = sampler.points(&instants(end, arguments.points))?;
     if let Some(jump) = jumps(&points).first() {
         // Refine the first jump with half as many instants again.
-        points.extend(survey.points(&likelihood::closer(jump, starts, arguments.points / 2))?);
+        points.extend(sampler.points(&likelihood::refine(jump, starts, arguments.points / 2))?);
         points.sort_by_key(|point| point.at_ns);
     }
     let mut jumps: Vec<Jump> = jumps(&points);
@@ -93,15 +93,15 @@ fn first_violation(record: &RunRecord) -> Option<String> {
     main_violation(record).map(|(_, violation)| violation.signature.clone())
 }
 
-fn when(events: &[Event], wanted: &str) -> Option<u64> {
-    let shows =
+fn violation_time(events: &[Event], wanted: &str) -> Option<u64> {
+    let has_signature =
         |event: &&Event| matches!(&event.kind, EventKind::Violation { signature, .. } if signature.as_str() == wanted);
-    events.iter().find(shows).map(|event| event.at)
+    events.iter().find(has_signature).map(|event| event.at)
 }
 
 /// Runs the unchanged plan with a full trace.
-fn traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result<(RunRecord, Vec<Event>), Failure> {
-    let folder = scratch()?;
+fn run_traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result<(RunRecord, Vec<Event>), CliError> {
+    let folder = temp_folder()?;
     let path = folder.path().join(TRACE);
     let job = Job {
         plan: plan.to_toml(),
@@ -116,17 +116,17 @@ fn traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result<(Ru
 }
 
 /// Runs one plan many times with different tails (random continuations).
-struct Survey<'a> {
+struct TailSampler<'a> {
     plan: &'a Plan,
     signature: &'a str,
     tails: u64,
-    limit: Duration,
+    timeout: Duration,
     workers: &'a mut [Worker],
 }
 
-impl Survey<'_> {
+impl TailSampler<'_> {
     /// Measures the share of failing tails at each instant.
-    fn points(&mut self, instants: &[scenario::Duration]) -> Result<Vec<Point>, Failure> {
+    fn points(&mut self, instants: &[scenario::Duration]) -> Result<Vec<Point>, CliError> {
         let tail = |at: scenario::Duration, faults| (1..=self.tails).map(move |seed| (at, seed, faults));
         let plans: Vec<Plan> = instants
             .iter()
@@ -149,35 +149,35 @@ impl Survey<'_> {
     fn run(&mut self, plans: &[Plan]) -> Vec<bool> {
         let next = AtomicUsize::new(0);
         let failed = Mutex::new(vec![false; plans.len()]);
-        let (said, interval) = (Mutex::new(Instant::now()), interval());
-        let (limit, wanted) = (self.limit, self.signature);
+        let (last_printed, interval) = (Mutex::new(Instant::now()), interval());
+        let (timeout, wanted) = (self.timeout, self.signature);
         std::thread::scope(|scope| {
             for worker in self.workers.iter_mut() {
-                let (next, failed, said) = (&next, &failed, &said);
+                let (next, failed, last_printed) = (&next, &failed, &last_printed);
                 scope.spawn(move || {
                     loop {
-                        let place = next.fetch_add(1, Ordering::Relaxed);
-                        let Some(plan) = plans.get(place) else { return };
-                        let found = fails(plan, wanted, worker, limit);
-                        failed.lock().expect("no thread panics while it holds this")[place] = found;
-                        let mut said = said.lock().expect("no thread panics while it holds this");
-                        if said.elapsed() >= interval {
-                            *said = Instant::now();
-                            tell!("{place} of {} tails", plans.len());
+                        let index = next.fetch_add(1, Ordering::Relaxed);
+                        let Some(plan) = plans.get(index) else { return };
+                        let found = fails(plan, wanted, worker, timeout);
+                        failed.lock().expect("the lock is not poisoned")[index] = found;
+                        let mut last_printed = last_printed.lock().expect("the lock is not poisoned");
+                        if last_printed.elapsed() >= interval {
+                            *last_printed = Instant::now();
+                            errln!("{index} of {} tails", plans.len());
                         }
                     }
                 });
             }
         });
-        failed.into_inner().expect("no thread panics while it holds this")
+        failed.into_inner().expect("the lock is not poisoned")
     }
 }
 
-fn fails(plan: &Plan, wanted: &str, worker: &mut Worker, limit: Duration) -> bool {
+fn fails(plan: &Plan, wanted: &str, worker: &mut Worker, timeout: Duration) -> bool {
     let plan = plan.to_toml();
     let job = Job { plan, trace: Mode::None, trace_file: None, variant: None, again: String::new() };
-    match worker.attempt(&job, limit) {
+    match worker.try_run(&job, timeout) {
         Ok(report) => report.record.violations.iter().any(|violation| violation.signature == wanted),
-        Err(how) => how.signature() == wanted,
+        Err(error) => error.signature() == wanted,
     }
 }

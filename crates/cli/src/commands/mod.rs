@@ -39,37 +39,43 @@ pub fn program() -> String {
 }
 
 /// Returns the arguments, without the program's name, that run this scenario with this seed.
-pub fn again(path: &Path, changes: &Changes, variant: Option<&str>, seed: u64, schedule_seed: Option<u64>) -> String {
-    let mut words = vec!["run".to_owned(), quoted(&path.display().to_string()), "--seed".into(), seed.to_string()];
+pub fn run_command(
+    path: &Path,
+    changes: &Changes,
+    variant: Option<&str>,
+    seed: u64,
+    schedule_seed: Option<u64>,
+) -> String {
+    let mut args = vec!["run".to_owned(), quoted(&path.display().to_string()), "--seed".into(), seed.to_string()];
     if let Some(variant) = variant {
-        words.extend(["--variant".into(), quoted(variant)]);
+        args.extend(["--variant".into(), quoted(variant)]);
     }
     if let Some(schedule_seed) = schedule_seed {
-        words.extend(["--schedule-seed".into(), schedule_seed.to_string()]);
+        args.extend(["--schedule-seed".into(), schedule_seed.to_string()]);
     }
-    words.extend(change_arguments(changes));
-    words.join(" ")
+    args.extend(change_arguments(changes));
+    args.join(" ")
 }
 
 /// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds.
 pub fn sweep_command(path: &Path, changes: &Changes) -> String {
-    let mut words = vec!["sweep".to_owned(), quoted(&path.display().to_string()), "--seeds 50".into()];
-    words.extend(change_arguments(changes));
-    words.join(" ")
+    let mut args = vec!["sweep".to_owned(), quoted(&path.display().to_string()), "--seeds 50".into()];
+    args.extend(change_arguments(changes));
+    args.join(" ")
 }
 
 fn change_arguments(changes: &Changes) -> Vec<String> {
-    let mut words = Vec::new();
+    let mut args = Vec::new();
     for file in &changes.properties {
-        words.extend(["--properties".into(), quoted(&file.argument)]);
+        args.extend(["--properties".into(), quoted(&file.argument)]);
     }
     for set in &changes.set {
-        words.extend(["--set".into(), quoted(set)]);
+        args.extend(["--set".into(), quoted(set)]);
     }
     if changes.without_flaws {
-        words.push("--without-flaws".into());
+        args.push("--without-flaws".into());
     }
-    words
+    args
 }
 
 /// Returns the first unexpected violation, or else the first one, with its number counted from 1.
@@ -99,7 +105,7 @@ mod tests {
     use super::quoted;
 
     #[test]
-    fn arguments_survive_a_shell() {
+    fn special_characters_are_quoted_for_the_shell() {
         assert_eq!(quoted("scenarios/mail.toml"), "scenarios/mail.toml");
         assert_eq!(quoted("topic.email.config={a = 1}"), "'topic.email.config={a = 1}'");
         assert_eq!(quoted("it's"), r"'it'\''s'");

@@ -9,14 +9,14 @@ use scenario::DescribedCluster;
 use super::program;
 use crate::Status;
 use crate::arguments::New;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::source;
 
 /// Writes `scenarios/NAME.toml`. Fails if the file exists.
-pub fn new(arguments: &New) -> Result<Status, Failure> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if arguments.name.is_empty() || !arguments.name.chars().all(fits) {
-        return Err(Failure::input(format!(
+pub fn new(arguments: &New) -> Result<Status, CliError> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    if arguments.name.is_empty() || !arguments.name.chars().all(is_allowed) {
+        return Err(CliError::input(format!(
             "error: `{}` cannot be the name of a scenario: use letters, digits, `-` and `_`",
             arguments.name
         )));
@@ -24,23 +24,23 @@ pub fn new(arguments: &New) -> Result<Status, Failure> {
     let text = match &arguments.topics {
         Some(file) => {
             let cluster = DescribedCluster::read(&arguments.name, &source::text(file)?);
-            let cluster = cluster.map_err(|problem| Failure::problem(file, &problem))?;
+            let cluster = cluster.map_err(|problem| CliError::problem(file, &problem))?;
             for warning in &cluster.warnings {
-                tell!("warning: {}: {warning}", file.display());
+                errln!("warning: {}: {warning}", file.display());
             }
             cluster.scenario
         }
         None => scenario::template(&arguments.name),
     };
     let folder = Path::new("scenarios");
-    fs::create_dir_all(folder).map_err(|error| Failure::file(folder, "create", &error))?;
+    fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
     let path = folder.join(format!("{}.toml", arguments.name));
     let mut file = OpenOptions::new()
         .write(true)
         .create_new(true)
         .open(&path)
-        .map_err(|error| Failure::file(&path, "create", &error))?;
-    file.write_all(text.as_bytes()).map_err(|error| Failure::file(&path, "write", &error))?;
+        .map_err(|error| CliError::file(&path, "create", &error))?;
+    file.write_all(text.as_bytes()).map_err(|error| CliError::file(&path, "write", &error))?;
     let mut out = std::io::stdout().lock();
     writeln!(out, "wrote {}", path.display())?;
     writeln!(out, "try:   {} run {}", program(), path.display())?;

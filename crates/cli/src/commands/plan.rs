@@ -6,11 +6,11 @@ use scenario::{Core, FaultKind, Trigger};
 
 use crate::Status;
 use crate::arguments::Plan;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input;
 
 /// Prints the plan's cluster, phases and faults, or its TOML.
-pub fn plan(arguments: &Plan) -> Result<Status, Failure> {
+pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
     let scenario = input::scenario(&arguments.scenario, &arguments.changes, arguments.variant.as_deref())?;
     let plan = input::resolve(&scenario, arguments.seed, None)?;
     input::warn([&plan]);

@@ -5,27 +5,27 @@ use std::path::Path;
 
 use sim::RunRecord;
 
-use super::diff::{self, Named};
+use super::diff::{self, NamedTrace};
 use super::quoted;
-use super::run::LIMIT;
+use super::run::RUN_TIMEOUT;
 use crate::Status;
 use crate::arguments::{Changes, Replay};
 use crate::directory::{self, PLAN, TRACE};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::progress::RunProgress;
-use crate::sweep::line::broken;
+use crate::sweep::line::error_record;
 use crate::worker::{COMMIT, Job, Worker};
 use crate::{input, output};
 
 /// Runs a run directory or a plan again.
-pub fn replay(arguments: &Replay) -> Result<Status, Failure> {
+pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let plan = input::plan(&path, &Changes::default(), None, None)?;
-    let recorded = directory.map(directory::recorded).transpose()?.flatten();
-    let scratch_folder = scratch()?;
-    let new_trace = scratch_folder.path().join(TRACE);
+    let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
+    let folder = temp_folder()?;
+    let new_trace = folder.path().join(TRACE);
     let job = Job {
         plan: plan.to_toml(),
         trace: trace::Mode::Full,
@@ -34,32 +34,33 @@ pub fn replay(arguments: &Replay) -> Result<Status, Failure> {
         again: format!("odradek replay {}", quoted(&what.display().to_string())),
     };
     let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
-    let report = Worker::start()?.attempt_watched(&job, LIMIT, &mut |simulated| progress.reached(simulated));
+    let report =
+        Worker::start()?.try_run_with_progress(&job, RUN_TIMEOUT, &mut |simulated| progress.reached(simulated));
     progress.finish();
     let mut out = output::stdout();
     let Some(recorded) = recorded else {
-        let report = report.map_err(|how| how.failure(&job))?;
+        let report = report.map_err(|error| error.to_cli_error(&job))?;
         crate::result::screen(&report, false).print()?;
         writeln!(out, "fingerprint {}; there is no recorded run to compare with", report.record.fingerprint)?;
         return Ok(report.record.verdict.into());
     };
     // A hang or an abort may be the recorded result, so compare it too.
-    let now = report.map_or_else(|how| broken(&plan, &job, &how), |report| report.record);
+    let now = report.map_or_else(|error| error_record(&plan, &job, &error), |report| report.record);
     // Verdicts of older builds lack the commit, but their traces have it.
-    let traced = || Some(input::trace_so_far(&what.join(TRACE)).ok()?.0.commit);
+    let traced = || Some(input::partial_trace(&what.join(TRACE)).ok()?.0.commit);
     let commit = recorded.commit.clone().or_else(traced).unwrap_or_else(|| "unknown".to_owned());
     if commit != COMMIT {
         writeln!(out, "recorded by another build: commit {commit}, this is {COMMIT}")?;
     }
-    let status = verdicts(&mut out, &recorded.record, &now)?;
-    if fingerprints(&mut out, &recorded.record.fingerprint, &now.fingerprint)? {
-        traces(&mut out, &what.join(TRACE), &new_trace)?;
+    let status = compare_verdicts(&mut out, &recorded.record, &now)?;
+    if compare_fingerprints(&mut out, &recorded.record.fingerprint, &now.fingerprint)? {
+        compare_traces(&mut out, &what.join(TRACE), &new_trace)?;
     }
     Ok(status)
 }
 
 /// Compares the verdicts.
-fn verdicts(out: &mut impl Write, recorded: &RunRecord, now: &RunRecord) -> Result<Status, Failure> {
+fn compare_verdicts(out: &mut impl Write, recorded: &RunRecord, now: &RunRecord) -> Result<Status, CliError> {
     if recorded.verdict == now.verdict && signatures(recorded) == signatures(now) {
         writeln!(out, "same verdict: {}", now.verdict_line())?;
         return Ok(Status::Good);
@@ -70,7 +71,7 @@ fn verdicts(out: &mut impl Write, recorded: &RunRecord, now: &RunRecord) -> Resu
 }
 
 /// Prints how the fingerprints compare. Returns true if both exist and differ; a run that hung or aborted has none.
-fn fingerprints(out: &mut impl Write, recorded: &str, now: &str) -> Result<bool, Failure> {
+fn compare_fingerprints(out: &mut impl Write, recorded: &str, now: &str) -> Result<bool, CliError> {
     match (recorded, now) {
         ("", "") => writeln!(out, "neither run has a fingerprint")?,
         ("", now) => writeln!(out, "no fingerprint was recorded to compare with {now}")?,
@@ -85,13 +86,17 @@ fn fingerprints(out: &mut impl Write, recorded: &str, now: &str) -> Result<bool,
 }
 
 /// Prints the first difference between the traces, if a trace was recorded.
-fn traces(out: &mut impl Write, recorded: &Path, now: &Path) -> Result<(), Failure> {
+fn compare_traces(out: &mut impl Write, recorded: &Path, now: &Path) -> Result<(), CliError> {
     if !recorded.exists() {
         return Ok(());
     }
-    let (_, old) = input::trace_so_far(recorded)?;
+    let (_, old) = input::partial_trace(recorded)?;
     let (_, new) = input::trace(now)?;
-    diff::tell(out, &Named { name: "recorded", events: &old }, &Named { name: "now", events: &new })
+    diff::print_difference(
+        out,
+        &NamedTrace { name: "recorded", events: &old },
+        &NamedTrace { name: "now", events: &new },
+    )
 }
 
 fn signatures(record: &RunRecord) -> Vec<&str> {
@@ -102,9 +107,9 @@ fn signatures(record: &RunRecord) -> Vec<&str> {
 }
 
 /// Creates a temporary folder that is removed on drop.
-pub fn scratch() -> Result<tempfile::TempDir, Failure> {
+pub fn temp_folder() -> Result<tempfile::TempDir, CliError> {
     let folder = tempfile::Builder::new().prefix("odradek-").tempdir();
-    folder.map_err(|error| Failure::file(&std::env::temp_dir(), "create a folder in", &error))
+    folder.map_err(|error| CliError::file(&std::env::temp_dir(), "create a folder in", &error))
 }
 
 #[cfg(test)]
@@ -116,20 +121,20 @@ mod tests {
 
     fn compare(recorded: &RunRecord, now: &RunRecord) -> (Status, String) {
         let mut out = Vec::new();
-        let status = verdicts(&mut out, recorded, now).expect("memory takes all");
-        fingerprints(&mut out, &recorded.fingerprint, &now.fingerprint).expect("memory takes all");
-        (status, String::from_utf8(out).expect("it is text"))
+        let status = compare_verdicts(&mut out, recorded, now).expect("writing to a Vec cannot fail");
+        compare_fingerprints(&mut out, &recorded.fingerprint, &now.fingerprint).expect("writing to a Vec cannot fail");
+        (status, String::from_utf8(out).expect("the output is UTF-8"))
     }
 
     #[test]
     fn a_run_that_hangs_again_has_the_same_verdict() {
-        let (status, said) = compare(&hung(), &hung());
-        assert!(status == Status::Good && said.contains("same verdict"), "{said}");
-        assert!(said.ends_with("neither run has a fingerprint\n"), "{said}");
+        let (status, output) = compare(&hung(), &hung());
+        assert!(status == Status::Good && output.contains("same verdict"), "{output}");
+        assert!(output.ends_with("neither run has a fingerprint\n"), "{output}");
     }
 
     #[test]
-    fn a_run_that_broke_and_one_that_did_not_are_told_apart() {
+    fn a_hung_run_and_a_passing_run_have_different_verdicts() {
         let passes = RunRecord {
             verdict: Verdict::Pass,
             reason: "PASS".into(),
@@ -137,10 +142,10 @@ mod tests {
             fingerprint: "1325".into(),
             ..hung()
         };
-        let (status, said) = compare(&hung(), &passes);
+        let (status, output) = compare(&hung(), &passes);
         assert!(
-            status == Status::Failed && said.ends_with("no fingerprint was recorded to compare with 1325\n"),
-            "{said}"
+            status == Status::Failed && output.ends_with("no fingerprint was recorded to compare with 1325\n"),
+            "{output}"
         );
         assert_eq!(compare(&passes, &hung()).0, Status::Broken);
     }

@@ -8,11 +8,11 @@ use anstyle::Style;
 use scenario::Plan;
 use sim::{RunRecord, ViolationRecord};
 
-use super::{again, main_violation, program, quoted, sweep_command};
+use super::{main_violation, program, quoted, run_command, sweep_command};
 use crate::Status;
 use crate::arguments::{Changes, Run, TraceMode};
 use crate::directory::{self, DIGEST, Draft, Location, PLAN, VERDICT};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::output::Screen;
 use crate::progress::RunProgress;
 use crate::source::is_standard_input;
@@ -20,12 +20,12 @@ use crate::worker::{Job, Report, Worker};
 use crate::{input, output, result, table};
 
 /// A run that takes more wall time than this is reported as hung.
-pub const LIMIT: Duration = Duration::from_secs(900);
+pub const RUN_TIMEOUT: Duration = Duration::from_secs(900);
 
 /// Runs every scenario named, and every variant of it.
-pub fn run(arguments: &Run) -> Result<Status, Failure> {
+pub fn run(arguments: &Run) -> Result<Status, CliError> {
     if arguments.out.is_some() && arguments.scenarios.len() > 1 {
-        return Err(Failure::input("error: --out names the folder of one run, but several scenarios are given"));
+        return Err(CliError::input("error: --out names the folder of one run, but several scenarios are given"));
     }
     // All input is checked before anything runs.
     let mut cases: Vec<(&PathBuf, Vec<Case>)> = Vec::new();
@@ -41,8 +41,8 @@ pub fn run(arguments: &Run) -> Result<Status, Failure> {
     let mut worst = Status::Good;
     for (path, variants) in &cases {
         worst = worst.max(match variants.as_slice() {
-            [case] => run_alone(arguments, path, case)?,
-            variants => side_by_side(arguments, path, variants)?,
+            [case] => run_single(arguments, path, case)?,
+            variants => compare_variants(arguments, path, variants)?,
         });
     }
     Ok(worst)
@@ -55,20 +55,20 @@ struct Case {
 }
 
 /// A run's report, the arguments that repeat it, and its directory.
-struct Done {
+struct FinishedRun {
     report: Report,
     again: String,
-    place: PathBuf,
+    run_directory: PathBuf,
 }
 
-impl Done {
+impl FinishedRun {
     fn status(&self) -> Status {
         self.report.record.verdict.into()
     }
 }
 
-fn run_alone(arguments: &Run, path: &Path, case: &Case) -> Result<Status, Failure> {
-    let done = perform(arguments, path, case, arguments.out.clone())?;
+fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Status, CliError> {
+    let done = run_case(arguments, path, case, arguments.out.clone())?;
     if !arguments.json {
         let mut screen = result::screen(&done.report, arguments.verbose);
         for (label, command) in next_commands(arguments, path, &case.plan, &done) {
@@ -80,8 +80,8 @@ fn run_alone(arguments: &Run, path: &Path, case: &Case) -> Result<Status, Failur
 }
 
 /// Suggests follow-up commands, each with its label and without the program's name.
-fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &Done) -> Vec<(&'static str, String)> {
-    let directory = quoted(&done.place.display().to_string());
+fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &FinishedRun) -> Vec<(&'static str, String)> {
+    let directory = quoted(&done.run_directory.display().to_string());
     let mut commands = vec![("again", done.again.clone())];
     if !arguments.verbose {
         commands.push(("more", format!("{} --verbose", done.again)));
@@ -100,11 +100,11 @@ fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &Done) -> Vec<
 }
 
 /// Runs all variants of a scenario with one seed and compares them in tables.
-fn side_by_side(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Status, Failure> {
+fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Status, CliError> {
     let mut done = Vec::new();
     for case in variants {
         let out = arguments.out.as_ref().zip(case.variant.as_ref()).map(|(out, variant)| out.join(variant));
-        done.push(perform(arguments, path, case, out)?);
+        done.push(run_case(arguments, path, case, out)?);
     }
     let first = &variants[0].plan;
     if !arguments.json {
@@ -112,8 +112,9 @@ fn side_by_side(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Statu
         let mut screen = Screen::default();
         screen.paragraph(Style::new().bold(), "", &format!("{}, seed {}: {}", first.name, first.seed, first.intent));
         screen.blank();
-        for table in
-            [table::one_seed(&table::rows(&records))].into_iter().chain(table::of_readers(&records, arguments.verbose))
+        for table in [table::one_seed(&table::rows(&records))]
+            .into_iter()
+            .chain(table::reader_tables(&records, arguments.verbose))
         {
             screen.table(&table);
             screen.blank();
@@ -128,23 +129,23 @@ fn side_by_side(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Statu
             result::command(&mut screen, "sweep", &format!("{program} {}", sweep_command(path, &arguments.changes)));
         }
         if arguments.trace != TraceMode::None {
-            result::command(&mut screen, "look", &format!("{program} view {}", beside(&done)));
+            result::command(&mut screen, "look", &format!("{program} view {}", view_arguments(&done)));
         }
         screen.print()?;
     }
-    Ok(done.iter().map(Done::status).max().unwrap_or(Status::Good))
+    Ok(done.iter().map(FinishedRun::status).max().unwrap_or(Status::Good))
 }
 
 /// Returns the arguments of `view` that compare the first variant with one of another status, or else with the second.
-fn beside(done: &[Done]) -> String {
+fn view_arguments(done: &[FinishedRun]) -> String {
     let first = &done[0];
     let other = done.iter().find(|other| other.status() != first.status()).unwrap_or(&done[1]);
-    let [one, other] = [first, other].map(|it| quoted(&it.place.display().to_string()));
+    let [one, other] = [first, other].map(|it| quoted(&it.run_directory.display().to_string()));
     format!("{one} --beside {other}")
 }
 
 /// Runs, and writes the run directory: `out`, or the default one.
-fn perform(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> Result<Done, Failure> {
+fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> Result<FinishedRun, CliError> {
     let Case { plan, variant } = case;
     let (text, source, root) = (plan.to_toml(), directory::source_of(path), Path::new("runs"));
     let location = match out {
@@ -152,12 +153,12 @@ fn perform(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> R
         None => Location::below(root, &plan.name, variant.as_deref(), plan.seed, source).or_with_suffix(root, &text),
     };
     location.note_if_moved();
-    let place = location.directory.clone();
-    let draft = Draft::for_plan(&place, &text)?;
+    let run_directory = location.directory.clone();
+    let draft = Draft::for_plan(&run_directory, &text)?;
     let again = match is_standard_input(path) {
         // Standard input cannot be read again, so repeat the run from the saved plan.
-        true => again(&place.join(PLAN), &Changes::default(), None, plan.seed, None),
-        false => again(path, &arguments.changes, variant.as_deref(), plan.seed, arguments.schedule_seed),
+        true => run_command(&run_directory.join(PLAN), &Changes::default(), None, plan.seed, None),
+        false => run_command(path, &arguments.changes, variant.as_deref(), plan.seed, arguments.schedule_seed),
     };
     let job = Job {
         plan: text,
@@ -168,7 +169,7 @@ fn perform(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> R
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
     let mut progress = RunProgress::new(format!("{name} seed {}", plan.seed), plan);
-    let report = Worker::start()?.run_watched(&job, LIMIT, &mut |simulated| progress.reached(simulated));
+    let report = Worker::start()?.run_with_progress(&job, RUN_TIMEOUT, &mut |simulated| progress.reached(simulated));
     progress.finish();
     let report = report?;
     draft.write(PLAN, &job.plan)?;
@@ -179,7 +180,7 @@ fn perform(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> R
     if arguments.json {
         output::stdout().write_all(record.as_bytes())?;
     }
-    Ok(Done { report, again, place })
+    Ok(FinishedRun { report, again, run_directory })
 }
 
 /// Suggests commands that open a run directory's trace, at the main violation if there is one.
@@ -239,12 +240,15 @@ mod tests {
         );
         let ring = printed(&[true, false, false], 2);
         assert!(ring.contains("--why violation:1\n") && ring.contains("--focus orders/1\n"), "{ring}");
-        assert!(printed(&[true, true], 2).contains("--why violation:1\n"), "none failed it: the first is shown");
+        assert!(
+            printed(&[true, true], 2).contains("--why violation:1\n"),
+            "all violations are expected, so the first is shown"
+        );
         assert!(!printed(&[false, true], 1).contains("violation:"), "the ring has dropped it");
     }
 
     #[test]
-    fn a_violation_is_looked_at_in_the_partition_that_it_is_about() {
+    fn the_partition_is_parsed_from_the_start_of_a_summary() {
         assert_eq!(partition("orders/0: broker-3 leads epoch 2 without 1 committed record"), Some("orders/0"));
         assert_eq!(partition("the ensemble has two leaders: zk-1 and zk-2"), None);
         assert_eq!(partition("nothing to see"), None);

@@ -9,11 +9,11 @@ use sorted::Set;
 
 use crate::Status;
 use crate::arguments::Changes;
-use crate::failure::Failure;
-use crate::{input, output, shipped};
+use crate::error::CliError;
+use crate::{builtin, input, output};
 
 /// Lists the scenarios below `scenarios/` and the built-in ones, each with its intent.
-pub fn scenarios() -> Result<Status, Failure> {
+pub fn scenarios() -> Result<Status, CliError> {
     let root = Path::new("scenarios");
     let mut files = Vec::new();
     if root.is_dir() {
@@ -22,7 +22,7 @@ pub fn scenarios() -> Result<Status, Failure> {
     files.sort();
     let mut out = output::stdout();
     let mut status = Status::Good;
-    let mut own = Set::new();
+    let mut on_disk = Set::new();
     for file in files {
         match input::scenario(&file, &Changes::default(), None) {
             Ok(scenario) => {
@@ -30,14 +30,14 @@ pub fn scenarios() -> Result<Status, Failure> {
                 writeln!(out, "{}", state::one_line(&line))?;
             }
             Err(error) => {
-                tell!("{error}");
+                errln!("{error}");
                 status = Status::BadInput;
             }
         }
-        own.insert(name(root, &file));
+        on_disk.insert(name(root, &file));
     }
     // A file hides the built-in scenario of the same name, as in `odradek run NAME`.
-    for (name, text) in shipped::all().filter(|(name, _)| !own.contains(*name)) {
+    for (name, text) in builtin::all().filter(|(name, _)| !on_disk.contains(*name)) {
         writeln!(out, "{name:<56} {}", Scenario::parse(name, text)?.intent())?;
     }
     Ok(status)
@@ -49,10 +49,10 @@ fn name(root: &Path, file: &Path) -> String {
     parts.iter().map(|part| part.to_string_lossy()).collect::<Vec<_>>().join("/")
 }
 
-fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
-    let cannot = |error| Failure::file(folder, "list", &error);
-    for entry in fs::read_dir(folder).map_err(cannot)? {
-        let path = entry.map_err(cannot)?.path();
+fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), CliError> {
+    let list_error = |error| CliError::file(folder, "list", &error);
+    for entry in fs::read_dir(folder).map_err(list_error)? {
+        let path = entry.map_err(list_error)?.path();
         if path.is_dir() {
             collect(&path, files)?;
         } else if path.extension().is_some_and(|extension| extension == "toml") {

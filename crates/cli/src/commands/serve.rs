@@ -15,37 +15,37 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use trace::{Event, Mode, Name};
 
-use super::control::{TOKEN, say_verdict};
+use super::control::{TOKEN_ENV, print_verdict};
 use super::serve_scenario::serve_scenario;
 use crate::Status;
 use crate::arguments::Serve;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::worker::COMMIT;
 
 /// How often events are logged and written to the trace.
 const TICK: Duration = Duration::from_millis(100);
 /// How long a node may take to shut down gracefully.
-const PATIENCE: Duration = Duration::from_secs(30);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 /// The shorter timeout before the cluster is ready, when a node may be waiting for peers that never start.
-const EARLY_PATIENCE: Duration = Duration::from_secs(3);
+const EARLY_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// The delay before `serve` first reports why it is not ready. Each further report comes after twice the time.
-const FIRST_REPORT: Duration = Duration::from_secs(5);
+const FIRST_REPORT_DELAY: Duration = Duration::from_secs(5);
 /// The maximum number of lines in one report.
-const REPORT_LINES: usize = 8;
+const MAX_REPORT_LINES: usize = 8;
 /// The memory limit for interned names that clients choose, which are never freed.
-const ROOM_FOR_NAMES: usize = 256 << 20;
+const MAX_INTERNED_BYTES: usize = 256 << 20;
 /// The exit status after SIGINT or SIGTERM.
 pub(super) const INTERRUPTED: i32 = 130;
 
 /// Starts the nodes and supervises them until Ctrl-C, SIGTERM or the exit of a node.
-pub fn serve(arguments: &Serve) -> Result<Status, Failure> {
+pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     arguments.trace.as_deref().map(TraceFile::check).transpose()?;
     if let Some(scenario) = &arguments.scenario {
         return serve_scenario(scenario, arguments);
     }
-    let began = Instant::now();
-    Name::bound_told(ROOM_FOR_NAMES);
-    let wishes = Wishes {
+    let started = Instant::now();
+    Name::bound_told(MAX_INTERNED_BYTES);
+    let layout_options = Wishes {
         brokers: arguments.brokers,
         zookeepers: arguments.zookeepers,
         port: arguments.port,
@@ -55,13 +55,16 @@ pub fn serve(arguments: &Serve) -> Result<Status, Failure> {
     };
     let mut settings = Vec::new();
     for file in &arguments.properties {
-        settings.extend(file.of_brokers(arguments)?);
+        settings.extend(file.broker_settings(arguments)?);
     }
     settings.extend(arguments.set.iter().cloned());
     let settings = ClusterSettings::parse(arguments.brokers, &settings)?;
     let (layout, settings) = match arguments.controllers {
-        0 => (Layout::new(&wishes)?, settings),
-        some => (Layout::with_controllers(&wishes, some, arguments.controller_port)?, settings.with_controllers()),
+        0 => (Layout::new(&layout_options)?, settings),
+        controller_count => (
+            Layout::with_controllers(&layout_options, controller_count, arguments.controller_port)?,
+            settings.with_controllers(),
+        ),
     };
     let nodes = match &arguments.node {
         Some(name) => vec![layout.alone(name)?],
@@ -72,40 +75,40 @@ pub fn serve(arguments: &Serve) -> Result<Status, Failure> {
     let recorder = SharedRecorder::new(mode);
     let control = arguments
         .control
-        .map(|address| Control::listen(address, std::env::var(TOKEN).ok(), nodes.clone(), recorder.clone()));
+        .map(|address| Control::listen(address, std::env::var(TOKEN_ENV).ok(), nodes.clone(), recorder.clone()));
     let mut control = control.transpose()?;
     let data = DataDirectory::open(arguments.data.as_deref())?;
     for broker in data.claim(&layout, &nodes, &settings)? {
-        tell!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers);
+        errln!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers);
     }
     let trace = arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose()?;
-    let mut account = Account { recorder: recorder.clone(), journal: Journal::default(), trace, events: Vec::new() };
+    let mut logger = EventLogger { recorder: recorder.clone(), journal: Journal::default(), trace, events: Vec::new() };
     let options = Options { layout: layout.clone(), settings, data: data.path().to_owned(), recorder };
     let mut cluster = Cluster::new(options);
     let interrupts = interrupts()?;
     nodes.iter().try_for_each(|node| cluster.start(*node))?;
     let probe = Probe::start(&layout, &nodes);
-    let (mut ready, mut sound, mut next_report) = (false, true, FIRST_REPORT);
-    while sound && matches!(interrupts.recv_timeout(TICK), Err(RecvTimeoutError::Timeout)) {
-        account.follow();
+    let (mut ready, mut healthy, mut next_report) = (false, true, FIRST_REPORT_DELAY);
+    while healthy && matches!(interrupts.recv_timeout(TICK), Err(RecvTimeoutError::Timeout)) {
+        logger.drain();
         if let Some(control) = &mut control {
-            control.observe(&account.events);
+            control.observe(&logger.events);
         }
         for ended in cluster.ended() {
             let complaint = ended.complaint();
             if complaint.is_none() && control.as_ref().is_some_and(|control| control.has_ended(ended.node)) {
                 continue;
             }
-            sound = false;
-            tell!("error: {}", complaint.unwrap_or_else(|| format!("{} ended", ended.node)));
+            healthy = false;
+            errln!("error: {}", complaint.unwrap_or_else(|| format!("{} ended", ended.node)));
         }
         if let Some(control) = &mut control
             && let Err(error) = control.tend(&mut cluster)
         {
-            sound = false;
-            tell!("error: {error}");
+            healthy = false;
+            errln!("error: {error}");
         }
-        if !sound || ready {
+        if !healthy || ready {
             continue;
         }
         match probe.readiness() {
@@ -113,47 +116,47 @@ pub fn serve(arguments: &Serve) -> Result<Status, Failure> {
                 ready = true;
                 report("warning: ", &warnings);
                 let at = control.as_ref().map(Control::address);
-                if let Err(unheard) = say_ready(arguments, (&layout, at), &data, &nodes, began.elapsed()) {
-                    tell!("warning: {unheard}");
+                if let Err(error) = print_ready(arguments, (&layout, at), &data, &nodes, started.elapsed()) {
+                    errln!("warning: {error}");
                 }
             }
-            Readiness::Waiting(reasons) if began.elapsed() >= next_report => {
-                next_report = began.elapsed() * 2;
-                tell!("not ready after {} s; still waiting at {}", began.elapsed().as_secs(), layout.bootstrap());
+            Readiness::Waiting(reasons) if started.elapsed() >= next_report => {
+                next_report = started.elapsed() * 2;
+                errln!("not ready after {} s; still waiting at {}", started.elapsed().as_secs(), layout.bootstrap());
                 report("  ", &reasons);
             }
             Readiness::Waiting(_) => {}
         }
     }
     drop(probe);
-    tell!("stopping; press Ctrl-C again to end at once");
-    let patience = if ready { PATIENCE } else { EARLY_PATIENCE };
-    for ended in cluster.shut_down(patience, &mut || account.follow()) {
+    errln!("stopping; press Ctrl-C again to end at once");
+    let timeout = if ready { SHUTDOWN_TIMEOUT } else { EARLY_SHUTDOWN_TIMEOUT };
+    for ended in cluster.shut_down(timeout, &mut || logger.drain()) {
         if let Some(complaint) = ended.complaint() {
-            sound = false;
-            tell!("error: {complaint}");
+            healthy = false;
+            errln!("error: {complaint}");
         }
     }
-    account.finish();
+    logger.finish();
     let verdict = control.map(|control| control.verdict());
-    let judged = verdict.map_or(Ok(Status::Good), |verdict| say_verdict(&verdict, arguments.json))?;
-    Ok(if sound { judged } else { Status::Broken })
+    let status = verdict.map_or(Ok(Status::Good), |verdict| print_verdict(&verdict, arguments.json))?;
+    Ok(if healthy { status } else { Status::Broken })
 }
 
 /// Prints the first lines to standard error, and the number of the others.
 fn report(prefix: &str, lines: &[String]) {
-    for line in lines.iter().take(REPORT_LINES) {
-        tell!("{prefix}{line}");
+    for line in lines.iter().take(MAX_REPORT_LINES) {
+        errln!("{prefix}{line}");
     }
-    if lines.len() > REPORT_LINES {
-        tell!("{prefix}and {} more", lines.len() - REPORT_LINES);
+    if lines.len() > MAX_REPORT_LINES {
+        errln!("{prefix}and {} more", lines.len() - MAX_REPORT_LINES);
     }
 }
 
 /// Returns a channel that receives the first SIGINT or SIGTERM. A second signal exits the process at once.
-fn interrupts() -> Result<Receiver<()>, Failure> {
+fn interrupts() -> Result<Receiver<()>, CliError> {
     let signals = Signals::new([SIGINT, SIGTERM]);
-    let mut signals = signals.map_err(|error| Failure::broken(format!("error: cannot wait for signals: {error}")))?;
+    let mut signals = signals.map_err(|error| CliError::broken(format!("error: cannot wait for signals: {error}")))?;
     let (sender, receiver) = channel();
     std::thread::spawn(move || {
         for (count, _) in signals.forever().enumerate() {
@@ -166,42 +169,42 @@ fn interrupts() -> Result<Receiver<()>, Failure> {
 }
 
 /// Logs the nodes' events to standard error and writes them to the trace.
-struct Account {
+struct EventLogger {
     recorder: SharedRecorder,
     journal: Journal,
     trace: Option<TraceFile>,
     events: Vec<Event>,
 }
 
-impl Account {
-    fn follow(&mut self) {
+impl EventLogger {
+    fn drain(&mut self) {
         self.recorder.take_events(&mut self.events);
         for line in self.journal.lines(&self.events) {
-            tell!("{line}");
+            errln!("{line}");
         }
         if let Some(trace) = &mut self.trace
             && let Err(error) = trace.write(&self.events)
         {
-            tell!("error: the trace is cut off here: {error}");
+            errln!("error: the trace is cut off here: {error}");
             self.trace = None;
         }
     }
 
     fn finish(mut self) {
-        self.follow();
+        self.drain();
         if let Some(Err(error)) = self.trace.map(TraceFile::finish) {
-            tell!("error: {error}");
+            errln!("error: {error}");
         }
     }
 }
 
-fn say_ready(
+fn print_ready(
     arguments: &Serve,
     (layout, control): (&Layout, Option<SocketAddr>),
     data: &DataDirectory,
     nodes: &[Node],
     after: Duration,
-) -> Result<(), Failure> {
+) -> Result<(), CliError> {
     let (bootstrap, zookeeper) = (layout.bootstrap(), layout.zookeeper());
     let mut out = std::io::stdout().lock();
     if arguments.json {
@@ -218,15 +221,15 @@ fn say_ready(
         writeln!(out, "{line}")?;
         return Ok(out.flush()?);
     }
-    let fate = if data.is_temporary() { " (removed at the end; --data DIR keeps it)" } else { "" };
+    let data_note = if data.is_temporary() { " (removed at the end; --data DIR keeps it)" } else { "" };
     let first = bootstrap.split(',').next().unwrap_or_default();
-    writeln!(out, "ready after {:.1} s: {}", after.as_secs_f64(), names(nodes))?;
+    writeln!(out, "ready after {:.1} s: {}", after.as_secs_f64(), describe_nodes(nodes))?;
     writeln!(out, "bootstrap.servers  {bootstrap}")?;
     match arguments.controllers {
         0 => writeln!(out, "zookeeper.connect  {zookeeper}")?,
         _ => writeln!(out, "controllers        {}", layout.bootstrap_controllers())?,
     }
-    writeln!(out, "data               {}{fate}", data.path().display())?;
+    writeln!(out, "data               {}{data_note}", data.path().display())?;
     if let Some(control) = control {
         writeln!(out, "control            {control}: odradek fault crash broker-1 --for 10s --control {control}")?;
     }
@@ -235,23 +238,23 @@ fn say_ready(
     Ok(out.flush()?)
 }
 
-fn names(nodes: &[Node]) -> String {
+fn describe_nodes(nodes: &[Node]) -> String {
     match nodes {
         [node] => format!("{node} serves"),
         _ => {
             let brokers = nodes.iter().filter(|node| matches!(node, Node::Broker(_))).count();
-            let keepers = nodes.len() - brokers;
+            let metadata_nodes = nodes.len() - brokers;
             match nodes.iter().any(|node| matches!(node, Node::Controller(_))) {
-                true => format!("{brokers} brokers, {keepers} controllers"),
-                false => format!("{brokers} brokers, {keepers} members of the ensemble"),
+                true => format!("{brokers} brokers, {metadata_nodes} controllers"),
+                false => format!("{brokers} brokers, {metadata_nodes} members of the ensemble"),
             }
         }
     }
 }
 
-impl From<ServeError> for Failure {
-    fn from(error: ServeError) -> Failure {
+impl From<ServeError> for CliError {
+    fn from(error: ServeError) -> CliError {
         let message = format!("error: {error}");
-        if matches!(error, ServeError::Thread { .. }) { Failure::broken(message) } else { Failure::input(message) }
+        if matches!(error, ServeError::Thread { .. }) { CliError::broken(message) } else { CliError::input(message) }
     }
 }

@@ -14,49 +14,49 @@ use sim::{Outcome, Progress, RunOptions};
 use trace::Mode;
 
 use super::serve::INTERRUPTED;
-use super::{again, main_violation, program, quoted};
+use super::{main_violation, program, quoted, run_command};
 use crate::Status;
 use crate::arguments::{Changes, Serve};
 use crate::directory::{self, DIGEST, Draft, PLAN, VERDICT};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::output::Screen;
 use crate::progress::RunProgress;
 use crate::worker::{Report, write_trace};
 use crate::{input, output, result};
 
 /// How often the progress display is updated.
-const LOOK: Duration = Duration::from_millis(250);
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Runs a scenario in real time and prints its result.
-pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, Failure> {
+pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError> {
     let (set, properties) = (arguments.set.clone(), arguments.properties.clone());
     let changes = Changes { set, properties, without_flaws: arguments.without_flaws };
-    let scenario = one(path, &changes, arguments.variant.as_deref())?;
+    let scenario = load_one_variant(path, &changes, arguments.variant.as_deref())?;
     let plan = input::resolve(&scenario, arguments.seed, None)?;
     input::warn([&plan]);
     let (plan, skipped) = sim::for_real(&plan);
     for fault in &skipped {
-        tell!("skipped: {fault}");
+        errln!("skipped: {fault}");
     }
-    let data = Data::new(arguments.data.as_deref())?;
+    let data = DataFolder::new(arguments.data.as_deref())?;
     arguments.trace.as_deref().map(output::check).transpose()?;
     clean_up_when_interrupted(&data)?;
     let draft = arguments.out.as_deref().map(Draft::begin).transpose()?;
-    let again = again(path, &changes, arguments.variant.as_deref(), plan.seed, None);
+    let again = run_command(path, &changes, arguments.variant.as_deref(), plan.seed, None);
     let options = RunOptions {
         trace: if arguments.trace.is_some() || draft.is_some() { Mode::Full } else { Mode::None },
         variant: arguments.variant.clone(),
         again: format!("odradek {}", again.replacen("run ", "serve --scenario ", 1)),
         progress: Progress::default(),
     };
-    let outcome = perform(&plan, &options, || sim::run_plan_really(&plan, &options, &data.path))?;
+    let outcome = run_in_real_time(&plan, &options, || sim::run_plan_really(&plan, &options, &data.path))?;
     if let Some(trace) = &arguments.trace {
-        write_trace(trace, &plan, &outcome).map_err(|error| Failure::file(trace, "write", &error))?;
+        write_trace(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;
     }
-    let record = directory::line(&outcome.record)?;
+    let record = directory::record_line(&outcome.record)?;
     if let Some(draft) = draft {
         let trace = draft.trace();
-        write_trace(&trace, &plan, &outcome).map_err(|error| Failure::file(&trace, "write", &error))?;
+        write_trace(&trace, &plan, &outcome).map_err(|error| CliError::file(&trace, "write", &error))?;
         draft.write(PLAN, &plan.to_toml())?;
         draft.write(DIGEST, &outcome.digest.render(false))?;
         draft.write(VERDICT, &record)?;
@@ -70,11 +70,15 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, Failure>
 }
 
 /// Loads a scenario. If it has variants, one must be named, because each takes minutes in real time.
-pub(super) fn one(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<scenario::Scenario, Failure> {
+pub(super) fn load_one_variant(
+    path: &Path,
+    changes: &Changes,
+    variant: Option<&str>,
+) -> Result<scenario::Scenario, CliError> {
     let scenario = input::scenario(path, changes, variant)?;
     if variant.is_none() && !scenario.variants.is_empty() {
         let names: Vec<&str> = scenario.variants.iter().map(|variant| variant.name.as_str()).collect();
-        return Err(Failure::input(format!(
+        return Err(CliError::input(format!(
             "error: {} has several variants, and each takes minutes on real sockets: choose one with --variant ({})",
             path.display(),
             names.join(", ")
@@ -84,87 +88,87 @@ pub(super) fn one(path: &Path, changes: &Changes, variant: Option<&str>) -> Resu
 }
 
 /// Calls `run` on another thread and shows its progress.
-pub(super) fn perform<E: Display + Send>(
+pub(super) fn run_in_real_time<E: Display + Send>(
     plan: &Plan,
     options: &RunOptions,
     run: impl FnOnce() -> Result<Outcome, E> + Send,
-) -> Result<Outcome, Failure> {
-    let began = Instant::now();
-    let mut progress = RunProgress::really(format!("{} seed {}", plan.name, plan.seed), plan);
+) -> Result<Outcome, CliError> {
+    let started = Instant::now();
+    let mut progress = RunProgress::real_time(format!("{} seed {}", plan.name, plan.seed), plan);
     let outcome = std::thread::scope(|scope| {
         let (running, ended) = channel::<()>();
         let run = scope.spawn(move || {
             let _running = running;
             run()
         });
-        while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(LOOK) {
+        while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(PROGRESS_INTERVAL) {
             progress.reached(options.progress.reached());
         }
         run.join()
     });
     progress.finish();
-    let outcome = outcome.map_err(|_| Failure::broken("error: the run panicked"))?;
-    let mut outcome = outcome.map_err(|error| Failure::broken(format!("error: {error}")))?;
-    outcome.record.wall_seconds = began.elapsed().as_secs_f64();
+    let outcome = outcome.map_err(|_| CliError::broken("error: the run panicked"))?;
+    let mut outcome = outcome.map_err(|error| CliError::broken(format!("error: {error}")))?;
+    outcome.record.wall_seconds = started.elapsed().as_secs_f64();
     Ok(outcome)
 }
 
 /// The folder for the nodes' files. A temporary one is removed on drop.
-pub(super) struct Data {
+pub(super) struct DataFolder {
     pub path: PathBuf,
     temporary: bool,
 }
 
-impl Data {
+impl DataFolder {
     /// Uses `given`, or a temporary folder. The folder must be empty, or an earlier run's data would be checked as this
     /// run's.
-    pub fn new(given: Option<&Path>) -> Result<Data, Failure> {
+    pub fn new(given: Option<&Path>) -> Result<DataFolder, CliError> {
         let path = match given {
             Some(path) => path.to_owned(),
-            None => fresh_folder()?,
+            None => create_temp_folder()?,
         };
-        std::fs::create_dir_all(&path).map_err(|error| Failure::file(&path, "create the folder", &error))?;
-        let mut entries = std::fs::read_dir(&path).map_err(|error| Failure::file(&path, "read", &error))?;
+        std::fs::create_dir_all(&path).map_err(|error| CliError::file(&path, "create the folder", &error))?;
+        let mut entries = std::fs::read_dir(&path).map_err(|error| CliError::file(&path, "read", &error))?;
         if entries.next().is_some() {
             let path = path.display();
-            return Err(Failure::input(format!(
+            return Err(CliError::input(format!(
                 "error: {path} is not empty: a scenario begins on empty disks; choose another --data"
             )));
         }
-        Ok(Data { path, temporary: given.is_none() })
+        Ok(DataFolder { path, temporary: given.is_none() })
     }
 }
 
 /// Creates a new temporary folder. The counter skips folders left by an earlier process with the same id.
-fn fresh_folder() -> Result<PathBuf, Failure> {
+fn create_temp_folder() -> Result<PathBuf, CliError> {
     let mut count = 0;
     loop {
         let path = std::env::temp_dir().join(format!("odradek-scenario-{}-{count}", std::process::id()));
         match std::fs::create_dir(&path) {
             Ok(()) => return Ok(path),
             Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => count += 1,
-            Err(error) => return Err(Failure::file(&path, "create the folder", &error)),
+            Err(error) => return Err(CliError::file(&path, "create the folder", &error)),
         }
     }
 }
 
 /// Makes SIGINT and SIGTERM remove a temporary data folder and exit without a verdict.
-pub(super) fn clean_up_when_interrupted(data: &Data) -> Result<(), Failure> {
+pub(super) fn clean_up_when_interrupted(data: &DataFolder) -> Result<(), CliError> {
     let signals = Signals::new([SIGINT, SIGTERM]);
-    let mut signals = signals.map_err(|error| Failure::broken(format!("error: cannot wait for signals: {error}")))?;
+    let mut signals = signals.map_err(|error| CliError::broken(format!("error: cannot wait for signals: {error}")))?;
     let folder = data.temporary.then(|| data.path.clone());
     std::thread::spawn(move || {
         if signals.forever().next().is_some() {
             // Nodes may still be writing, so some files may remain.
             let _ = folder.map(std::fs::remove_dir_all);
-            tell!("interrupted: there is no verdict");
+            errln!("interrupted: there is no verdict");
             std::process::exit(INTERRUPTED);
         }
     });
     Ok(())
 }
 
-impl Drop for Data {
+impl Drop for DataFolder {
     fn drop(&mut self) {
         if self.temporary {
             // Errors are ignored: anything left over is in the system's temporary folder.
@@ -173,7 +177,7 @@ impl Drop for Data {
     }
 }
 
-fn screen(arguments: &Serve, outcome: &Outcome, data: &Data, again: &str) -> Screen {
+fn screen(arguments: &Serve, outcome: &Outcome, data: &DataFolder, again: &str) -> Screen {
     let mut screen = result::screen(&Report::of(outcome), arguments.verbose);
     let (program, seed) = (program(), outcome.record.seed);
     if !data.temporary {

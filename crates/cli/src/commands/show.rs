@@ -8,12 +8,12 @@ use trace::{Event, EventId, EventKind, Header, Name, Partition, broker_name};
 
 use crate::Status;
 use crate::arguments::Show;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input;
 
 /// Whether a node belongs to the runner: `setup` creates the topics, `auditor` reads them at the end, and operators
 /// change them for faults.
-fn is_helper(node: &Name) -> bool {
+fn is_runner_node(node: &Name) -> bool {
     // A service may also be called `operator`, but its nodes are numbered.
     let operator = node.as_str().strip_prefix("operator-");
     let is_fault = |name: &str| !name.bytes().all(|byte| byte.is_ascii_digit());
@@ -21,19 +21,19 @@ fn is_helper(node: &Name) -> bool {
 }
 
 /// Prints the view that the options select, or an overview.
-pub fn show(arguments: &Show) -> Result<Status, Failure> {
-    let (header, events) = input::trace_so_far(&arguments.trace)?;
+pub fn show(arguments: &Show) -> Result<Status, CliError> {
+    let (header, events) = input::partial_trace(&arguments.trace)?;
     let mut out = crate::output::listing();
     let lists =
         arguments.from.is_some() || arguments.to.is_some() || arguments.node.is_some() || arguments.kind.is_some();
-    if let Some(what) = &arguments.why {
-        why(&mut out, &events, what)?;
+    if let Some(selector) = &arguments.why {
+        print_causes(&mut out, &events, selector)?;
     } else if let Some(at) = arguments.at {
         let mut state = state_at(&header, &events, at)?;
         if let Some(node) = &arguments.node {
             check_node(node, &events)?;
         }
-        leave_out_others(&mut state, arguments.node.as_deref());
+        retain_node(&mut state, arguments.node.as_deref());
         print_state(&mut out, &state, at)?;
     } else if lists {
         list(&mut out, arguments, &events)?;
@@ -44,9 +44,9 @@ pub fn show(arguments: &Show) -> Result<Status, Failure> {
 }
 
 /// Replays the events up to `at` and returns the cluster's state.
-fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, Failure> {
+fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, CliError> {
     if header.dropped > 0 {
-        return Err(Failure::input(format!(
+        return Err(CliError::input(format!(
             "error: --at: the trace lacks its first {} events, and the state depends on them\n\
              help: record the run again with --trace full",
             header.dropped
@@ -58,18 +58,18 @@ fn state_at(header: &Header, events: &[Event], at: u64) -> Result<ClusterState, 
 }
 
 /// Keeps only the state that involves `node`. Without a node, removes only the runner's nodes.
-fn leave_out_others(state: &mut ClusterState, node: Option<&str>) {
-    let stays = |name: &Name| node.map_or(!is_helper(name), |node| name.as_str() == node);
-    state.nodes.retain(|name, _| stays(name));
-    state.clients.retain(|name, _| stays(name));
+fn retain_node(state: &mut ClusterState, node: Option<&str>) {
+    let keep = |name: &Name| node.map_or(!is_runner_node(name), |node| name.as_str() == node);
+    state.nodes.retain(|name, _| keep(name));
+    state.clients.retain(|name, _| keep(name));
     if node.is_some() {
-        state.partitions.values_mut().for_each(|it| it.replicas.retain(|id, _| stays(&broker_name(*id))));
+        state.partitions.values_mut().for_each(|it| it.replicas.retain(|id, _| keep(&broker_name(*id))));
         state.partitions.retain(|_, it| !it.replicas.is_empty());
-        state.groups.retain(|_, it| stays(&it.coordinator) || it.members.values().any(|member| stays(&member.client)));
+        state.groups.retain(|_, it| keep(&it.coordinator) || it.members.values().any(|member| keep(&member.client)));
     }
 }
 
-fn overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(), Failure> {
+fn overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(), CliError> {
     let title = format!("{}, seed {}; odradek {} ({})", header.scenario, header.seed, header.version, header.commit);
     writeln!(out, "{}", state::one_line(&title))?;
     let seconds = events.last().map_or(0.0, |event| event.at as f64 / 1e9);
@@ -84,7 +84,7 @@ fn overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(
         writeln!(out, "{count:>9} {kind}")?;
     }
     writeln!(out)?;
-    let tells = |event: &&Event| {
+    let is_notable = |event: &&Event| {
         matches!(
             event.kind,
             EventKind::PhaseBegan { .. }
@@ -96,36 +96,36 @@ fn overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(
                 | EventKind::Violation { .. }
         )
     };
-    for event in events.iter().filter(tells) {
+    for event in events.iter().filter(is_notable) {
         writeln!(out, "{}", line(event))?;
     }
     writeln!(out, "\nask further with --at T, --from T --to T, --node N, --kind K, --why EVENT or --why violation:1")?;
     Ok(())
 }
 
-fn list(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), Failure> {
+fn list(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), CliError> {
     if let Some(kind) = &arguments.kind
         && !EventKind::names().contains(&kind.as_str())
     {
         let nearest = EventKind::names().iter().max_by(|a, b| {
-            let likeness = |name: &str| strsim::jaro_winkler(&name.to_lowercase(), &kind.to_lowercase());
-            likeness(a).total_cmp(&likeness(b))
+            let similarity = |name: &str| strsim::jaro_winkler(&name.to_lowercase(), &kind.to_lowercase());
+            similarity(a).total_cmp(&similarity(b))
         });
-        let nearest = nearest.expect("there are kinds");
-        return Err(Failure::input(format!("error: --kind {kind}: no such kind of event; did you mean `{nearest}`?")));
+        let nearest = nearest.expect("EventKind has variants");
+        return Err(CliError::input(format!("error: --kind {kind}: no such kind of event; did you mean `{nearest}`?")));
     }
     if let Some(node) = &arguments.node {
         check_node(node, events)?;
     }
-    let wanted = |event: &&Event| {
+    let is_selected = |event: &&Event| {
         arguments.from.is_none_or(|from| event.at >= from)
             && arguments.to.is_none_or(|to| event.at < to)
             && arguments.node.as_ref().is_none_or(|node| event.node.as_str() == node)
             && arguments.kind.as_ref().is_none_or(|kind| event.kind.name() == kind)
     };
-    let mut found = events.iter().filter(wanted).peekable();
+    let mut found = events.iter().filter(is_selected).peekable();
     if found.peek().is_none() {
-        tell!("no such event");
+        errln!("no such event");
     }
     for event in found {
         writeln!(out, "{}", line(event))?;
@@ -133,55 +133,55 @@ fn list(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), 
     Ok(())
 }
 
-fn check_node(node: &str, events: &[Event]) -> Result<(), Failure> {
+fn check_node(node: &str, events: &[Event]) -> Result<(), CliError> {
     let nodes: Set<&str> = events.iter().map(|event| event.node.as_str()).collect();
     if nodes.contains(node) {
         return Ok(());
     }
     let nodes: Vec<&str> = nodes.into_iter().collect();
-    Err(Failure::input(format!("error: --node {node}: the trace has no such node, only {}", nodes.join(", "))))
+    Err(CliError::input(format!("error: --node {node}: the trace has no such node, only {}", nodes.join(", "))))
 }
 
 /// Prints the causal chain, the effect first.
-pub fn why(out: &mut impl Write, events: &[Event], what: &str) -> Result<(), Failure> {
-    let of = match what.split_once(':') {
-        Some(("violation", number)) => violation(events, number),
-        Some(("mark", mark)) => match marked(events, mark)? {
+pub fn print_causes(out: &mut impl Write, events: &[Event], selector: &str) -> Result<(), CliError> {
+    let of = match selector.split_once(':') {
+        Some(("violation", number)) => find_violation(events, number),
+        Some(("mark", mark)) => match find_mark(events, mark)? {
             Some(first) => Ok(first),
-            None => return missed(out, events, mark),
+            None => return print_unreached_mark(out, events, mark),
         },
-        _ => what.parse().map(EventId).map_err(|_| "want an event's number, violation:N or mark:NAME".to_owned()),
+        _ => selector.parse().map(EventId).map_err(|_| "want an event's number, violation:N or mark:NAME".to_owned()),
     };
-    let of = of.map_err(|problem| Failure::input(format!("error: --why {what}: {problem}")))?;
+    let of = of.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
     match explained(events, of) {
         Some(text) => Ok(out.write_all(text.as_bytes())?),
-        None => Err(Failure::input(format!("error: --why {what}: the trace does not hold this event"))),
+        None => Err(CliError::input(format!("error: --why {selector}: the trace does not hold this event"))),
     }
 }
 
 /// Finds the violation with this number, counted from 1.
-fn violation(events: &[Event], number: &str) -> Result<EventId, String> {
+fn find_violation(events: &[Event], number: &str) -> Result<EventId, String> {
     let violations = events.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. }));
-    let place = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
-    let found = place.and_then(|place| violations.clone().nth(place));
+    let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+    let found = index.and_then(|index| violations.clone().nth(index));
     found
         .map(|event| event.id)
         .ok_or_else(|| format!("the trace holds {} violations, numbered from 1", violations.count()))
 }
 
 /// Finds the first event that reached a mark.
-fn marked(events: &[Event], mark: &str) -> Result<Option<EventId>, Failure> {
+fn find_mark(events: &[Event], mark: &str) -> Result<Option<EventId>, CliError> {
     let marks = scenario::MARKS.iter().map(|mark| mark.slug).chain(scenario::BUGGIFY.iter().map(|mark| mark.name));
     if !marks.clone().any(|known| known == mark) {
         let message =
             format!("error: --why mark:{mark}: no such mark; there are {}", marks.collect::<Vec<_>>().join(", "));
-        return Err(Failure::input(message));
+        return Err(CliError::input(message));
     }
     Ok(sim::first_mark(events, mark))
 }
 
 /// Prints the meaning of a mark that the run never reached, and the run's faults.
-fn missed(out: &mut impl Write, events: &[Event], mark: &str) -> Result<(), Failure> {
+fn print_unreached_mark(out: &mut impl Write, events: &[Event], mark: &str) -> Result<(), CliError> {
     let meaning = scenario::MARKS.iter().find(|known| known.slug == mark).map_or("", |mark| mark.meaning);
     writeln!(out, "the run never reached the mark {mark}. What it stands for: {meaning}")?;
     let faults: Vec<&Event> = events
@@ -197,7 +197,7 @@ fn missed(out: &mut impl Write, events: &[Event], mark: &str) -> Result<(), Fail
     Ok(())
 }
 
-fn print_state(out: &mut impl Write, state: &ClusterState, at: u64) -> Result<(), Failure> {
+fn print_state(out: &mut impl Write, state: &ClusterState, at: u64) -> Result<(), CliError> {
     let phase = state.phase.map_or("before the start".to_owned(), |(phase, _)| format!("{phase:?}").to_lowercase());
     writeln!(out, "at {:.6}s ({phase}), after event {}", at as f64 / 1e9, state.last)?;
     let controller = state.controller.map_or("none".to_owned(), |(name, epoch)| format!("{name} (epoch {epoch})"));
@@ -207,7 +207,7 @@ fn print_state(out: &mut impl Write, state: &ClusterState, at: u64) -> Result<()
         writeln!(out, "{name} is {}", if node.up { "paused" } else { "down" })?;
     }
     for (name, fault) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
-        writeln!(out, "fault {name}: {} {} since {:.3}s", fault.kind, fault.target, fault.began as f64 / 1e9)?;
+        writeln!(out, "fault {name}: {} {} since {:.3}s", fault.kind, fault.target, fault.started as f64 / 1e9)?;
     }
     for (partition, it) in &state.partitions {
         let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
@@ -247,7 +247,7 @@ fn print_state(out: &mut impl Write, state: &ClusterState, at: u64) -> Result<()
     Ok(())
 }
 
-fn print_group(out: &mut impl Write, name: Name, group: &ConsumerGroup) -> Result<(), Failure> {
+fn print_group(out: &mut impl Write, name: Name, group: &ConsumerGroup) -> Result<(), CliError> {
     let ConsumerGroup { coordinator, state, generation, .. } = group;
     let state = format!("{state:?}");
     writeln!(out, "\ngroup {name}  coordinated by {coordinator}, generation {generation}, {state}")?;
@@ -269,20 +269,20 @@ mod tests {
     use crate::export::examples::events;
 
     #[test]
-    fn a_chain_that_meets_no_fault_ends_with_the_last_one_before() {
-        let told = |what: &str| {
+    fn a_causal_chain_without_a_fault_ends_with_the_last_earlier_fault() {
+        let causes = |selector: &str| {
             let mut out = Vec::new();
-            why(&mut out, &events(), what).expect("the trace holds it");
-            String::from_utf8(out).expect("it is text")
+            print_causes(&mut out, &events(), selector).expect("the event is in the trace");
+            String::from_utf8(out).expect("the output is UTF-8")
         };
         let last = format!("the last fault before it:\n{}\n", line(&events()[3]));
-        assert!(told("5").ends_with(&last), "{}", told("5"));
-        assert!(!told("6").contains("the last fault"), "the fault is its cause: {}", told("6"));
-        assert!(!told("2").contains("the last fault"), "there was none yet: {}", told("2"));
+        assert!(causes("5").ends_with(&last), "{}", causes("5"));
+        assert!(!causes("6").contains("the last fault"), "the fault is its cause: {}", causes("6"));
+        assert!(!causes("2").contains("the last fault"), "there was none yet: {}", causes("2"));
     }
 
     #[test]
-    fn a_ring_tells_no_state() {
+    fn state_is_refused_for_a_trace_with_dropped_events() {
         let header = |dropped| Header {
             format: Header::FORMAT.into(),
             schema: trace::SCHEMA_VERSION,
@@ -294,7 +294,7 @@ mod tests {
             dropped,
         };
         assert!(state_at(&header(0), &events(), 0).is_ok());
-        let refused = state_at(&header(9), &events(), 0).expect_err("its beginning is missing").to_string();
-        assert!(refused.contains("first 9 events") && refused.contains("--trace full"), "{refused}");
+        let error = state_at(&header(9), &events(), 0).expect_err("its beginning is missing").to_string();
+        assert!(error.contains("first 9 events") && error.contains("--trace full"), "{error}");
     }
 }

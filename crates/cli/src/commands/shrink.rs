@@ -3,25 +3,25 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use shrink::{Size, Trial};
+use shrink::{ShrinkTarget, Size};
 
 use super::{program, quoted};
 use crate::Status;
 use crate::arguments::{Changes, Shrink};
 use crate::directory::{self, DIGEST, Draft, Location, PLAN, VERDICT};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input;
 use crate::shrinking;
-use crate::sweep::line::broken;
+use crate::sweep::line::error_record;
 use crate::worker::{Job, Worker};
 
 /// Shrinks a failing run.
-pub fn shrink(arguments: &Shrink) -> Result<Status, Failure> {
+pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
     let what = arguments.what.as_path();
     let directory = what.is_dir().then_some(what);
     let path = directory.map_or_else(|| what.to_owned(), |directory| directory.join(PLAN));
     let plan = input::plan(&path, &Changes::default(), None, None)?;
-    let recorded = directory.map(directory::recorded).transpose()?.flatten();
+    let recorded = directory.map(directory::read_verdict).transpose()?.flatten();
     let source = recorded.as_ref().and_then(|it| it.source.clone()).unwrap_or_else(|| directory::source_of(&path));
     let recorded = recorded.map(|recorded| recorded.record);
     let variant = recorded.as_ref().and_then(|record| record.variant.as_deref());
@@ -32,29 +32,29 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, Failure> {
         None => Location::below(root, &plan.name, variant, plan.seed, source).or_with_suffix(root, ""),
     };
     location.note_if_moved();
-    let place = &location.directory;
+    let run_directory = &location.directory;
     // The search may take hours, so check first that its result can be written.
-    drop(Draft::begin(place)?);
+    drop(Draft::begin(run_directory)?);
     let jobs = arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from));
     let wanted = match (&arguments.signature, recorded.as_ref().and_then(sim::RunRecord::signature)) {
         (Some(signature), _) => signature.clone(),
         (None, Some(signature)) => signature,
         (None, None) => first_signature(&plan, arguments)?,
     };
-    let trial = Trial { wanted: wanted.clone(), schedules: arguments.schedules.max(1) };
-    tell!("shrinking {}, seed {}: {wanted}", plan.name, plan.seed);
-    let mut search = shrinking::search(trial, arguments.timeout, jobs, arguments.attempts)?;
-    let Some(confirmed) = search.first(vec![plan.clone()]) else {
+    let target = ShrinkTarget { wanted: wanted.clone(), schedules: arguments.schedules.max(1) };
+    errln!("shrinking {}, seed {}: {wanted}", plan.name, plan.seed);
+    let mut search = shrinking::search(target, arguments.timeout, jobs, arguments.attempts)?;
+    let Some(confirmed) = search.first_failing(vec![plan.clone()]) else {
         let message = format!(
             "error: {} does not fail with {wanted} under {} schedule seeds",
             path.display(),
             arguments.schedules
         );
-        return Err(Failure::input(message));
+        return Err(CliError::input(message));
     };
     let before = Size::of(&plan);
     let small = search.shrink(confirmed);
-    keep(&small, &location, arguments)?;
+    write_run(&small, &location, arguments)?;
     let mut out = crate::output::listing();
     writeln!(out, "{wanted}")?;
     writeln!(out, "before: {before}")?;
@@ -65,16 +65,16 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, Failure> {
         writeln!(out, "   {} {} {}{other}", fault.id, fault.kind.name(), selectors.0)?;
     }
     writeln!(out, "{} plans were run", search.attempts())?;
-    writeln!(out, "again: {} replay {}", program(), quoted(&place.display().to_string()))?;
+    writeln!(out, "again: {} replay {}", program(), quoted(&run_directory.display().to_string()))?;
     Ok(Status::Good)
 }
 
-fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, Failure> {
-    match Worker::start()?.attempt(&job(plan, None), arguments.timeout) {
+fn first_signature(plan: &scenario::Plan, arguments: &Shrink) -> Result<String, CliError> {
+    match Worker::start()?.try_run(&job(plan, None), arguments.timeout) {
         Ok(report) => report.record.signature().ok_or_else(|| {
-            Failure::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()))
+            CliError::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()))
         }),
-        Err(how) => Ok(how.signature().into()),
+        Err(error) => Ok(error.signature().into()),
     }
 }
 
@@ -84,19 +84,19 @@ fn job(plan: &scenario::Plan, trace_file: Option<PathBuf>) -> Job {
 }
 
 /// Runs the shrunk plan with a full trace and writes its run directory.
-fn keep(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> Result<(), Failure> {
-    let place = &location.directory;
-    let draft = Draft::begin(place)?;
+fn write_run(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> Result<(), CliError> {
+    let run_directory = &location.directory;
+    let draft = Draft::begin(run_directory)?;
     let mut job = job(plan, Some(draft.trace()));
-    job.again = format!("odradek replay {}", quoted(&place.display().to_string()));
+    job.again = format!("odradek replay {}", quoted(&run_directory.display().to_string()));
     draft.write(PLAN, &job.plan)?;
     // The failure being shrunk may itself be a hang or an abort.
-    let record = match Worker::start()?.attempt(&job, arguments.timeout) {
+    let record = match Worker::start()?.try_run(&job, arguments.timeout) {
         Ok(report) => {
             draft.write(DIGEST, &report.digest)?;
             report.record
         }
-        Err(how) => broken(plan, &job, &how),
+        Err(error) => error_record(plan, &job, &error),
     };
     draft.write(VERDICT, &location.verdict(&record)?)?;
     draft.commit()

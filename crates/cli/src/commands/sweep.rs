@@ -10,18 +10,18 @@ use sorted::Set;
 use super::program;
 use crate::Status;
 use crate::arguments::{Merge, Sweep};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::progress::SweepProgress;
 use crate::sweep::coverage::Coverage;
 use crate::sweep::extent;
 use crate::sweep::items::Items;
 use crate::sweep::line::{RESULTS, Results};
-use crate::sweep::pool::{Work, work};
-use crate::sweep::{Fold, Key, Line, Summary, junit, ledger, markdown};
+use crate::sweep::pool::{PoolOptions, run_items};
+use crate::sweep::{Aggregate, Key, Line, Summary, junit, ledger, markdown};
 use crate::{directory, input, output};
 
 /// Runs the seeds that have no stored result yet, and prints the summary.
-pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
+pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     // All input is checked before anything runs.
     ledger::read(&arguments.ledger)?;
     let mut scenarios: Vec<(&Path, Scenario)> = Vec::new();
@@ -29,7 +29,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
         for scenario in input::variants(path, &arguments.changes, None)? {
             if scenario.is_plan() {
                 let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());
-                return Err(Failure::input(message));
+                return Err(CliError::input(message));
             }
             scenarios.push((path, scenario));
         }
@@ -44,14 +44,14 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
     let extent = items.extent()?;
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
     arguments.junit.as_deref().map(output::check).transpose()?;
-    let (mut results, mut fold) = resume(&out.join(RESULTS), &items)?;
+    let (mut results, mut aggregate) = resume(&out.join(RESULTS), &items)?;
     // Opening the results may have created the same file that --junit names.
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
-    let old = fold.seen().clone();
+    let old = aggregate.seen().clone();
     let mut progress = SweepProgress::new(items.len());
-    let how = Work {
+    let options = PoolOptions {
         jobs: arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)),
-        limit: arguments.timeout,
+        timeout: arguments.timeout,
         deadline: arguments.budget.map(|budget| Instant::now() + budget),
         fail_fast: arguments.fail_fast,
         out: &out,
@@ -60,14 +60,14 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
     };
     let mut stdout = output::stdout();
     let mut failed = 0;
-    work(&items, &how, &old, &mut |done| {
+    run_items(&items, &options, &old, &mut |done| {
         if let Some(line) = done {
-            results.keep(&line)?;
+            results.append(&line)?;
             if arguments.json {
-                stdout.write_all(directory::line(&line.record)?.as_bytes())?;
+                stdout.write_all(directory::record_line(&line.record)?.as_bytes())?;
             }
             failed += u64::from(line.signature().is_some());
-            fold.add(&line);
+            aggregate.add(&line);
         }
         progress.step(failed);
         Ok(())
@@ -76,62 +76,62 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, Failure> {
     let why_no_runs = match items.len() {
         0 => format!(
             "all runs: shard {part}/{of} is empty, because the sweep has only {}; use fewer shards",
-            items.whole()
+            items.total_runs()
         ),
         total => format!("all {total} runs: the budget ended before the first one began; raise --budget"),
     };
     let report = Report {
         // A scenario that is named twice runs once.
         total: items.len().min(extent::runs([&extent])),
-        missing: fold.seen().is_empty().then_some(why_no_runs).into_iter().collect(),
+        missing: aggregate.seen().is_empty().then_some(why_no_runs).into_iter().collect(),
         shard: arguments.shard.is_some(),
         json: arguments.json,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
     };
-    report.conclude(&mut stdout, &fold)
+    report.conclude(&mut stdout, &aggregate)
 }
 
 /// Opens the results file and aggregates the stored results of these items.
-fn resume(path: &Path, items: &Items<'_>) -> Result<(Results, Fold), Failure> {
+fn resume(path: &Path, items: &Items<'_>) -> Result<(Results, Aggregate), CliError> {
     // The file may also hold results of other sweeps. Without a file, skip computing the keys.
-    let own: Set<Key> = match path.exists() {
+    let keys: Set<Key> = match path.exists() {
         true => items.iter().map(|item| item.key()).collect::<Result<_, _>>()?,
         false => Set::new(),
     };
-    let mut fold = Fold::default();
+    let mut aggregate = Aggregate::default();
     let results = Results::open(path, |line| {
-        if own.contains(&line.key) {
-            fold.add(&line);
+        if keys.contains(&line.key) {
+            aggregate.add(&line);
         }
     })?;
-    Ok((results, fold))
+    Ok((results, aggregate))
 }
 
 /// Merges the results of several sweeps or shards.
-pub fn merge(arguments: &Merge) -> Result<Status, Failure> {
+pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
     ledger::read(&arguments.ledger)?;
     let file = |path: &PathBuf| if path.is_dir() { path.join(RESULTS) } else { path.clone() };
     let files: Vec<PathBuf> = arguments.results.iter().map(file).collect();
     files.iter().for_each(|file| input::file::protect(file));
     arguments.junit.as_deref().map(output::check).transpose()?;
-    let (mut fold, mut coverage) = (Fold::default(), Coverage::default());
+    let (mut aggregate, mut coverage) = (Aggregate::default(), Coverage::default());
     // A shard whose job died left no file. The reports name it, and still show what the other shards found.
     let (present, absent): (Vec<_>, Vec<_>) = files.iter().partition(|file| file.try_exists().unwrap_or(true));
     for file in present {
         coverage.begin_file(file.display().to_string());
         crate::lines::read(file, |line: Line| {
-            fold.add(&line);
+            aggregate.add(&line);
             coverage.add(&line);
             Ok(())
         })?;
     }
     let mut missing: Vec<String> =
         absent.iter().map(|file| format!("{}: no such file or folder; check the path", file.display())).collect();
-    missing.iter().for_each(|missing| tell!("error: cannot read {missing}"));
+    missing.iter().for_each(|missing| errln!("error: cannot read {missing}"));
     missing.extend(coverage.missing());
     if missing.is_empty() {
-        coverage.warnings().iter().for_each(|warning| tell!("warning: {warning}"));
+        coverage.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
     }
     let report = Report {
         total: coverage.total(),
@@ -141,7 +141,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, Failure> {
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
     };
-    let status = report.conclude(&mut output::stdout(), &fold)?;
+    let status = report.conclude(&mut output::stdout(), &aggregate)?;
     Ok(if absent.is_empty() { status } else { status.max(Status::BadInput) })
 }
 
@@ -156,16 +156,16 @@ struct Report<'a> {
 }
 
 impl Report<'_> {
-    fn conclude(&self, stdout: &mut impl Write, fold: &Fold) -> Result<Status, Failure> {
-        let mut summary = Summary { missing: self.missing.clone(), ..fold.summary(self.total) };
+    fn conclude(&self, stdout: &mut impl Write, aggregate: &Aggregate) -> Result<Status, CliError> {
+        let mut summary = Summary { missing: self.missing.clone(), ..aggregate.summary(self.total) };
         if self.shard {
             // A shard cannot tell whether another one reached a mark; `merge` can.
             summary.unreached_marks.clear();
         }
         // Report the failures even if the ledger cannot be written.
-        let known = ledger::update(self.ledger, fold.failing(), SystemTime::now()).unwrap_or_else(|failure| {
-            tell!("{failure}\nwarning: the ledger was not updated");
-            ledger::Known::new()
+        let known = ledger::update(self.ledger, aggregate.failing(), SystemTime::now()).unwrap_or_else(|error| {
+            errln!("{error}\nwarning: the ledger was not updated");
+            ledger::KnownFailures::new()
         });
         markdown::append(&summary, &program(), &known);
         if self.json {
@@ -176,7 +176,7 @@ impl Report<'_> {
         }
         // Write the file last, so that the summary is printed even if this fails.
         if let Some(path) = self.junit {
-            junit::write(path, fold, &summary)?;
+            junit::write(path, aggregate, &summary)?;
         }
         Ok(summary.status())
     }

@@ -7,16 +7,16 @@ use std::process::Command;
 use super::quoted;
 use crate::Status;
 use crate::arguments::View;
-use crate::failure::Failure;
+use crate::error::CliError;
 
 const APP: &str = "odradek-visualizer";
 
 /// Starts the visualizer and waits for it to exit.
-pub fn view(arguments: &View) -> Result<Status, Failure> {
-    let own = env::current_exe().map_err(|error| Failure::broken(format!("error: {error}")))?;
-    let program = find(&own).ok_or_else(|| {
-        let help = install_command(&own, Path::new(env!("CARGO_MANIFEST_DIR")));
-        Failure::input(format!(
+pub fn view(arguments: &View) -> Result<Status, CliError> {
+    let executable = env::current_exe().map_err(|error| CliError::broken(format!("error: {error}")))?;
+    let program = find(&executable).ok_or_else(|| {
+        let help = install_command(&executable, Path::new(env!("CARGO_MANIFEST_DIR")));
+        CliError::input(format!(
             "error: the desktop app is not installed: {APP} is not beside this program or on the PATH\nhelp: {help}"
         ))
     })?;
@@ -27,7 +27,7 @@ pub fn view(arguments: &View) -> Result<Status, Failure> {
             command.args([flag, value]);
         }
     }
-    let status = command.status().map_err(|error| Failure::file(&program, "start", &error))?;
+    let status = command.status().map_err(|error| CliError::file(&program, "start", &error))?;
     Ok(match status.code() {
         Some(0) => Status::Good,
         Some(2) => Status::BadInput,
@@ -36,18 +36,22 @@ pub fn view(arguments: &View) -> Result<Status, Failure> {
 }
 
 /// Looks for the app next to this executable, and then on the PATH.
-fn find(own: &Path) -> Option<PathBuf> {
+fn find(executable: &Path) -> Option<PathBuf> {
     let path = env::var_os("PATH").unwrap_or_default();
-    let folders =
-        own.parent().map(Path::to_owned).into_iter().chain(env::split_paths(&path).filter(|it| it.is_absolute()));
+    let folders = executable
+        .parent()
+        .map(Path::to_owned)
+        .into_iter()
+        .chain(env::split_paths(&path).filter(|it| it.is_absolute()));
     folders.map(|folder| folder.join(APP)).find(|file| file.is_file())
 }
 
 /// Returns the command that installs the app for `executable`, which was built from the package in the folder `source`.
-fn install_command(own: &Path, source: &Path) -> String {
+fn install_command(executable: &Path, source: &Path) -> String {
     let app_source = source.with_file_name("visualizer");
     // Cargo keeps this file in its build folder.
-    let is_in_build_folder = own.ancestors().nth(2).is_some_and(|folder| folder.join(".rustc_info.json").exists());
+    let is_in_build_folder =
+        executable.ancestors().nth(2).is_some_and(|folder| folder.join(".rustc_info.json").exists());
     if is_in_build_folder {
         format!("cargo build{} -p {APP}", if cfg!(debug_assertions) { "" } else { " --release" })
     } else if app_source.join("Cargo.toml").is_file() {
@@ -65,15 +69,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_advice_for_a_missing_app_fits_the_way_of_installing() {
+    fn the_install_command_depends_on_how_odradek_was_installed() {
         let folder = tempfile::tempdir().unwrap();
-        let (own, source) = (folder.path().join("release/odradek"), folder.path().join("my crates/cli"));
-        assert!(install_command(&own, &source).starts_with("in a clone of Odradek, run: cargo install"));
+        let (executable, source) = (folder.path().join("release/odradek"), folder.path().join("my crates/cli"));
+        assert!(install_command(&executable, &source).starts_with("in a clone of Odradek, run: cargo install"));
         fs::create_dir_all(source.with_file_name("visualizer")).unwrap();
         fs::write(source.with_file_name("visualizer/Cargo.toml"), "").unwrap();
         let expected = format!("cargo install --locked --path '{}/my crates/visualizer'", folder.path().display());
-        assert_eq!(install_command(&own, &source), expected);
+        assert_eq!(install_command(&executable, &source), expected);
         fs::write(folder.path().join(".rustc_info.json"), "").unwrap();
-        assert!(install_command(&own, &source).ends_with("-p odradek-visualizer"));
+        assert!(install_command(&executable, &source).ends_with("-p odradek-visualizer"));
     }
 }

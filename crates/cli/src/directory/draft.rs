@@ -8,13 +8,13 @@ use scenario::Plan;
 use tempfile::TempDir;
 
 use super::{EarlierRun, FILES, PLAN, REPORT, TRACE};
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input::{self, file::TEXT_LIMIT};
-use crate::output::{self, TEMPORARY};
+use crate::output::{self, TEMP_PREFIX};
 use crate::{encoding, report};
 
 /// Files that other commands derive from a run, with the text that they begin with. They would describe the wrong run.
-const DERIVED: [(&str, &str); 2] = [(REPORT, report::BEGINNING), ("likelihood.json", "{\"type\":\"likelihood\"")];
+const DERIVED: [(&str, &str); 2] = [(REPORT, report::HTML_PREFIX), ("likelihood.json", "{\"type\":\"likelihood\"")];
 
 /// The files of a run in a temporary folder, which is removed unless the draft is committed.
 pub struct Draft {
@@ -26,18 +26,18 @@ pub struct Draft {
 
 impl Draft {
     /// Begins to write a run into `directory`, which must be new, empty or a run directory, and none of whose run files is an input.
-    pub fn begin(directory: &Path) -> Result<Draft, Failure> {
+    pub fn begin(directory: &Path) -> Result<Draft, CliError> {
         Draft::new(directory, false)
     }
 
     /// Like [`Draft::begin`], but allows the directory's own plan as an input if it equals `plan`.
-    pub fn for_plan(directory: &Path, plan: &str) -> Result<Draft, Failure> {
+    pub fn for_plan(directory: &Path, plan: &str) -> Result<Draft, CliError> {
         Draft::new(directory, input::file::same_as(&directory.join(PLAN)).is_some() && holds_plan(directory, plan))
     }
 
-    fn new(directory: &Path, keeps_plan: bool) -> Result<Draft, Failure> {
+    fn new(directory: &Path, keeps_plan: bool) -> Result<Draft, CliError> {
         if !is_replaceable(directory) {
-            return Err(Failure::input(format!(
+            return Err(CliError::input(format!(
                 "error: {} exists and is not a run directory, so it is not replaced; choose another --out",
                 directory.display()
             )));
@@ -46,8 +46,8 @@ impl Draft {
         // A rename works only within one file system, and an existing directory may be a mount point or a link.
         let parent = if directory.exists() { directory } else { output::folder_of(directory) };
         let temporary =
-            fs::create_dir_all(parent).and_then(|()| tempfile::Builder::new().prefix(TEMPORARY).tempdir_in(parent));
-        let temporary = temporary.map_err(|error| Failure::file(directory, "create the folder", &error))?;
+            fs::create_dir_all(parent).and_then(|()| tempfile::Builder::new().prefix(TEMP_PREFIX).tempdir_in(parent));
+        let temporary = temporary.map_err(|error| CliError::file(directory, "create the folder", &error))?;
         Ok(Draft { directory: directory.to_owned(), temporary, keeps_plan })
     }
 
@@ -57,15 +57,15 @@ impl Draft {
     }
 
     /// Writes one of the run's files.
-    pub fn write(&self, name: &str, content: &str) -> Result<(), Failure> {
+    pub fn write(&self, name: &str, content: &str) -> Result<(), CliError> {
         assert!(FILES.contains(&name), "{name} is not a file of a run");
         let written = fs::write(self.temporary.path().join(name), content);
-        written.map_err(|error| Failure::file(&self.directory.join(name), "write", &error))
+        written.map_err(|error| CliError::file(&self.directory.join(name), "write", &error))
     }
 
     /// Moves the files into the run directory.
-    pub fn commit(self) -> Result<(), Failure> {
-        self.move_files().map_err(|error| Failure::file(&self.directory, "write", &error))
+    pub fn commit(self) -> Result<(), CliError> {
+        self.move_files().map_err(|error| CliError::file(&self.directory, "write", &error))
     }
 
     fn move_files(&self) -> io::Result<()> {
@@ -99,7 +99,7 @@ fn replaced_files(keeps_plan: bool) -> impl Iterator<Item = &'static str> {
 /// Whether `directory` is new, empty or a run directory. A `plan.toml` alone proves nothing: a user may have written it.
 pub(super) fn is_replaceable(directory: &Path) -> bool {
     let is_temporary = |entry: io::Result<fs::DirEntry>| {
-        entry.is_ok_and(|entry| entry.file_name().to_string_lossy().starts_with(TEMPORARY))
+        entry.is_ok_and(|entry| entry.file_name().to_string_lossy().starts_with(TEMP_PREFIX))
     };
     !directory.exists()
         || EarlierRun::read(directory).is_some()

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use sim::RunRecord;
 
 use super::draft::{holds_plan, is_replaceable};
-use super::{EarlierRun, PLAN, Recorded, json_line};
-use crate::failure::Failure;
+use super::{EarlierRun, PLAN, VerdictFile, json_line};
+use crate::error::CliError;
 use crate::sweep::line::fnv;
 use crate::worker::COMMIT;
-use crate::{input, shipped, source};
+use crate::{builtin, input, source};
 
 /// The source of every scenario that comes from standard input or a pipe.
 const STREAM: &str = "-";
@@ -81,14 +81,14 @@ impl Location {
     pub fn note_if_moved(&self) {
         if let Some(default) = &self.instead_of {
             let (default, directory) = (default.display(), self.directory.display());
-            tell!("note: {default} belongs to another scenario or plan, so this run is written to {directory}");
+            errln!("note: {default} belongs to another scenario or plan, so this run is written to {directory}");
         }
     }
 
     /// Returns the content of `verdict.json` for a run in this location.
-    pub fn verdict(&self, record: &RunRecord) -> Result<String, Failure> {
+    pub fn verdict(&self, record: &RunRecord) -> Result<String, CliError> {
         let directory = self.instead_of.is_some().then(|| self.directory.clone());
-        json_line(&Recorded { record, commit: Some(COMMIT.into()), source: Some(self.source.clone()), directory })
+        json_line(&VerdictFile { record, commit: Some(COMMIT.into()), source: Some(self.source.clone()), directory })
     }
 }
 
@@ -102,5 +102,5 @@ fn owner(directory: &Path) -> Option<String> {
         let argument = Path::new(argument.trim_matches('\''));
         Some(if argument.starts_with(directory) { STREAM.into() } else { source_of(argument) })
     })?;
-    (source == STREAM || Path::new(&source).is_file() || shipped::text(&source).is_some()).then_some(source)
+    (source == STREAM || Path::new(&source).is_file() || builtin::text(&source).is_some()).then_some(source)
 }

@@ -11,7 +11,7 @@ use sim::RunRecord;
 pub use draft::Draft;
 pub use location::{Location, source_of};
 
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input;
 use crate::worker::COMMIT;
 
@@ -36,7 +36,7 @@ pub fn protect(directory: &Path) {
 
 /// The content of `verdict.json`: a run's record, and the build that ran it.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Recorded<Record = RunRecord> {
+pub struct VerdictFile<Record = RunRecord> {
     #[serde(flatten)]
     pub record: Record,
     /// The commit of the build. Older builds did not record it.
@@ -50,12 +50,12 @@ pub struct Recorded<Record = RunRecord> {
 }
 
 /// Serializes a record with this build's commit, for `verdict.json` and `--json`.
-pub fn line(record: &RunRecord) -> Result<String, Failure> {
-    json_line(&Recorded { record, commit: Some(COMMIT.into()), source: None, directory: None })
+pub fn record_line(record: &RunRecord) -> Result<String, CliError> {
+    json_line(&VerdictFile { record, commit: Some(COMMIT.into()), source: None, directory: None })
 }
 
-fn json_line(recorded: &Recorded<&RunRecord>) -> Result<String, Failure> {
-    let line = serde_json::to_string(recorded).map_err(|error| Failure::broken(error.to_string()))?;
+fn json_line(recorded: &VerdictFile<&RunRecord>) -> Result<String, CliError> {
+    let line = serde_json::to_string(recorded).map_err(|error| CliError::broken(error.to_string()))?;
     Ok(line + "\n")
 }
 
@@ -76,7 +76,7 @@ impl EarlierRun {
 }
 
 /// Reads a directory's `verdict.json`, if it has one.
-pub fn recorded(directory: &Path) -> Result<Option<Recorded>, Failure> {
+pub fn read_verdict(directory: &Path) -> Result<Option<VerdictFile>, CliError> {
     protect(directory);
     let path = directory.join(VERDICT);
     if !path.exists() {
@@ -84,7 +84,7 @@ pub fn recorded(directory: &Path) -> Result<Option<Recorded>, Failure> {
     }
     let text = input::text(&path)?;
     let recorded = serde_json::from_str(&text).map_err(|error| {
-        Failure::input(format!(
+        CliError::input(format!(
             "error: {}:{}:{}: not a verdict of this version: {error}",
             path.display(),
             error.line(),
@@ -95,6 +95,6 @@ pub fn recorded(directory: &Path) -> Result<Option<Recorded>, Failure> {
 }
 
 /// Like [`read_verdict`], but returns only the record.
-pub fn record(directory: &Path) -> Result<Option<RunRecord>, Failure> {
-    Ok(recorded(directory)?.map(|recorded| recorded.record))
+pub fn read_record(directory: &Path) -> Result<Option<RunRecord>, CliError> {
+    Ok(read_verdict(directory)?.map(|recorded| recorded.record))
 }

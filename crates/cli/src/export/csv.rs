@@ -3,7 +3,7 @@
 use state::{describe, one_line};
 use trace::Event;
 
-pub const HEAD: &str = "id,at_ns,node,cause,kind,description,fields";
+pub const HEADER: &str = "id,at_ns,node,cause,kind,description,fields";
 
 /// Formats an event as a row. `fields` is the kind's JSON, as in the trace file.
 pub fn row(event: &Event) -> String {
@@ -48,16 +48,16 @@ mod tests {
     }
 
     #[test]
-    fn text_stays_on_its_line_and_is_no_formula() {
+    fn cells_escape_formulas_and_line_breaks() {
         assert_eq!(cell("=1+1"), "'=1+1");
         assert_eq!(cell("a;=b\n\u{1b}"), "\"a;=b\\n\\u001b\"");
     }
 
     #[test]
-    fn what_was_written_reads_back_as_the_same_events() {
+    fn rows_parse_back_to_the_same_events() {
         let events = events();
-        let rows = parse(&format!("{HEAD}\r\n{}", events.iter().map(row).collect::<String>()));
-        assert_eq!(rows[0].join(","), HEAD);
+        let rows = parse(&format!("{HEADER}\r\n{}", events.iter().map(row).collect::<String>()));
+        assert_eq!(rows[0].join(","), HEADER);
         assert_eq!(rows.len(), events.len() + 1);
         for (row, event) in rows[1..].iter().zip(&events) {
             assert_eq!(row.len(), 7);

@@ -18,11 +18,11 @@ pub fn nodes(events: &[Event]) -> Vec<Name> {
 
 /// Sorts nodes into the order of [`nodes`].
 fn sort(nodes: &mut [Name]) {
-    nodes.sort_by_key(|node| (node.as_str() != "world", rank(node.as_str())));
+    nodes.sort_by_key(|node| (node.as_str() != "world", sort_key(node.as_str())));
 }
 
 /// Orders ZooKeeper nodes and controllers before brokers, brokers before clients, and `broker-9` before `broker-10`.
-fn rank(name: &str) -> (u8, String, u64) {
+fn sort_key(name: &str) -> (u8, String, u64) {
     let (stem, number) = name.rsplit_once('-').unwrap_or((name, ""));
     let kind = match stem {
         "zk" | "controller" => 0,
@@ -33,8 +33,8 @@ fn rank(name: &str) -> (u8, String, u64) {
 }
 
 /// Maps each node to its index in the list.
-pub fn places(nodes: &[Name]) -> Map<Name, usize> {
-    nodes.iter().enumerate().map(|(place, node)| (*node, place)).collect()
+pub fn indices(nodes: &[Name]) -> Map<Name, usize> {
+    nodes.iter().enumerate().map(|(index, node)| (*node, index)).collect()
 }
 
 /// Escapes text for XML and HTML, including quoted attributes.
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nodes_stand_in_the_order_people_expect() {
+    fn nodes_are_sorted_by_role_and_then_by_number() {
         let events: Vec<Event> = ["shop-0", "broker-10", "broker-2", "zk-1", "world"]
             .map(|node| Event { node: Name::new(node), ..examples::events()[0].clone() })
             .into();
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_escapes_the_escaping() {
+    fn markup_and_control_characters_are_escaped() {
         assert_eq!(escaped("<a href='x'>&\"\u{1}"), "&lt;a href=&#39;x&#39;&gt;&amp;&quot;\u{fffd}");
     }
 }

@@ -26,7 +26,7 @@ enum Track {
 }
 
 /// A slice that has begun. A track has at most one.
-struct Open {
+struct OpenSlice {
     name: String,
     at: u64,
     event: EventId,
@@ -50,7 +50,7 @@ pub struct Writer<W> {
     separator: &'static str,
     process_ids: Map<Name, usize>,
     thread_ids: Map<(Name, Track), usize>,
-    open: Map<(Name, Track), Open>,
+    open: Map<(Name, Track), OpenSlice>,
     /// The time of the last event.
     now: u64,
 }
@@ -148,7 +148,7 @@ impl<W: Write> Writer<W> {
     /// Begins a slice, and ends the one before it on its track.
     fn begin(&mut self, event: &Event, track: Track, name: String, fault: Option<Name>) -> io::Result<()> {
         self.end((event.node, track))?;
-        self.open.insert((event.node, track), Open { name, at: event.at, event: event.id, fault });
+        self.open.insert((event.node, track), OpenSlice { name, at: event.at, event: event.id, fault });
         Ok(())
     }
 
@@ -159,7 +159,7 @@ impl<W: Write> Writer<W> {
         write!(self.out, r#","dur":{length},"args":{{"event":{}}}}}"#, open.event.0)
     }
 
-    fn end_all(&mut self, ends: impl Fn(Name, &Open) -> bool) -> io::Result<()> {
+    fn end_all(&mut self, ends: impl Fn(Name, &OpenSlice) -> bool) -> io::Result<()> {
         let ending = self.open.iter().filter(|((node, _), open)| ends(*node, open));
         let tracks: Vec<_> = ending.map(|(track, _)| *track).collect();
         tracks.into_iter().try_for_each(|track| self.end(track))
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn it_reads_back_with_an_arrow_from_each_frame_to_its_delivery() {
+    fn each_delivered_frame_has_an_arrow_between_two_slices() {
         let read = trace(&events());
         let all = read["traceEvents"].as_array().unwrap();
         let of = |phase: &str| all.iter().filter(|it| it["ph"] == phase).collect::<Vec<_>>();
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_and_a_process_are_slices_as_long_as_they_last() {
+    fn fault_and_process_slices_span_their_lifetimes() {
         let trace = trace(&events());
         let slice = |name: &str| {
             let found = trace["traceEvents"].as_array().unwrap().iter().find(|it| it["name"] == name).cloned();

@@ -19,19 +19,19 @@ pub fn log(events: &[Event]) -> String {
     // The vector clock at each event so far. An event on another node merges the clock of its cause.
     let mut at_event: BTreeMap<EventId, (Name, BTreeMap<Name, u64>)> = BTreeMap::new();
     for event in events {
-        let learned =
+        let cause_clock =
             at_event.get(&event.cause).filter(|(node, _)| *node != event.node).map(|(_, clock)| clock.clone());
         let clock = clocks.entry(event.node).or_default();
         *clock.entry(event.node).or_default() += 1;
-        for (node, count) in learned.into_iter().flatten().filter(|(node, _)| *node != event.node) {
+        for (node, count) in cause_clock.into_iter().flatten().filter(|(node, _)| *node != event.node) {
             let known = clock.entry(node).or_default();
             *known = (*known).max(count);
         }
         let numbers: Map<String, Value> =
             clock.iter().map(|(node, count)| (node.to_string(), (*count).into())).collect();
-        let told = describe(&event.kind);
-        let (node, told) = (one_line(event.node.as_str()), one_line(&told));
-        text += &format!("{node} {}\n{:.6}s {told}\n", Value::Object(numbers), event.at as f64 / 1e9);
+        let description = describe(&event.kind);
+        let (node, description) = (one_line(event.node.as_str()), one_line(&description));
+        text += &format!("{node} {}\n{:.6}s {description}\n", Value::Object(numbers), event.at as f64 / 1e9);
         at_event.insert(event.id, (event.node, clock.clone()));
     }
     text
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn every_host_counts_its_events_and_learns_what_caused_them() {
+    fn vector_clocks_count_local_events_and_merge_the_clocks_of_causes() {
         let parsed = parse(&log(&events()));
         assert_eq!(parsed.len(), events().len());
         let mut own: BTreeMap<String, u64> = BTreeMap::new();
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn the_regular_expression_needs_one_line_an_event() {
+    fn a_multi_line_message_is_written_on_one_line() {
         let mut events = events();
         events[0].kind = trace::EventKind::NodePanicked { message: Name::new("first\nsecond") };
         assert_eq!(parse(&log(&events)).len(), events.len());

@@ -8,10 +8,10 @@ use sorted::Map;
 use state::describe;
 use trace::{Event, EventId, EventKind, FrameInfo};
 
-use super::{escaped, nodes, places};
+use super::{escaped, indices, nodes};
 
 /// The maximum number of rows. A longer diagram is unreadable.
-pub const LIMIT: usize = 2_000;
+pub const MAX_ROWS: usize = 2_000;
 
 const ROW: usize = 16;
 const TOP: usize = 40;
@@ -28,8 +28,8 @@ pub fn is_drawn(kind: &EventKind) -> bool {
 pub fn diagram(title: &str, events: &[Event]) -> String {
     let drawn: Vec<&Event> = events.iter().filter(|event| is_drawn(&event.kind)).collect();
     let nodes = nodes(events);
-    let places = places(&nodes);
-    let x = |place: usize| LEFT + COLUMN / 2 + place * COLUMN;
+    let indices = indices(&nodes);
+    let x = |index: usize| LEFT + COLUMN / 2 + index * COLUMN;
     let texts = LEFT + nodes.len() * COLUMN + 10;
     let (width, height) = (texts + 640, TOP + ROW * (drawn.len() + 2));
     let mut svg = format!(
@@ -37,15 +37,15 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
          <title>{}</title>\n<style>{STYLE}</style>\n<rect class=\"page\" width=\"{width}\" height=\"{height}\"/>\n",
         escaped(title)
     );
-    for (place, node) in nodes.iter().enumerate() {
-        let x = x(place);
+    for (index, node) in nodes.iter().enumerate() {
+        let x = x(index);
         svg += &format!("<line class=\"life\" x1=\"{x}\" y1=\"{TOP}\" x2=\"{x}\" y2=\"{height}\"/>\n");
         svg += &format!("<text class=\"node\" x=\"{x}\" y=\"{}\">{}</text>\n", TOP - 12, escaped(node.as_str()));
     }
     let rows: Map<EventId, usize> = drawn.iter().enumerate().map(|(row, event)| (event.id, row)).collect();
     let mut last = None;
     for (row, event) in drawn.iter().enumerate() {
-        let (own_x, y) = (x(places[&event.node]), row_y(row));
+        let (own_x, y) = (x(indices[&event.node]), row_y(row));
         if last != Some(event.at) {
             svg += &format!(
                 "<text class=\"time\" x=\"{}\" y=\"{}\">{:.6}s</text>\n",
@@ -57,12 +57,12 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
         }
         match &event.kind {
             EventKind::FrameDelivered(frame) => {
-                let sent = rows.get(&event.cause).zip(places.get(&frame.peer));
-                let from = sent.map(|(row, place)| (x(*place), row_y(*row)));
+                let sent = rows.get(&event.cause).zip(indices.get(&frame.peer));
+                let from = sent.map(|(row, index)| (x(*index), row_y(*row)));
                 svg += &from.map_or(String::new(), |from| arrow(event.cause, frame, from, (own_x, y)));
             }
             EventKind::FrameDropped(frame) => {
-                let from_left = places.get(&frame.peer).is_some_and(|place| x(*place) < own_x);
+                let from_left = indices.get(&frame.peer).is_some_and(|index| x(*index) < own_x);
                 svg += &lost(from_left, (own_x, y));
             }
             _ => {}
@@ -72,8 +72,8 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
             "<circle class=\"{class}\" cx=\"{own_x}\" cy=\"{y}\" r=\"3\"><title>event {}, because of {}</title></circle>\n",
             event.id, event.cause
         );
-        let told = format!("{} {}", event.node, describe(&event.kind));
-        svg += &format!("<text class=\"{class}\" x=\"{texts}\" y=\"{}\">{}</text>\n", y + 4, escaped(&told));
+        let description = format!("{} {}", event.node, describe(&event.kind));
+        svg += &format!("<text class=\"{class}\" x=\"{texts}\" y=\"{}\">{}</text>\n", y + 4, escaped(&description));
     }
     svg + "</svg>\n"
 }

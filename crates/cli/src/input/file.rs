@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use crate::failure::Failure;
+use crate::error::CliError;
 
 /// The size limit of a scenario, a plan, a properties file or a verdict, and of one line of a sweep's results, in bytes.
 pub const TEXT_LIMIT: u64 = scenario::limits::FILE_BYTES;
@@ -31,14 +31,14 @@ pub fn same_as(path: &Path) -> Option<PathBuf> {
 }
 
 /// Opens an input.
-pub fn open(path: &Path) -> Result<File, Failure> {
+pub fn open(path: &Path) -> Result<File, CliError> {
     protect(path);
-    File::open(path).map_err(|error| Failure::file(path, "read", &error))
+    File::open(path).map_err(|error| CliError::file(path, "read", &error))
 }
 
 /// Reads an input. Fails if it is larger than `limit` bytes.
-pub fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Failure> {
-    read_limited(open(path)?, limit).map_err(|error| Failure::file(path, "read", &error))
+pub fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, CliError> {
+    read_limited(open(path)?, limit).map_err(|error| CliError::file(path, "read", &error))
 }
 
 /// Reads standard input. Fails if it is larger than [`TEXT_LIMIT`] bytes.

@@ -10,24 +10,24 @@ use trace::{Event, Header, TraceError, TraceReader};
 use crate::arguments::Changes;
 use crate::directory::{self, TRACE};
 use crate::encoding;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::settings_file::SettingsFile;
 use crate::source::Source;
 
 /// Reads and decodes a text file.
-pub fn text(path: &Path) -> Result<String, Failure> {
+pub fn text(path: &Path) -> Result<String, CliError> {
     let bytes = file::bytes(path, file::TEXT_LIMIT)?;
-    encoding::decode(&bytes).map_err(|reason| Failure::input(format!("error: {}: {reason}", path.display())))
+    encoding::decode(&bytes).map_err(|reason| CliError::input(format!("error: {}: {reason}", path.display())))
 }
 
 /// Loads a scenario with the command line's changes and, if one is named, a variant.
-pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Scenario, Failure> {
+pub fn scenario(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {
     let scenario = parse(&Source::find(path)?, changes, variant)?;
     changes.properties.iter().for_each(|file| file.warn_of_conflicts(std::slice::from_ref(&scenario)));
     Ok(scenario)
 }
 
-fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Scenario, Failure> {
+fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Scenario, CliError> {
     let set = changes.properties.iter().flat_map(SettingsFile::changes).chain(changes.set.iter().cloned()).collect();
     let options = Options { set, without_flaws: changes.without_flaws, variant: variant.map(str::to_owned) };
     source.parse(&options).map_err(|mut error| {
@@ -37,7 +37,7 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
 }
 
 /// Loads a scenario once per variant, or once if it has none. If `variant` is given, loads only that one.
-pub fn variants(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Vec<Scenario>, Failure> {
+pub fn variants(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Vec<Scenario>, CliError> {
     // Find the source only once, because standard input cannot be read again.
     let source = Source::find(path)?;
     let it = parse(&source, changes, variant)?;
@@ -52,15 +52,15 @@ pub fn variants(path: &Path, changes: &Changes, variant: Option<&str>) -> Result
 }
 
 /// Resolves a scenario to a plan. The seeds default to those of a plan file, or else the seed is 1.
-pub fn resolve(scenario: &Scenario, seed: Option<u64>, schedule_seed: Option<u64>) -> Result<Plan, Failure> {
+pub fn resolve(scenario: &Scenario, seed: Option<u64>, schedule_seed: Option<u64>) -> Result<Plan, CliError> {
     let seed = seed.or(scenario.seed).unwrap_or(1);
     // Keep a plan's schedule seed when its own seed is passed, as the suggested commands do.
-    let own = scenario.schedule_seed.filter(|_| scenario.seed == Some(seed));
-    Ok(scenario.resolve(seed, schedule_seed.or(own))?)
+    let plan_schedule_seed = scenario.schedule_seed.filter(|_| scenario.seed == Some(seed));
+    Ok(scenario.resolve(seed, schedule_seed.or(plan_schedule_seed))?)
 }
 
 /// Loads and resolves a scenario without selecting a variant, and prints the plan's warnings.
-pub fn plan(path: &Path, changes: &Changes, seed: Option<u64>, schedule_seed: Option<u64>) -> Result<Plan, Failure> {
+pub fn plan(path: &Path, changes: &Changes, seed: Option<u64>, schedule_seed: Option<u64>) -> Result<Plan, CliError> {
     let plan = resolve(&scenario(path, changes, None)?, seed, schedule_seed)?;
     warn([&plan]);
     Ok(plan)
@@ -68,24 +68,24 @@ pub fn plan(path: &Path, changes: &Changes, seed: Option<u64>, schedule_seed: Op
 
 /// Warns of settings in these plans that are legal but probably unintended. Prints each warning once.
 pub fn warn<'a>(plans: impl IntoIterator<Item = &'a Plan>) {
-    let mut said = std::collections::BTreeSet::new();
+    let mut printed = std::collections::BTreeSet::new();
     for warning in plans.into_iter().flat_map(Plan::warnings) {
         let warning = warning.to_string();
-        if !said.contains(&warning) {
-            tell!("warning: {warning}");
-            said.insert(warning);
+        if !printed.contains(&warning) {
+            errln!("warning: {warning}");
+            printed.insert(warning);
         }
     }
 }
 
 /// Reads a complete trace from a file or a run directory.
-pub fn trace(path: &Path) -> Result<(Header, Vec<Event>), Failure> {
+pub fn trace(path: &Path) -> Result<(Header, Vec<Event>), CliError> {
     Events::open(path, false)?.read_all()
 }
 
 /// Like [`trace`], but only warns if the trace is truncated, as it is while being written.
-pub fn trace_so_far(path: &Path) -> Result<(Header, Vec<Event>), Failure> {
-    Events::so_far(path)?.read_all()
+pub fn partial_trace(path: &Path) -> Result<(Header, Vec<Event>), CliError> {
+    Events::open_partial(path)?.read_all()
 }
 
 /// The events of a trace, read one at a time.
@@ -93,37 +93,37 @@ pub struct Events {
     path: PathBuf,
     reader: TraceReader<'static>,
     /// Whether a truncated trace gives a warning instead of an error.
-    may_be_cut: bool,
+    allow_truncated: bool,
 }
 
 impl Events {
     /// Opens a trace that may be truncated, like [`partial_trace`].
-    pub fn so_far(path: &Path) -> Result<Events, Failure> {
+    pub fn open_partial(path: &Path) -> Result<Events, CliError> {
         Events::open(path, true)
     }
 
-    fn open(path: &Path, may_be_cut: bool) -> Result<Events, Failure> {
+    fn open(path: &Path, allow_truncated: bool) -> Result<Events, CliError> {
         let path = trace_file(path)?;
         let reader = TraceReader::new(file::open(&path)?).map_err(|error| in_trace(&path, error))?;
-        Ok(Events { path, reader, may_be_cut })
+        Ok(Events { path, reader, allow_truncated })
     }
 
     pub fn header(&self) -> &Header {
         self.reader.header()
     }
 
-    fn read_all(self) -> Result<(Header, Vec<Event>), Failure> {
+    fn read_all(self) -> Result<(Header, Vec<Event>), CliError> {
         Ok((self.header().clone(), self.collect::<Result<_, _>>()?))
     }
 }
 
 impl Iterator for Events {
-    type Item = Result<Event, Failure>;
+    type Item = Result<Event, CliError>;
 
     fn next(&mut self) -> Option<Self::Item> {
         match self.reader.next()? {
-            Err(cut @ TraceError::Truncated { .. }) if self.may_be_cut => {
-                tell!("warning: {}: {cut}", self.path.display());
+            Err(cut @ TraceError::Truncated { .. }) if self.allow_truncated => {
+                errln!("warning: {}: {cut}", self.path.display());
                 None
             }
             event => Some(event.map_err(|error| in_trace(&self.path, error))),
@@ -132,7 +132,7 @@ impl Iterator for Events {
 }
 
 /// Resolves a trace file or a run directory to the trace file.
-fn trace_file(path: &Path) -> Result<PathBuf, Failure> {
+fn trace_file(path: &Path) -> Result<PathBuf, CliError> {
     if !path.is_dir() {
         return Ok(path.to_owned());
     }
@@ -142,11 +142,11 @@ fn trace_file(path: &Path) -> Result<PathBuf, Failure> {
         return Ok(file);
     }
     let folder = path.display();
-    Err(Failure::input(format!("error: {folder} holds no {TRACE}\nhelp: `odradek run` with --trace full keeps one")))
+    Err(CliError::input(format!("error: {folder} holds no {TRACE}\nhelp: `odradek run` with --trace full keeps one")))
 }
 
-fn in_trace(path: &Path, error: TraceError) -> Failure {
-    Failure::input(format!("error: {}: {error}", path.display()))
+fn in_trace(path: &Path, error: TraceError) -> CliError {
+    CliError::input(format!("error: {}: {error}", path.display()))
 }
 
 #[cfg(test)]
@@ -154,16 +154,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_plan_keeps_its_order_of_scheduling_also_where_its_own_seed_is_given() {
+    fn a_plan_keeps_its_schedule_seed_when_its_own_seed_is_given() {
         let text = "schema = 1\nname = \"s\"\nintent = \"i\"\nseed = 3\nschedule_seed = 6\n\
                     [cluster]\nbrokers = 1\nzookeepers = 1\n";
         let scenario = Scenario::parse("plan.toml", text).unwrap_or_else(|error| panic!("{error}"));
         let seeds = |seed, schedule_seed| {
-            let plan = resolve(&scenario, seed, schedule_seed).unwrap_or_else(|failure| panic!("{failure}"));
+            let plan = resolve(&scenario, seed, schedule_seed).unwrap_or_else(|error| panic!("{error}"));
             (plan.seed, plan.schedule_seed)
         };
         assert_eq!((seeds(None, None), seeds(Some(3), None)), ((3, 6), (3, 6)));
         assert_eq!(seeds(Some(3), Some(7)), (3, 7));
-        assert_ne!(seeds(Some(4), None).1, 6, "another seed has an order of its own");
+        assert_ne!(seeds(Some(4), None).1, 6, "another seed gets another schedule seed");
     }
 }

@@ -35,7 +35,7 @@ fn between(from: u64, to: u64, count: u64) -> Vec<Duration> {
 }
 
 /// Returns up to `count` instants strictly inside a jump.
-pub fn closer(jump: &Jump, chaos_starts: u64, count: u64) -> Vec<Duration> {
+pub fn refine(jump: &Jump, chaos_starts: u64, count: u64) -> Vec<Duration> {
     let millis = |ns: u64| (ns - chaos_starts) / 1_000_000;
     let (from, to) = (millis(jump.from_ns), millis(jump.to_ns));
     let inner = between(from, to, count + 2);
@@ -104,8 +104,8 @@ impl Jump {
     /// Collects the jump's events and faults. `from_ns` is included, because a fault at that time begins after the
     /// reseeding.
     pub fn find_events(&mut self, events: &[Event]) {
-        let meanwhile = |event: &&Event| (self.from_ns..self.to_ns).contains(&event.at) && tells(&event.kind);
-        for event in events.iter().filter(meanwhile) {
+        let is_in_jump = |event: &&Event| (self.from_ns..self.to_ns).contains(&event.at) && is_notable(&event.kind);
+        for event in events.iter().filter(is_in_jump) {
             self.events.push(event.id.0);
             if let EventKind::FaultBegan { fault, .. } | EventKind::FaultEnded { fault } = &event.kind {
                 let fault = fault.to_string();
@@ -118,7 +118,7 @@ impl Jump {
 }
 
 /// Whether an event is worth listing as a possible cause of a jump.
-fn tells(kind: &EventKind) -> bool {
+fn is_notable(kind: &EventKind) -> bool {
     matches!(
         kind,
         EventKind::FaultBegan { .. }
@@ -162,7 +162,7 @@ pub struct Likelihood {
 }
 
 /// Formats an event on one line, with its time and node.
-fn told(event: &Event) -> String {
+fn format_event(event: &Event) -> String {
     format!("{:>9.3}s  {:<16} {}", event.at as f64 / 1e9, event.node.to_string(), describe(&event.kind))
 }
 
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_rise_of_each_curve_is_named() {
+    fn jumps_are_the_largest_rise_of_each_curve() {
         let found = jumps(&points(&[(10, 0.5, 0.0), (12, 0.5, 0.1), (14, 0.5, 0.9), (16, 1.0, 1.0)]));
         let brief: Vec<_> = found.iter().map(|it| (it.curve, it.from_ns / 1_000_000_000, it.after)).collect();
         assert_eq!(brief, [("without_later_faults", 12, 0.9), ("with_later_faults", 14, 1.0)]);
@@ -195,6 +195,6 @@ mod tests {
         assert_eq!(millis(instants(Duration::from_millis(2), 20)), [0, 1]);
         assert_eq!(millis(instants(Duration::from_millis(500), 1)), [0]);
         let jump = &jumps(&points(&[(10, 0.0, 0.0), (12, 0.0, 1.0)]))[0];
-        assert_eq!(millis(closer(jump, 8_000_000_000, 3)), [2_500, 3_000, 3_500]);
+        assert_eq!(millis(refine(jump, 8_000_000_000, 3)), [2_500, 3_000, 3_500]);
     }
 }

@@ -2,12 +2,12 @@
 
 use trace::{Event, EventKind};
 
-use super::{Jump, Likelihood, Point, told};
+use super::{Jump, Likelihood, Point, format_event};
 
 /// The width of a 100 % bar, in characters.
 const WIDTH: usize = 20;
 /// The maximum number of events listed for a jump.
-const LISTED: usize = 14;
+const MAX_LISTED_EVENTS: usize = 14;
 
 /// Renders the plot and the jumps for a terminal. `events` is the trace of the failing run.
 pub fn text(found: &Likelihood, events: &[Event]) -> String {
@@ -19,11 +19,11 @@ pub fn text(found: &Likelihood, events: &[Event]) -> String {
         seconds(found.failed_at_ns),
         found.tails
     );
-    let heads = ["no later fault begins", "later faults as planned"];
-    text += &format!("{:>10}  {:<w$}  {}\n", "instant", heads[0], heads[1], w = WIDTH + 8);
+    let headers = ["no later fault begins", "later faults as planned"];
+    text += &format!("{:>10}  {:<w$}  {}\n", "instant", headers[0], headers[1], w = WIDTH + 8);
     let mut shown = 0;
-    for (place, point) in found.points.iter().enumerate() {
-        let upto = found.points.get(place + 1).map_or(found.failed_at_ns, |next| next.at_ns);
+    for (index, point) in found.points.iter().enumerate() {
+        let upto = found.points.get(index + 1).map_or(found.failed_at_ns, |next| next.at_ns);
         text += &row(point);
         for event in events.iter().filter(|event| (point.at_ns.max(shown)..upto).contains(&event.at)) {
             if let EventKind::FaultBegan { fault, kind, target } = &event.kind {
@@ -34,10 +34,10 @@ pub fn text(found: &Likelihood, events: &[Event]) -> String {
     }
     text.push('\n');
     if found.jumps.is_empty() {
-        text += &flat(&found.points);
+        text += &describe_flat_curves(&found.points);
     }
     for jump in &found.jumps {
-        text += &told_jump(jump, events);
+        text += &describe_jump(jump, events);
     }
     text
 }
@@ -57,7 +57,7 @@ fn seconds(ns: u64) -> String {
     format!("{:.3}s", ns as f64 / 1e9)
 }
 
-fn flat(points: &[Point]) -> String {
+fn describe_flat_curves(points: &[Point]) -> String {
     let likely = points.first().is_some_and(|point| point.with_later_faults >= 0.5);
     let why = match likely {
         true => "the failure is likely from the start; look at the plan's settings and first faults",
@@ -66,7 +66,7 @@ fn flat(points: &[Point]) -> String {
     format!("no curve rises by a tenth or more anywhere: {why}\n")
 }
 
-fn told_jump(jump: &Jump, events: &[Event]) -> String {
+fn describe_jump(jump: &Jump, events: &[Event]) -> String {
     let curve = match jump.curve {
         "without_later_faults" => "without later faults",
         _ => "with the later faults",
@@ -82,12 +82,12 @@ fn told_jump(jump: &Jump, events: &[Event]) -> String {
         text += "   no fault, election, ISR change or truncation in between: the order of frames and tasks decides\n";
     }
     // Search by id instead of indexing, so that gaps in the trace do no harm.
-    let find = |id: &u64| events.binary_search_by_key(id, |event| event.id.0).ok().map(|place| &events[place]);
-    for event in jump.events.iter().take(LISTED).filter_map(find) {
-        text += &format!("   {}\n", told(event));
+    let find = |id: &u64| events.binary_search_by_key(id, |event| event.id.0).ok().map(|index| &events[index]);
+    for event in jump.events.iter().take(MAX_LISTED_EVENTS).filter_map(find) {
+        text += &format!("   {}\n", format_event(event));
     }
-    if jump.events.len() > LISTED {
-        text += &format!("   ... and {} more\n", jump.events.len() - LISTED);
+    if jump.events.len() > MAX_LISTED_EVENTS {
+        text += &format!("   ... and {} more\n", jump.events.len() - MAX_LISTED_EVENTS);
     }
     text
 }

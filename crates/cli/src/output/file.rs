@@ -6,57 +6,57 @@ use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::input;
 
 /// The name prefix of temporary files and folders.
-pub const TEMPORARY: &str = ".odradek-";
+pub const TEMP_PREFIX: &str = ".odradek-";
 
 /// Linux's limit on the symbolic links in one path.
 const MAX_LINKS: usize = 40;
 
 /// Checks that a file can be written before the work begins, and creates its folder. Call it after the inputs have been
 /// read.
-pub fn check(path: &Path) -> Result<(), Failure> {
+pub fn check(path: &Path) -> Result<(), CliError> {
     refuse_input(path)?;
     let checked = fs::create_dir_all(folder_of(path)).and_then(|()| match regular_file(path)? {
         Some(file) => Replacement::begin(&file).map(drop),
         None => Ok(()),
     });
-    checked.map_err(|error| Failure::file(path, "write", &error))
+    checked.map_err(|error| CliError::file(path, "write", &error))
 }
 
 /// Creates or replaces a file.
-pub fn write(path: &Path, content: &str) -> Result<(), Failure> {
+pub fn write(path: &Path, content: &str) -> Result<(), CliError> {
     let written = OutputFile::create(path).and_then(|file| file.commit_with(content));
-    written.map_err(|error| Failure::file(path, "write", &error))
+    written.map_err(|error| CliError::file(path, "write", &error))
 }
 
 /// Appends to a file that other programs write as well.
-pub fn append(path: &Path, content: &str) -> Result<(), Failure> {
+pub fn append(path: &Path, content: &str) -> Result<(), CliError> {
     refuse_input(path)?;
     let file = OpenOptions::new().create(true).append(true).open(path);
-    file.and_then(|mut file| file.write_all(content.as_bytes())).map_err(|error| Failure::file(path, "write", &error))
+    file.and_then(|mut file| file.write_all(content.as_bytes())).map_err(|error| CliError::file(path, "write", &error))
 }
 
 /// Replaces a file that is both input and output with the text that `change` returns. `change` runs under a lock, so that two
 /// commands that update the file at once keep each other's changes.
-pub fn update(path: &Path, change: impl FnOnce() -> Result<String, Failure>) -> Result<(), Failure> {
-    let unwritten = |error: io::Error| Failure::file(path, "write", &error);
-    fs::create_dir_all(folder_of(path)).map_err(unwritten)?;
+pub fn update(path: &Path, change: impl FnOnce() -> Result<String, CliError>) -> Result<(), CliError> {
+    let write_error = |error: io::Error| CliError::file(path, "write", &error);
+    fs::create_dir_all(folder_of(path)).map_err(write_error)?;
     let lock = |file: PathBuf| {
         let name = file.file_name().unwrap_or_default().to_string_lossy();
         let lock = OpenOptions::new().create(true).append(true).open(file.with_file_name(format!(".{name}.lock")))?;
         lock.lock().map(|()| lock)
     };
-    let _lock = regular_file(path).and_then(|file| file.map(lock).transpose()).map_err(unwritten)?;
+    let _lock = regular_file(path).and_then(|file| file.map(lock).transpose()).map_err(write_error)?;
     let content = change()?;
-    OutputFile::open(path).and_then(|file| file.commit_with(&content)).map_err(unwritten)
+    OutputFile::open(path).and_then(|file| file.commit_with(&content)).map_err(write_error)
 }
 
 /// Fails if `path` is an input of this command.
-pub fn refuse_input(path: &Path) -> Result<(), Failure> {
-    ensure_no_input(path).map_err(|error| Failure::file(path, "write", &error))
+pub fn refuse_input(path: &Path) -> Result<(), CliError> {
+    ensure_no_input(path).map_err(|error| CliError::file(path, "write", &error))
 }
 
 fn ensure_no_input(path: &Path) -> io::Result<()> {
@@ -156,7 +156,7 @@ impl Replacement {
         // A rename would ignore that the file is read-only.
         let old = file.exists().then(|| OpenOptions::new().append(true).open(file)?.metadata()).transpose()?;
         // `File::create_new` applies the umask; the default of `tempfile` is private.
-        let beside = tempfile::Builder::new().prefix(TEMPORARY).make_in(folder_of(file), |it| File::create_new(it));
+        let beside = tempfile::Builder::new().prefix(TEMP_PREFIX).make_in(folder_of(file), |it| File::create_new(it));
         let temporary = match (beside, old) {
             (Ok(temporary), Some(old)) => {
                 // Some file systems have no permissions to set.

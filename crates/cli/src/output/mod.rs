@@ -5,13 +5,13 @@ mod screen;
 
 use std::io::{self, StdoutLock, Write};
 
-pub use file::{OutputFile, TEMPORARY, append, check, folder_of, is_stream, refuse_input, update, write};
+pub use file::{OutputFile, TEMP_PREFIX, append, check, folder_of, is_stream, refuse_input, update, write};
 pub use screen::Screen;
 
 /// Returns standard output for a command whose exit status reports a result. After the pipe is closed (`odradek sweep
 /// ... | head -1`), the command continues silently and exits with its true status.
-pub fn stdout() -> Printable<Steady<StdoutLock<'static>>> {
-    Printable::new(Steady(io::stdout().lock()))
+pub fn stdout() -> Printable<IgnoreBrokenPipe<StdoutLock<'static>>> {
+    Printable::new(IgnoreBrokenPipe(io::stdout().lock()))
 }
 
 /// Returns standard output for a command that only prints, and so stops at a closed pipe.
@@ -63,22 +63,22 @@ impl<W: Write> Drop for Printable<W> {
 }
 
 /// A writer that ignores a closed pipe.
-pub struct Steady<W>(W);
+pub struct IgnoreBrokenPipe<W>(W);
 
-impl<W: Write> Write for Steady<W> {
+impl<W: Write> Write for IgnoreBrokenPipe<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        unless_unread(self.0.write(bytes), bytes.len())
+        ignore_broken_pipe(self.0.write(bytes), bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        unless_unread(self.0.flush(), ())
+        ignore_broken_pipe(self.0.flush(), ())
     }
 }
 
-fn unless_unread<T>(done: io::Result<T>, otherwise: T) -> io::Result<T> {
-    match done {
+fn ignore_broken_pipe<T>(result: io::Result<T>, otherwise: T) -> io::Result<T> {
+    match result {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(otherwise),
-        done => done,
+        result => result,
     }
 }
 
@@ -87,9 +87,9 @@ mod tests {
     use super::*;
 
     /// A writer that always fails with this error.
-    struct Closed(io::ErrorKind);
+    struct FailingWriter(io::ErrorKind);
 
-    impl Write for Closed {
+    impl Write for FailingWriter {
         fn write(&mut self, _: &[u8]) -> io::Result<usize> {
             Err(self.0.into())
         }
@@ -100,8 +100,8 @@ mod tests {
     }
 
     #[test]
-    fn only_a_reader_who_went_away_is_no_failure() {
-        let write = |kind| writeln!(Steady(Closed(kind)), "42 of 42 runs");
+    fn only_broken_pipe_errors_are_ignored() {
+        let write = |kind| writeln!(IgnoreBrokenPipe(FailingWriter(kind)), "42 of 42 runs");
         assert!(write(io::ErrorKind::BrokenPipe).is_ok());
         assert!(write(io::ErrorKind::StorageFull).is_err());
     }

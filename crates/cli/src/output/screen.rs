@@ -7,7 +7,7 @@ use anstyle::Style;
 use state::{SCREEN_WIDTH, one_line};
 use textwrap::{Options, WordSplitter};
 
-use super::Steady;
+use super::IgnoreBrokenPipe;
 
 /// Lines with a style each. Their text is escaped, so the styles are the only control sequences in the output.
 #[derive(Default)]
@@ -53,7 +53,7 @@ impl Screen {
     pub fn print(&self) -> io::Result<()> {
         let stdout = io::stdout();
         let colour = AutoStream::choice(&stdout) != ColorChoice::Never;
-        Steady(stdout.lock()).write_all(self.render(colour).as_bytes())
+        IgnoreBrokenPipe(stdout.lock()).write_all(self.render(colour).as_bytes())
     }
 }
 

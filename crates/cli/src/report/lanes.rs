@@ -3,13 +3,13 @@
 use sorted::Map;
 use trace::{BrokerList, Event, EventKind, Name, Partition, Phase};
 
-use super::internal::Internal;
+use super::internal_topics::InternalTopicLanes;
 
 /// Partitions beyond this many get no lane.
-const PARTITIONS: usize = 16;
+const MAX_PARTITIONS: usize = 16;
 
 /// A stale leader is shown only if it lasts at least this long, because a short overlap is normal.
-const DEPOSED: u64 = 1_000_000_000;
+const MIN_STALE_LEADER_NS: u64 = 1_000_000_000;
 
 /// A time range of a lane, drawn as one bar.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -23,7 +23,7 @@ pub struct Segment {
     /// The bar's label, drawn if it fits.
     pub text: String,
     /// The bar's tooltip.
-    pub hint: String,
+    pub tooltip: String,
 }
 
 /// One row of the timeline.
@@ -47,19 +47,19 @@ pub struct Lanes {
     /// The end of the run, in nanoseconds.
     pub end: u64,
     /// The number of partitions without a lane.
-    pub left_out: usize,
+    pub omitted_partitions: usize,
 }
 
 /// A lane's finished segments and its open one.
 #[derive(Default)]
-pub(super) struct Growing {
+pub(super) struct LaneBuilder {
     done: Vec<Segment>,
     open: Option<Segment>,
 }
 
-impl Growing {
+impl LaneBuilder {
     /// Ends the open segment at `at` and begins `next` (class, text, tooltip), unless both look the same.
-    pub fn turn(&mut self, at: u64, next: Option<(String, String, String)>) {
+    pub fn transition(&mut self, at: u64, next: Option<(String, String, String)>) {
         if let Some(mut open) = self.open.take() {
             let same = next.as_ref().is_some_and(|(class, text, _)| *class == open.class && *text == open.text);
             if same {
@@ -71,12 +71,12 @@ impl Growing {
                 self.done.push(open);
             }
         }
-        self.open = next.map(|(class, text, hint)| Segment { from: at, to: at, class, text, hint });
+        self.open = next.map(|(class, text, tooltip)| Segment { from: at, to: at, class, text, tooltip });
     }
 
     /// Ends the open segment and returns all segments.
-    pub fn end(mut self, at: u64) -> Vec<Segment> {
-        self.turn(at, None);
+    pub fn finish(mut self, at: u64) -> Vec<Segment> {
+        self.transition(at, None);
         self.done
     }
 }
@@ -85,96 +85,99 @@ impl Growing {
 pub fn lanes(events: &[Event]) -> Lanes {
     let end = events.last().map_or(0, |event| event.at);
     let mut found = Lanes { end, ..Lanes::default() };
-    let mut faults: Vec<(Name, Growing)> = Vec::new();
-    let mut nodes: Map<(bool, Name), Growing> = Map::new();
-    let mut leaders: Map<Partition, Growing> = Map::new();
-    let mut isrs: Map<Partition, Growing> = Map::new();
+    let mut faults: Vec<(Name, LaneBuilder)> = Vec::new();
+    let mut nodes: Map<(bool, Name), LaneBuilder> = Map::new();
+    let mut leaders: Map<Partition, LaneBuilder> = Map::new();
+    let mut isrs: Map<Partition, LaneBuilder> = Map::new();
     let mut replicas: Map<Partition, usize> = Map::new();
-    let mut beliefs = Beliefs::default();
-    let mut internal = Internal::default();
+    let mut stale_leaders = StaleLeaders::default();
+    let mut internal = InternalTopicLanes::default();
     for event in events {
         let at = event.at;
-        beliefs.observe(event);
-        let key = (!keeps_metadata(event.node), event.node);
+        stale_leaders.observe(event);
+        let key = (!is_metadata_node(event.node), event.node);
         match &event.kind {
             EventKind::PhaseBegan { phase } => found.phases.push((at, phase_name(*phase).into())),
             EventKind::Violation { oracle, .. } => found.violations.push((at, oracle.to_string())),
             EventKind::FaultBegan { fault, kind, target } => {
-                let mut lane = Growing::default();
-                lane.turn(at, Some(("fault".into(), format!("{kind} {target}"), format!("{fault}: {kind} {target}"))));
+                let mut lane = LaneBuilder::default();
+                lane.transition(
+                    at,
+                    Some(("fault".into(), format!("{kind} {target}"), format!("{fault}: {kind} {target}"))),
+                );
                 faults.push((*fault, lane));
             }
             EventKind::FaultEnded { fault } => {
                 let lane = faults.iter_mut().rev().find(|(name, _)| name == fault);
-                lane.into_iter().for_each(|(_, lane)| lane.turn(at, None));
+                lane.into_iter().for_each(|(_, lane)| lane.transition(at, None));
             }
-            EventKind::NodeStopped { reason } if is_machine(event.node) => {
-                let hint = format!("{} is down: {reason:?}", event.node);
-                nodes.entry(key).or_default().turn(at, Some(("down".into(), "down".into(), hint)));
+            EventKind::NodeStopped { reason } if is_cluster_node(event.node) => {
+                let tooltip = format!("{} is down: {reason:?}", event.node);
+                nodes.entry(key).or_default().transition(at, Some(("down".into(), "down".into(), tooltip)));
             }
-            EventKind::NodePaused if is_machine(event.node) => {
-                let hint = format!("{} stands still", event.node);
-                nodes.entry(key).or_default().turn(at, Some(("paused".into(), "paused".into(), hint)));
+            EventKind::NodePaused if is_cluster_node(event.node) => {
+                let tooltip = format!("{} stands still", event.node);
+                nodes.entry(key).or_default().transition(at, Some(("paused".into(), "paused".into(), tooltip)));
             }
-            EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_machine(event.node) => {
-                nodes.entry(key).or_default().turn(at, None);
+            EventKind::NodeStarted { .. } | EventKind::NodeResumed if is_cluster_node(event.node) => {
+                nodes.entry(key).or_default().transition(at, None);
             }
             EventKind::PartitionCreated { partition, replicas: all } => {
                 replicas.insert(*partition, all.iter().count());
             }
             EventKind::LeadershipDecided { partition, leader, isr, .. } if state::is_internal(partition.topic) => {
                 let all = replicas.get(partition).copied().unwrap_or(0);
-                internal.turn(at, *partition, Some(*leader), *isr, all);
+                internal.on_isr(at, *partition, Some(*leader), *isr, all);
             }
             EventKind::IsrChanged { partition, isr, .. } if state::is_internal(partition.topic) => {
-                internal.turn(at, *partition, None, *isr, replicas.get(partition).copied().unwrap_or(0));
+                internal.on_isr(at, *partition, None, *isr, replicas.get(partition).copied().unwrap_or(0));
             }
             EventKind::LeadershipDecided { partition, leader, leader_epoch, isr, unclean, .. } => {
                 let lane = leaders.entry(*partition).or_default();
-                lane.turn(at, Some(leader_segment(*partition, *leader, *leader_epoch, *unclean)));
-                isrs.entry(*partition).or_default().turn(at, Some(isr_segment(*partition, *isr, &replicas)));
+                lane.transition(at, Some(leader_segment(*partition, *leader, *leader_epoch, *unclean)));
+                isrs.entry(*partition).or_default().transition(at, Some(isr_segment(*partition, *isr, &replicas)));
             }
             EventKind::IsrChanged { partition, isr, .. } => {
-                isrs.entry(*partition).or_default().turn(at, Some(isr_segment(*partition, *isr, &replicas)));
+                isrs.entry(*partition).or_default().transition(at, Some(isr_segment(*partition, *isr, &replicas)));
             }
             _ => {}
         }
     }
-    let lane = |name: String, growing: Growing| Lane { name, segments: growing.end(end) };
-    found.lanes.extend(faults.into_iter().map(|(name, growing)| lane(name.to_string(), growing)));
+    let lane = |name: String, builder: LaneBuilder| Lane { name, segments: builder.finish(end) };
+    found.lanes.extend(faults.into_iter().map(|(name, builder)| lane(name.to_string(), builder)));
     found.lanes.extend(
         nodes
             .into_iter()
-            .map(|((_, name), growing)| lane(name.to_string(), growing))
+            .map(|((_, name), builder)| lane(name.to_string(), builder))
             .filter(|it| !it.segments.is_empty()),
     );
-    found.left_out = leaders.len().saturating_sub(PARTITIONS);
-    for (partition, growing) in leaders.into_iter().take(PARTITIONS) {
-        found.lanes.push(lane(format!("{partition} leader"), growing));
-        let stale = beliefs.stale(partition, end);
+    found.omitted_partitions = leaders.len().saturating_sub(MAX_PARTITIONS);
+    for (partition, builder) in leaders.into_iter().take(MAX_PARTITIONS) {
+        found.lanes.push(lane(format!("{partition} leader"), builder));
+        let stale = stale_leaders.segments(partition, end);
         if !stale.is_empty() {
             found.lanes.push(Lane { name: format!("{partition} deposed"), segments: stale });
         }
         found.lanes.extend(isrs.remove(&partition).map(|isr| lane(format!("{partition} ISR"), isr)));
     }
-    found.lanes.extend(internal.end(end));
+    found.lanes.extend(internal.finish(end));
     found
 }
 
 /// Tracks brokers that still act as a partition's leader after the controller has deposed them, and since when.
 #[derive(Default)]
-struct Beliefs {
+struct StaleLeaders {
     leading: Map<(Partition, Name), Option<u64>>,
-    over: Map<Partition, Vec<Segment>>,
+    finished: Map<Partition, Vec<Segment>>,
 }
 
-impl Beliefs {
+impl StaleLeaders {
     fn observe(&mut self, event: &Event) {
         match &event.kind {
             EventKind::BecameLeader { partition, .. } => {
                 self.leading.entry((*partition, event.node)).or_insert(None);
             }
-            EventKind::BecameFollower { partition, .. } => self.end(*partition, event.node, event.at),
+            EventKind::BecameFollower { partition, .. } => self.step_down(*partition, event.node, event.at),
             EventKind::NodeStopped { .. } => {
                 let led: Vec<Partition> = self
                     .leading
@@ -182,7 +185,7 @@ impl Beliefs {
                     .filter(|(_, node)| *node == event.node)
                     .map(|(partition, _)| *partition)
                     .collect();
-                led.into_iter().for_each(|partition| self.end(partition, event.node, event.at));
+                led.into_iter().for_each(|partition| self.step_down(partition, event.node, event.at));
             }
             EventKind::LeadershipDecided { partition, leader, .. } => {
                 for ((of, node), since) in self.leading.iter_mut() {
@@ -196,36 +199,36 @@ impl Beliefs {
         }
     }
 
-    fn end(&mut self, partition: Partition, node: Name, at: u64) {
+    fn step_down(&mut self, partition: Partition, node: Name, at: u64) {
         let Some(Some(since)) = self.leading.remove(&(partition, node)) else { return };
-        if at - since < DEPOSED {
+        if at - since < MIN_STALE_LEADER_NS {
             return;
         }
-        self.over.entry(partition).or_default().push(Segment {
+        self.finished.entry(partition).or_default().push(Segment {
             from: since,
             to: at,
             class: "down".into(),
             text: format!("{node} leads on"),
-            hint: format!("{node} still leads {partition} in its own view, and is deposed"),
+            tooltip: format!("{node} still leads {partition} in its own view, and is deposed"),
         });
     }
 
     /// Returns the periods in which a partition had a stale leader, including those that last until the end of the run.
-    fn stale(&mut self, partition: Partition, end: u64) -> Vec<Segment> {
+    fn segments(&mut self, partition: Partition, end: u64) -> Vec<Segment> {
         let open: Vec<Name> = self.leading.keys().filter(|(of, _)| *of == partition).map(|(_, node)| *node).collect();
-        open.into_iter().for_each(|node| self.end(partition, node, end));
-        let mut segments = self.over.remove(&partition).unwrap_or_default();
+        open.into_iter().for_each(|node| self.step_down(partition, node, end));
+        let mut segments = self.finished.remove(&partition).unwrap_or_default();
         segments.sort_by_key(|segment| segment.from);
         segments
     }
 }
 
-fn keeps_metadata(node: Name) -> bool {
+fn is_metadata_node(node: Name) -> bool {
     ["zk-", "controller-"].iter().any(|stem| node.as_str().starts_with(stem))
 }
 
-fn is_machine(node: Name) -> bool {
-    keeps_metadata(node) || node.as_str().starts_with("broker-")
+fn is_cluster_node(node: Name) -> bool {
+    is_metadata_node(node) || node.as_str().starts_with("broker-")
 }
 
 fn phase_name(phase: Phase) -> &'static str {
@@ -241,9 +244,9 @@ fn leader_segment(partition: Partition, leader: i32, epoch: i32, unclean: bool) 
     if leader < 0 {
         return ("down".into(), "no leader".into(), format!("{partition} has no leader, epoch {epoch}"));
     }
-    let how = if unclean { ", elected from outside the ISR" } else { "" };
+    let note = if unclean { ", elected from outside the ISR" } else { "" };
     let class = format!("broker{}", leader.rem_euclid(8));
-    (class, format!("{leader} (epoch {epoch})"), format!("broker {leader} leads {partition}, epoch {epoch}{how}"))
+    (class, format!("{leader} (epoch {epoch})"), format!("broker {leader} leads {partition}, epoch {epoch}{note}"))
 }
 
 fn isr_segment(partition: Partition, isr: BrokerList, replicas: &Map<Partition, usize>) -> (String, String, String) {
@@ -300,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn lanes_tell_who_was_down_and_who_led_when() {
+    fn lanes_show_faults_downtime_leaders_and_isrs() {
         let lanes = lanes(&story());
         let seconds = |it: &Segment| (it.from / 1_000_000_000, it.to / 1_000_000_000, it.class.clone());
         let brief = |lane: &Lane| (lane.name.clone(), lane.segments.iter().map(seconds).collect::<Vec<_>>());
@@ -321,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn internal_topics_have_one_lane_below_the_users() {
+    fn an_internal_topic_has_one_lane_after_the_user_topics() {
         let offsets = |index| Partition::new("__consumer_offsets", index);
         let mut events = story();
         events.pop();
@@ -336,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_goes_on_after_it_was_deposed_has_a_lane() {
+    fn a_stale_leader_gets_a_lane() {
         let became = EventKind::BecameLeader {
             partition: Partition::new("orders", 0),
             leader_epoch: 0,
@@ -361,12 +364,16 @@ mod tests {
         assert_eq!(stale(with(vec![end(9)])), None);
         assert_eq!(stale(with(vec![deposed.clone(), end(9)])), Some((5, 9)));
         assert_eq!(stale(with(vec![deposed.clone(), event(4, 7, "broker-1", follows.clone()), end(9)])), Some((5, 7)));
-        assert_eq!(stale(with(vec![deposed, event(4, 5, "broker-1", follows), end(9)])), None, "at once");
+        assert_eq!(
+            stale(with(vec![deposed, event(4, 5, "broker-1", follows), end(9)])),
+            None,
+            "an immediate step-down is not shown"
+        );
     }
 
     #[test]
-    fn the_picture_escapes_names() {
-        let svg = crate::report::picture::picture(&lanes(&story())).into_string();
+    fn the_timeline_escapes_names() {
+        let svg = crate::report::timeline::render(&lanes(&story())).into_string();
         assert!(svg.contains("&lt;b&gt;") && !svg.contains("<b>"), "{svg}");
         assert_eq!(svg.matches("<rect class=\"down\"").count(), 1);
     }

@@ -1,8 +1,8 @@
 //! Renders a run as one self-contained HTML file. It has no scripts, and all text is escaped.
 
-mod internal;
+mod internal_topics;
 pub mod lanes;
-mod picture;
+mod timeline;
 
 use maud::{Markup, PreEscaped, html};
 use sim::{RunRecord, Verdict};
@@ -11,10 +11,10 @@ use state::Digest;
 use crate::story::{self, Kind};
 
 /// The maximum number of violations listed.
-const VIOLATIONS: usize = 40;
+const MAX_VIOLATIONS: usize = 40;
 
 /// The first bytes of every report, which distinguish it from other HTML files.
-pub const BEGINNING: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
+pub const HTML_PREFIX: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
     <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
     <meta name=\"color-scheme\" content=\"light dark\">\n<title>";
 
@@ -47,7 +47,7 @@ pub fn html(report: &Report<'_>) -> String {
         Verdict::Error => ("ERROR", "fail"),
     };
     let page = html! {
-        (PreEscaped(BEGINNING)) (word) ": " (title) (PreEscaped("</title>"))
+        (PreEscaped(HTML_PREFIX)) (word) ": " (title) (PreEscaped("</title>"))
         style { (PreEscaped(STYLE)) }
         (PreEscaped("</head>"))
         body {
@@ -115,14 +115,14 @@ fn story(report: &Report<'_>) -> Markup {
 
 fn over_time(lanes: &lanes::Lanes) -> Markup {
     html! {
-        div.wide { (picture::picture(lanes)) }
+        div.wide { (timeline::render(lanes)) }
         p.quiet { "Point at a bar for its times. A red line is a violation." }
-        @if lanes.left_out > 0 { p.quiet { (lanes.left_out) " more partitions are not shown." } }
+        @if lanes.omitted_partitions > 0 { p.quiet { (lanes.omitted_partitions) " more partitions are not shown." } }
     }
 }
 
 fn records(record: &RunRecord) -> Markup {
-    let (it, blocked) = (&record.records, crate::table::blocked(record));
+    let (it, blocked) = (&record.records, crate::table::longest_outages(record));
     html! {
         (numbers(&["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"], html! {
             tr {
@@ -166,7 +166,7 @@ fn fates(record: &RunRecord) -> Markup {
 fn violations(record: &RunRecord) -> Markup {
     html! {
         ol.violations {
-            @for it in record.violations.iter().take(VIOLATIONS) {
+            @for it in record.violations.iter().take(MAX_VIOLATIONS) {
                 li {
                     b { (it.oracle) } " at " (it.at) " "
                     @if it.expected { span.expected { "expected" } } @else { span.bad { "not expected" } }
@@ -174,7 +174,7 @@ fn violations(record: &RunRecord) -> Markup {
                 }
             }
         }
-        @if record.violations.len() > VIOLATIONS { p.quiet { "... and " (record.violations.len() - VIOLATIONS) " more" } }
+        @if record.violations.len() > MAX_VIOLATIONS { p.quiet { "... and " (record.violations.len() - MAX_VIOLATIONS) " more" } }
     }
 }
 
@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     fn record() -> RunRecord {
-        let how = crate::worker::Broken::Runner("<script>alert(1)</script> & \"more\"".into());
+        let error = crate::worker::WorkerError::Runner("<script>alert(1)</script> & \"more\"".into());
         let mut plan = crate::bench::score::tests::plan();
         plan.name = "<i>name</i>".into();
         let job = crate::worker::Job {
@@ -218,11 +218,11 @@ mod tests {
             variant: None,
             again: "odradek run 'a&b' --seed 3".into(),
         };
-        crate::sweep::line::broken(&plan, &job, &how)
+        crate::sweep::line::error_record(&plan, &job, &error)
     }
 
     #[test]
-    fn a_report_needs_nothing_else_and_lets_no_text_become_markup() {
+    fn a_report_is_self_contained_and_escapes_all_text() {
         let record = record();
         let report = Report {
             record: &record,

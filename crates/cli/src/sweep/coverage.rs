@@ -7,7 +7,7 @@ use sorted::{Map, Set};
 use super::{Extent, Key, Line, extent};
 
 /// The maximum number of missing shards listed for one sweep.
-const NAMED: usize = 16;
+const MAX_LISTED_SHARDS: usize = 16;
 
 /// The sweeps and shards that some result files cover.
 #[derive(Default)]
@@ -94,16 +94,17 @@ impl Coverage {
     fn missing_shards(&self, extent: &Extent, count: u64, present: &Set<u64>) -> Option<String> {
         let (from, to) = extent.seeds;
         let width = extent.scenarios.len() as u64;
-        let whole = to.checked_sub(from)?.checked_mul(width).filter(|_| count > 0)?;
+        let total = to.checked_sub(from)?.checked_mul(width).filter(|_| count > 0)?;
         let mut covered: Map<u64, u64> = Map::new();
         for (index, scenario) in (0..).zip(&extent.scenarios) {
             for (_, seed) in self.runs.range((*scenario, from)..(*scenario, to)) {
                 *covered.entry(((seed - from) * width + index) % count).or_default() += 1;
             }
         }
-        let is_covered = |shard: &u64| covered.get(shard) == Some(&(whole - shard).div_ceil(count));
-        let mut missing = (0..count.min(whole)).filter(|shard| !present.contains(shard) && !is_covered(shard));
-        let named: Vec<String> = missing.by_ref().take(NAMED).map(|shard| format!("{shard}/{count}")).collect();
+        let is_covered = |shard: &u64| covered.get(shard) == Some(&(total - shard).div_ceil(count));
+        let mut missing = (0..count.min(total)).filter(|shard| !present.contains(shard) && !is_covered(shard));
+        let named: Vec<String> =
+            missing.by_ref().take(MAX_LISTED_SHARDS).map(|shard| format!("{shard}/{count}")).collect();
         let more = if missing.next().is_some() { " and more" } else { "" };
         match named.as_slice() {
             [] => None,
@@ -122,8 +123,8 @@ impl Sweep {
     /// Describes how many runs a sweep without positions lacks, if any.
     fn lacking(&self, extent: &Extent) -> Option<String> {
         let runs: BTreeSet<_> = self.without_position.values().flatten().collect();
-        let (found, whole) = (runs.len() as u64, extent::runs([extent]));
-        (found > 0 && found < whole).then(|| format!("{} of the {whole} runs", whole - found))
+        let (found, total) = (runs.len() as u64, extent::runs([extent]));
+        (found > 0 && found < total).then(|| format!("{} of the {total} runs", total - found))
     }
 
     /// Whether every file without positions looks like a finished shard: it skips runs, and reaches the last seeds.
@@ -194,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn results_without_positions_lack_a_shard_where_their_seeds_show_it_and_else_get_a_warning() {
+    fn results_without_positions_report_a_missing_shard_if_provable_and_otherwise_warn() {
         let old = |files: &[File]| coverage(files, false);
         let shard = |index, runs| ((0, 9), (index, 3), runs);
         let lacking = old(&[shard(0, 99), shard(2, 99)]).missing();

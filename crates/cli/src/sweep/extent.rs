@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sweeps_add_up_and_what_they_share_counts_once() {
+    fn runs_shared_by_several_sweeps_count_once() {
         let extent = |scenarios: &[&str], from, to| Extent {
             scenarios: scenarios.iter().map(|name| Key::of(name, None)).collect(),
             seeds: (from, to),
@@ -51,7 +51,7 @@ mod tests {
         assert_eq!(runs([&small, &small]), 4, "two shards of one sweep");
         assert_eq!(runs([&small, &extent(&["b"], 0, 4)]), 8, "another scenario");
         assert_eq!(runs([&small, &extent(&["a"], 9, 12)]), 7, "other seeds");
-        assert_eq!(runs([&extent(&["a", "b"], 2, 8), &small]), 14, "the first sweep went on, with more");
+        assert_eq!(runs([&extent(&["a", "b"], 2, 8), &small]), 14, "overlapping sweeps");
         assert_eq!(runs([]), 0);
     }
 }

@@ -9,9 +9,9 @@ use sorted::Map;
 use super::line::Position;
 use super::{Extent, Key};
 use crate::arguments::Changes;
-use crate::commands::again;
+use crate::commands::run_command;
 use crate::directory;
-use crate::failure::Failure;
+use crate::error::CliError;
 
 /// One seed of one scenario.
 pub struct Item<'a> {
@@ -26,12 +26,12 @@ pub struct Item<'a> {
 
 impl Item<'_> {
     /// Returns the key under which the run's result is stored.
-    pub fn key(&self) -> Result<Key, Failure> {
+    pub fn key(&self) -> Result<Key, CliError> {
         key(self.scenario, self.seed)
     }
 }
 
-fn key(scenario: &Scenario, seed: u64) -> Result<Key, Failure> {
+fn key(scenario: &Scenario, seed: u64) -> Result<Key, CliError> {
     Ok(Key::of(&scenario.resolve(seed, None)?.to_toml(), scenario.variant()))
 }
 
@@ -49,12 +49,12 @@ pub struct Items<'a> {
 
 impl<'a> Items<'a> {
     /// Counts the runs of all shards.
-    pub fn whole(&self) -> u64 {
+    pub fn total_runs(&self) -> u64 {
         (self.seeds.end - self.seeds.start) * self.scenarios.len() as u64
     }
 
     /// Returns the scenarios and seeds of the whole sweep.
-    pub fn extent(&self) -> Result<Extent, Failure> {
+    pub fn extent(&self) -> Result<Extent, CliError> {
         let scenarios = self.scenarios.iter().map(|(_, scenario)| key(scenario, 0)).collect::<Result<_, _>>()?;
         Ok(Extent { scenarios, seeds: (self.seeds.start, self.seeds.end) })
     }
@@ -62,20 +62,20 @@ impl<'a> Items<'a> {
     /// Counts the runs of this shard.
     pub fn len(&self) -> u64 {
         let (part, of) = self.shard;
-        self.whole().saturating_sub(part).div_ceil(of)
+        self.total_runs().saturating_sub(part).div_ceil(of)
     }
 
     /// Returns this shard's run at `index`.
-    pub fn get(&self, place: u64) -> Option<Item<'a>> {
-        if place >= self.len() {
+    pub fn get(&self, index: u64) -> Option<Item<'a>> {
+        if index >= self.len() {
             return None;
         }
         let (part, of) = self.shard;
-        let (place, width) = (place * of + part, self.scenarios.len() as u64);
-        let position = Position { shard: self.shard, scenario: (place % width) as usize };
+        let (index, width) = (index * of + part, self.scenarios.len() as u64);
+        let position = Position { shard: self.shard, scenario: (index % width) as usize };
         let (file, scenario) = &self.scenarios[position.scenario];
-        let seed = self.seeds.start + place / width;
-        let again = format!("odradek {}", again(file, self.changes, scenario.variant(), seed, None));
+        let seed = self.seeds.start + index / width;
+        let again = format!("odradek {}", run_command(file, self.changes, scenario.variant(), seed, None));
         Some(Item { file, scenario, seed, position, again })
     }
 
@@ -92,7 +92,7 @@ impl<'a> Items<'a> {
 
     /// Iterates over this shard's runs.
     pub fn iter(&self) -> impl Iterator<Item = Item<'a>> + '_ {
-        (0..self.len()).filter_map(|place| self.get(place))
+        (0..self.len()).filter_map(|index| self.get(index))
     }
 }
 
@@ -102,7 +102,7 @@ mod tests {
     use crate::sweep::extent;
 
     #[test]
-    fn parts_share_the_runs_of_a_sweep_and_lose_none() {
+    fn shards_cover_every_run_exactly_once() {
         let scenario = |name: &str| {
             let text =
                 format!("schema = 1\nname = \"{name}\"\nintent = \"i\"\n[cluster]\nbrokers = 1\nzookeepers = 1\n");
@@ -119,9 +119,13 @@ mod tests {
         assert_eq!(parts[1], [(3, b), (5, a), (6, b)]);
         assert_eq!(parts.iter().map(Vec::len).sum::<usize>(), all.len());
         assert!(all.iter().all(|it| parts.iter().flatten().any(|own| own == it)));
-        let whole = |shard| items(shard).extent().expect("both can be resolved");
-        assert_eq!((whole((1, 3)), extent::runs([&whole((2, 3))])), (whole((0, 1)), 8), "each tells of the whole");
-        assert_eq!((items((8, 9)).len(), items((0, 9)).whole()), (0, 8), "a part may be empty");
+        let total_runs = |shard| items(shard).extent().expect("both can be resolved");
+        assert_eq!(
+            (total_runs((1, 3)), extent::runs([&total_runs((2, 3))])),
+            (total_runs((0, 1)), 8),
+            "every shard records the whole extent"
+        );
+        assert_eq!((items((8, 9)).len(), items((0, 9)).total_runs()), (0, 8), "a shard may be empty");
         assert_eq!(items((0, 1)).get(1).unwrap().again, "odradek run b.toml --seed 3");
     }
 }

@@ -11,39 +11,39 @@ use std::time::Duration;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use state::{one_line, printable};
 
-use super::fold::Counts;
-use super::{Fold, Summary};
-use crate::failure::Failure;
+use super::aggregate::Counts;
+use super::{Aggregate, Summary};
+use crate::error::CliError;
 use crate::output;
 
 /// Writes the report of a sweep.
-pub fn write(path: &Path, fold: &Fold, whole: &Summary) -> Result<(), Failure> {
+pub fn write(path: &Path, aggregate: &Aggregate, summary: &Summary) -> Result<(), CliError> {
     let mut report = Report::new("odradek sweep");
-    for (name, counts) in fold.by_name() {
+    for (name, counts) in aggregate.by_name() {
         report.add_test_suite(suite(&one_line(name), counts));
     }
     let mut suite = TestSuite::new("the sweep");
     suite.set_time(Duration::ZERO);
-    let check = |name: &str, wrong: &[String]| {
+    let check = |name: &str, problems: &[String]| {
         let mut case = TestCase::new(name, TestCaseStatus::success());
-        if !wrong.is_empty() {
-            case.status = not_good(NonSuccessKind::Failure, &wrong.join("; "), name, &wrong.join("\n"));
+        if !problems.is_empty() {
+            case.status = failed_status(NonSuccessKind::CliError, &problems.join("; "), name, &problems.join("\n"));
         }
         case.set_classname("the sweep").set_time(Duration::ZERO);
         case
     };
-    suite.add_test_case(check("no runs are missing", &whole.missing));
-    suite.add_test_case(check("the same seed gives the same run", &whole.mismatches));
-    let unreached: &[String] = if whole.is_complete() { &whole.unreached_marks } else { &[] };
+    suite.add_test_case(check("no runs are missing", &summary.missing));
+    suite.add_test_case(check("the same seed gives the same run", &summary.mismatches));
+    let unreached: &[String] = if summary.is_complete() { &summary.unreached_marks } else { &[] };
     suite.add_test_case(check("every mark is reached", unreached));
     report.add_test_suite(suite);
-    let xml = report.to_string().map_err(|error| Failure::broken(format!("error: JUnit: {error}")))?;
+    let xml = report.to_string().map_err(|error| CliError::broken(format!("error: JUnit: {error}")))?;
     output::write(path, &xml)
 }
 
-fn not_good(kind: NonSuccessKind, message: &str, kind_of: &str, body: &str) -> TestCaseStatus {
+fn failed_status(kind: NonSuccessKind, message: &str, failure_type: &str, body: &str) -> TestCaseStatus {
     let mut status = TestCaseStatus::non_success(kind);
-    status.set_message(one_line(message)).set_type(one_line(kind_of)).set_description(printable(body));
+    status.set_message(one_line(message)).set_type(one_line(failure_type)).set_description(printable(body));
     status
 }
 
@@ -57,7 +57,7 @@ fn suite(name: &str, counts: &Counts) -> TestSuite {
     for (failure, wall) in counts.signatures() {
         let kind = match failure.signature.starts_with("broken/") {
             true => NonSuccessKind::Error,
-            false => NonSuccessKind::Failure,
+            false => NonSuccessKind::CliError,
         };
         let body = format!(
             "{}\n{} of {} seeds; first {}, fastest {}\nagain: odradek {}",
@@ -68,7 +68,7 @@ fn suite(name: &str, counts: &Counts) -> TestSuite {
             failure.fastest_seed,
             one_line(&failure.again)
         );
-        let status = not_good(kind, &failure.summary, &failure.signature, &body);
+        let status = failed_status(kind, &failure.summary, &failure.signature, &body);
         let mut case = TestCase::new(one_line(&failure.signature), status);
         case.set_classname(name).set_time(wall);
         suite.add_test_case(case);

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use sorted::{Map, Set};
 
 use super::Line;
-use crate::failure::Failure;
+use crate::error::CliError;
 use crate::{encoding, input, output};
 
 /// A run that showed a failure.
@@ -55,7 +55,7 @@ pub struct Entry {
 
 /// The data that the ledger needs about a run that did not pass.
 #[derive(Clone, Debug)]
-pub struct Failing {
+pub struct FailedRun {
     signature: String,
     /// The first 16 digits of the run's key.
     run: String,
@@ -67,10 +67,10 @@ pub struct Failing {
     again: String,
 }
 
-impl Failing {
+impl FailedRun {
     /// Returns `None` if the line's run passed.
-    pub fn of(line: &Line) -> Option<Failing> {
-        Some(Failing {
+    pub fn of(line: &Line) -> Option<FailedRun> {
+        Some(FailedRun {
             signature: line.signature()?,
             run: line.key.to_string().chars().take(16).collect(),
             commit: line.commit.clone(),
@@ -84,21 +84,23 @@ impl Failing {
 
 /// The entries, by signature, of a sweep's failures that other sweeps had already recorded, as they were before the
 /// update.
-pub type Known = Map<String, Entry>;
+pub type KnownFailures = Map<String, Entry>;
 
 /// Reads all entries of a ledger. A missing file is an empty ledger.
-pub fn read(path: &Path) -> Result<Map<String, Entry>, Failure> {
+pub fn read(path: &Path) -> Result<Map<String, Entry>, CliError> {
     input::file::protect(path);
     if !path.exists() {
         return Ok(Map::new());
     }
     let text = encoding::decode(&input::file::bytes(path, scenario::limits::LEDGER_BYTES)?);
-    let text = text.map_err(|reason| Failure::input(format!("error: {}: {reason}", path.display())))?;
+    let text = text.map_err(|reason| CliError::input(format!("error: {}: {reason}", path.display())))?;
     let mut entries = Map::new();
     for (number, line) in text.lines().enumerate() {
         let entry: Entry = serde_json::from_str(line).map_err(|error| {
-            let place = format!("{}:{}", path.display(), number + 1);
-            Failure::input(format!("error: {place}: not a ledger entry: {error}; name another file with --ledger"))
+            let file_and_line = format!("{}:{}", path.display(), number + 1);
+            CliError::input(format!(
+                "error: {file_and_line}: not a ledger entry: {error}; name another file with --ledger"
+            ))
         })?;
         entries.insert(entry.signature.clone(), entry);
     }
@@ -106,29 +108,29 @@ pub fn read(path: &Path) -> Result<Map<String, Entry>, Failure> {
 }
 
 /// Records the failures of a sweep, and returns those already known from other sweeps.
-pub fn update(path: &Path, failing: &[Failing], now: SystemTime) -> Result<Known, Failure> {
+pub fn update(path: &Path, failing: &[FailedRun], now: SystemTime) -> Result<KnownFailures, CliError> {
     if failing.is_empty() {
-        return Ok(Known::new());
+        return Ok(KnownFailures::new());
     }
-    let mut known = Known::new();
+    let mut known = KnownFailures::new();
     output::update(path, || {
         let mut entries = read(path)?;
-        known = enter(&mut entries, failing, &date(now));
+        known = record_failures(&mut entries, failing, &date(now));
         let lines = entries.values().map(|entry| serde_json::to_string(entry).map(|line| line + "\n"));
-        lines.collect::<Result<_, _>>().map_err(|error| Failure::broken(error.to_string()))
+        lines.collect::<Result<_, _>>().map_err(|error| CliError::broken(error.to_string()))
     })?;
     Ok(known)
 }
 
-fn enter(entries: &mut Map<String, Entry>, failing: &[Failing], date: &str) -> Known {
+fn record_failures(entries: &mut Map<String, Entry>, failing: &[FailedRun], date: &str) -> KnownFailures {
     let own: Set<String> = failing.iter().map(|it| it.run.clone()).collect();
     // Only runs of other sweeps make a failure known, so reporting a sweep twice leaves its failures new.
     let elsewhere = entries.iter().filter(|(_, entry)| !entry.runs.is_subset(&own));
-    let before: Known = elsewhere.map(|(signature, entry)| (signature.clone(), entry.clone())).collect();
-    let mut failing: Vec<&Failing> = failing.iter().collect();
+    let before: KnownFailures = elsewhere.map(|(signature, entry)| (signature.clone(), entry.clone())).collect();
+    let mut failing: Vec<&FailedRun> = failing.iter().collect();
     failing.sort_by_key(|it| (&it.name, it.seed, &it.run));
-    let mut known = Known::new();
-    for Failing { signature, run, commit, name, seed, seconds, again } in failing {
+    let mut known = KnownFailures::new();
+    for FailedRun { signature, run, commit, name, seed, seconds, again } in failing {
         if let Some(entry) = before.get(signature) {
             known.insert(signature.clone(), entry.clone());
         }
@@ -154,7 +156,7 @@ fn enter(entries: &mut Map<String, Entry>, failing: &[Failing], date: &str) -> K
 }
 
 /// Returns `new`, or says since when a failure is known.
-pub fn age(known: &Known, signature: &str) -> String {
+pub fn age(known: &KnownFailures, signature: &str) -> String {
     match known.get(signature) {
         None => "new".into(),
         Some(Entry { first, last, count, .. }) => format!(
@@ -183,8 +185,8 @@ mod tests {
 
     use super::*;
 
-    fn hung(run: &str, seed: u64, seconds: f64) -> Failing {
-        Failing {
+    fn hung(run: &str, seed: u64, seconds: f64) -> FailedRun {
+        FailedRun {
             signature: "broken/hung".into(),
             run: run.into(),
             commit: "abc".into(),
@@ -196,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn days_are_civil() {
+    fn timestamps_are_formatted_as_utc_dates() {
         let day = |days: u64| date(UNIX_EPOCH + Duration::from_secs(days * 86_400 + 86_399));
         assert_eq!(day(0), "1970-01-01");
         assert_eq!(day(11_016), "2000-02-29");
@@ -207,19 +209,22 @@ mod tests {
     fn a_run_is_counted_once_however_often_it_is_reported() {
         let mut entries = Map::new();
         let lines = [hung("1", 7, 9.0), hung("2", 5, 3.0)];
-        assert!(enter(&mut entries, &lines[..1], "2026-01-01").is_empty(), "nothing was known");
-        assert!(enter(&mut entries, &lines, "2026-01-02").is_empty(), "the sweep goes on: it is still its own news");
-        assert!(enter(&mut entries, &lines, "2026-01-03").is_empty(), "reported again");
+        assert!(record_failures(&mut entries, &lines[..1], "2026-01-01").is_empty(), "nothing was known");
+        assert!(
+            record_failures(&mut entries, &lines, "2026-01-02").is_empty(),
+            "a resumed sweep's failures are still new"
+        );
+        assert!(record_failures(&mut entries, &lines, "2026-01-03").is_empty(), "reported again");
         let entry = &entries["broken/hung"];
         assert_eq!((entry.count, entry.first.seed, entry.last.seed, entry.fastest.seed), (2, 7, 5, 5));
         assert_eq!((entry.first.date.as_str(), entry.last.date.as_str()), ("2026-01-01", "2026-01-02"));
     }
 
     #[test]
-    fn another_sweep_meets_what_is_known() {
+    fn a_failure_from_an_earlier_sweep_is_reported_as_known() {
         let mut entries = Map::new();
-        enter(&mut entries, &[hung("1", 7, 9.0)], "2026-01-01");
-        let known = enter(&mut entries, &[hung("3", 8, 10.0)], "2026-02-01");
+        record_failures(&mut entries, &[hung("1", 7, 9.0)], "2026-01-01");
+        let known = record_failures(&mut entries, &[hung("3", 8, 10.0)], "2026-02-01");
         assert_eq!(
             age(&known, "broken/hung"),
             "known since 2026-01-01 (s seed 7, commit abc), last seen 2026-01-01, 1 runs before"

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use sim::{Records, RunRecord, Verdict, ViolationRecord};
 
 use super::Extent;
-use crate::lines::Lines;
-use crate::worker::{Broken, COMMIT, Job};
+use crate::lines::JsonLines;
+use crate::worker::{COMMIT, Job, WorkerError};
 
 /// The file of a sweep's results.
 pub const RESULTS: &str = "results.jsonl";
@@ -109,14 +109,14 @@ impl Line {
 }
 
 /// Builds the record of a run for which the worker returned no report.
-pub fn broken(plan: &Plan, job: &Job, how: &Broken) -> RunRecord {
+pub fn error_record(plan: &Plan, job: &Job, error: &WorkerError) -> RunRecord {
     let violation = ViolationRecord {
         oracle: "broken".into(),
         expected: false,
-        signature: how.signature().into(),
+        signature: error.signature().into(),
         event: 0,
         at: "0s".into(),
-        summary: how.to_string(),
+        summary: error.to_string(),
     };
     RunRecord {
         kind: "run".into(),
@@ -126,7 +126,7 @@ pub fn broken(plan: &Plan, job: &Job, how: &Broken) -> RunRecord {
         seed: plan.seed,
         schedule_seed: plan.schedule_seed,
         verdict: Verdict::Error,
-        reason: format!("ERROR: {how}"),
+        reason: format!("ERROR: {error}"),
         fingerprint: String::new(),
         records: Records::default(),
         violations: vec![violation],
@@ -144,13 +144,13 @@ pub fn broken(plan: &Plan, job: &Job, how: &Broken) -> RunRecord {
         faults: 0,
         events: 0,
         simulated_seconds: 0.0,
-        wall_seconds: how.seconds(),
+        wall_seconds: error.seconds(),
         again: job.again.clone(),
     }
 }
 
 /// A sweep's results file. Lines are appended as runs finish, so they survive if the sweep is killed.
-pub type Results = Lines<Line>;
+pub type Results = JsonLines<Line>;
 
 /// A record that the tests of several commands share.
 #[cfg(test)]
@@ -163,7 +163,7 @@ pub mod examples {
     pub fn hung() -> RunRecord {
         let again = "odradek run x.toml --seed 1".into();
         let job = Job { plan: String::new(), trace: trace::Mode::None, trace_file: None, variant: None, again };
-        broken(&crate::bench::score::tests::plan(), &job, &Broken::Hung(Duration::from_secs(9)))
+        error_record(&crate::bench::score::tests::plan(), &job, &WorkerError::Hung(Duration::from_secs(9)))
     }
 }
 
@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_that_proved_nothing_is_filed_under_what_did_nothing() {
+    fn a_vacuous_run_has_the_signature_of_its_first_vacuous_check() {
         let idle = |what: &str| {
             let vacuous = vec![what.to_owned(), "recovery".to_owned()];
             let record = RunRecord { verdict: Verdict::Fail, violations: Vec::new(), vacuous, ..examples::hung() };

@@ -6,22 +6,22 @@ use std::path::Path;
 
 use state::{one_line, printable};
 
-use super::ledger::{self, Known};
+use super::ledger::{self, KnownFailures};
 use super::summary::Summary;
 use crate::{output, table};
 
 /// Appends the summary to `GITHUB_STEP_SUMMARY`, if it is set. A write error is only a warning.
-pub fn append(summary: &Summary, program: &str, known: &Known) {
+pub fn append(summary: &Summary, program: &str, known: &KnownFailures) {
     let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").filter(|path| !path.is_empty()) else { return };
-    if let Err(failure) = output::append(Path::new(&path), &text(summary, program, known)) {
-        tell!("{failure}\nwarning: the job summary was not written");
+    if let Err(error) = output::append(Path::new(&path), &text(summary, program, known)) {
+        errln!("{error}\nwarning: the job summary was not written");
     }
 }
 
-fn text(summary: &Summary, program: &str, known: &Known) -> String {
-    let mut text = format!("## odradek sweep: {}\n\n", summary.word());
+fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
+    let mut text = format!("## odradek sweep: {}\n\n", summary.verdict_label());
     let Summary { runs, total, passed, failed, errors, rechecked, fingerprint_mismatches, .. } = summary;
-    let mut line = |line: String| writeln!(text, "{line}").expect("a string takes all");
+    let mut line = |line: String| writeln!(text, "{line}").expect("writing to a string cannot fail");
     line(format!("{runs} of {total} runs: {passed} passed, {failed} failed, {errors} broke."));
     line(format!("{rechecked} runs were repeated, {fingerprint_mismatches} of them with another fingerprint."));
     if !(summary.missing.is_empty() && summary.mismatches.is_empty() && summary.unreached_marks.is_empty()) {
@@ -91,9 +91,9 @@ fn block(text: &str) -> String {
 }
 
 /// Returns at least `min` backticks, and more than `text` has in a row.
-fn backticks(text: &str, least: usize) -> String {
+fn backticks(text: &str, min: usize) -> String {
     let longest = text.split(|character| character != '`').map(str::len).max().unwrap_or(0);
-    "`".repeat(least.max(longest + 1))
+    "`".repeat(min.max(longest + 1))
 }
 
 #[cfg(test)]
@@ -101,12 +101,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cell_cannot_leave_its_table() {
+    fn markdown_syntax_in_a_cell_is_escaped() {
         assert_eq!(cell("a \\| b\n`c` <d> ![e](f)"), r"a \\\| b\\n\`c\` \<d> !\[e\](f)");
     }
 
     #[test]
-    fn code_is_unchanged_within_delimiters_that_it_cannot_close() {
+    fn code_delimiters_are_longer_than_any_backticks_inside() {
         assert_eq!(code("a < b"), "`a < b`");
         assert_eq!(code("`a` ``b``"), "``` `a` ``b`` ```");
         assert_eq!(block("```\n"), "````\n```\n````");

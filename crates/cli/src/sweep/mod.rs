@@ -1,8 +1,8 @@
 //! Runs many seeds and groups their failures by signature.
 
+pub mod aggregate;
 pub mod coverage;
 pub mod extent;
-pub mod fold;
 pub mod items;
 pub mod junit;
 pub mod ledger;
@@ -11,7 +11,7 @@ pub mod markdown;
 pub mod pool;
 pub mod summary;
 
+pub use aggregate::Aggregate;
 pub use extent::Extent;
-pub use fold::Fold;
 pub use line::{Key, Line};
 pub use summary::Summary;

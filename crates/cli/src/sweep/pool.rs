@@ -14,19 +14,19 @@ use super::Extent;
 use super::items::Items;
 use super::line::{self, Key, Line};
 use crate::directory::{DIGEST, Draft, Location, PLAN, VERDICT};
-use crate::failure::Failure;
-use crate::worker::{Broken, COMMIT, Job, Report, Worker};
+use crate::error::CliError;
+use crate::worker::{COMMIT, Job, Report, Worker, WorkerError};
 
 /// A passing seed that is a multiple of this is run twice, to check determinism.
-const RECHECK: u64 = 20;
+const RECHECK_EVERY: u64 = 20;
 /// The number of failing runs per signature that keep a trace.
-const TRACES: usize = 3;
+const MAX_TRACES_PER_SIGNATURE: usize = 3;
 
-pub struct Work<'a> {
+pub struct PoolOptions<'a> {
     /// The number of worker processes.
     pub jobs: usize,
     /// The maximum wall time of one run.
-    pub limit: Duration,
+    pub timeout: Duration,
     /// No run is started after this time.
     pub deadline: Option<Instant>,
     /// Whether to stop after the first failure.
@@ -41,32 +41,32 @@ pub struct Work<'a> {
 
 /// Runs the items that are not in `known`. Passes each result to `on_result` as it finishes, and `None` for each
 /// skipped item.
-pub fn work(
+pub fn run_items(
     items: &Items<'_>,
-    work: &Work<'_>,
+    options: &PoolOptions<'_>,
     known: &Set<Key>,
-    take: &mut dyn FnMut(Option<Line>) -> Result<(), Failure>,
-) -> Result<(), Failure> {
+    on_result: &mut dyn FnMut(Option<Line>) -> Result<(), CliError>,
+) -> Result<(), CliError> {
     let next = AtomicU64::new(0);
     let stop = AtomicBool::new(false);
     let traced = Mutex::new(Map::new());
     let (sender, results) = channel();
     std::thread::scope(|scope| {
-        for _ in 0..items.len().clamp(1, work.jobs.max(1) as u64) {
+        for _ in 0..items.len().clamp(1, options.jobs.max(1) as u64) {
             let (sender, next, stop, traced) = (sender.clone(), &next, &stop, &traced);
             scope.spawn(move || {
-                let failed = one_process(items, work, known, next, stop, traced, &sender);
-                if let Err(failure) = failed {
+                let failed = worker_loop(items, options, known, next, stop, traced, &sender);
+                if let Err(error) = failed {
                     stop.store(true, Ordering::Relaxed);
                     // Sending fails only if another error is already ending the sweep.
-                    let _ = sender.send(Err(failure));
+                    let _ = sender.send(Err(error));
                 }
             });
         }
         drop(sender);
         let mut outcome = Ok(());
         for result in results {
-            let done = result.and_then(&mut *take);
+            let done = result.and_then(&mut *on_result);
             if outcome.is_ok() && done.is_err() {
                 stop.store(true, Ordering::Relaxed);
                 outcome = done;
@@ -76,19 +76,19 @@ pub fn work(
     })
 }
 
-type Sent = Result<Option<Line>, Failure>;
+type WorkerMessage = Result<Option<Line>, CliError>;
 
-fn one_process(
+fn worker_loop(
     items: &Items<'_>,
-    work: &Work<'_>,
+    options: &PoolOptions<'_>,
     known: &Set<Key>,
     next: &AtomicU64,
     stop: &AtomicBool,
     traced: &Mutex<Map<String, usize>>,
-    sender: &Sender<Sent>,
-) -> Result<(), Failure> {
+    sender: &Sender<WorkerMessage>,
+) -> Result<(), CliError> {
     let mut worker = Worker::start()?;
-    while !stop.load(Ordering::Relaxed) && work.deadline.is_none_or(|deadline| Instant::now() < deadline) {
+    while !stop.load(Ordering::Relaxed) && options.deadline.is_none_or(|deadline| Instant::now() < deadline) {
         let Some(item) = items.get(next.fetch_add(1, Ordering::Relaxed)) else { return Ok(()) };
         let plan = item.scenario.resolve(item.seed, None)?;
         let text = plan.to_toml();
@@ -107,18 +107,18 @@ fn one_process(
             variant: variant.map(str::to_owned),
             again: item.again.clone(),
         };
-        let record = match worker.attempt(&job, work.limit) {
+        let record = match worker.try_run(&job, options.timeout) {
             Ok(report) => report.record,
-            Err(how) => line::broken(&plan, &job, &how),
+            Err(error) => line::error_record(&plan, &job, &error),
         };
-        let (source, name_is_taken) = &work.sources[item.position.scenario];
+        let (source, name_is_taken) = &options.sources[item.position.scenario];
         let mut line = Line {
             key,
             commit: COMMIT.into(),
             file: item.file.display().to_string(),
             sometimes: plan.expect.sometimes.clone(),
             total: items.whole(),
-            extent: work.extent.clone(),
+            extent: options.extent.clone(),
             position: Some(item.position),
             name_is_taken: *name_is_taken,
             same: None,
@@ -126,17 +126,17 @@ fn one_process(
         };
         if let Some(signature) = line.signature() {
             let seen = {
-                let mut traced = traced.lock().expect("no thread panics while it counts");
+                let mut traced = traced.lock().expect("the lock is not poisoned");
                 let count = traced.entry(signature).or_insert(0);
                 *count += 1;
                 *count
             };
-            line.same = keep_failure(&mut worker, work, &job, &line, source, seen <= TRACES)?;
-            if work.fail_fast {
+            line.same = save_failing_run(&mut worker, options, &job, &line, source, seen <= MAX_TRACES_PER_SIGNATURE)?;
+            if options.fail_fast {
                 stop.store(true, Ordering::Relaxed);
             }
-        } else if item.seed % RECHECK == 0 {
-            line.same = Some(match worker.attempt(&job, work.limit) {
+        } else if item.seed % RECHECK_EVERY == 0 {
+            line.same = Some(match worker.try_run(&job, options.timeout) {
                 Ok(again) => again.record.fingerprint == line.record.fingerprint,
                 Err(_) => false,
             });
@@ -150,26 +150,30 @@ fn one_process(
 
 /// Writes the directory of a failing run. If `traced`, repeats the run with a full trace and returns whether the
 /// fingerprint was the same.
-fn keep_failure(
+fn save_failing_run(
     worker: &mut Worker,
-    work: &Work<'_>,
+    options: &PoolOptions<'_>,
     job: &Job,
     line: &Line,
     source: &str,
     traced: bool,
-) -> Result<Option<bool>, Failure> {
+) -> Result<Option<bool>, CliError> {
     let record = &line.record;
-    let location = Location::below(work.out, &record.scenario, record.variant.as_deref(), record.seed, source.into());
-    // The other scenario with this name may be running the same seed, and may not have written its directory yet.
     let location =
-        if line.name_is_taken { location.with_suffix(work.out) } else { location.or_with_suffix(work.out, &job.plan) };
+        Location::below(options.out, &record.scenario, record.variant.as_deref(), record.seed, source.into());
+    // The other scenario with this name may be running the same seed, and may not have written its directory yet.
+    let location = if line.name_is_taken {
+        location.with_suffix(options.out)
+    } else {
+        location.or_with_suffix(options.out, &job.plan)
+    };
     let draft = Draft::for_plan(&location.directory, &job.plan)?;
     draft.write(PLAN, &job.plan)?;
     let mut same = None;
     let mut verdict = location.verdict(record)?;
     if traced && record.verdict == Verdict::Fail {
         let job = Job { trace: Mode::Full, trace_file: Some(draft.trace()), ..job.clone() };
-        let again: Result<Report, Broken> = worker.attempt(&job, work.limit);
+        let again: Result<Report, WorkerError> = worker.try_run(&job, options.timeout);
         if let Ok(report) = again {
             same = Some(report.record.fingerprint == record.fingerprint);
             draft.write(DIGEST, &report.digest)?;

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde::{Deserialize, Serialize};
 use sorted::Map;
 
-use super::ledger::{self, Known};
+use super::ledger::{self, KnownFailures};
 use crate::Status;
 use crate::table::{self, Row};
 
@@ -90,7 +90,7 @@ impl Summary {
     }
 
     /// Returns the verdict as printed, such as `PASS`.
-    pub fn word(&self) -> &'static str {
+    pub fn verdict_label(&self) -> &'static str {
         match self.status() {
             Status::Good if self.is_complete() => "PASS",
             Status::Good => "PASS so far",
@@ -100,7 +100,7 @@ impl Summary {
     }
 
     /// Renders the summary for a terminal, with each failure's history from the ledger.
-    pub fn text(&self, program: &str, known: &Known) -> String {
+    pub fn text(&self, program: &str, known: &KnownFailures) -> String {
         let mut text = String::new();
         let speed = self.simulated_seconds / self.core_seconds.max(1e-9);
         line(
@@ -141,11 +141,11 @@ impl Summary {
             line(&mut text, format!("        {}: {}", failure.scenario, failure.summary));
             line(&mut text, format!("        again: {program} {}", failure.again));
         }
-        line(&mut text, self.word().into());
+        line(&mut text, self.verdict_label().into());
         text
     }
 }
 
 fn line(text: &mut String, line: String) {
-    writeln!(text, "{}", state::one_line(&line)).expect("a string takes all");
+    writeln!(text, "{}", state::one_line(&line)).expect("writing to a string cannot fail");
 }

@@ -8,38 +8,38 @@ use crate::Status;
 
 /// A command's error: an exit status, and a message that says what failed and how to fix it.
 #[derive(Debug)]
-pub struct Failure {
+pub struct CliError {
     status: Status,
     message: String,
     broken_pipe: bool,
 }
 
-impl Failure {
+impl CliError {
     /// Bad usage or input.
-    pub fn input(message: impl fmt::Display) -> Failure {
-        Failure { status: Status::BadInput, message: message.to_string(), broken_pipe: false }
+    pub fn input(message: impl fmt::Display) -> CliError {
+        CliError { status: Status::BadInput, message: message.to_string(), broken_pipe: false }
     }
 
     /// A run hung, aborted or hit an internal error.
-    pub fn broken(message: impl fmt::Display) -> Failure {
-        Failure { status: Status::Broken, message: message.to_string(), broken_pipe: false }
+    pub fn broken(message: impl fmt::Display) -> CliError {
+        CliError { status: Status::Broken, message: message.to_string(), broken_pipe: false }
     }
 
     /// A file or folder could not be read or written.
-    pub fn file(path: &Path, what: &str, error: &io::Error) -> Failure {
+    pub fn file(path: &Path, what: &str, error: &io::Error) -> CliError {
         let hint = match error.kind() {
             io::ErrorKind::NotFound => "; check the path",
             io::ErrorKind::PermissionDenied => "; check the permissions, or choose another folder with --out",
             io::ErrorKind::IsADirectory => "; this is a folder, so name a file",
             _ => "",
         };
-        Failure::input(format!("error: cannot {what} {}: {error}{hint}", path.display()))
+        CliError::input(format!("error: cannot {what} {}: {error}{hint}", path.display()))
     }
 
     /// The content of a file is invalid.
-    pub fn problem(path: &Path, problem: &scenario::Problem) -> Failure {
+    pub fn problem(path: &Path, problem: &scenario::Problem) -> CliError {
         let help = problem.help.as_ref().map(|help| format!("\nhelp: {help}")).unwrap_or_default();
-        Failure::input(format!("error: {}: {}{help}", path.display(), problem.message))
+        CliError::input(format!("error: {}: {}{help}", path.display(), problem.message))
     }
 
     /// Returns the exit status. A closed pipe counts as success.
@@ -53,23 +53,23 @@ impl Failure {
     }
 }
 
-impl fmt::Display for Failure {
+impl fmt::Display for CliError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
     }
 }
 
-impl From<scenario::ScenarioError> for Failure {
-    fn from(error: scenario::ScenarioError) -> Failure {
-        Failure::input(error)
+impl From<scenario::ScenarioError> for CliError {
+    fn from(error: scenario::ScenarioError) -> CliError {
+        CliError::input(error)
     }
 }
 
 /// Writing to standard output failed.
-impl From<io::Error> for Failure {
-    fn from(error: io::Error) -> Failure {
+impl From<io::Error> for CliError {
+    fn from(error: io::Error) -> CliError {
         let broken_pipe = error.kind() == io::ErrorKind::BrokenPipe;
-        Failure {
+        CliError {
             status: Status::Broken,
             message: format!("error: cannot write to standard output: {error}"),
             broken_pipe,

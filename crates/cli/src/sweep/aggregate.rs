@@ -6,31 +6,31 @@ use std::time::Duration;
 use sim::{RunRecord, Verdict};
 use sorted::{Map, Set};
 
-use super::ledger::Failing;
+use super::ledger::FailedRun;
 use super::line::{Key, Line};
 use super::summary::{Signature, Summary};
 use crate::table::Rows;
 
 /// The aggregated results of a sweep so far.
 #[derive(Default, Debug)]
-pub struct Fold {
+pub struct Aggregate {
     seen: Set<Key>,
-    whole: Counts,
+    overall: Counts,
     by_name: Map<String, Counts>,
     rows: Rows,
     /// Name, seed and key of the runs that gave another fingerprint when repeated.
     mismatches: Set<(String, u64, Key)>,
-    failing: Vec<Failing>,
+    failing: Vec<FailedRun>,
 }
 
-impl Fold {
+impl Aggregate {
     /// Adds a finished run. Ignores a run that was already added.
     pub fn add(&mut self, line: &Line) {
         if !self.seen.insert(line.key) {
             return;
         }
         let name = line.name();
-        self.whole.add(line);
+        self.overall.add(line);
         if line.name_is_taken {
             self.rows.add(&RunRecord { scenario: line.scenario(), ..line.record.clone() });
         } else {
@@ -39,7 +39,7 @@ impl Fold {
         if line.same == Some(false) {
             self.mismatches.insert((name.clone(), line.record.seed, line.key));
         }
-        self.failing.extend(Failing::of(line));
+        self.failing.extend(FailedRun::of(line));
         self.by_name.entry(name).or_default().add(line);
     }
 
@@ -49,7 +49,7 @@ impl Fold {
     }
 
     /// The runs that did not pass.
-    pub fn failing(&self) -> &[Failing] {
+    pub fn failing(&self) -> &[FailedRun] {
         &self.failing
     }
 
@@ -60,9 +60,9 @@ impl Fold {
 
     /// Builds the summary of a sweep that has `total` runs when complete.
     pub fn summary(&self, total: u64) -> Summary {
-        let whole = &self.whole;
+        let overall = &self.overall;
         let unreached = |(name, counts): (&String, &Counts)| {
-            let marks = counts.wanted.iter().filter(|(_, reached)| !**reached);
+            let marks = counts.expected_marks.iter().filter(|(_, reached)| !**reached);
             marks.map(|(mark, _)| format!("{name}: {mark}")).collect::<Vec<_>>()
         };
         let mut variants = self.rows.finish();
@@ -70,21 +70,21 @@ impl Fold {
         Summary {
             kind: "summary".into(),
             schema: 1,
-            runs: whole.runs,
+            runs: overall.runs,
             total,
             missing: Vec::new(),
-            passed: whole.passed,
-            failed: whole.failed,
-            errors: whole.errors,
-            signatures: whole.signatures().into_iter().map(|(signature, _)| signature.clone()).collect(),
+            passed: overall.passed,
+            failed: overall.failed,
+            errors: overall.errors,
+            signatures: overall.signatures().into_iter().map(|(signature, _)| signature.clone()).collect(),
             variants,
-            marks: whole.marks.clone(),
+            marks: overall.marks.clone(),
             unreached_marks: self.by_name.iter().flat_map(unreached).collect(),
             fingerprint_mismatches: self.mismatches.len() as u64,
             mismatches: self.mismatches.iter().map(|(name, seed, _)| format!("{name} seed {seed}")).collect(),
-            rechecked: whole.rechecked,
-            core_seconds: whole.wall.as_secs_f64(),
-            simulated_seconds: whole.simulated.as_secs_f64(),
+            rechecked: overall.rechecked,
+            core_seconds: overall.wall.as_secs_f64(),
+            simulated_seconds: overall.simulated.as_secs_f64(),
         }
     }
 }
@@ -105,21 +105,21 @@ pub struct Counts {
     simulated: Duration,
     marks: Map<String, u64>,
     /// Whether each mark of `expect.sometimes` was reached.
-    wanted: Map<String, bool>,
-    signatures: Map<String, Shown>,
+    expected_marks: Map<String, bool>,
+    signatures: Map<String, FailureGroup>,
 }
 
 /// The runs with one signature: their summary, the key of the fastest, and their total wall time.
 #[derive(Debug)]
-struct Shown {
+struct FailureGroup {
     signature: Signature,
     key: Key,
     wall: Duration,
 }
 
-impl Shown {
+impl FailureGroup {
     /// Starts a group with this run as its example, without counting the run.
-    fn by(signature: String, line: &Line) -> Shown {
+    fn new(signature: String, line: &Line) -> FailureGroup {
         let record = &line.record;
         let signature = Signature {
             signature,
@@ -131,7 +131,7 @@ impl Shown {
             summary: record.reason.clone(),
             again: record.again.strip_prefix("odradek ").unwrap_or(&record.again).to_owned(),
         };
-        Shown { signature, key: line.key, wall: Duration::ZERO }
+        FailureGroup { signature, key: line.key, wall: Duration::ZERO }
     }
 }
 
@@ -155,35 +155,35 @@ impl Counts {
             *self.marks.entry(mark.clone()).or_default() += times;
         }
         for mark in &line.sometimes {
-            *self.wanted.entry(mark.clone()).or_default() |= record.marks.contains_key(mark);
+            *self.expected_marks.entry(mark.clone()).or_default() |= record.marks.contains_key(mark);
         }
         if let Some(signature) = line.signature() {
-            self.show(signature, line, wall);
+            self.add_failure(signature, line, wall);
         }
     }
 
-    fn show(&mut self, signature: String, line: &Line, wall: Duration) {
+    fn add_failure(&mut self, signature: String, line: &Line, wall: Duration) {
         let record = &line.record;
-        let shown = self.signatures.entry(signature.clone()).or_insert_with(|| Shown::by(signature, line));
-        let it = &mut shown.signature;
+        let group = self.signatures.entry(signature.clone()).or_insert_with(|| FailureGroup::new(signature, line));
+        let it = &mut group.signature;
         it.count += 1;
         it.first_seed = it.first_seed.min(record.seed);
-        shown.wall = shown.wall.saturating_add(wall);
+        group.wall = group.wall.saturating_add(wall);
         let name = line.name();
         let faster = record.wall_seconds.total_cmp(&it.fastest_seconds);
         let faster =
-            faster.then_with(|| (&name, record.seed, line.key).cmp(&(&it.scenario, it.fastest_seed, shown.key)));
+            faster.then_with(|| (&name, record.seed, line.key).cmp(&(&it.scenario, it.fastest_seed, group.key)));
         if faster.is_lt() {
             let (count, first_seed) = (it.count, it.first_seed);
-            let Shown { signature, key, .. } = Shown::by(it.signature.clone(), line);
+            let FailureGroup { signature, key, .. } = FailureGroup::new(it.signature.clone(), line);
             *it = Signature { count, first_seed, ..signature };
-            shown.key = key;
+            group.key = key;
         }
     }
 
     /// Distinct failures, the most frequent first, each with the wall time of the runs that show it.
     pub fn signatures(&self) -> Vec<(&Signature, Duration)> {
-        let mut all: Vec<_> = self.signatures.values().map(|shown| (&shown.signature, shown.wall)).collect();
+        let mut all: Vec<_> = self.signatures.values().map(|group| (&group.signature, group.wall)).collect();
         all.sort_by(|(a, _), (b, _)| b.count.cmp(&a.count).then_with(|| a.signature.cmp(&b.signature)));
         all
     }
@@ -197,7 +197,7 @@ fn duration(seconds: f64) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::worker::{Broken, Job};
+    use crate::worker::{Job, WorkerError};
 
     /// Builds the result of a run that passes or hangs.
     fn line(scenario: &str, seed: u64, passes: bool) -> Line {
@@ -213,7 +213,7 @@ mod tests {
             variant: Some("v".into()),
             again: format!("odradek run s.toml --seed {seed}"),
         };
-        let mut record = crate::sweep::line::broken(&plan, &job, &Broken::Hung(Duration::from_secs(9)));
+        let mut record = crate::sweep::line::error_record(&plan, &job, &WorkerError::Hung(Duration::from_secs(9)));
         if passes {
             record.verdict = Verdict::Pass;
             record.violations.clear();
@@ -235,19 +235,20 @@ mod tests {
         }
     }
 
-    fn fold<'a>(lines: impl IntoIterator<Item = &'a Line>) -> Fold {
-        let mut fold = Fold::default();
-        lines.into_iter().for_each(|line| fold.add(line));
-        fold
+    fn aggregate<'a>(lines: impl IntoIterator<Item = &'a Line>) -> Aggregate {
+        let mut aggregate = Aggregate::default();
+        lines.into_iter().for_each(|line| aggregate.add(line));
+        aggregate
     }
 
     #[test]
-    fn a_run_that_passes_leaves_nothing_but_its_key() {
+    fn only_the_key_of_a_passing_run_is_kept() {
         let kept = |seeds: u64| {
-            let mut fold = fold(&(1_000..1_000 + seeds).map(|seed| line("s", seed, true)).collect::<Vec<_>>());
-            assert_eq!(std::mem::take(&mut fold.seen).len() as u64, seeds);
+            let mut aggregate =
+                aggregate(&(1_000..1_000 + seeds).map(|seed| line("s", seed, true)).collect::<Vec<_>>());
+            assert_eq!(std::mem::take(&mut aggregate.seen).len() as u64, seeds);
             // Strip the digits: numbers may grow, but there must not be more of them.
-            format!("{fold:?}")
+            format!("{aggregate:?}")
                 .replace(|c: char| c.is_ascii_digit() || c == '.', "")
                 .replace("ns", "s")
                 .replace("ms", "s")
@@ -257,10 +258,10 @@ mod tests {
     }
 
     #[test]
-    fn the_same_runs_in_any_order_and_number_give_the_same_summary() {
+    fn reordered_and_repeated_runs_give_the_same_summary() {
         let lines: Vec<Line> = (0..9).flat_map(|seed| [line("b", seed, seed % 3 > 0), line("a", seed, true)]).collect();
-        let summary = fold(&lines).summary(18);
-        assert_eq!(fold(lines.iter().rev().chain(&lines)).summary(18), summary);
+        let summary = aggregate(&lines).summary(18);
+        assert_eq!(aggregate(lines.iter().rev().chain(&lines)).summary(18), summary);
         assert_eq!((summary.runs, summary.passed, summary.errors, summary.rechecked), (18, 15, 3, 18));
         assert_eq!(summary.mismatches, ["a/v seed 5", "b/v seed 5"]);
         assert_eq!(summary.unreached_marks, ["a/v: isr-shrunk", "b/v: isr-shrunk"]);
@@ -276,10 +277,10 @@ mod tests {
     }
 
     #[test]
-    fn the_fastest_run_of_a_failure_is_shown_and_the_lowest_seed_named() {
+    fn a_failure_reports_its_fastest_run_and_its_lowest_seed() {
         let mut lines = [line("s", 3, false), line("s", 7, false), line("s", 4, false)];
         lines[1].record.wall_seconds = 0.5;
-        let found = &fold(&lines).summary(3).signatures[0];
+        let found = &aggregate(&lines).summary(3).signatures[0];
         assert_eq!((found.first_seed, found.fastest_seed, found.fastest_seconds), (3, 7, 0.5));
         assert_eq!(found.again, "run s.toml --seed 7");
     }

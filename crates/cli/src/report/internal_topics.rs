@@ -4,46 +4,46 @@
 use sorted::Map;
 use trace::{BrokerList, Name, Partition};
 
-use super::lanes::{Growing, Lane};
+use super::lanes::{Lane, LaneBuilder};
 
 /// A partition's replication state, from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Health {
-    Whole,
-    Short,
+    InSync,
+    UnderReplicated,
     Leaderless,
 }
 
 #[derive(Default)]
 struct Topic {
     partitions: Map<i32, Health>,
-    lane: Growing,
+    lane: LaneBuilder,
 }
 
 /// Builds one lane per internal topic.
 #[derive(Default)]
-pub struct Internal(Map<Name, Topic>);
+pub struct InternalTopicLanes(Map<Name, Topic>);
 
-impl Internal {
+impl InternalTopicLanes {
     /// Records a partition's ISR. `leader` is `None` if only the ISR changed, and `replicas` is the replication factor.
-    pub fn turn(&mut self, at: u64, partition: Partition, leader: Option<i32>, isr: BrokerList, replicas: usize) {
+    pub fn on_isr(&mut self, at: u64, partition: Partition, leader: Option<i32>, isr: BrokerList, replicas: usize) {
         let topic = self.0.entry(partition.topic).or_default();
         let health = match leader {
             Some(..0) => Health::Leaderless,
-            _ if isr.len() < replicas => Health::Short,
-            _ => Health::Whole,
+            _ if isr.len() < replicas => Health::UnderReplicated,
+            _ => Health::InSync,
         };
         topic.partitions.insert(partition.index, health);
         let (class, what) = match topic.partitions.values().max() {
             Some(Health::Leaderless) => ("down", "some partitions have no leader"),
-            Some(Health::Short) => ("short", "some partitions lack a replica"),
+            Some(Health::UnderReplicated) => ("short", "some partitions lack a replica"),
             _ => ("whole", "every replica is in sync"),
         };
-        topic.lane.turn(at, Some((class.into(), what.into(), format!("{}: {what}", partition.topic))));
+        topic.lane.transition(at, Some((class.into(), what.into(), format!("{}: {what}", partition.topic))));
     }
 
     /// Closes the lanes at the end of the run.
-    pub fn end(self, at: u64) -> impl Iterator<Item = Lane> {
-        self.0.into_iter().map(move |(name, topic)| Lane { name: name.to_string(), segments: topic.lane.end(at) })
+    pub fn finish(self, at: u64) -> impl Iterator<Item = Lane> {
+        self.0.into_iter().map(move |(name, topic)| Lane { name: name.to_string(), segments: topic.lane.finish(at) })
     }
 }

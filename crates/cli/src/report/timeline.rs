@@ -10,7 +10,7 @@ const ROW: f64 = 20.0;
 const BAR: f64 = 14.0;
 
 /// Renders the lanes with phases, violations and a time axis.
-pub fn picture(lanes: &Lanes) -> Markup {
+pub fn render(lanes: &Lanes) -> Markup {
     let x = |at: u64| LABELS + WIDTH * at as f64 / lanes.end.max(1) as f64;
     let top = 22.0;
     let height = top + ROW * lanes.lanes.len() as f64 + 26.0;
@@ -24,7 +24,7 @@ pub fn picture(lanes: &Lanes) -> Markup {
             }
             @for (row, lane) in lanes.lanes.iter().enumerate() {
                 @let y = top + ROW * row as f64;
-                text.name x=(LABELS - 8.0) y=(y + 11.0) { (cut(&lane.name, 24)) }
+                text.name x=(LABELS - 8.0) y=(y + 11.0) { (truncate(&lane.name, 24)) }
                 line.rail x1=(LABELS) x2=(LABELS + WIDTH) y1=(y + BAR / 2.0) y2=(y + BAR / 2.0) {}
                 @for segment in &lane.segments { (bar(segment, x(segment.from), x(segment.to), y)) }
                 "\n"
@@ -47,10 +47,10 @@ fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Markup {
     let room = (width / 6.2) as usize;
     html! {
         rect class=(segment.class) x=(rounded(left)) y=(y) width=(rounded(width)) height=(BAR) {
-            title { (segment.hint) ", " (time(segment.from)) " to " (time(segment.to)) }
+            title { (segment.tooltip) ", " (time(segment.from)) " to " (time(segment.to)) }
         }
         @if room >= 3 && (segment.text.chars().count() <= room || room >= 12) {
-            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (cut(&segment.text, room)) }
+            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (truncate(&segment.text, room)) }
         }
     }
 }
@@ -71,11 +71,11 @@ fn ticks(end: u64) -> Vec<u64> {
     (0..=end / step).map(|tick| tick * step).collect()
 }
 
-fn cut(text: &str, most: usize) -> String {
-    if text.chars().count() <= most {
+fn truncate(text: &str, max_chars: usize) -> String {
+    if text.chars().count() <= max_chars {
         text.to_owned()
     } else {
-        text.chars().take(most.saturating_sub(1)).collect::<String>() + "…"
+        text.chars().take(max_chars.saturating_sub(1)).collect::<String>() + "…"
     }
 }
 
