@@ -26,14 +26,14 @@ impl CliError {
     }
 
     /// A file or folder could not be read or written.
-    pub fn file(path: &Path, what: &str, error: &io::Error) -> CliError {
+    pub fn file(path: &Path, action: &str, error: &io::Error) -> CliError {
         let hint = match error.kind() {
             io::ErrorKind::NotFound => "; check the path",
             io::ErrorKind::PermissionDenied => "; check the permissions, or choose another folder with --out",
             io::ErrorKind::IsADirectory => "; this is a folder, so name a file",
             _ => "",
         };
-        CliError::input(format!("error: cannot {what} {}: {error}{hint}", path.display()))
+        CliError::input(format!("error: cannot {action} {}: {error}{hint}", path.display()))
     }
 
     /// The content of a file is invalid.

@@ -201,7 +201,7 @@ impl WorkerError {
     }
 
     /// Converts this into the error of a command that needed a verdict.
-    pub fn error(&self, job: &Job) -> CliError {
+    pub fn to_cli_error(&self, job: &Job) -> CliError {
         match self {
             WorkerError::TooLarge(_) => CliError::input(format!("error: {self}")),
             _ => CliError::broken(format!("error: {self}\nagain: {}", job.again)),

@@ -52,12 +52,12 @@ impl Bench {
             }
         }
         if chaos.is_empty() {
-            let what = match (flaw.needs_transactions(), flaw.needs_group()) {
+            let description = match (flaw.needs_transactions(), flaw.needs_group()) {
                 (true, _) => "no scenario with transactions",
                 (false, true) => "no scenario with a group",
                 (false, false) => "no scenario",
             };
-            let message = format!("error: {} holds {what}", folder.join("chaos").display());
+            let message = format!("error: {} holds {description}", folder.join("chaos").display());
             return Err(CliError::input(message));
         }
         Ok(Bench { flaw, directed, chaos })

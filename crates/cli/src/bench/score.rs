@@ -56,7 +56,7 @@ pub struct RangeScore {
     pub seeds: String,
     /// The number of runs up to and including the detection, or of all runs if there was none.
     pub runs: u64,
-    /// Their wall time in seconds, on one core each.
+    /// The total wall time of those runs in seconds, on one core each.
     pub core_seconds: f64,
     /// Runs that do not count, because the same plan also fails without the flaw.
     pub discounted: u64,

@@ -61,8 +61,8 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
         writeln!(out, "{name}seed {seed}: NOT DETERMINISTIC: {} and {}", left.fingerprint, right.fingerprint)?;
         print_first_difference(&mut out, &job(Mode::Full))?;
     }
-    let what = if variants.len() > 1 { "runs" } else { "seeds" };
-    writeln!(out, "{equal} of {total} {what} have one fingerprint")?;
+    let unit = if variants.len() > 1 { "runs" } else { "seeds" };
+    writeln!(out, "{equal} of {total} {unit} have one fingerprint")?;
     Ok(status)
 }
 

@@ -20,7 +20,7 @@ use crate::{input, output};
 /// Runs the plan in the simulator and on Kafka, and reports whether the results agree.
 pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
     let broken = |error: ConfirmError| CliError::broken(format!("error: {error}"));
-    if confirm::is_inside() {
+    if confirm::is_in_namespaces() {
         std::thread::spawn(|| {
             confirm::wait_for_parent_exit();
             errln!("interrupted: there is no answer");
@@ -30,15 +30,15 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
     let kafka = Kafka::find(&arguments.kafka).map_err(|error| CliError::input(format!("error: {error}")))?;
     let mut plan = plan(arguments)?;
     confirm::check_mode(&plan, &kafka).map_err(|error| CliError::input(format!("error: {error}")))?;
-    if !confirm::is_inside() {
-        let code = confirm::go_inside().map_err(broken)?.code();
+    if !confirm::is_in_namespaces() {
+        let code = confirm::reexec_in_namespaces().map_err(broken)?.code();
         let statuses = [Status::Good, Status::Failed, Status::BadInput, Status::NotComparable];
         return Ok(statuses.into_iter().find(|status| code == Some(*status as i32)).unwrap_or(Status::Broken));
     }
     let in_memory = Path::new(confirm::MEMORY_FOLDER).join("data");
     let data = DataFolder::new(Some(arguments.data.as_deref().unwrap_or(&in_memory)))?;
     errln!("{} seed {}: simulating", plan.name, plan.seed);
-    let ours = confirm::ours(&mut plan).map_err(broken)?;
+    let ours = confirm::simulate(&mut plan).map_err(broken)?;
     let real = RealPlan::new(&plan, &ours.events, &kafka);
     for obstacle in &real.left_out {
         errln!("left out: {obstacle}");

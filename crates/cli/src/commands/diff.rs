@@ -4,7 +4,7 @@ use std::io::Write;
 
 use serde_json::{Value, json};
 use sorted::Map;
-use state::{Causes, Side, StoryDivergence, describe, divergence, line, story_divergence};
+use state::{Causes, Side, StoryDivergence, describe, divergence, format_event, story_divergence};
 use trace::{Event, Header};
 
 use crate::Status;
@@ -85,7 +85,7 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
         writeln!(out, "{} goes on with this event; its causes follow:", own.name)?;
         let causes = Causes::new(own.events).why(event.id);
         for link in causes.iter().take(MAX_CAUSES) {
-            writeln!(out, "   {}", line(link))?;
+            writeln!(out, "   {}", format_event(link))?;
         }
         if causes.len() > MAX_CAUSES {
             writeln!(out, "   ... and {} more causes", causes.len() - MAX_CAUSES)?;
@@ -112,7 +112,7 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
     writeln!(out, "the first difference in the story concerns {subject} (times and unrelated order are ignored):")?;
     for (own, event) in [(left, one), (right, two)] {
         match event {
-            Some(event) => writeln!(out, "   {:<8} {}", own.name, line(event))?,
+            Some(event) => writeln!(out, "   {:<8} {}", own.name, format_event(event))?,
             None => writeln!(out, "   {:<8} has no further event of it", own.name)?,
         }
     }

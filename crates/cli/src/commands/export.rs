@@ -70,7 +70,7 @@ fn write(
 fn collect_limited(
     events: impl Iterator<Item = Result<Event, CliError>>,
     limit: usize,
-    what: &str,
+    format_name: &str,
 ) -> Result<Vec<Event>, CliError> {
     let (mut kept, mut count, mut last) = (Vec::new(), 0_u64, 0);
     for event in events {
@@ -83,7 +83,7 @@ fn collect_limited(
     let Some(beyond) = kept.get(limit) else { return Ok(kept) };
     let [from, to, end] = [kept[0].at, beyond.at, last].map(format_exact_time);
     Err(CliError::input(format!(
-        "error: {count} events between {from} and {end} are too many for {what}, which takes {limit}\n\
+        "error: {count} events between {from} and {end} are too many for {format_name}, which takes {limit}\n\
          help: the first events that fit are in --from {from} --to {to}; `odradek show TRACE` lists faults with their times"
     )))
 }

@@ -44,7 +44,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         return serve_scenario(scenario, arguments);
     }
     let started = Instant::now();
-    Name::bound_told(MAX_INTERNED_BYTES);
+    Name::set_memory_limit(MAX_INTERNED_BYTES);
     let layout_options = Wishes {
         brokers: arguments.brokers,
         zookeepers: arguments.zookeepers,

@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use sorted::{Map, Set};
-use state::{ClusterState, ConsumerGroup, ReplicaRole, explained, line};
+use state::{ClusterState, ConsumerGroup, ReplicaRole, explain_event, format_event};
 use trace::{Event, EventId, EventKind, Header, Name, Partition, broker_name};
 
 use crate::Status;
@@ -97,7 +97,7 @@ fn overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(
         )
     };
     for event in events.iter().filter(is_notable) {
-        writeln!(out, "{}", line(event))?;
+        writeln!(out, "{}", format_event(event))?;
     }
     writeln!(out, "\nask further with --at T, --from T --to T, --node N, --kind K, --why EVENT or --why violation:1")?;
     Ok(())
@@ -128,7 +128,7 @@ fn list(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), 
         errln!("no such event");
     }
     for event in found {
-        writeln!(out, "{}", line(event))?;
+        writeln!(out, "{}", format_event(event))?;
     }
     Ok(())
 }
@@ -153,7 +153,7 @@ pub fn print_causes(out: &mut impl Write, events: &[Event], selector: &str) -> R
         _ => selector.parse().map(EventId).map_err(|_| "want an event's number, violation:N or mark:NAME".to_owned()),
     };
     let of = of.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
-    match explained(events, of) {
+    match explain_event(events, of) {
         Some(text) => Ok(out.write_all(text.as_bytes())?),
         None => Err(CliError::input(format!("error: --why {selector}: the trace does not hold this event"))),
     }
@@ -193,7 +193,7 @@ fn print_unreached_mark(out: &mut impl Write, events: &[Event], mark: &str) -> R
         return Ok(());
     }
     writeln!(out, "these faults did not bring it about:")?;
-    faults.into_iter().try_for_each(|fault| writeln!(out, "{}", line(fault)))?;
+    faults.into_iter().try_for_each(|fault| writeln!(out, "{}", format_event(fault)))?;
     Ok(())
 }
 
@@ -207,7 +207,7 @@ fn print_state(out: &mut impl Write, state: &ClusterState, at: u64) -> Result<()
         writeln!(out, "{name} is {}", if node.up { "paused" } else { "down" })?;
     }
     for (name, fault) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
-        writeln!(out, "fault {name}: {} {} since {:.3}s", fault.kind, fault.target, fault.started as f64 / 1e9)?;
+        writeln!(out, "fault {name}: {} {} since {:.3}s", fault.kind, fault.target, fault.began as f64 / 1e9)?;
     }
     for (partition, it) in &state.partitions {
         let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
@@ -275,7 +275,7 @@ mod tests {
             print_causes(&mut out, &events(), selector).expect("the event is in the trace");
             String::from_utf8(out).expect("the output is UTF-8")
         };
-        let last = format!("the last fault before it:\n{}\n", line(&events()[3]));
+        let last = format!("the last fault before it:\n{}\n", format_event(&events()[3]));
         assert!(causes("5").ends_with(&last), "{}", causes("5"));
         assert!(!causes("6").contains("the last fault"), "the fault is its cause: {}", causes("6"));
         assert!(!causes("2").contains("the last fault"), "there was none yet: {}", causes("2"));

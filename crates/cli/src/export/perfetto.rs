@@ -190,7 +190,7 @@ impl<W: Write> Writer<W> {
 fn track_of(kind: &EventKind) -> Track {
     use EventKind as K;
     match kind {
-        kind if kind.of_client() => Track::Client,
+        kind if kind.is_client_event() => Track::Client,
         K::ConnectionOpened { .. }
         | K::ConnectionClosed { .. }
         | K::ConnectFailed { .. }
@@ -208,7 +208,7 @@ fn track_of(kind: &EventKind) -> Track {
         | K::SessionView { .. }
         | K::WatchFired { .. } => Track::Ensemble,
         K::BecameLeader { .. } | K::BecameFollower { .. } => Track::Process,
-        kind if kind.of_coordinator() => Track::Process,
+        kind if kind.is_coordinator_event() => Track::Process,
         kind => kind.partition().map_or(Track::Process, Track::Partition),
     }
 }

@@ -34,12 +34,14 @@ impl InternalTopicLanes {
             _ => Health::InSync,
         };
         topic.partitions.insert(partition.index, health);
-        let (class, what) = match topic.partitions.values().max() {
+        let (class, description) = match topic.partitions.values().max() {
             Some(Health::Leaderless) => ("down", "some partitions have no leader"),
             Some(Health::UnderReplicated) => ("short", "some partitions lack a replica"),
             _ => ("whole", "every replica is in sync"),
         };
-        topic.lane.transition(at, Some((class.into(), what.into(), format!("{}: {what}", partition.topic))));
+        topic
+            .lane
+            .transition(at, Some((class.into(), description.into(), format!("{}: {description}", partition.topic))));
     }
 
     /// Closes the lanes at the end of the run.

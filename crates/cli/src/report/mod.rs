@@ -154,7 +154,7 @@ fn fates(record: &RunRecord) -> Markup {
             tr {
                 td { (row.topic) } td { (row.reader) } td { (row.acked) }
                 td {
-                    @for (fate, count) in &row.fates { div { (count) " " (fate.words()) } }
+                    @for (fate, count) in &row.fates { div { (count) " " (fate.label()) } }
                     @for cause in &row.causes { div { (cause) } }
                 }
             }

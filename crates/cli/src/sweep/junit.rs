@@ -27,7 +27,7 @@ pub fn write(path: &Path, aggregate: &Aggregate, summary: &Summary) -> Result<()
     let check = |name: &str, problems: &[String]| {
         let mut case = TestCase::new(name, TestCaseStatus::success());
         if !problems.is_empty() {
-            case.status = failed_status(NonSuccessKind::CliError, &problems.join("; "), name, &problems.join("\n"));
+            case.status = failed_status(NonSuccessKind::Failure, &problems.join("; "), name, &problems.join("\n"));
         }
         case.set_classname("the sweep").set_time(Duration::ZERO);
         case
@@ -57,7 +57,7 @@ fn suite(name: &str, counts: &Counts) -> TestSuite {
     for (failure, wall) in counts.signatures() {
         let kind = match failure.signature.starts_with("broken/") {
             true => NonSuccessKind::Error,
-            false => NonSuccessKind::CliError,
+            false => NonSuccessKind::Failure,
         };
         let body = format!(
             "{}\n{} of {} seeds; first {}, fastest {}\nagain: odradek {}",

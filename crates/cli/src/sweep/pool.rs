@@ -117,7 +117,7 @@ fn worker_loop(
             commit: COMMIT.into(),
             file: item.file.display().to_string(),
             sometimes: plan.expect.sometimes.clone(),
-            total: items.whole(),
+            total: items.total_runs(),
             extent: options.extent.clone(),
             position: Some(item.position),
             name_is_taken: *name_is_taken,
