@@ -27,7 +27,7 @@ mod own_cluster;
 mod pages;
 mod real_sockets;
 // Helpers that run Odradek's clients against a real cluster. Shared with the tests of crate `serve`.
-#[path = "../crates/serve/tests/serve/load.rs"]
+#[path = "../crates/serve/tests/serve/kafka/load.rs"]
 mod load;
 mod random_streams;
 mod scenarios;

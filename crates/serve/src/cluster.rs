@@ -1,27 +1,18 @@
 //! The nodes of this process. Each is started, stopped and killed by itself, while the others go on.
 
 use std::collections::BTreeMap;
-use std::future::{Future, pending};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use broker::{BrokerConfig, Flaws};
-use host::real::{Addresses, End, Limits, LinkFault, NodeOptions, NodeThread, SharedRecorder};
-use host::{Address, Host};
+use host::real::{Addresses, End, LinkFault, NodeOptions, NodeThread, SharedRecorder};
 use tokio::sync::oneshot;
-use trace::EventId;
-use zookeeper::MemberConfig;
 
-use crate::directory::{LOG_DIR, NodeDirectory};
-use crate::layout::{CONTROLLER_PORT, KAFKA_PORT, ZOOKEEPER_PORT};
-use crate::{ClusterSettings, Layout, Node, ServeError};
+use crate::directory::NodeDirectory;
+use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
 
 /// Between two looks at a node that is to end.
 const TICK: Duration = Duration::from_millis(10);
-
-/// How soon a broker tries again to register that finds the registration of its former session.
-const RESTART: Duration = Duration::from_millis(500);
 
 /// What a cluster is made of.
 #[derive(Clone)]
@@ -116,62 +107,15 @@ impl Cluster {
             aliases: self.aliases.clone(),
             recorder: Some(self.options.recorder.clone()),
             seed: None,
-            limits: match node {
-                Node::Member(_) | Node::Controller(_) => Limits::default(),
-                Node::Broker(_) => self.options.settings.limits(),
-            },
+            limits: kafka::launch::limits(&self.options.settings, node),
         };
         self.directories.insert(node, directory);
         let (stop, asked) = oneshot::channel();
-        let thread = match node {
-            Node::Member(id) => {
-                let config = self.member(id);
-                NodeThread::start(options, |host| Box::pin(run_member(host, config, asked)))
-            }
-            Node::Controller(id) => {
-                let config = self.controller(id);
-                NodeThread::start(options, |host| Box::pin(run_controller(host, config, asked)))
-            }
-            Node::Broker(id) => {
-                let config = self.broker(id);
-                NodeThread::start(options, |host| {
-                    let stop = asked_to_end(host.started(), asked);
-                    Box::pin(broker::run_broker_until(host, config, stop))
-                })
-            }
-        };
+        let thread = kafka::launch::start(&self.options, node, options, asked);
         let thread = thread.map_err(|source| ServeError::Thread { node: node.to_string(), source })?;
         thread.stopper.harm_links(self.links.clone());
         self.running.insert(node, Running { thread, stop: Some(stop), asked: false });
         Ok(())
-    }
-
-    fn member(&self, id: u32) -> MemberConfig {
-        let mut config = MemberConfig::new(id, self.options.layout.members());
-        self.options.settings.apply(&mut config);
-        config
-    }
-
-    fn controller(&self, id: u32) -> BrokerConfig {
-        let advertised = Address::new(Node::Controller(id).name(), CONTROLLER_PORT);
-        let id = broker::BEFORE_CONTROLLERS + id as i32;
-        BrokerConfig { id, port: CONTROLLER_PORT, advertised, ..self.broker(1) }
-    }
-
-    fn broker(&self, id: i32) -> BrokerConfig {
-        let members = self.options.layout.members();
-        BrokerConfig {
-            id,
-            rack: None,
-            port: KAFKA_PORT,
-            advertised: self.options.layout.advertised(id),
-            zookeeper: members.values().map(|member| Address::new(*member, ZOOKEEPER_PORT)).collect(),
-            controllers: self.options.layout.controllers(),
-            settings: self.options.settings.brokers().clone(),
-            flaws: Flaws::NONE,
-            data: LOG_DIR.into(),
-            restart: Some(RESTART),
-        }
     }
 
     /// Asks a node to end as it should: a broker hands its leaderships over, flushes and leaves the marker of a clean
@@ -255,33 +199,5 @@ impl Drop for Cluster {
             running.thread.stopper.stop();
             running.thread.join();
         }
-    }
-}
-
-/// Done when the node is asked to end. Who goes away without asking never asks.
-async fn asked_to_end(started: EventId, asked: oneshot::Receiver<()>) -> EventId {
-    match asked.await {
-        Ok(()) => started,
-        Err(_) => pending().await,
-    }
-}
-
-/// A controller has nothing to hand over: when it is gone, the others elect another.
-async fn run_controller(host: Host, config: BrokerConfig, asked: oneshot::Receiver<()>) {
-    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(asked_to_end(host.started(), asked));
-    tokio::select! {
-        biased;
-        cause = stop => host.exit(cause),
-        () = broker::run_controller_node(host.clone(), config) => {}
-    }
-}
-
-/// A member has nothing to hand over: each of its transactions is durable already.
-async fn run_member(host: Host, config: MemberConfig, asked: oneshot::Receiver<()>) {
-    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(asked_to_end(host.started(), asked));
-    tokio::select! {
-        biased;
-        cause = stop => host.exit(cause),
-        () = zookeeper::run_member(host.clone(), config) => {}
     }
 }

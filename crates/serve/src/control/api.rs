@@ -1,5 +1,6 @@
 //! What is asked and answered over HTTP, as JSON. docs/control.md describes it for people: fields are added, never changed.
 
+use scenario::FaultType;
 use serde::{Deserialize, Serialize};
 
 /// Where faults are: `POST` begins one, `DELETE` ends all.
@@ -25,6 +26,19 @@ pub enum Kind {
     Partition,
     /// What passes between it and the nodes of `to`, or all others, takes longer.
     SlowLink,
+}
+
+impl From<Kind> for FaultType {
+    fn from(kind: Kind) -> FaultType {
+        match kind {
+            Kind::Crash => FaultType::Crash,
+            Kind::Shutdown => FaultType::Shutdown,
+            Kind::Pause => FaultType::Pause,
+            Kind::Isolate => FaultType::Isolate,
+            Kind::Partition => FaultType::Partition,
+            Kind::SlowLink => FaultType::SlowLink,
+        }
+    }
 }
 
 /// A fault that is asked for.
@@ -130,4 +144,16 @@ pub struct Verdict {
 pub struct Refusal {
     /// What is wrong, and what to do.
     pub error: String,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_kind_has_the_same_name_in_json_and_in_traces() {
+        for kind in [Kind::Crash, Kind::Shutdown, Kind::Pause, Kind::Isolate, Kind::Partition, Kind::SlowLink] {
+            assert_eq!(serde_json::to_value(kind).unwrap(), FaultType::from(kind).name());
+        }
+    }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use host::real::LinkFault;
+use scenario::FaultType;
 
-use super::api::Kind;
 use crate::Node;
 
 /// A fault.
@@ -13,7 +13,7 @@ use crate::Node;
 pub(super) struct Fault {
     /// Its name in the trace.
     pub name: String,
-    pub kind: Kind,
+    pub fault_type: FaultType,
     pub nodes: Vec<Node>,
     /// What it does to the network.
     pub link: Option<LinkFault>,
@@ -54,18 +54,22 @@ impl Faults {
         std::mem::take(&mut self.active)
     }
 
-    fn hit(&self, is_meant: impl Fn(Kind) -> bool) -> BTreeSet<Node> {
-        self.active.iter().filter(|fault| is_meant(fault.kind)).flat_map(|fault| fault.nodes.iter().copied()).collect()
+    fn hit(&self, is_meant: impl Fn(FaultType) -> bool) -> BTreeSet<Node> {
+        self.active
+            .iter()
+            .filter(|fault| is_meant(fault.fault_type))
+            .flat_map(|fault| fault.nodes.iter().copied())
+            .collect()
     }
 
     /// Nodes that must not run now.
     pub fn down(&self) -> BTreeSet<Node> {
-        self.hit(|kind| matches!(kind, Kind::Crash | Kind::Shutdown))
+        self.hit(|fault_type| matches!(fault_type, FaultType::Crash | FaultType::Shutdown))
     }
 
     /// Nodes that must stand still now.
     pub fn paused(&self) -> BTreeSet<Node> {
-        self.hit(|kind| kind == Kind::Pause)
+        self.hit(|fault_type| fault_type == FaultType::Pause)
     }
 
     /// All that is wrong with the network now.
@@ -84,14 +88,14 @@ mod tests {
     fn a_node_stays_down_until_the_last_fault_that_hit_it_is_over() {
         let (mut faults, now) = (Faults::default(), Instant::now());
         let after = |seconds| Some(now + Duration::from_secs(seconds));
-        let mut begin = |kind, nodes, until| {
+        let mut begin = |fault_type, nodes, until| {
             let name = faults.name();
-            faults.begin(Fault { name, kind, nodes, link: None, until });
+            faults.begin(Fault { name, fault_type, nodes, link: None, until });
         };
-        begin(Kind::Crash, vec![Node::Broker(1)], after(5));
-        begin(Kind::Shutdown, vec![Node::Broker(1), Node::Broker(2)], after(9));
-        begin(Kind::Pause, vec![Node::Broker(3)], None);
-        begin(Kind::Isolate, vec![Node::Broker(4)], None);
+        begin(FaultType::Crash, vec![Node::Broker(1)], after(5));
+        begin(FaultType::Shutdown, vec![Node::Broker(1), Node::Broker(2)], after(9));
+        begin(FaultType::Pause, vec![Node::Broker(3)], None);
+        begin(FaultType::Isolate, vec![Node::Broker(4)], None);
         assert_eq!(faults.end_due(now + Duration::from_secs(5)).len(), 1);
         assert_eq!(faults.down(), BTreeSet::from([Node::Broker(1), Node::Broker(2)]));
         assert_eq!(faults.end_due(now + Duration::from_secs(99)).len(), 1);

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use host::real::{Harm, Hit, Latency};
+use scenario::{Direction, FaultGroup, FaultType};
 
-use super::api::{Kind, Wanted};
 use super::told;
 use crate::Node;
 
@@ -13,24 +13,28 @@ use crate::Node;
 ///
 /// # Errors
 /// If a field is missing, or makes no sense for this kind.
-pub(super) fn harm(wanted: &Wanted, from: &[Node], to: Option<&[Node]>) -> Result<Option<(Hit, Harm)>, String> {
-    let harm = match (wanted.kind, &wanted.latency) {
-        (Kind::SlowLink, Some(text)) => Some(Harm::Slow(latency(text)?)),
-        (Kind::SlowLink, None) => return Err("latency: `slow-link` needs one, such as 200ms".into()),
+pub(super) fn harm(
+    fault_type: FaultType,
+    latency: Option<&str>,
+    from: &[Node],
+    to: Option<&[Node]>,
+) -> Result<Option<(Hit, Harm)>, String> {
+    let harm = match (fault_type, latency) {
+        (FaultType::SlowLink, Some(text)) => Some(Harm::Slow(parse_latency(text)?)),
+        (FaultType::SlowLink, None) => return Err("latency: `slow-link` needs one, such as 200ms".into()),
         (_, Some(_)) => return Err("latency: only `slow-link` takes one".into()),
-        (Kind::Isolate | Kind::Partition, None) => Some(Harm::Cut),
-        (Kind::Crash | Kind::Shutdown | Kind::Pause, None) => None,
+        (_, None) => (fault_type.group() == FaultGroup::Link).then_some(Harm::Cut),
     };
-    let hit = match (wanted.kind, to) {
-        (Kind::Partition | Kind::SlowLink, Some(to)) => {
-            let pairs = from.iter().flat_map(|a| to.iter().map(|b| (a.name(), b.name()))).filter(|(a, b)| a != b);
-            let links: BTreeSet<_> = pairs.flat_map(|(a, b)| [(a, b), (b, a)]).collect();
+    let names = |nodes: &[Node]| nodes.iter().map(|node| node.name()).collect::<Vec<_>>();
+    let hit = match (fault_type, to) {
+        (FaultType::Partition | FaultType::SlowLink, Some(to)) => {
+            let links: BTreeSet<_> = Direction::Both.links(&names(from), &names(to)).into_iter().collect();
             if links.is_empty() {
                 return Err("to: both sides are the same node".into());
             }
             Hit::Links(links)
         }
-        (Kind::Partition, None) => {
+        (FaultType::Partition, None) => {
             return Err(
                 "to: `partition` needs the other side, such as `controller`; `isolate` cuts a node off from all".into(),
             );
@@ -44,7 +48,7 @@ pub(super) fn harm(wanted: &Wanted, from: &[Node], to: Option<&[Node]>) -> Resul
 /// The longest latency: what takes longer is cut.
 const LONGEST: Duration = Duration::from_secs(3600);
 
-fn latency(text: &str) -> Result<Latency, String> {
+fn parse_latency(text: &str) -> Result<Latency, String> {
     let each = Duration::from(scenario::Duration::parse(text).map_err(|problem| told("latency", problem))?);
     if each > LONGEST {
         return Err("latency: more than an hour is a `partition`".into());
@@ -57,33 +61,28 @@ fn latency(text: &str) -> Result<Latency, String> {
 mod tests {
     use super::*;
 
-    fn wanted(kind: Kind, latency: Option<&str>) -> Wanted {
-        let latency = latency.map(str::to_owned);
-        Wanted { kind, node: "broker-1".into(), to: None, latency, lasts: None }
-    }
-
     #[test]
     fn a_partition_cuts_both_ways_between_its_sides_alone() {
         let [one, two, three] = [1, 2, 3].map(Node::Broker);
-        let harmed = harm(&wanted(Kind::Partition, None), &[one], Some(&[one, two])).unwrap().unwrap();
+        let harmed = harm(FaultType::Partition, None, &[one], Some(&[one, two])).unwrap().unwrap();
         let links = BTreeSet::from([(one.name(), two.name()), (two.name(), one.name())]);
         assert_eq!(harmed, (Hit::Links(links), Harm::Cut));
-        assert_eq!(harm(&wanted(Kind::Crash, None), &[three], None), Ok(None));
+        assert_eq!(harm(FaultType::Crash, None, &[three], None), Ok(None));
     }
 
     #[test]
     fn a_field_that_a_kind_does_not_take_is_named() {
         let one = [Node::Broker(1)];
-        for (kind, latency, to, words) in [
-            (Kind::SlowLink, None, None, "latency: `slow-link` needs one"),
-            (Kind::SlowLink, Some("slow"), None, "latency: "),
-            (Kind::SlowLink, Some("2h"), None, "more than an hour"),
-            (Kind::Crash, Some("1s"), None, "latency: only"),
-            (Kind::Partition, None, None, "to: `partition` needs the other side"),
-            (Kind::Partition, None, Some(&one[..]), "same node"),
-            (Kind::Isolate, None, Some(&one[..]), "to: only"),
+        for (fault_type, latency, to, words) in [
+            (FaultType::SlowLink, None, None, "latency: `slow-link` needs one"),
+            (FaultType::SlowLink, Some("slow"), None, "latency: "),
+            (FaultType::SlowLink, Some("2h"), None, "more than an hour"),
+            (FaultType::Crash, Some("1s"), None, "latency: only"),
+            (FaultType::Partition, None, None, "to: `partition` needs the other side"),
+            (FaultType::Partition, None, Some(&one[..]), "same node"),
+            (FaultType::Isolate, None, Some(&one[..]), "to: only"),
         ] {
-            let said = harm(&wanted(kind, latency), &one, to).unwrap_err();
+            let said = harm(fault_type, latency, &one, to).unwrap_err();
             assert!(said.contains(words), "{said}");
         }
     }

@@ -1,13 +1,13 @@
 //! Faults on command: while a cluster is served, programs ask over HTTP for faults, for its state, and for a verdict.
 //!
 //! [`api`] is what they say. [`http`] reads it on threads of its own; the thread that tends the cluster answers, so that nothing here is
-//! shared. [`faults`] decides who is down until when, [`view`] resolves selectors.
+//! shared. [`faults`] decides who is down until when, [`status`] reports the state.
 
 pub mod api;
 mod faults;
 mod http;
 mod links;
-mod view;
+mod status;
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
@@ -16,33 +16,17 @@ use std::sync::mpsc::Receiver;
 use std::time::{Duration, Instant};
 
 use host::real::{LinkFault, SharedRecorder};
-use oracle::{Context, Finding, Judge};
-use scenario::{ClusterView, Problem, Selector};
-use state::ClusterState;
+use oracle::{Finding, Judge};
+use scenario::{FaultType, Problem, Selector};
+use state::{ClusterState, Roles};
 use trace::{Event, EventId, EventKind, Name};
 
-use self::api::{Begun, Healed, Kind, State, Verdict, Violation, Wanted};
+use self::api::{Begun, Healed, State, Verdict, Violation, Wanted};
 use self::faults::{Fault, Faults};
 use self::http::{Answer, Call, Question};
-use self::view::View;
-use crate::layout::find;
+use crate::kafka::control::{NODE_GROUPS, new_judge, nodes_in_group};
+use crate::node::find;
 use crate::{Cluster, Node, ServeError};
-
-/// Oracles that need no word of clients: those are other programs.
-const ORACLES: [&str; 12] = [
-    "committed-durability",
-    "log-matching",
-    "log-shape",
-    "one-leader-per-epoch",
-    "high-watermark",
-    "isr-safety",
-    "visibility",
-    "ensemble",
-    "quorum",
-    "idempotence",
-    "recovery",
-    "list-offsets",
-];
 
 /// What listens for requests, and all that is needed to answer them.
 pub struct Control {
@@ -71,7 +55,7 @@ impl Control {
         recorder: SharedRecorder,
     ) -> Result<Control, ServeError> {
         let (address, calls) = http::listen(address, token)?;
-        let kraft = nodes.iter().any(|node| matches!(node, Node::Controller(_)));
+        let judge = new_judge(&nodes);
         Ok(Control {
             address,
             calls,
@@ -81,7 +65,7 @@ impl Control {
             ended: BTreeSet::new(),
             paused: BTreeSet::new(),
             state: ClusterState::default(),
-            judge: Judge::new(Context { kraft, ..Context::default() }, &ORACLES),
+            judge,
             findings: Vec::new(),
         })
     }
@@ -181,15 +165,16 @@ impl Control {
         };
         let nodes = self.select("node", &wanted.node)?;
         let to = wanted.to.as_ref().map(|to| self.select("to", to)).transpose()?;
-        let harm = links::harm(wanted, &nodes, to.as_deref())?;
+        let fault_type = FaultType::from(wanted.kind);
+        let harm = links::harm(fault_type, wanted.latency.as_deref(), &nodes, to.as_deref())?;
         for node in &nodes {
-            let hit = match wanted.kind {
-                Kind::Crash => cluster.kill(*node),
-                Kind::Shutdown => cluster.stop(*node),
-                Kind::Pause => cluster.pause(*node, true),
-                Kind::Isolate | Kind::Partition | Kind::SlowLink => false,
+            let hit = match fault_type {
+                FaultType::Crash => cluster.kill(*node),
+                FaultType::Shutdown => cluster.stop(*node),
+                FaultType::Pause => cluster.pause(*node, true),
+                _ => false,
             };
-            if hit && wanted.kind == Kind::Pause {
+            if hit && fault_type == FaultType::Pause {
                 self.paused.insert(*node);
             } else if hit {
                 self.ended.insert(*node);
@@ -197,15 +182,14 @@ impl Control {
         }
         let names: Vec<String> = nodes.iter().map(Node::to_string).collect();
         let fault = self.faults.name();
-        let kind = serde_json::to_value(wanted.kind).expect("a plain name");
         let begun = self.say(EventKind::FaultBegan {
             fault: Name::new(&fault),
-            kind: Name::new(kind.as_str().expect("a plain name")),
+            kind: Name::new(fault_type.name()),
             target: Name::new(&names.join(", ")),
         });
         let link = harm.map(|(hit, harm)| LinkFault { fault: begun, hit, harm });
         let harms = link.is_some();
-        self.faults.begin(Fault { name: fault.clone(), kind: wanted.kind, nodes, link, until });
+        self.faults.begin(Fault { name: fault.clone(), fault_type, nodes, link, until });
         if harms {
             cluster.harm_links(self.faults.links());
         }
@@ -215,13 +199,12 @@ impl Control {
     /// The nodes that a selector in `field` means now.
     fn select(&self, field: &str, text: &str) -> Result<Vec<Node>, String> {
         let selector = Selector::parse(text).map_err(|problem| told(field, problem))?;
-        let view = View { state: &self.state, nodes: &self.nodes };
+        let nodes_of = |group: &str| nodes_in_group(&self.nodes, group);
+        let roles = Roles { state: &self.state, nodes_of: &nodes_of, includes_deleted: false };
         let mut draw = |bound: usize| (RandomState::new().hash_one(0) % bound as u64) as usize;
-        let names = selector.resolve(&view, &mut draw, &[]);
+        let names = selector.resolve(&roles, &mut draw, &[]);
         if names.is_empty() {
-            let groups = ["brokers", "zookeepers", "controllers"]
-                .into_iter()
-                .filter(|it| !ClusterView::nodes(&view, it).is_empty());
+            let groups = NODE_GROUPS.into_iter().filter(|group| !nodes_of(group).is_empty());
             let groups = groups.collect::<Vec<_>>().join(" and ");
             return Err(format!("{field}: no node is `{text}` now; name one, such as {}, or {groups}", self.nodes[0]));
         }
@@ -229,15 +212,15 @@ impl Control {
     }
 
     fn state(&self) -> State {
-        let view = View { state: &self.state, nodes: &self.nodes };
-        let (nodes, partitions) = (view.nodes(), view.partitions());
+        let (nodes, partitions) =
+            (status::node_states(&self.state, &self.nodes), status::partition_states(&self.state));
         let all_run = nodes.iter().all(|node| node.state == "up");
         let told = |fault: &Fault| Begun {
             fault: fault.name.clone(),
             nodes: fault.nodes.iter().map(Node::to_string).collect(),
         };
         State {
-            controller: view.controller(),
+            controller: self.state.controller.map(|(name, _)| name.to_string()),
             healthy: all_run
                 && self.faults.links().is_empty()
                 && partitions.iter().all(|it| it.isr.len() == it.replicas.len()),

@@ -3,8 +3,4 @@
 // Clients and files of the real world.
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)]
 
-mod cluster;
-mod hostile;
-mod load;
-mod readiness;
-mod support;
+mod kafka;

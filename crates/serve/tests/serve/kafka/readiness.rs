@@ -7,8 +7,8 @@ use host::real::{Harm, Hit, LinkFault};
 use serve::{Node, Probe, Readiness};
 use trace::{EventId, Name};
 
-use crate::load::{Client, DEADLINE, Load, addresses, check_records, create_topic_with, read_topic, until};
-use crate::support::Served;
+use super::load::{Client, DEADLINE, Load, addresses, check_records, create_topic_with, read_topic, until};
+use super::support::Served;
 
 #[test]
 fn a_cluster_is_not_ready_while_a_high_watermark_is_behind_the_committed_records() {

@@ -8,7 +8,7 @@ use host::real::{End, SharedRecorder};
 use serve::{Cluster, ClusterSettings, DataDirectory, Ended, Layout, Node, Options, Probe, Wishes};
 use trace::{Event, EventKind, Mode};
 
-use crate::load::{DEADLINE, until};
+use super::load::{DEADLINE, until};
 
 /// Sessions of a few seconds, so that nobody waits long for the dead.
 const SETTINGS: [&str; 2] = ["tickTime=1000", "zookeeper.session.timeout.ms=6000"];

@@ -1,15 +1,15 @@
 //! Where each node listens, and under which name the others reach it.
 
 use std::collections::BTreeMap;
-use std::fmt;
-use std::io;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 
 use host::Address;
 use host::real::Addresses;
 use trace::Name;
 
-use crate::ServeError;
+use crate::node::find;
+use crate::ports::{cannot_listen, fixed, free, is_host, refuse_shared};
+use crate::{Node, ServeError};
 
 /// The port that brokers know themselves by, whichever socket is behind it.
 pub const KAFKA_PORT: u16 = 9092;
@@ -25,34 +25,6 @@ const MOST_BROKERS: u32 = 32;
 const MOST_MEMBERS: u32 = 7;
 /// How many members or controllers there may be, in words.
 const ODD: &str = "must be 1, 3, 5 or 7; an even number adds no fault tolerance";
-
-/// One node of the cluster.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Node {
-    /// A member of the ensemble, by its id.
-    Member(u32),
-    /// A KRaft controller, by its number.
-    Controller(u32),
-    /// A broker, by its id.
-    Broker(i32),
-}
-
-impl Node {
-    /// Its name: `broker-1`, `zk-1`.
-    pub fn name(self) -> Name {
-        match self {
-            Node::Member(id) => Name::new(&format!("zk-{id}")),
-            Node::Controller(id) => Name::new(&format!("controller-{id}")),
-            Node::Broker(id) => trace::broker_name(id),
-        }
-    }
-}
-
-impl fmt::Display for Node {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.name().fmt(f)
-    }
-}
 
 /// What is asked of a layout.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -239,58 +211,6 @@ impl Layout {
         let one = |id| (self.advertised(id), self.client_socket(Node::Broker(id)));
         (1..=self.brokers as i32).map(one).collect()
     }
-}
-
-/// The node of this name.
-///
-/// # Errors
-/// If it is none of these.
-pub(crate) fn find(nodes: &[Node], name: &str) -> Result<Node, ServeError> {
-    let found = nodes.iter().find(|node| node.name().as_str() == name);
-    found.copied().ok_or_else(|| {
-        let known: Vec<String> = nodes.iter().map(Node::to_string).collect();
-        ServeError::UnknownNode { name: name.to_owned(), known: known.join(", ") }
-    })
-}
-
-/// Whether a text names a host, without a port. Of hosts only IPv6 addresses have colons.
-fn is_host(text: &str) -> bool {
-    !text.is_empty() && (!text.contains(':') || text.parse::<Ipv6Addr>().is_ok())
-}
-
-fn fixed(node: Node, bind: IpAddr, base: u16, offset: u32) -> Result<SocketAddr, ServeError> {
-    let port = u32::from(base) + offset;
-    let port = u16::try_from(port).map_err(|_| ServeError::NoSuchPort { node: node.to_string(), port })?;
-    Ok(SocketAddr::new(bind, port))
-}
-
-fn free(node: Node, bind: IpAddr, held: &mut Vec<TcpListener>) -> Result<SocketAddr, ServeError> {
-    let any = SocketAddr::new(bind, 0);
-    let listener = TcpListener::bind(any).map_err(|source| cannot_listen(node, any, source))?;
-    let socket = listener.local_addr().map_err(|source| cannot_listen(node, any, source))?;
-    held.push(listener);
-    Ok(socket)
-}
-
-fn cannot_listen(node: Node, address: SocketAddr, source: io::Error) -> ServeError {
-    let help = match source.kind() {
-        io::ErrorKind::AddrInUse => "another program uses this port: stop it, or change --port or --zookeeper-port",
-        io::ErrorKind::AddrNotAvailable => "give --bind an address of this machine, such as 127.0.0.1",
-        io::ErrorKind::PermissionDenied => "choose ports above 1023",
-        _ => "see --bind, --port and --zookeeper-port",
-    };
-    ServeError::Listen { node: node.to_string(), address, source, help }
-}
-
-fn refuse_shared(sockets: &BTreeMap<(Node, u16), SocketAddr>) -> Result<(), ServeError> {
-    let mut taken: BTreeMap<u16, Node> = BTreeMap::new();
-    for ((node, _), socket) in sockets {
-        if let Some(other) = taken.insert(socket.port(), *node) {
-            let (first, second) = (other.to_string(), node.to_string());
-            return Err(ServeError::SharedPort { first, second, port: socket.port() });
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]

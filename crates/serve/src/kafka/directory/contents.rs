@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use super::LOG_DIR;
 use super::manifest::MANIFEST;
-use super::{INCARNATION, LOCK, LOG_DIR};
+use crate::directory::{INCARNATION, LOCK};
 use crate::{Node, ServeError};
 
 /// Files that show the folder of a node of `serve --scenario`, which has neither a lock nor a count of starts.

@@ -6,8 +6,8 @@ use std::time::Duration;
 use serve::Node;
 use trace::{CloseReason, EventKind, Name};
 
-use crate::load::{Load, check_records, create_topic, is_in_sync, read_topic, until};
-use crate::support::Served;
+use super::load::{Load, check_records, create_topic, is_in_sync, read_topic, until};
+use super::support::Served;
 
 const MARKER: &str = ".kafka_cleanshutdown";
 
@@ -50,7 +50,7 @@ fn a_killed_broker_loses_nothing_and_the_others_go_on() {
     let load = Load::start("load", &bootstrap, "orders");
     load.wait_for(100);
     served.cluster.kill(Node::Broker(1));
-    served.cluster.wait(Node::Broker(1), crate::load::DEADLINE, &mut || ()).unwrap();
+    served.cluster.wait(Node::Broker(1), super::load::DEADLINE, &mut || ()).unwrap();
     load.wait_for(300);
     served.cluster.start(Node::Broker(1)).unwrap();
     until("broker-1 catches up", || is_in_sync(&bootstrap, "orders"));

@@ -91,7 +91,7 @@ pub(super) fn fetch_view(call: Call<'_>, id: i32) -> Checked<View> {
 
 /// The check of a whole cluster, which is repeated until it passes.
 #[derive(Debug, Default)]
-pub(super) struct ReadCheck {
+pub(crate) struct ReadCheck {
     /// The transactional ids that have had markers to write in every round since the coordinators loaded. Producers that are
     /// running keep ending new transactions, and the check must not wait for those.
     ending: Option<BTreeSet<String>>,

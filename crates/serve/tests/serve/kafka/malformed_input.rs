@@ -8,8 +8,8 @@ use serve::Node;
 use wire::kafka::messages::ApiVersionsRequest;
 use wire::kafka::{Api, Request, RequestHeader, encode_request};
 
-use crate::load::create_topic_with;
-use crate::support::Served;
+use super::load::create_topic_with;
+use super::support::Served;
 
 fn connect(socket: SocketAddr) -> TcpStream {
     let stream = TcpStream::connect(socket).unwrap();

@@ -1,19 +1,12 @@
 //! The data directory: a manifest, and a folder for each node, which one process at a time may use.
 
-mod compatibility;
-mod contents;
-mod manifest;
-
 use std::fs::{self, File, TryLockError};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use self::compatibility::Requested;
-use self::contents::Contents;
-use self::manifest::{MANIFEST, Manifest};
-use crate::{ClusterSettings, Layout, Node, ServeError};
+use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
 
 /// Where all nodes' data is.
 #[derive(Debug)]
@@ -50,28 +43,7 @@ impl DataDirectory {
     /// # Errors
     /// If the directory holds another cluster or foreign files, or another process runs one of `nodes`. Nothing is changed then.
     pub fn claim(&self, layout: &Layout, nodes: &[Node], settings: &ClusterSettings) -> Result<Vec<Node>, ServeError> {
-        let (root, cluster) = (self.path(), Manifest::of(layout));
-        let requested = Requested { cluster, nodes, log_dirs: settings.log_dirs() };
-        // In this order: a process that starts at the same time writes the manifest before it creates its node's folder.
-        let contents = Contents::read(root)?;
-        let manifest = Manifest::read(root)?;
-        let stored = compatibility::check(manifest, &contents, requested);
-        let stored = stored.map_err(|problem| ServeError::Data { path: root.to_owned(), problem })?;
-        for node in nodes.iter().filter(|node| contents.nodes.contains_key(node)) {
-            NodeDirectory::open(root, *node)?;
-        }
-        if manifest != Some(cluster) {
-            let path = root.join(MANIFEST);
-            match cluster.write(root, manifest.is_some()) {
-                // Another process has just created the manifest.
-                Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists && path.is_file() => {
-                    return self.claim(layout, nodes, settings);
-                }
-                written => written.map_err(ServeError::file("write", &path))?,
-            }
-        }
-        let before = stored.map_or(cluster.brokers, |stored| stored.brokers);
-        Ok(nodes.iter().copied().filter(|node| matches!(node, Node::Broker(id) if *id > before as i32)).collect())
+        kafka::directory::claim(self.path(), layout, nodes, settings)
     }
 
     /// Where it is.
@@ -88,10 +60,8 @@ impl DataDirectory {
     }
 }
 
-/// A broker's first log directory, within its folder.
-pub(crate) const LOG_DIR: &str = "data";
-const LOCK: &str = ".lock";
-const INCARNATION: &str = "incarnation";
+pub(crate) const LOCK: &str = ".lock";
+pub(crate) const INCARNATION: &str = "incarnation";
 
 /// One node's folder, locked until dropped. A process that dies, however, unlocks it.
 pub(crate) struct NodeDirectory {

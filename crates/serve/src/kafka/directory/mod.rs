@@ -1,0 +1,47 @@
+//! Checks that a data directory fits the requested Kafka cluster, and keeps its manifest up to date.
+
+mod compatibility;
+mod contents;
+mod manifest;
+
+use std::path::Path;
+
+use self::compatibility::Requested;
+use self::contents::Contents;
+use self::manifest::{MANIFEST, Manifest};
+use crate::directory::NodeDirectory;
+use crate::{ClusterSettings, Layout, Node, ServeError};
+
+/// A broker's first log directory, within its folder.
+pub(crate) const LOG_DIR: &str = "data";
+
+/// Implements [`DataDirectory::claim`](crate::DataDirectory::claim) for the directory `root`.
+pub(crate) fn claim(
+    root: &Path,
+    layout: &Layout,
+    nodes: &[Node],
+    settings: &ClusterSettings,
+) -> Result<Vec<Node>, ServeError> {
+    let cluster = Manifest::of(layout);
+    let requested = Requested { cluster, nodes, log_dirs: settings.log_dirs() };
+    // In this order: a process that starts at the same time writes the manifest before it creates its node's folder.
+    let contents = Contents::read(root)?;
+    let manifest = Manifest::read(root)?;
+    let stored = compatibility::check(manifest, &contents, requested);
+    let stored = stored.map_err(|problem| ServeError::Data { path: root.to_owned(), problem })?;
+    for node in nodes.iter().filter(|node| contents.nodes.contains_key(node)) {
+        NodeDirectory::open(root, *node)?;
+    }
+    if manifest != Some(cluster) {
+        let path = root.join(MANIFEST);
+        match cluster.write(root, manifest.is_some()) {
+            // Another process has just created the manifest.
+            Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists && path.is_file() => {
+                return claim(root, layout, nodes, settings);
+            }
+            written => written.map_err(ServeError::file("write", &path))?,
+        }
+    }
+    let before = stored.map_or(cluster.brokers, |stored| stored.brokers);
+    Ok(nodes.iter().copied().filter(|node| matches!(node, Node::Broker(id) if *id > before as i32)).collect())
+}

@@ -1,0 +1,47 @@
+//! Identifies the nodes of a cluster.
+
+use std::fmt;
+
+use trace::Name;
+
+use crate::ServeError;
+
+/// One node of the cluster.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Node {
+    /// A member of the ensemble, by its id.
+    Member(u32),
+    /// A KRaft controller, by its number.
+    Controller(u32),
+    /// A broker, by its id.
+    Broker(i32),
+}
+
+impl Node {
+    /// Its name: `broker-1`, `zk-1`.
+    pub fn name(self) -> Name {
+        match self {
+            Node::Member(id) => Name::new(&format!("zk-{id}")),
+            Node::Controller(id) => Name::new(&format!("controller-{id}")),
+            Node::Broker(id) => trace::broker_name(id),
+        }
+    }
+}
+
+impl fmt::Display for Node {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.name().fmt(f)
+    }
+}
+
+/// The node of this name.
+///
+/// # Errors
+/// If it is none of these.
+pub(crate) fn find(nodes: &[Node], name: &str) -> Result<Node, ServeError> {
+    let found = nodes.iter().find(|node| node.name().as_str() == name);
+    found.copied().ok_or_else(|| {
+        let known: Vec<String> = nodes.iter().map(Node::to_string).collect();
+        ServeError::UnknownNode { name: name.to_owned(), known: known.join(", ") }
+    })
+}
