@@ -1,29 +1,29 @@
-//! The nodes of this process. Each is started, stopped and killed by itself, while the others go on.
+//! Starts, stops, pauses and kills the nodes of this process individually.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use host::real::{Addresses, End, LinkFault, NodeOptions, NodeThread, SharedRecorder};
+use host::real::{Addresses, LinkFault, NodeExit, NodeOptions, NodeThread, SharedRecorder};
 use tokio::sync::oneshot;
 
 use crate::directory::NodeDirectory;
 use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
 
-/// Between two looks at a node that is to end.
-const TICK: Duration = Duration::from_millis(10);
+/// The interval at which [`Cluster::wait`] checks whether the node has exited.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// What a cluster is made of.
+/// The configuration of a [`Cluster`].
 #[derive(Clone)]
 pub struct Options {
-    /// Where its nodes are.
+    /// The nodes and their addresses.
     pub layout: Layout,
-    /// Their settings.
+    /// The settings of the nodes.
     pub settings: ClusterSettings,
-    /// Where their folders are.
+    /// The data directory, which has a folder for each node.
     pub data: PathBuf,
-    /// Where their events go.
+    /// Receives the events of all nodes.
     pub recorder: SharedRecorder,
 }
 
@@ -32,40 +32,40 @@ pub struct Cluster {
     options: Options,
     addresses: Arc<Addresses>,
     aliases: Arc<Addresses>,
-    /// Locked from a node's first start on.
+    /// A node's folder stays locked after its first start.
     directories: BTreeMap<Node, NodeDirectory>,
-    running: BTreeMap<Node, Running>,
-    /// What is wrong with the network, also for nodes that start later.
-    links: Vec<LinkFault>,
+    running: BTreeMap<Node, RunningNode>,
+    /// The active link faults, which also apply to nodes that start later.
+    link_faults: Vec<LinkFault>,
 }
 
-struct Running {
+struct RunningNode {
     thread: NodeThread,
-    /// Asks for a clean end; taken once it was asked.
+    /// Requests a clean shutdown. `None` once used.
     stop: Option<oneshot::Sender<()>>,
-    asked: bool,
+    exit_requested: bool,
 }
 
-/// A node that has ended.
+/// A node whose thread has exited.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Ended {
-    /// Which.
+pub struct ExitedNode {
+    /// The node that exited.
     pub node: Node,
-    /// How.
-    pub end: End,
-    /// Whether somebody had asked it to.
+    /// The way in which the thread exited.
+    pub end: NodeExit,
+    /// Whether the exit was requested with [`Cluster::stop`] or [`Cluster::kill`].
     pub asked: bool,
 }
 
-impl Ended {
-    /// What is wrong with that, if anything is.
-    pub fn complaint(&self) -> Option<String> {
+impl ExitedNode {
+    /// Describes the failure. Returns `None` if the node exited on request and without an error.
+    pub fn error_message(&self) -> Option<String> {
         let node = self.node;
         match &self.end {
-            End::Panicked(message) => Some(format!("{node} panicked: {message}")),
-            End::Failed(reason) => Some(format!("{node} could not start: {reason}")),
-            End::Exited | End::Stopped if self.asked => None,
-            End::Exited | End::Stopped => {
+            NodeExit::Panicked(message) => Some(format!("{node} panicked: {message}")),
+            NodeExit::Failed(reason) => Some(format!("{node} could not start: {reason}")),
+            NodeExit::Exited | NodeExit::Stopped if self.asked => None,
+            NodeExit::Exited | NodeExit::Stopped => {
                 Some(format!("{node} stopped on its own: its disk or a port failed, or its data is of another cluster"))
             }
         }
@@ -73,7 +73,7 @@ impl Ended {
 }
 
 impl Cluster {
-    /// A cluster none of whose nodes runs.
+    /// Creates a cluster without starting any node.
     pub fn new(options: Options) -> Cluster {
         let (addresses, aliases) = (Arc::new(options.layout.addresses()), Arc::new(options.layout.aliases()));
         Cluster {
@@ -82,19 +82,20 @@ impl Cluster {
             aliases,
             directories: BTreeMap::new(),
             running: BTreeMap::new(),
-            links: Vec::new(),
+            link_faults: Vec::new(),
         }
     }
 
-    /// Starts a node over what its folder holds, from its first start in this process on locked.
+    /// Starts a node on the data in its folder. The first start locks the folder until the cluster is dropped.
     ///
     /// # Errors
-    /// If its folder cannot be used, or there is no thread for it. That a port cannot be listened on ends the node later.
+    /// If the folder cannot be used or the thread cannot be spawned. A port that cannot be bound makes the node exit
+    /// later.
     ///
     /// # Panics
-    /// If it runs already.
+    /// If the node is already running.
     pub fn start(&mut self, node: Node) -> Result<(), ServeError> {
-        assert!(!self.running.contains_key(&node), "{node} runs already");
+        assert!(!self.running.contains_key(&node), "{node} is already running");
         let directory = match self.directories.remove(&node) {
             Some(directory) => directory,
             None => NodeDirectory::open(&self.options.data, node)?,
@@ -110,86 +111,88 @@ impl Cluster {
             limits: kafka::launch::limits(&self.options.settings, node),
         };
         self.directories.insert(node, directory);
-        let (stop, asked) = oneshot::channel();
-        let thread = kafka::launch::start(&self.options, node, options, asked);
+        let (stop, shutdown) = oneshot::channel();
+        let thread = kafka::launch::start(&self.options, node, options, shutdown);
         let thread = thread.map_err(|source| ServeError::Thread { node: node.to_string(), source })?;
-        thread.stopper.harm_links(self.links.clone());
-        self.running.insert(node, Running { thread, stop: Some(stop), asked: false });
+        thread.stopper.set_link_faults(self.link_faults.clone());
+        self.running.insert(node, RunningNode { thread, stop: Some(stop), exit_requested: false });
         Ok(())
     }
 
-    /// Asks a node to end as it should: a broker hands its leaderships over, flushes and leaves the marker of a clean
-    /// shutdown. False if it does not run.
+    /// Requests a clean shutdown: a broker hands over its leaderships, flushes and writes the clean shutdown marker.
+    /// Returns false if the node is not running.
     pub fn stop(&mut self, node: Node) -> bool {
         let Some(running) = self.running.get_mut(&node) else { return false };
-        running.asked = true;
+        running.exit_requested = true;
         running.thread.stopper.pause(false);
         if let Some(stop) = running.stop.take() {
-            let _ = stop.send(()); // it may have ended just now
+            let _ = stop.send(()); // the node may have just exited
         }
         true
     }
 
-    /// Ends a node at once, as a crash would; what it wrote stays. False if it does not run.
+    /// Kills a node, as in a process crash; written data stays. Returns false if the node is not running.
     pub fn kill(&mut self, node: Node) -> bool {
         let Some(running) = self.running.get_mut(&node) else { return false };
-        running.asked = true;
+        running.exit_requested = true;
         running.thread.stopper.stop();
         true
     }
 
-    /// Stops a node where it stands, as a long garbage collection would, or lets it go on. False if it does not run.
+    /// Freezes a node, as in a long garbage collection, or resumes it. Returns false if the node is not running.
     pub fn pause(&self, node: Node, paused: bool) -> bool {
         let running = self.running.get(&node);
         running.inspect(|running| running.thread.stopper.pause(paused)).is_some()
     }
 
-    /// These are all faults of the network between the nodes from here on.
-    pub fn harm_links(&mut self, faults: Vec<LinkFault>) {
-        self.running.values().for_each(|running| running.thread.stopper.harm_links(faults.clone()));
-        self.links = faults;
+    /// Replaces the faults of the links between the nodes.
+    pub fn set_link_faults(&mut self, faults: Vec<LinkFault>) {
+        self.running.values().for_each(|running| running.thread.stopper.set_link_faults(faults.clone()));
+        self.link_faults = faults;
     }
 
-    /// Whether a node was started and has not been seen to end.
+    /// Whether the node was started and its exit has not been collected yet.
     pub fn is_running(&self, node: Node) -> bool {
         self.running.contains_key(&node)
     }
 
-    /// The nodes that have ended since the last call; they may be started again.
-    pub fn ended(&mut self) -> Vec<Ended> {
-        let over = self.running.extract_if(.., |_, running| running.thread.is_finished());
-        over.map(|(node, running)| Ended { node, end: running.thread.join(), asked: running.asked }).collect()
+    /// Collects the nodes that have exited since the last call. They can then be started again.
+    pub fn take_exited(&mut self) -> Vec<ExitedNode> {
+        let exited = self.running.extract_if(.., |_, running| running.thread.is_finished());
+        exited
+            .map(|(node, running)| ExitedNode { node, end: running.thread.join(), asked: running.exit_requested })
+            .collect()
     }
 
-    /// Waits until a node has ended, for at most `limit`; then kills it. `meanwhile` is called all the time.
-    pub fn wait(&mut self, node: Node, limit: Duration, meanwhile: &mut dyn FnMut()) -> Option<Ended> {
-        let began = Instant::now();
+    /// Waits for a node to exit, and kills it after `timeout`. Calls `on_poll` repeatedly while waiting.
+    pub fn wait(&mut self, node: Node, timeout: Duration, on_poll: &mut dyn FnMut()) -> Option<ExitedNode> {
+        let start = Instant::now();
         let mut killed = false;
         loop {
-            meanwhile();
+            on_poll();
             let running = self.running.get(&node)?;
             if running.thread.is_finished() {
                 let running = self.running.remove(&node)?;
-                return Some(Ended { node, end: running.thread.join(), asked: running.asked });
+                return Some(ExitedNode { node, end: running.thread.join(), asked: running.exit_requested });
             }
-            if !killed && began.elapsed() >= limit {
+            if !killed && start.elapsed() >= timeout {
                 killed = self.kill(node);
             }
-            std::thread::sleep(TICK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// Ends all that runs, the brokers first and in turn, so that each can hand over to the next; then the ensemble. What
-    /// takes longer than `limit` is killed. Returns how each ended.
-    pub fn shut_down(&mut self, limit: Duration, meanwhile: &mut dyn FnMut()) -> Vec<Ended> {
+    /// Shuts down all running nodes and returns their exits. Brokers stop first, one at a time, so that each can hand
+    /// over to the others. A node that takes longer than `timeout` is killed.
+    pub fn shut_down(&mut self, timeout: Duration, on_poll: &mut dyn FnMut()) -> Vec<ExitedNode> {
         let mut nodes: Vec<Node> = self.running.keys().copied().collect();
         nodes.sort_by_key(|node| !matches!(node, Node::Broker(_)));
-        let mut all = Vec::new();
+        let mut exits = Vec::new();
         for node in nodes {
             self.stop(node);
-            all.extend(self.wait(node, limit, meanwhile));
+            exits.extend(self.wait(node, timeout, on_poll));
         }
-        all
+        exits
     }
 }
 

@@ -1,4 +1,4 @@
-//! The data directory: a manifest, and a folder for each node, which one process at a time may use.
+//! Manages the data directory: a manifest, and a folder for each node, which one process at a time may use.
 
 use std::fs::{self, File, TryLockError};
 use std::io::Write;
@@ -8,20 +8,20 @@ use tempfile::TempDir;
 
 use crate::{ClusterSettings, Layout, Node, ServeError, kafka};
 
-/// Where all nodes' data is.
+/// The directory that holds the data of all nodes.
 #[derive(Debug)]
 pub enum DataDirectory {
     /// Removed when dropped.
     Temporary(TempDir),
-    /// Kept.
+    /// Given by the user, and kept after the cluster stops.
     Kept(PathBuf),
 }
 
 impl DataDirectory {
-    /// The given one, or a temporary one.
+    /// Opens the directory at `path`, or a temporary one if `path` is `None`.
     ///
     /// # Errors
-    /// If it cannot be created.
+    /// If the directory cannot be created.
     pub fn open(path: Option<&Path>) -> Result<DataDirectory, ServeError> {
         match path {
             Some(path) => {
@@ -30,15 +30,16 @@ impl DataDirectory {
                 Ok(DataDirectory::Kept(path))
             }
             None => {
-                let made = tempfile::Builder::new().prefix("odradek-serve-").tempdir();
-                let made = made.map_err(ServeError::file("create a temporary directory in", &std::env::temp_dir()))?;
-                Ok(DataDirectory::Temporary(made))
+                let temporary = tempfile::Builder::new().prefix("odradek-serve-").tempdir();
+                let temporary =
+                    temporary.map_err(ServeError::file("create a temporary directory in", &std::env::temp_dir()))?;
+                Ok(DataDirectory::Temporary(temporary))
             }
         }
     }
 
-    /// Checks that a cluster may start on the directory, and records the cluster in the manifest. `nodes` are those that this
-    /// process runs. Returns the brokers that are added to a cluster that was there.
+    /// Checks that a cluster may start on the directory, and records the cluster in the manifest. `nodes` are the nodes
+    /// that this process runs. Returns the brokers that are added to an existing cluster.
     ///
     /// # Errors
     /// If the directory holds another cluster or foreign files, or another process runs one of `nodes`. Nothing is changed then.
@@ -46,15 +47,15 @@ impl DataDirectory {
         kafka::directory::claim(self.path(), layout, nodes, settings)
     }
 
-    /// Where it is.
+    /// The path of the directory.
     pub fn path(&self) -> &Path {
         match self {
-            DataDirectory::Temporary(made) => made.path(),
+            DataDirectory::Temporary(temporary) => temporary.path(),
             DataDirectory::Kept(path) => path,
         }
     }
 
-    /// Whether it goes away in the end.
+    /// Whether the directory is removed when dropped.
     pub fn is_temporary(&self) -> bool {
         matches!(self, DataDirectory::Temporary(_))
     }
@@ -63,7 +64,7 @@ impl DataDirectory {
 pub(crate) const LOCK: &str = ".lock";
 pub(crate) const INCARNATION: &str = "incarnation";
 
-/// One node's folder, locked until dropped. A process that dies, however, unlocks it.
+/// One node's folder, locked until the value is dropped or the process dies.
 pub(crate) struct NodeDirectory {
     path: PathBuf,
     _lock: File,
@@ -87,8 +88,8 @@ impl NodeDirectory {
         &self.path
     }
 
-    /// How often the node was started before; counts this start. Durable, so that no two processes of a node are one
-    /// incarnation.
+    /// Counts this start, and returns the number of earlier ones. The count is synced to disk, so that two processes of
+    /// a node never share an incarnation.
     pub(crate) fn next_incarnation(&self) -> Result<u32, ServeError> {
         let file = self.path.join(INCARNATION);
         let started = match fs::read_to_string(&file) {
@@ -100,11 +101,11 @@ impl NodeDirectory {
             Err(error) => return Err(ServeError::file("read", &file)(error)),
         };
         let written = (|| {
-            let draft = self.path.join("incarnation.tmp");
-            let mut new = File::create(&draft)?;
+            let temporary = self.path.join("incarnation.tmp");
+            let mut new = File::create(&temporary)?;
             writeln!(new, "{}", started.saturating_add(1))?;
             new.sync_all()?;
-            fs::rename(&draft, &file)?;
+            fs::rename(&temporary, &file)?;
             File::open(&self.path)?.sync_all()
         })();
         written.map_err(ServeError::file("write", &file))?;
@@ -117,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_counts_its_starts_over_processes() {
+    fn the_incarnation_count_survives_reopening_the_folder() {
         let root = DataDirectory::open(None).unwrap();
         for started in 0..3 {
             let directory = NodeDirectory::open(root.path(), Node::Broker(1)).unwrap();
@@ -129,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_nodes_folder_is_used_by_one_at_a_time() {
+    fn an_open_node_folder_cannot_be_opened_again() {
         let root = DataDirectory::open(None).unwrap();
         let first = NodeDirectory::open(root.path(), Node::Broker(1)).unwrap();
         assert!(matches!(NodeDirectory::open(root.path(), Node::Broker(1)), Err(ServeError::Locked(_))));
@@ -139,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_temporary_directory_goes_away_and_a_named_one_stays() {
+    fn drop_removes_a_temporary_directory_and_keeps_a_named_one() {
         let temporary = DataDirectory::open(None).unwrap();
         let (path, kept) = (temporary.path().to_owned(), temporary.path().join("kept"));
         drop(DataDirectory::open(Some(&kept)).unwrap());

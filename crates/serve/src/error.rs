@@ -1,120 +1,120 @@
-//! What can keep a cluster from being served. Each message says where and what to do.
+//! Errors that prevent serving a cluster. Each message names the cause and the remedy.
 
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-/// Why nothing is served.
+/// The reason why a cluster cannot be served.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
-    /// So many nodes there cannot be.
+    /// The number of nodes is invalid.
     #[error("--{what} {wanted}: {allowed}")]
     Size {
-        /// The option.
+        /// The command-line option, without `--`.
         what: &'static str,
-        /// What was asked for.
+        /// The requested number.
         wanted: u32,
-        /// What is possible.
+        /// A description of the valid numbers.
         allowed: &'static str,
     },
-    /// There is no such node.
+    /// The cluster has no node of the given name.
     #[error("there is no node `{name}`; the nodes are {known}")]
     UnknownNode {
-        /// The name given.
+        /// The unknown name.
         name: String,
-        /// All that there are.
+        /// The names of all nodes, separated by commas.
         known: String,
     },
-    /// The last port lies beyond 65535.
+    /// A node's port would exceed 65535.
     #[error("{node} would listen on port {port}, and ports end at 65535; choose a smaller --port or --zookeeper-port")]
     NoSuchPort {
-        /// The node.
+        /// The name of the node.
         node: String,
-        /// The port that is none.
+        /// The port number that is out of range.
         port: u32,
     },
     /// Two nodes would share a port.
     #[error("{first} and {second} would both listen on port {port}; change --port or --zookeeper-port")]
     SharedPort {
-        /// A node.
+        /// The name of the first node.
         first: String,
-        /// Another one.
+        /// The name of the second node.
         second: String,
-        /// The port.
+        /// The port assigned to both.
         port: u16,
     },
-    /// Several processes cannot agree on ports that each picks for itself.
+    /// `--node` was combined with port 0. Other processes cannot know the ports that this one picks.
     #[error("port 0 picks free ports that other processes cannot know; with --node, set --port and --zookeeper-port")]
     EphemeralNode,
-    /// Clients cannot connect to "any address".
+    /// `--bind` is a wildcard address, to which clients cannot connect, and `--advertise` is missing.
     #[error("--bind {0} listens on all addresses; name the one for clients with --advertise HOST")]
     Unadvertised(std::net::IpAddr),
-    /// What clients are to be told is no host.
+    /// The value of `--advertise` is not a host name or IP address.
     #[error("--advertise {0}: must be a host name or an address without a port; --port sets the ports")]
     Advertised(String),
-    /// A port cannot be listened on.
+    /// A port cannot be bound.
     #[error("{node} cannot listen on {address}: {source}; {help}")]
     Listen {
-        /// The node.
+        /// The name of the node.
         node: String,
-        /// Where.
+        /// The address that could not be bound.
         address: SocketAddr,
-        /// Why.
+        /// The operating system's error.
         source: io::Error,
-        /// What to do.
+        /// The suggested remedy.
         help: &'static str,
     },
-    /// A setting is not `NAME=VALUE`, or unknown, or has no such value.
+    /// A setting is not `NAME=VALUE`, is unknown, or has an invalid value.
     #[error("--set {given}: {reason}")]
     Setting {
-        /// What was given.
+        /// The argument of `--set`, with secrets hidden.
         given: String,
-        /// What is wrong with it.
+        /// The reason why the setting was rejected.
         reason: String,
     },
     /// Another process serves this node from this directory.
     #[error("{} is in use by another process; stop that process, or choose another --data", .0.display())]
     Locked(PathBuf),
-    /// The data directory does not belong to this cluster, or its manifest cannot be understood.
+    /// The data directory does not belong to this cluster, or its manifest cannot be parsed.
     #[error("{} {problem}", path.display())]
     Data {
         /// The directory or its manifest.
         path: PathBuf,
-        /// The rest of the sentence, and a line that says what to do.
+        /// The message after the path, including a line of help.
         problem: String,
     },
-    /// The trace would replace a file that must stay.
+    /// The trace would overwrite a file that must be kept.
     #[error("{} {problem}; choose another --trace", path.display())]
     Trace {
-        /// The file.
+        /// The argument of `--trace`.
         path: PathBuf,
-        /// The rest of the sentence.
+        /// The message after the path.
         problem: &'static str,
     },
-    /// A file or folder cannot be used.
+    /// An operation on a file or folder failed.
     #[error("cannot {what} {}: {source}", path.display())]
     File {
-        /// What was tried.
+        /// The operation, such as `read`.
         what: &'static str,
-        /// On what.
+        /// The file or folder.
         path: PathBuf,
-        /// Why not.
+        /// The underlying error.
         source: io::Error,
     },
-    /// No one can ask for faults.
+    /// The control API cannot be started.
     #[error("--control {address}: {reason}")]
     Control {
-        /// Where it would listen.
+        /// The argument of `--control`.
         address: SocketAddr,
-        /// Why it does not.
+        /// The cause and the remedy.
         reason: String,
     },
-    /// The operating system gives no thread.
+    /// A thread cannot be spawned.
     #[error("cannot start a thread for {node}: {source}")]
     Thread {
-        /// The node.
+        /// The name of the node, or `--control`.
         node: String,
-        /// Why not.
+        /// The operating system's error.
         source: io::Error,
     },
 }

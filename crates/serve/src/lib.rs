@@ -1,10 +1,11 @@
-//! The cluster of the simulations on real sockets and files: where its nodes listen, how they are started and stopped one by
-//! one, and what of their events people and traces are told. See README.md for the map.
+//! Runs the simulated cluster's nodes on real sockets and files: assigns their ports, starts and stops them
+//! individually, and writes their events to a log and a trace. README.md lists the modules.
 
-// The outermost crate of the real cluster: it looks at ports, files and the clock before there is a Host.
+// This crate sets up the real cluster, so it uses ports, files and the clock before a `Host` exists.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod cluster;
+mod compat;
 pub mod control;
 mod directory;
 mod error;
@@ -14,10 +15,12 @@ mod ports;
 mod probe;
 mod trace_file;
 
-pub use cluster::{Cluster, Ended, Options};
+pub use cluster::{Cluster, ExitedNode, Options};
+#[allow(deprecated)]
+pub use compat::{Ended, Journal, Wishes};
 pub use directory::DataDirectory;
 pub use error::ServeError;
-pub use kafka::{ClusterSettings, Journal, KAFKA_PORT, Layout, Wishes, ZOOKEEPER_PORT};
+pub use kafka::{ClusterSettings, EventFormatter, KAFKA_PORT, Layout, LayoutOptions, ZOOKEEPER_PORT};
 pub use node::Node;
 pub use probe::{Probe, Readiness};
 pub use trace_file::TraceFile;

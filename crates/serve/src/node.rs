@@ -9,7 +9,7 @@ use crate::ServeError;
 /// One node of the cluster.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Node {
-    /// A member of the ensemble, by its id.
+    /// A member of the ZooKeeper ensemble, by its id.
     Member(u32),
     /// A KRaft controller, by its number.
     Controller(u32),
@@ -18,7 +18,7 @@ pub enum Node {
 }
 
 impl Node {
-    /// Its name: `broker-1`, `zk-1`.
+    /// The node's name, such as `broker-1` or `zk-1`.
     pub fn name(self) -> Name {
         match self {
             Node::Member(id) => Name::new(&format!("zk-{id}")),
@@ -34,10 +34,10 @@ impl fmt::Display for Node {
     }
 }
 
-/// The node of this name.
+/// Looks up a node by its name.
 ///
 /// # Errors
-/// If it is none of these.
+/// If none of `nodes` has that name.
 pub(crate) fn find(nodes: &[Node], name: &str) -> Result<Node, ServeError> {
     let found = nodes.iter().find(|node| node.name().as_str() == name);
     found.copied().ok_or_else(|| {

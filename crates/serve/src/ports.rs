@@ -6,26 +6,26 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr, TcpListener};
 
 use crate::{Node, ServeError};
 
-/// Whether a text names a host, without a port. Of hosts only IPv6 addresses have colons.
+/// Whether `text` is a host without a port. Only IPv6 addresses may contain colons.
 pub(crate) fn is_host(text: &str) -> bool {
     !text.is_empty() && (!text.contains(':') || text.parse::<Ipv6Addr>().is_ok())
 }
 
-pub(crate) fn fixed(node: Node, bind: IpAddr, base: u16, offset: u32) -> Result<SocketAddr, ServeError> {
+pub(crate) fn fixed_port(node: Node, bind: IpAddr, base: u16, offset: u32) -> Result<SocketAddr, ServeError> {
     let port = u32::from(base) + offset;
     let port = u16::try_from(port).map_err(|_| ServeError::NoSuchPort { node: node.to_string(), port })?;
     Ok(SocketAddr::new(bind, port))
 }
 
-pub(crate) fn free(node: Node, bind: IpAddr, held: &mut Vec<TcpListener>) -> Result<SocketAddr, ServeError> {
+pub(crate) fn pick_free_port(node: Node, bind: IpAddr, held: &mut Vec<TcpListener>) -> Result<SocketAddr, ServeError> {
     let any = SocketAddr::new(bind, 0);
-    let listener = TcpListener::bind(any).map_err(|source| cannot_listen(node, any, source))?;
-    let socket = listener.local_addr().map_err(|source| cannot_listen(node, any, source))?;
+    let listener = TcpListener::bind(any).map_err(|source| listen_error(node, any, source))?;
+    let socket = listener.local_addr().map_err(|source| listen_error(node, any, source))?;
     held.push(listener);
     Ok(socket)
 }
 
-pub(crate) fn cannot_listen(node: Node, address: SocketAddr, source: io::Error) -> ServeError {
+pub(crate) fn listen_error(node: Node, address: SocketAddr, source: io::Error) -> ServeError {
     let help = match source.kind() {
         io::ErrorKind::AddrInUse => "another program uses this port: stop it, or change --port or --zookeeper-port",
         io::ErrorKind::AddrNotAvailable => "give --bind an address of this machine, such as 127.0.0.1",
@@ -35,7 +35,7 @@ pub(crate) fn cannot_listen(node: Node, address: SocketAddr, source: io::Error) 
     ServeError::Listen { node: node.to_string(), address, source, help }
 }
 
-pub(crate) fn refuse_shared(sockets: &BTreeMap<(Node, u16), SocketAddr>) -> Result<(), ServeError> {
+pub(crate) fn check_distinct_ports(sockets: &BTreeMap<(Node, u16), SocketAddr>) -> Result<(), ServeError> {
     let mut taken: BTreeMap<u16, Node> = BTreeMap::new();
     for ((node, _), socket) in sockets {
         if let Some(other) = taken.insert(socket.port(), *node) {

@@ -8,8 +8,8 @@ use std::time::Duration;
 use crate::kafka::probe::{ReadCheck, poll};
 use crate::{Layout, Node};
 
-/// Between two rounds of requests.
-const PAUSE: Duration = Duration::from_millis(50);
+/// The pause between two rounds of requests.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The result of the last round of requests.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -23,7 +23,7 @@ pub enum Readiness {
     },
 }
 
-/// Polls nodes on a thread of its own until they are ready.
+/// Polls nodes on a background thread until they are ready.
 pub struct Probe {
     readiness: Arc<Mutex<Readiness>>,
     stop: Arc<AtomicBool>,
@@ -31,10 +31,11 @@ pub struct Probe {
 }
 
 impl Probe {
-    /// Begins to poll `nodes`. The whole cluster is ready when all committed records, offsets and transactions can be read.
+    /// Starts polling `nodes`. The whole cluster is ready when all committed records, offsets and transactions can be
+    /// read.
     ///
-    /// A part of the cluster must not wait for brokers that may be started only after it is ready. So it is ready when its own
-    /// nodes serve; only if all other brokers serve too does it wait as the whole cluster does.
+    /// A subset of the cluster must not wait for brokers that may be started only after it is ready. So it is ready as
+    /// soon as its own nodes serve, unless all other brokers serve too: then the check of the whole cluster applies.
     pub fn start(layout: &Layout, nodes: &[Node]) -> Probe {
         let (layout, nodes) = (layout.clone(), nodes.to_vec());
         let readiness = Arc::new(Mutex::new(Readiness::Waiting(vec!["no node has responded yet".to_owned()])));
@@ -50,18 +51,18 @@ impl Probe {
                 if is_ready {
                     return;
                 }
-                std::thread::sleep(PAUSE);
+                std::thread::sleep(POLL_INTERVAL);
             }
         });
         Probe { readiness, stop, thread: Some(thread) }
     }
 
-    /// Whether all are ready.
+    /// Whether all polled nodes are ready.
     pub fn is_ready(&self) -> bool {
         matches!(self.readiness(), Readiness::Ready { .. })
     }
 
-    /// Whether all are ready, and if not, why.
+    /// The result of the last round, with the reasons if the nodes are not ready.
     pub fn readiness(&self) -> Readiness {
         self.readiness.lock().expect("no thread panics with this lock").clone()
     }

@@ -1,4 +1,4 @@
-//! A trace that is written while the cluster runs, and can be read while it grows.
+//! Writes the trace while the cluster runs. The file can be read while it grows.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -17,27 +17,28 @@ impl TraceFile {
     /// Checks, without changing anything, that a trace may be written to `path`.
     ///
     /// # Errors
-    /// If `path` is a file with other content than a trace, or a trace that another process is writing.
+    /// If `path` is a non-empty file that is not a trace, or a trace that another process is writing.
     pub fn check(path: &Path) -> Result<(), ServeError> {
         // Pipes and devices hold nothing that could be lost.
         if !path.metadata().is_ok_and(|found| found.is_file() && found.len() > 0) {
             return Ok(());
         }
-        let refused = |problem| Err(ServeError::Trace { path: path.to_owned(), problem });
+        let error = |problem| Err(ServeError::Trace { path: path.to_owned(), problem });
         let file = File::open(path).map_err(ServeError::file("read", path))?;
         if matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)) {
-            return refused("is being written by another process");
+            return error("is being written by another process");
         }
         if TraceReader::new(file).is_err() {
-            return refused("exists and is not a trace, so it is not replaced");
+            return error("exists and is not a trace, so it is not replaced");
         }
         Ok(())
     }
 
-    /// Begins a file, compressed if its name ends with `.zst`. `commit` is what the program was built from.
+    /// Creates the file, compressed if its name ends with `.zst`. `commit` is the Git commit that the program was built
+    /// from.
     ///
     /// # Errors
-    /// If it cannot be written, or as [`TraceFile::check`].
+    /// If the file cannot be written, or [`TraceFile::check`] fails.
     pub fn create(path: &Path, commit: &str) -> Result<TraceFile, ServeError> {
         TraceFile::check(path)?;
         let header = Header {
@@ -61,7 +62,7 @@ impl TraceFile {
         Ok(TraceFile { path: path.to_owned(), writer: writer.map_err(ServeError::file("write", path))? })
     }
 
-    /// Writes events so that readers see them at once.
+    /// Writes and flushes events, so that readers see them immediately.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -71,10 +72,10 @@ impl TraceFile {
         flushed.map_err(ServeError::file("write", &self.path))
     }
 
-    /// Ends the file.
+    /// Completes and closes the file.
     ///
     /// # Errors
-    /// If its end cannot be written.
+    /// If the remaining data cannot be written.
     pub fn finish(self) -> Result<(), ServeError> {
         let path = self.path;
         self.writer.finish().map(drop).map_err(ServeError::file("write", &path))

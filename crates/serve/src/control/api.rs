@@ -1,30 +1,34 @@
-//! What is asked and answered over HTTP, as JSON. docs/control.md describes it for people: fields are added, never changed.
+//! The JSON requests and responses of the control API, documented in docs/control.md. Fields may be added, but never
+//! changed.
 
 use scenario::FaultType;
 use serde::{Deserialize, Serialize};
 
-/// Where faults are: `POST` begins one, `DELETE` ends all.
+#[allow(deprecated)]
+pub use crate::compat::{Begun, Healed, Refusal, Wanted};
+
+/// The route for faults: `POST` injects one, `DELETE` heals all.
 pub const FAULTS: &str = "/v1/faults";
-/// Where the cluster's state is.
+/// The route whose `GET` returns the [`State`].
 pub const STATE: &str = "/v1/state";
-/// Where the verdict is.
+/// The route whose `GET` returns the [`Verdict`].
 pub const VERDICT: &str = "/v1/verdict";
 
-/// What can be done to nodes.
+/// The JSON form of the [`FaultType`]s that a served cluster supports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// The process dies; what it wrote stays.
+    /// The process is killed; written data stays.
     Crash,
-    /// It is asked to end, as with SIGTERM.
+    /// The node shuts down cleanly, as on SIGTERM.
     Shutdown,
-    /// It stops where it stands, as in a long garbage collection.
+    /// The node freezes, as in a long garbage collection.
     Pause,
-    /// It is cut off from all others, clients included.
+    /// The node is cut off from all others, clients included.
     Isolate,
-    /// Nothing passes between it and the nodes of `to`.
+    /// The links between the node and the nodes of `to` are cut.
     Partition,
-    /// What passes between it and the nodes of `to`, or all others, takes longer.
+    /// Frames between the node and the nodes of `to`, or all others, are delayed.
     SlowLink,
 }
 
@@ -41,108 +45,108 @@ impl From<Kind> for FaultType {
     }
 }
 
-/// A fault that is asked for.
+/// The body of `POST /v1/faults`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Wanted {
-    /// What is done.
+pub struct FaultRequest {
+    /// The kind of fault to inject.
     pub kind: Kind,
-    /// To whom: a selector of scenarios, such as `leader(orders/0)`.
+    /// The target nodes, as a scenario selector such as `leader(orders/0)`.
     pub node: String,
-    /// The other side of a link, a selector too.
+    /// The other side of a link fault, as a selector.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// How much longer frames take, such as `200ms`.
+    /// The delay that `slow-link` adds to frames, such as `200ms`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latency: Option<String>,
-    /// For how long, such as `10s`; without it until all faults are ended.
+    /// The duration, such as `10s`. By default the fault lasts until all faults are healed.
     #[serde(rename = "for", default, skip_serializing_if = "Option::is_none")]
     pub lasts: Option<String>,
 }
 
-/// A fault that has begun.
+/// A fault that was injected and has not ended. Also the response to `POST /v1/faults`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Begun {
-    /// Its name in the trace.
+pub struct ActiveFault {
+    /// The fault's name in the trace.
     pub fault: String,
-    /// Whom it hit.
+    /// The names of the target nodes.
     pub nodes: Vec<String>,
 }
 
-/// Faults that were ended.
+/// The response to `DELETE /v1/faults`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Healed {
-    /// Their names.
+pub struct HealResponse {
+    /// The names of the faults that were healed.
     pub ended: Vec<String>,
 }
 
-/// A node.
+/// One node in the [`State`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NodeState {
-    /// Its name.
+    /// The node's name, such as `broker-1`.
     pub name: String,
     /// `up`, `down` or `paused`.
     pub state: String,
 }
 
-/// A partition.
+/// One partition in the [`State`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PartitionState {
-    /// Its topic.
+    /// The name of the topic.
     pub topic: String,
-    /// Its index.
+    /// The partition's index in its topic.
     pub partition: i32,
-    /// The broker that leads it, by its id.
+    /// The broker id of the leader, if there is one.
     pub leader: Option<i32>,
     /// The leader epoch.
     pub leader_epoch: i32,
-    /// The in-sync replicas.
+    /// The broker ids of the in-sync replicas.
     pub isr: Vec<i32>,
-    /// All replicas.
+    /// The broker ids of all assigned replicas.
     pub replicas: Vec<i32>,
 }
 
-/// The cluster now.
+/// The response to `GET /v1/state`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The active controller.
+    /// The node name of the active controller.
     pub controller: Option<String>,
-    /// Whether all nodes run, no link between them is harmed, and all replicas are in sync.
+    /// Whether all nodes are up, no link fault is active, and all replicas are in sync.
     pub healthy: bool,
-    /// Faults that are not over.
-    pub faults: Vec<Begun>,
-    /// All nodes.
+    /// The faults that have not ended.
+    pub faults: Vec<ActiveFault>,
+    /// All nodes, running or not.
     pub nodes: Vec<NodeState>,
-    /// All partitions.
+    /// All partitions that are not deleted.
     pub partitions: Vec<PartitionState>,
 }
 
-/// Something that must never happen.
+/// A failed check of an oracle.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Violation {
-    /// Which oracle says so.
+    /// The oracle's slug, such as `log-matching`.
     pub oracle: String,
-    /// What happened.
+    /// A description of the violation.
     pub summary: String,
-    /// When, in seconds since the start.
+    /// The time in seconds since the start.
     pub at: f64,
 }
 
-/// What the oracles say of all that happened so far.
+/// The response to `GET /v1/verdict`: the oracles' verdict on the events so far.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Verdict {
     /// `pass`, `fail`, or `nothing` if there was nothing to judge yet.
     pub verdict: String,
-    /// How many facts the oracles saw.
+    /// The number of checks that the oracles made.
     pub facts: u64,
-    /// What must never happen and did.
+    /// The violations found so far.
     pub violations: Vec<Violation>,
 }
 
-/// Why a request was refused.
+/// The body of a response with an error status.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Refusal {
-    /// What is wrong, and what to do.
+pub struct ErrorResponse {
+    /// The cause and the remedy.
     pub error: String,
 }
 

@@ -1,38 +1,39 @@
-//! What a fault that was asked for does to the network.
+//! Translates a requested fault into its effect on network links.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use host::real::{Harm, Hit, Latency};
+use host::real::{Latency, LinkEffect, LinkSelector};
 use scenario::{Direction, FaultGroup, FaultType};
 
-use super::told;
+use super::field_error;
 use crate::Node;
 
-/// Which links are hit and how; None if the fault is none of the network. `from` and `to` are the nodes of both sides.
+/// Returns the links that a fault affects and its effect on them, or `None` for a process fault. `from` and `to` are
+/// the nodes on the two sides.
 ///
 /// # Errors
-/// If a field is missing, or makes no sense for this kind.
-pub(super) fn harm(
+/// If a field is missing, or does not apply to this type of fault.
+pub(super) fn link_fault(
     fault_type: FaultType,
     latency: Option<&str>,
     from: &[Node],
     to: Option<&[Node]>,
-) -> Result<Option<(Hit, Harm)>, String> {
-    let harm = match (fault_type, latency) {
-        (FaultType::SlowLink, Some(text)) => Some(Harm::Slow(parse_latency(text)?)),
+) -> Result<Option<(LinkSelector, LinkEffect)>, String> {
+    let effect = match (fault_type, latency) {
+        (FaultType::SlowLink, Some(text)) => Some(LinkEffect::Slow(parse_latency(text)?)),
         (FaultType::SlowLink, None) => return Err("latency: `slow-link` needs one, such as 200ms".into()),
         (_, Some(_)) => return Err("latency: only `slow-link` takes one".into()),
-        (_, None) => (fault_type.group() == FaultGroup::Link).then_some(Harm::Cut),
+        (_, None) => (fault_type.group() == FaultGroup::Link).then_some(LinkEffect::Cut),
     };
     let names = |nodes: &[Node]| nodes.iter().map(|node| node.name()).collect::<Vec<_>>();
-    let hit = match (fault_type, to) {
+    let selector = match (fault_type, to) {
         (FaultType::Partition | FaultType::SlowLink, Some(to)) => {
             let links: BTreeSet<_> = Direction::Both.links(&names(from), &names(to)).into_iter().collect();
             if links.is_empty() {
                 return Err("to: both sides are the same node".into());
             }
-            Hit::Links(links)
+            LinkSelector::Links(links)
         }
         (FaultType::Partition, None) => {
             return Err(
@@ -40,21 +41,21 @@ pub(super) fn harm(
             );
         }
         (_, Some(_)) => return Err("to: only `partition` and `slow-link` take it".into()),
-        (_, None) => Hit::AllOf(from.iter().map(|node| node.name()).collect()),
+        (_, None) => LinkSelector::AllOf(from.iter().map(|node| node.name()).collect()),
     };
-    Ok(harm.map(|harm| (hit, harm)))
+    Ok(effect.map(|effect| (selector, effect)))
 }
 
-/// The longest latency: what takes longer is cut.
-const LONGEST: Duration = Duration::from_secs(3600);
+/// A longer latency is rejected, since it amounts to a partition.
+const MAX_LATENCY: Duration = Duration::from_secs(3600);
 
 fn parse_latency(text: &str) -> Result<Latency, String> {
-    let each = Duration::from(scenario::Duration::parse(text).map_err(|problem| told("latency", problem))?);
-    if each > LONGEST {
+    let latency = Duration::from(scenario::Duration::parse(text).map_err(|problem| field_error("latency", problem))?);
+    if latency > MAX_LATENCY {
         return Err("latency: more than an hour is a `partition`".into());
     }
-    let each = u64::try_from(each.as_nanos()).expect("an hour has fewer nanoseconds than that");
-    Ok(Latency { p50_ns: each, p99_ns: each })
+    let nanos = u64::try_from(latency.as_nanos()).expect("an hour in nanoseconds fits in u64");
+    Ok(Latency { p50_ns: nanos, p99_ns: nanos })
 }
 
 #[cfg(test)]
@@ -62,18 +63,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_partition_cuts_both_ways_between_its_sides_alone() {
+    fn a_partition_cuts_only_the_links_between_its_sides_in_both_directions() {
         let [one, two, three] = [1, 2, 3].map(Node::Broker);
-        let harmed = harm(FaultType::Partition, None, &[one], Some(&[one, two])).unwrap().unwrap();
+        let fault = link_fault(FaultType::Partition, None, &[one], Some(&[one, two])).unwrap().unwrap();
         let links = BTreeSet::from([(one.name(), two.name()), (two.name(), one.name())]);
-        assert_eq!(harmed, (Hit::Links(links), Harm::Cut));
-        assert_eq!(harm(FaultType::Crash, None, &[three], None), Ok(None));
+        assert_eq!(fault, (LinkSelector::Links(links), LinkEffect::Cut));
+        assert_eq!(link_fault(FaultType::Crash, None, &[three], None), Ok(None));
     }
 
     #[test]
-    fn a_field_that_a_kind_does_not_take_is_named() {
+    fn the_error_for_a_missing_or_invalid_field_names_it() {
         let one = [Node::Broker(1)];
-        for (fault_type, latency, to, words) in [
+        for (fault_type, latency, to, expected) in [
             (FaultType::SlowLink, None, None, "latency: `slow-link` needs one"),
             (FaultType::SlowLink, Some("slow"), None, "latency: "),
             (FaultType::SlowLink, Some("2h"), None, "more than an hour"),
@@ -82,8 +83,8 @@ mod tests {
             (FaultType::Partition, None, Some(&one[..]), "same node"),
             (FaultType::Isolate, None, Some(&one[..]), "to: only"),
         ] {
-            let said = harm(fault_type, latency, &one, to).unwrap_err();
-            assert!(said.contains(words), "{said}");
+            let error = link_fault(fault_type, latency, &one, to).unwrap_err();
+            assert!(error.contains(expected), "{error}");
         }
     }
 }

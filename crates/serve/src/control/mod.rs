@@ -1,7 +1,8 @@
-//! Faults on command: while a cluster is served, programs ask over HTTP for faults, for its state, and for a verdict.
+//! The HTTP control API of a served cluster: programs inject faults, and read the cluster's state and the verdict.
 //!
-//! [`api`] is what they say. [`http`] reads it on threads of its own; the thread that tends the cluster answers, so that nothing here is
-//! shared. [`faults`] decides who is down until when, [`status`] reports the state.
+//! [`api`] defines the JSON. `http` reads requests on separate threads and passes them to the thread that calls
+//! [`Control::poll`], so no state is shared. `faults` tracks the active faults, `links` builds link faults, and
+//! `status` reports the state.
 
 pub mod api;
 mod faults;
@@ -21,22 +22,22 @@ use scenario::{FaultType, Problem, Selector};
 use state::{ClusterState, Roles};
 use trace::{Event, EventId, EventKind, Name};
 
-use self::api::{Begun, Healed, State, Verdict, Violation, Wanted};
-use self::faults::{Fault, Faults};
-use self::http::{Answer, Call, Question};
+use self::api::{ActiveFault, FaultRequest, HealResponse, State, Verdict, Violation};
+use self::faults::{ActiveFaults, Fault};
+use self::http::{ControlRequest, ControlResponse, PendingRequest};
 use crate::kafka::control::{NODE_GROUPS, new_judge, nodes_in_group};
 use crate::node::find;
 use crate::{Cluster, Node, ServeError};
 
-/// What listens for requests, and all that is needed to answer them.
+/// The server of the control API, with the state needed to handle its requests.
 pub struct Control {
     address: SocketAddr,
-    calls: Receiver<Call>,
+    requests: Receiver<PendingRequest>,
     recorder: SharedRecorder,
     nodes: Vec<Node>,
-    faults: Faults,
-    /// Nodes that a fault has ended and that do not run again yet.
-    ended: BTreeSet<Node>,
+    faults: ActiveFaults,
+    /// Nodes that a fault has stopped and that have not been restarted yet.
+    stopped: BTreeSet<Node>,
     paused: BTreeSet<Node>,
     state: ClusterState,
     judge: Judge,
@@ -44,25 +45,25 @@ pub struct Control {
 }
 
 impl Control {
-    /// Listens at `address` for who may ask for faults of these nodes. Beyond this machine a `token` is needed.
+    /// Starts listening at `address` for requests about `nodes`. Any address other than loopback requires a `token`.
     ///
     /// # Errors
-    /// If the address cannot be listened on, or needs a token.
+    /// If the address cannot be bound, or a required token is missing.
     pub fn listen(
         address: SocketAddr,
         token: Option<String>,
         nodes: Vec<Node>,
         recorder: SharedRecorder,
     ) -> Result<Control, ServeError> {
-        let (address, calls) = http::listen(address, token)?;
+        let (address, requests) = http::listen(address, token)?;
         let judge = new_judge(&nodes);
         Ok(Control {
             address,
-            calls,
+            requests,
             recorder,
             nodes,
-            faults: Faults::default(),
-            ended: BTreeSet::new(),
+            faults: ActiveFaults::default(),
+            stopped: BTreeSet::new(),
             paused: BTreeSet::new(),
             state: ClusterState::default(),
             judge,
@@ -70,12 +71,12 @@ impl Control {
         })
     }
 
-    /// Where it listens.
+    /// The bound address, with the actual port if port 0 was requested.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Takes in what happened.
+    /// Applies events to the cluster state and passes them to the oracles.
     pub fn observe(&mut self, events: &[Event]) {
         for event in events {
             self.state.apply(event);
@@ -83,37 +84,37 @@ impl Control {
         }
     }
 
-    /// Whether a node has ended because a fault wants it down.
-    pub fn has_ended(&self, node: Node) -> bool {
-        self.ended.contains(&node)
+    /// Whether a fault has stopped the node, and it has not been restarted yet.
+    pub fn is_stopped_by_fault(&self, node: Node) -> bool {
+        self.stopped.contains(&node)
     }
 
-    /// Answers what was asked, ends faults whose time is over, and starts what may run again.
+    /// Handles pending requests, ends expired faults, and resumes or restarts the nodes that no fault affects any more.
     ///
     /// # Errors
     /// If a node cannot be started.
-    pub fn tend(&mut self, cluster: &mut Cluster) -> Result<(), ServeError> {
-        while let Ok(Call { question, answer }) = self.calls.try_recv() {
-            let answered = self.answer(&question, cluster);
-            // Who asked may have gone away.
-            let _ = answer.send(answered);
+    pub fn poll(&mut self, cluster: &mut Cluster) -> Result<(), ServeError> {
+        while let Ok(PendingRequest { request, reply_to }) = self.requests.try_recv() {
+            let response = self.handle_request(&request, cluster);
+            // The HTTP thread may have timed out.
+            let _ = reply_to.send(response);
         }
-        let over = self.faults.end_due(Instant::now());
-        self.end(&over, cluster);
+        let expired = self.faults.remove_expired(Instant::now());
+        self.heal(&expired, cluster);
         for node in &self.paused - &self.faults.paused() {
             cluster.pause(node, false);
             self.paused.remove(&node);
         }
-        for node in &self.ended - &self.faults.down() {
+        for node in &self.stopped - &self.faults.down() {
             if !cluster.is_running(node) {
                 cluster.start(node)?;
-                self.ended.remove(&node);
+                self.stopped.remove(&node);
             }
         }
         Ok(())
     }
 
-    /// What the oracles say so far.
+    /// The oracles' verdict on the events so far.
     pub fn verdict(&self) -> Verdict {
         let facts = self.judge.report().iter().map(|report| report.facts).sum();
         let violations: Vec<Violation> = self
@@ -129,44 +130,44 @@ impl Control {
         Verdict { verdict: verdict.into(), facts, violations }
     }
 
-    fn answer(&mut self, question: &Question, cluster: &mut Cluster) -> Answer {
-        match (question.method.as_str(), question.path.as_str()) {
-            ("POST", api::FAULTS) => match serde_json::from_str(&question.body) {
-                Ok(wanted) => match self.begin(&wanted, cluster) {
-                    Ok(begun) => Answer::good(&begun),
-                    Err(problem) => Answer::refused(400, problem),
+    fn handle_request(&mut self, request: &ControlRequest, cluster: &mut Cluster) -> ControlResponse {
+        match (request.method.as_str(), request.path.as_str()) {
+            ("POST", api::FAULTS) => match serde_json::from_str(&request.body) {
+                Ok(fault) => match self.inject(&fault, cluster) {
+                    Ok(injected) => ControlResponse::ok(&injected),
+                    Err(problem) => ControlResponse::error(400, problem),
                 },
-                Err(error) => Answer::refused(400, format!("this is no fault: {error}")),
+                Err(error) => ControlResponse::error(400, body_error(&error)),
             },
             ("DELETE", api::FAULTS) => {
-                let ended = self.faults.end_all();
-                self.end(&ended, cluster);
-                Answer::good(&Healed { ended: ended.into_iter().map(|fault| fault.name).collect() })
+                let ended = self.faults.remove_all();
+                self.heal(&ended, cluster);
+                ControlResponse::ok(&HealResponse { ended: ended.into_iter().map(|fault| fault.name).collect() })
             }
-            ("GET", api::STATE) => Answer::good(&self.state()),
-            ("GET", api::VERDICT) => Answer::good(&self.verdict()),
+            ("GET", api::STATE) => ControlResponse::ok(&self.state()),
+            ("GET", api::VERDICT) => ControlResponse::ok(&self.verdict()),
             (_, api::FAULTS | api::STATE | api::VERDICT) => {
-                Answer::refused(405, format!("{} takes no {}", question.path, question.method))
+                ControlResponse::error(405, format!("{} takes no {}", request.path, request.method))
             }
             _ => {
                 let known = [api::FAULTS, api::STATE, api::VERDICT].join(", ");
-                Answer::refused(404, format!("there is no {}, only {known}", question.path))
+                ControlResponse::error(404, format!("there is no {}, only {known}", request.path))
             }
         }
     }
 
-    fn begin(&mut self, wanted: &Wanted, cluster: &mut Cluster) -> Result<Begun, String> {
-        let until = match &wanted.lasts {
+    fn inject(&mut self, request: &FaultRequest, cluster: &mut Cluster) -> Result<ActiveFault, String> {
+        let until = match &request.lasts {
             Some(text) => {
-                let lasts = scenario::Duration::parse(text).map_err(|problem| told("for", problem))?;
+                let lasts = scenario::Duration::parse(text).map_err(|problem| field_error("for", problem))?;
                 Some(Instant::now().checked_add(Duration::from(lasts)).ok_or("for: this is too long")?)
             }
             None => None,
         };
-        let nodes = self.select("node", &wanted.node)?;
-        let to = wanted.to.as_ref().map(|to| self.select("to", to)).transpose()?;
-        let fault_type = FaultType::from(wanted.kind);
-        let harm = links::harm(fault_type, wanted.latency.as_deref(), &nodes, to.as_deref())?;
+        let nodes = self.select("node", &request.node)?;
+        let to = request.to.as_ref().map(|to| self.select("to", to)).transpose()?;
+        let fault_type = FaultType::from(request.kind);
+        let link = links::link_fault(fault_type, request.latency.as_deref(), &nodes, to.as_deref())?;
         for node in &nodes {
             let hit = match fault_type {
                 FaultType::Crash => cluster.kill(*node),
@@ -177,28 +178,28 @@ impl Control {
             if hit && fault_type == FaultType::Pause {
                 self.paused.insert(*node);
             } else if hit {
-                self.ended.insert(*node);
+                self.stopped.insert(*node);
             }
         }
         let names: Vec<String> = nodes.iter().map(Node::to_string).collect();
-        let fault = self.faults.name();
-        let begun = self.say(EventKind::FaultBegan {
+        let fault = self.faults.next_name();
+        let event = self.record(EventKind::FaultBegan {
             fault: Name::new(&fault),
             kind: Name::new(fault_type.name()),
             target: Name::new(&names.join(", ")),
         });
-        let link = harm.map(|(hit, harm)| LinkFault { fault: begun, hit, harm });
-        let harms = link.is_some();
-        self.faults.begin(Fault { name: fault.clone(), fault_type, nodes, link, until });
-        if harms {
-            cluster.harm_links(self.faults.links());
+        let link = link.map(|(selector, effect)| LinkFault { fault: event, hit: selector, harm: effect });
+        let affects_links = link.is_some();
+        self.faults.add(Fault { name: fault.clone(), fault_type, nodes, link, until });
+        if affects_links {
+            cluster.set_link_faults(self.faults.links());
         }
-        Ok(Begun { fault, nodes: names })
+        Ok(ActiveFault { fault, nodes: names })
     }
 
-    /// The nodes that a selector in `field` means now.
+    /// Resolves a selector against the current state. `field` names the JSON field in errors.
     fn select(&self, field: &str, text: &str) -> Result<Vec<Node>, String> {
-        let selector = Selector::parse(text).map_err(|problem| told(field, problem))?;
+        let selector = Selector::parse(text).map_err(|problem| field_error(field, problem))?;
         let nodes_of = |group: &str| nodes_in_group(&self.nodes, group);
         let roles = Roles { state: &self.state, nodes_of: &nodes_of, includes_deleted: false };
         let mut draw = |bound: usize| (RandomState::new().hash_one(0) % bound as u64) as usize;
@@ -214,39 +215,45 @@ impl Control {
     fn state(&self) -> State {
         let (nodes, partitions) =
             (status::node_states(&self.state, &self.nodes), status::partition_states(&self.state));
-        let all_run = nodes.iter().all(|node| node.state == "up");
-        let told = |fault: &Fault| Begun {
+        let all_up = nodes.iter().all(|node| node.state == "up");
+        let to_json = |fault: &Fault| ActiveFault {
             fault: fault.name.clone(),
             nodes: fault.nodes.iter().map(Node::to_string).collect(),
         };
         State {
             controller: self.state.controller.map(|(name, _)| name.to_string()),
-            healthy: all_run
+            healthy: all_up
                 && self.faults.links().is_empty()
                 && partitions.iter().all(|it| it.isr.len() == it.replicas.len()),
-            faults: self.faults.active().iter().map(told).collect(),
+            faults: self.faults.active().iter().map(to_json).collect(),
             nodes,
             partitions,
         }
     }
 
-    /// Heals the links that these faults harmed, and records that they are over.
-    fn end(&self, faults: &[Fault], cluster: &mut Cluster) {
+    /// Heals the links of these faults, and records that the faults have ended.
+    fn heal(&self, faults: &[Fault], cluster: &mut Cluster) {
         if faults.iter().any(|fault| fault.link.is_some()) {
-            cluster.harm_links(self.faults.links());
+            cluster.set_link_faults(self.faults.links());
         }
         for fault in faults {
-            self.say(EventKind::FaultEnded { fault: Name::new(&fault.name) });
+            self.record(EventKind::FaultEnded { fault: Name::new(&fault.name) });
         }
     }
 
-    fn say(&self, kind: EventKind) -> EventId {
+    fn record(&self, kind: EventKind) -> EventId {
         self.recorder.record(Name::new("world"), EventId::ROOT, kind)
     }
 }
 
-/// What is wrong with a field, and what to write instead.
-fn told(field: &str, problem: Problem) -> String {
+/// Formats the error for a body that is not a [`FaultRequest`]. Serde quotes the Rust type's name, but responses are part
+/// of the HTTP API, which calls the type `Wanted`.
+fn body_error(error: &serde_json::Error) -> String {
+    format!("this is no fault: {error}").replace("expected struct FaultRequest", "expected struct Wanted")
+}
+
+/// Formats a field's parse error, with its help text.
+fn field_error(field: &str, problem: Problem) -> String {
     let help = problem.help.map(|help| format!("; {help}")).unwrap_or_default();
     format!("{field}: {}{help}", problem.message)
 }

@@ -15,8 +15,8 @@ use super::directory::LOG_DIR;
 use super::layout::{CONTROLLER_PORT, KAFKA_PORT, ZOOKEEPER_PORT};
 use crate::{ClusterSettings, Node, Options};
 
-/// How soon a broker tries again to register that finds the registration of its former session.
-const RESTART: Duration = Duration::from_millis(500);
+/// The delay before a broker retries to register while its previous session's registration still exists.
+const REGISTRATION_RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// The connection limits of a node. The settings apply to brokers only.
 pub(crate) fn limits(settings: &ClusterSettings, node: Node) -> Limits {
@@ -26,26 +26,26 @@ pub(crate) fn limits(settings: &ClusterSettings, node: Node) -> Limits {
     }
 }
 
-/// Starts the node's thread. The node shuts down cleanly when `asked` receives a message.
+/// Starts the node's thread. The node shuts down cleanly when `shutdown` receives a message.
 pub(crate) fn start(
     cluster: &Options,
     node: Node,
     options: NodeOptions,
-    asked: oneshot::Receiver<()>,
+    shutdown: oneshot::Receiver<()>,
 ) -> io::Result<NodeThread> {
     match node {
         Node::Member(id) => {
             let config = member_config(cluster, id);
-            NodeThread::start(options, |host| Box::pin(run_member(host, config, asked)))
+            NodeThread::start(options, |host| Box::pin(run_member(host, config, shutdown)))
         }
         Node::Controller(id) => {
             let config = controller_config(cluster, id);
-            NodeThread::start(options, |host| Box::pin(run_controller(host, config, asked)))
+            NodeThread::start(options, |host| Box::pin(run_controller(host, config, shutdown)))
         }
         Node::Broker(id) => {
             let config = broker_config(cluster, id);
             NodeThread::start(options, |host| {
-                let stop = asked_to_end(host.started(), asked);
+                let stop = wait_for_shutdown(host.started(), shutdown);
                 Box::pin(broker::run_broker_until(host, config, stop))
             })
         }
@@ -60,7 +60,7 @@ fn member_config(cluster: &Options, id: u32) -> MemberConfig {
 
 fn controller_config(cluster: &Options, id: u32) -> BrokerConfig {
     let advertised = Address::new(Node::Controller(id).name(), CONTROLLER_PORT);
-    let id = broker::BEFORE_CONTROLLERS + id as i32;
+    let id = broker::CONTROLLER_ID_BASE + id as i32;
     BrokerConfig { id, port: CONTROLLER_PORT, advertised, ..broker_config(cluster, 1) }
 }
 
@@ -76,21 +76,21 @@ fn broker_config(cluster: &Options, id: i32) -> BrokerConfig {
         settings: cluster.settings.brokers().clone(),
         flaws: Flaws::NONE,
         data: LOG_DIR.into(),
-        restart: Some(RESTART),
+        restart: Some(REGISTRATION_RETRY_DELAY),
     }
 }
 
-/// Done when the node is asked to end. Who goes away without asking never asks.
-async fn asked_to_end(started: EventId, asked: oneshot::Receiver<()>) -> EventId {
-    match asked.await {
+/// Completes when a shutdown is requested, and never if the sender is dropped.
+async fn wait_for_shutdown(started: EventId, shutdown: oneshot::Receiver<()>) -> EventId {
+    match shutdown.await {
         Ok(()) => started,
         Err(_) => pending().await,
     }
 }
 
-/// A controller has nothing to hand over: when it is gone, the others elect another.
-async fn run_controller(host: Host, config: BrokerConfig, asked: oneshot::Receiver<()>) {
-    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(asked_to_end(host.started(), asked));
+/// A controller exits without a handover: the others elect a new leader.
+async fn run_controller(host: Host, config: BrokerConfig, shutdown: oneshot::Receiver<()>) {
+    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(wait_for_shutdown(host.started(), shutdown));
     tokio::select! {
         biased;
         cause = stop => host.exit(cause),
@@ -98,9 +98,9 @@ async fn run_controller(host: Host, config: BrokerConfig, asked: oneshot::Receiv
     }
 }
 
-/// A member has nothing to hand over: each of its transactions is durable already.
-async fn run_member(host: Host, config: MemberConfig, asked: oneshot::Receiver<()>) {
-    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(asked_to_end(host.started(), asked));
+/// A ZooKeeper node exits without a handover: its transactions are already durable.
+async fn run_member(host: Host, config: MemberConfig, shutdown: oneshot::Receiver<()>) {
+    let stop: std::pin::Pin<Box<dyn Future<Output = EventId>>> = Box::pin(wait_for_shutdown(host.started(), shutdown));
     tokio::select! {
         biased;
         cause = stop => host.exit(cause),

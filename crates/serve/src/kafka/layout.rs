@@ -1,4 +1,4 @@
-//! Where each node listens, and under which name the others reach it.
+//! Assigns each node of a Kafka cluster its ports, and the address at which others reach it.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, TcpListener};
@@ -8,42 +8,42 @@ use host::real::Addresses;
 use trace::Name;
 
 use crate::node::find;
-use crate::ports::{cannot_listen, fixed, free, is_host, refuse_shared};
+use crate::ports::{check_distinct_ports, fixed_port, is_host, listen_error, pick_free_port};
 use crate::{Node, ServeError};
 
-/// The port that brokers know themselves by, whichever socket is behind it.
+/// The logical port of every broker. [`Layout`] maps it to a real socket.
 pub const KAFKA_PORT: u16 = 9092;
-/// The port that members serve clients on, likewise.
+/// The logical client port of every ZooKeeper node.
 pub const ZOOKEEPER_PORT: u16 = 2181;
-/// The port that controllers listen on, likewise.
+/// The logical port of every KRaft controller.
 pub const CONTROLLER_PORT: u16 = 9093;
 const QUORUM_PORT: u16 = 2888;
 const ELECTION_PORT: u16 = 3888;
 
-/// Most brokers: more threads than any laptop wants.
-const MOST_BROKERS: u32 = 32;
-const MOST_MEMBERS: u32 = 7;
-/// How many members or controllers there may be, in words.
-const ODD: &str = "must be 1, 3, 5 or 7; an even number adds no fault tolerance";
+/// Each broker takes a thread; more would overload a laptop.
+const MAX_BROKERS: u32 = 32;
+const MAX_METADATA_NODES: u32 = 7;
+/// The error text for an invalid number of ZooKeeper nodes or controllers.
+const QUORUM_SIZE_RULE: &str = "must be 1, 3, 5 or 7; an even number adds no fault tolerance";
 
-/// What is asked of a layout.
+/// The node counts and addresses from which a [`Layout`] is built.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Wishes {
-    /// How many brokers.
+pub struct LayoutOptions {
+    /// The number of brokers, from 1 to 32.
     pub brokers: u32,
-    /// How many members of the ensemble.
+    /// The number of ZooKeeper nodes: 1, 3, 5 or 7.
     pub zookeepers: u32,
-    /// The first broker's port; the others' follow. 0 picks free ones.
+    /// The first broker's port; the other brokers use the following ports. 0 picks free ports.
     pub port: u16,
-    /// The first member's client port; the others' follow. 0 picks free ones.
+    /// The first ZooKeeper node's client port; the others use the following ports. 0 picks free ports.
     pub zookeeper_port: u16,
-    /// The address that everything listens on.
+    /// The address that all nodes listen on.
     pub bind: IpAddr,
-    /// The host that clients are told; by default the address itself.
+    /// The host advertised to clients. Defaults to `bind`.
     pub advertise: Option<String>,
 }
 
-/// Where all nodes of a cluster are. The same wishes give the same layout in every process, unless ports are picked.
+/// The addresses of all nodes of a cluster. The same options give the same layout in every process, unless a port is 0.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Layout {
     bind: IpAddr,
@@ -52,74 +52,86 @@ pub struct Layout {
     members: u32,
     controllers: u32,
     ephemeral: bool,
-    /// Each node's ports, as it knows them, and the sockets behind.
+    /// Maps a node and one of its logical ports to the real socket.
     sockets: BTreeMap<(Node, u16), SocketAddr>,
 }
 
 impl Layout {
-    /// Broker N has `port + N - 1`. Member N serves clients on `zookeeper_port + N - 1`, followers 707 above (2888 where
-    /// clients have 2181) and votes 1707 above (3888).
+    /// Builds the layout of a ZooKeeper cluster. Broker N listens on `port + N - 1`. ZooKeeper node N has the client
+    /// port `zookeeper_port + N - 1`; its quorum port is 707 higher (2888 for 2181) and its election port 1707 higher
+    /// (3888).
     ///
     /// # Errors
-    /// If there cannot be so many nodes or such ports, or clients cannot be told where to connect.
-    pub fn new(wishes: &Wishes) -> Result<Layout, ServeError> {
-        Layout::of(wishes, wishes.zookeepers, 0, 0)
+    /// If a node count or a port is invalid, or there is no valid host to advertise.
+    pub fn new(options: &LayoutOptions) -> Result<Layout, ServeError> {
+        Layout::build(options, options.zookeepers, 0, 0)
     }
 
-    /// A cluster without ZooKeeper: the wished ensemble is left out. KRaft's controller N has `controller_port + N - 1`;
-    /// 0 picks free ports.
+    /// Builds the layout of a KRaft cluster, ignoring the ZooKeeper options. Controller N listens on `controller_port +
+    /// N - 1`; 0 picks free ports.
     ///
     /// # Errors
     /// As [`Layout::new`].
-    pub fn with_controllers(wishes: &Wishes, controllers: u32, controller_port: u16) -> Result<Layout, ServeError> {
+    pub fn with_controllers(
+        options: &LayoutOptions,
+        controllers: u32,
+        controller_port: u16,
+    ) -> Result<Layout, ServeError> {
         if controllers == 0 {
-            return Err(ServeError::Size { what: "controllers", wanted: 0, allowed: ODD });
+            return Err(ServeError::Size { what: "controllers", wanted: 0, allowed: QUORUM_SIZE_RULE });
         }
-        Layout::of(wishes, 0, controllers, controller_port)
+        Layout::build(options, 0, controllers, controller_port)
     }
 
-    fn of(wishes: &Wishes, zookeepers: u32, controllers: u32, controller_port: u16) -> Result<Layout, ServeError> {
-        let Wishes { brokers, port, zookeeper_port, bind, .. } = *wishes;
+    fn build(
+        options: &LayoutOptions,
+        zookeepers: u32,
+        controllers: u32,
+        controller_port: u16,
+    ) -> Result<Layout, ServeError> {
+        let LayoutOptions { brokers, port, zookeeper_port, bind, .. } = *options;
         let size = |what, wanted, allowed| ServeError::Size { what, wanted, allowed };
-        if !(1..=MOST_BROKERS).contains(&brokers) {
+        if !(1..=MAX_BROKERS).contains(&brokers) {
             return Err(size("brokers", brokers, "must be 1 to 32"));
         }
-        let (what, keepers) = if controllers > 0 { ("controllers", controllers) } else { ("zookeepers", zookeepers) };
-        if !(1..=MOST_MEMBERS).contains(&keepers) || keepers % 2 == 0 {
-            return Err(size(what, keepers, ODD));
+        let (what, metadata_nodes) =
+            if controllers > 0 { ("controllers", controllers) } else { ("zookeepers", zookeepers) };
+        if !(1..=MAX_METADATA_NODES).contains(&metadata_nodes) || metadata_nodes % 2 == 0 {
+            return Err(size(what, metadata_nodes, QUORUM_SIZE_RULE));
         }
-        let advertise = match &wishes.advertise {
+        let advertise = match &options.advertise {
             Some(host) if is_host(host) => host.clone(),
             Some(other) => return Err(ServeError::Advertised(other.clone())),
             None if bind.is_unspecified() => return Err(ServeError::Unadvertised(bind)),
             None => bind.to_string(),
         };
-        let mut wanted = Vec::new();
+        let mut listeners = Vec::new();
         for id in 1..=brokers {
-            wanted.push((Node::Broker(id as i32), KAFKA_PORT, port, id - 1));
+            listeners.push((Node::Broker(id as i32), KAFKA_PORT, port, id - 1));
         }
         for id in 1..=controllers {
-            wanted.push((Node::Controller(id), CONTROLLER_PORT, controller_port, id - 1));
+            listeners.push((Node::Controller(id), CONTROLLER_PORT, controller_port, id - 1));
         }
         for id in 1..=zookeepers {
-            for known in [ZOOKEEPER_PORT, QUORUM_PORT, ELECTION_PORT] {
-                let offset = id - 1 + u32::from(known - ZOOKEEPER_PORT);
-                wanted.push((Node::Member(id), known, zookeeper_port, offset));
+            for logical_port in [ZOOKEEPER_PORT, QUORUM_PORT, ELECTION_PORT] {
+                let offset = id - 1 + u32::from(logical_port - ZOOKEEPER_PORT);
+                listeners.push((Node::Member(id), logical_port, zookeeper_port, offset));
             }
         }
-        let mut held = Vec::new(); // so that no free port is picked twice
+        let mut held = Vec::new(); // kept open, so that no free port is picked twice
         let mut sockets = BTreeMap::new();
-        for (node, known, base, offset) in wanted {
-            let socket = if base == 0 { free(node, bind, &mut held)? } else { fixed(node, bind, base, offset)? };
-            sockets.insert((node, known), socket);
+        for (node, logical_port, base, offset) in listeners {
+            let socket =
+                if base == 0 { pick_free_port(node, bind, &mut held)? } else { fixed_port(node, bind, base, offset)? };
+            sockets.insert((node, logical_port), socket);
         }
-        refuse_shared(&sockets)?;
-        let keepers_port = if controllers > 0 { controller_port } else { zookeeper_port };
-        let ephemeral = port == 0 || keepers_port == 0;
+        check_distinct_ports(&sockets)?;
+        let metadata_port = if controllers > 0 { controller_port } else { zookeeper_port };
+        let ephemeral = port == 0 || metadata_port == 0;
         Ok(Layout { bind, advertise, brokers, members: zookeepers, controllers, ephemeral, sockets })
     }
 
-    /// All nodes, those that keep the metadata first: the order to start them in.
+    /// All nodes in start order: ZooKeeper nodes or controllers first, then brokers.
     pub fn nodes(&self) -> Vec<Node> {
         let members = (1..=self.members).map(Node::Member);
         members
@@ -128,54 +140,54 @@ impl Layout {
             .collect()
     }
 
-    /// The node of this name, for a process that runs it alone.
+    /// Looks up the node for a process that runs only that node (`--node`).
     ///
     /// # Errors
-    /// If there is none, or its ports were picked, which other processes cannot know.
-    pub fn alone(&self, name: &str) -> Result<Node, ServeError> {
+    /// If there is no such node, or the layout has picked free ports, which other processes cannot know.
+    pub fn standalone_node(&self, name: &str) -> Result<Node, ServeError> {
         let node = find(&self.nodes(), name)?;
         if self.ephemeral { Err(ServeError::EphemeralNode) } else { Ok(node) }
     }
 
-    /// Whether these nodes' ports can be listened on.
+    /// Checks that the ports of these nodes can be bound.
     ///
     /// # Errors
-    /// Which cannot, and why.
+    /// For the first port that cannot be bound.
     pub fn check(&self, nodes: &[Node]) -> Result<(), ServeError> {
         let sockets = self.sockets.iter().filter(|((node, _), _)| nodes.contains(node));
         for ((node, _), socket) in sockets {
-            TcpListener::bind(socket).map_err(|source| cannot_listen(*node, *socket, source))?;
+            TcpListener::bind(socket).map_err(|source| listen_error(*node, *socket, source))?;
         }
         Ok(())
     }
 
-    /// How many brokers there are.
+    /// The number of brokers.
     pub fn brokers(&self) -> u32 {
         self.brokers
     }
 
-    /// The members' ids and nodes.
+    /// The names of the ZooKeeper nodes, by id.
     pub fn members(&self) -> BTreeMap<u32, Name> {
         (1..=self.members).map(|id| (id, Node::Member(id).name())).collect()
     }
 
-    /// KRaft's controllers by their ids, as other nodes know them.
+    /// The logical addresses of the KRaft controllers, by node id.
     pub fn controllers(&self) -> BTreeMap<i32, Address> {
-        let one = |id: u32| Address::new(Node::Controller(id).name(), CONTROLLER_PORT);
-        (1..=self.controllers).map(|id| (broker::BEFORE_CONTROLLERS + id as i32, one(id))).collect()
+        let address = |id: u32| Address::new(Node::Controller(id).name(), CONTROLLER_PORT);
+        (1..=self.controllers).map(|id| (broker::CONTROLLER_ID_BASE + id as i32, address(id))).collect()
     }
 
     /// The socket that a node serves its clients on.
     pub fn client_socket(&self, node: Node) -> SocketAddr {
-        let known = match node {
+        let logical_port = match node {
             Node::Broker(_) => KAFKA_PORT,
             Node::Controller(_) => CONTROLLER_PORT,
             Node::Member(_) => ZOOKEEPER_PORT,
         };
-        self.sockets[&(node, known)]
+        self.sockets[&(node, logical_port)]
     }
 
-    /// What clients are told of a broker: the bound address, or what stands for it.
+    /// The address that a broker advertises to clients.
     pub fn advertised(&self, broker: i32) -> Address {
         Address::new(self.advertise.as_str(), self.client_socket(Node::Broker(broker)).port())
     }
@@ -190,26 +202,30 @@ impl Layout {
         self.join((1..=self.members).map(Node::Member))
     }
 
-    /// Where KRaft's controllers are, as in `bootstrap.controllers`; empty in a ZooKeeper cluster.
+    /// Kafka's `bootstrap.controllers`; empty in a ZooKeeper cluster.
     pub fn bootstrap_controllers(&self) -> String {
         self.join((1..=self.controllers).map(Node::Controller))
     }
 
     fn join(&self, nodes: impl Iterator<Item = Node>) -> String {
         let host = if self.advertise.contains(':') { format!("[{}]", self.advertise) } else { self.advertise.clone() };
-        let one = |node| format!("{host}:{}", self.client_socket(node).port());
-        nodes.map(one).collect::<Vec<_>>().join(",")
+        let address = |node| format!("{host}:{}", self.client_socket(node).port());
+        nodes.map(address).collect::<Vec<_>>().join(",")
     }
 
-    /// The sockets as the nodes' hosts want them.
+    /// Maps the logical addresses of all nodes to real sockets, for their hosts.
     pub fn addresses(&self) -> Addresses {
-        self.sockets.iter().map(|((node, known), socket)| (Address::new(node.name(), *known), *socket)).collect()
+        self.sockets
+            .iter()
+            .map(|((node, logical_port), socket)| (Address::new(node.name(), *logical_port), *socket))
+            .collect()
     }
 
-    /// The same for what clients are told: brokers hear of each other by it too, and may not be able to look it up.
+    /// Maps the advertised addresses to real sockets. Brokers also reach each other by these addresses, and may be
+    /// unable to resolve them.
     pub fn aliases(&self) -> Addresses {
-        let one = |id| (self.advertised(id), self.client_socket(Node::Broker(id)));
-        (1..=self.brokers as i32).map(one).collect()
+        let address = |id| (self.advertised(id), self.client_socket(Node::Broker(id)));
+        (1..=self.brokers as i32).map(address).collect()
     }
 }
 
@@ -219,8 +235,8 @@ mod tests {
 
     use super::*;
 
-    fn wishes() -> Wishes {
-        Wishes {
+    fn options() -> LayoutOptions {
+        LayoutOptions {
             brokers: 3,
             zookeepers: 3,
             port: 9092,
@@ -230,13 +246,13 @@ mod tests {
         }
     }
 
-    fn refused(wishes: &Wishes) -> String {
-        Layout::new(wishes).unwrap_err().to_string()
+    fn error_for(options: &LayoutOptions) -> String {
+        Layout::new(options).unwrap_err().to_string()
     }
 
     #[test]
-    fn nodes_listen_on_neighbouring_ports() {
-        let layout = Layout::new(&wishes()).unwrap();
+    fn nodes_listen_on_consecutive_ports() {
+        let layout = Layout::new(&options()).unwrap();
         assert_eq!(layout.bootstrap(), "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094");
         assert_eq!(layout.zookeeper(), "127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183");
         assert_eq!(layout.advertised(2), Address::new("127.0.0.1", 9093));
@@ -248,47 +264,52 @@ mod tests {
     }
 
     #[test]
-    fn with_controllers_there_is_no_ensemble() {
-        let layout = Layout::with_controllers(&wishes(), 3, 9192).unwrap();
+    fn a_kraft_layout_has_no_zookeeper_nodes() {
+        let layout = Layout::with_controllers(&options(), 3, 9192).unwrap();
         assert_eq!(layout.bootstrap_controllers(), "127.0.0.1:9192,127.0.0.1:9193,127.0.0.1:9194");
         assert_eq!(layout.zookeeper(), "");
         let names: Vec<String> = layout.nodes().iter().map(Node::to_string).collect();
         assert_eq!(names[..4], ["controller-1", "controller-2", "controller-3", "broker-1"]);
-        let even = Layout::with_controllers(&wishes(), 2, 9192).unwrap_err().to_string();
+        let even = Layout::with_controllers(&options(), 2, 9192).unwrap_err().to_string();
         assert!(even.starts_with("--controllers 2: must be 1, 3, 5 or 7"), "{even}");
     }
 
     #[test]
-    fn free_ports_are_picked_once_and_for_one_process() {
-        let layout = Layout::new(&Wishes { port: 0, zookeeper_port: 0, ..wishes() }).unwrap();
+    fn picked_ports_are_distinct_and_rule_out_a_standalone_node() {
+        let layout = Layout::new(&LayoutOptions { port: 0, zookeeper_port: 0, ..options() }).unwrap();
         let ports: BTreeSet<u16> = layout.addresses().values().map(SocketAddr::port).collect();
         assert_eq!(ports.len(), 12);
-        assert!(matches!(layout.alone("broker-2"), Err(ServeError::EphemeralNode)));
+        assert!(matches!(layout.standalone_node("broker-2"), Err(ServeError::EphemeralNode)));
     }
 
     #[test]
-    fn what_cannot_be_is_refused_with_what_can() {
-        assert_eq!(refused(&Wishes { brokers: 0, ..wishes() }), "--brokers 0: must be 1 to 32");
-        assert!(refused(&Wishes { zookeepers: 2, ..wishes() }).starts_with("--zookeepers 2: must be 1, 3, 5 or 7"));
-        assert!(refused(&Wishes { port: 65_534, ..wishes() }).contains("broker-3 would listen on port 65536"));
-        assert!(refused(&Wishes { port: 2183, ..wishes() }).contains("both listen on port 2183"));
-        let everywhere = Wishes { bind: IpAddr::from([0, 0, 0, 0]), ..wishes() };
-        assert!(refused(&everywhere).contains("--advertise"));
-        let named = Layout::new(&Wishes { advertise: Some("kafka.example".into()), ..everywhere }).unwrap();
+    fn invalid_options_are_rejected_with_the_valid_values() {
+        assert_eq!(error_for(&LayoutOptions { brokers: 0, ..options() }), "--brokers 0: must be 1 to 32");
+        assert!(
+            error_for(&LayoutOptions { zookeepers: 2, ..options() })
+                .starts_with("--zookeepers 2: must be 1, 3, 5 or 7")
+        );
+        assert!(
+            error_for(&LayoutOptions { port: 65_534, ..options() }).contains("broker-3 would listen on port 65536")
+        );
+        assert!(error_for(&LayoutOptions { port: 2183, ..options() }).contains("both listen on port 2183"));
+        let everywhere = LayoutOptions { bind: IpAddr::from([0, 0, 0, 0]), ..options() };
+        assert!(error_for(&everywhere).contains("--advertise"));
+        let named = Layout::new(&LayoutOptions { advertise: Some("kafka.example".into()), ..everywhere }).unwrap();
         assert_eq!(named.advertised(1), Address::new("kafka.example", 9092));
         assert_eq!(named.aliases()[&named.advertised(2)], named.client_socket(Node::Broker(2)));
-        let with_port = refused(&Wishes { advertise: Some("localhost:9092".into()), ..wishes() });
+        let with_port = error_for(&LayoutOptions { advertise: Some("localhost:9092".into()), ..options() });
         assert!(with_port.contains("localhost:9092") && with_port.contains("--port"), "{with_port}");
-        let unknown = Layout::new(&wishes()).unwrap().alone("broker-4").unwrap_err().to_string();
+        let unknown = Layout::new(&options()).unwrap().standalone_node("broker-4").unwrap_err().to_string();
         assert!(unknown.contains("`broker-4`") && unknown.contains("broker-3"), "{unknown}");
     }
 
     #[test]
-    fn a_port_in_use_is_named_with_its_node() {
+    fn the_error_for_a_port_in_use_names_the_port_and_node() {
         let taken = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = taken.local_addr().unwrap().port();
-        let wishes = Wishes { brokers: 1, zookeepers: 1, port, zookeeper_port: 0, ..wishes() };
-        let layout = Layout::new(&wishes).unwrap();
+        let options = LayoutOptions { brokers: 1, zookeepers: 1, port, zookeeper_port: 0, ..options() };
+        let layout = Layout::new(&options).unwrap();
         let error = layout.check(&layout.nodes()).unwrap_err().to_string();
         assert!(error.starts_with(&format!("broker-1 cannot listen on 127.0.0.1:{port}: ")), "{error}");
         assert!(error.ends_with("change --port or --zookeeper-port"), "{error}");

@@ -8,6 +8,6 @@ mod layout;
 pub(crate) mod probe;
 mod settings;
 
-pub use event_formatter::Journal;
-pub use layout::{KAFKA_PORT, Layout, Wishes, ZOOKEEPER_PORT};
+pub use event_formatter::EventFormatter;
+pub use layout::{KAFKA_PORT, Layout, LayoutOptions, ZOOKEEPER_PORT};
 pub use settings::ClusterSettings;

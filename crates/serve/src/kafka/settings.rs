@@ -1,4 +1,4 @@
-//! The settings that `--set` takes: a broker's by Kafka's names, those of its listener too, and the ensemble's three.
+//! Parses the settings of `--set`: broker and listener settings under Kafka's names, and three ZooKeeper settings.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use zookeeper::MemberConfig;
 
 use crate::ServeError;
 
-/// The settings of all brokers and members.
+/// The settings of all brokers and ZooKeeper nodes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ClusterSettings {
     brokers: BTreeMap<String, String>,
@@ -19,24 +19,24 @@ pub struct ClusterSettings {
     sync_limit: Option<u32>,
 }
 
-/// As good as: a hundred years.
+/// A timeout that never expires in practice: a hundred years.
 const NEVER: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
-/// Those of the ensemble and of a broker's listener.
-const OTHERS: [&str; 5] = ["tickTime", "initLimit", "syncLimit", "max.connections", "connections.max.idle.ms"];
+/// The settings of ZooKeeper and of a broker's listener, which [`Settings`] does not cover.
+const OTHER_NAMES: [&str; 5] = ["tickTime", "initLimit", "syncLimit", "max.connections", "connections.max.idle.ms"];
 
 impl ClusterSettings {
     /// Whether there is a setting of this name.
     pub fn has(name: &str) -> bool {
-        OTHERS.contains(&name) || Settings::NAMES.contains(&name)
+        OTHER_NAMES.contains(&name) || Settings::NAMES.contains(&name)
     }
 
-    /// Reads `NAME=VALUE` each. What is not given has Kafka's default, except what a small cluster wants otherwise:
-    /// the brokers' own topics have no more replicas than there are brokers, and the last broker to stop does not wait
-    /// 5 s (`controlled.shutdown.retry.backoff.ms`) for others that could take its partitions.
+    /// Parses `NAME=VALUE` arguments. Other settings have Kafka's defaults, with two exceptions for small clusters:
+    /// internal topics have no more replicas than there are brokers, and the last broker to stop does not wait 5 s
+    /// (`controlled.shutdown.retry.backoff.ms`) for others to take its partitions.
     ///
     /// # Errors
-    /// Which setting cannot be used, and why.
+    /// If a setting is malformed or unknown, or has an invalid value.
     pub fn parse(brokers: u32, given: &[String]) -> Result<ClusterSettings, ServeError> {
         let mut settings = ClusterSettings::default();
         settings.brokers.insert("offsets.topic.replication.factor".into(), brokers.min(3).to_string());
@@ -44,14 +44,14 @@ impl ClusterSettings {
         settings.brokers.insert("transaction.state.log.min.isr".into(), brokers.min(2).to_string());
         settings.brokers.insert("controlled.shutdown.retry.backoff.ms".into(), "200".into());
         for given in given {
-            let refused = |reason: String| ServeError::Setting { given: scenario::hide_secrets(given).into(), reason };
-            let wanted = || refused("must be NAME=VALUE, such as log.flush.interval.messages=1".into());
-            let (name, value) = given.split_once('=').ok_or_else(wanted)?;
+            let invalid = |reason: String| ServeError::Setting { given: scenario::hide_secrets(given).into(), reason };
+            let malformed = || invalid("must be NAME=VALUE, such as log.flush.interval.messages=1".into());
+            let (name, value) = given.split_once('=').ok_or_else(malformed)?;
             let (name, value) = (name.trim(), value.trim());
-            let refuse_number = |least: i64| refused(format!("`{value}` is not a whole number from {least} on"));
-            let number = |least: u32| match value.parse::<u32>() {
-                Ok(number) if number >= least => Ok(Some(number)),
-                _ => Err(refuse_number(i64::from(least))),
+            let invalid_number = |minimum: i64| invalid(format!("`{value}` is not a whole number from {minimum} on"));
+            let number = |minimum: u32| match value.parse::<u32>() {
+                Ok(number) if number >= minimum => Ok(Some(number)),
+                _ => Err(invalid_number(i64::from(minimum))),
             };
             match name {
                 "tickTime" => settings.tick_time_ms = number(2)?,
@@ -59,20 +59,20 @@ impl ClusterSettings {
                 "syncLimit" => settings.sync_limit = number(1)?,
                 "max.connections" => settings.limits.connections = number(1)?.unwrap_or(u32::MAX) as usize,
                 "connections.max.idle.ms" => {
-                    let milliseconds = value.parse::<i64>().map_err(|_| refuse_number(-1))?;
+                    let milliseconds = value.parse::<i64>().map_err(|_| invalid_number(-1))?;
                     settings.limits.idle = u64::try_from(milliseconds).map_or(NEVER, Duration::from_millis).min(NEVER);
                 }
                 _ => {
-                    let alone = BTreeMap::from([(name.to_owned(), value.to_owned())]);
-                    Settings::parse(&alone).map_err(|error| refused(error.to_string()))?;
-                    settings.brokers.extend(alone);
+                    let single = BTreeMap::from([(name.to_owned(), value.to_owned())]);
+                    Settings::parse(&single).map_err(|error| invalid(error.to_string()))?;
+                    settings.brokers.extend(single);
                 }
             }
         }
         Ok(settings)
     }
 
-    /// Brokers of a KRaft cluster behave like Kafka 4.1, unless they were told otherwise.
+    /// Adapts the settings to a KRaft cluster: `inter.broker.protocol.version` defaults to 4.1.
     pub fn with_controllers(mut self) -> ClusterSettings {
         self.brokers.entry("inter.broker.protocol.version".into()).or_insert_with(|| "4.1".into());
         self
@@ -87,7 +87,7 @@ impl ClusterSettings {
         Settings::parse(&self.brokers).map_or(0, |settings| settings.log_dirs.len()).max(1)
     }
 
-    /// What those who connect to a broker are allowed.
+    /// The connection limits of a broker's listener.
     pub(crate) fn limits(&self) -> Limits {
         self.limits
     }
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn brokers_and_members_have_settings_of_their_own() {
+    fn broker_and_zookeeper_settings_are_kept_apart() {
         let settings = parse(&["tickTime=500", "log.flush.interval.messages=1"]).unwrap();
         assert_eq!(settings.tick_time_ms, Some(500));
         assert_eq!(settings.limits, Limits::default());
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn the_listeners_limits_have_kafkas_names() {
+    fn kafka_listener_settings_set_the_connection_limits() {
         let settings = parse(&["max.connections=2", "connections.max.idle.ms=-1"]).unwrap();
         assert_eq!(settings.limits, Limits { connections: 2, idle: NEVER });
     }
@@ -129,15 +129,15 @@ mod tests {
     }
 
     #[test]
-    fn a_setting_that_cannot_be_used_is_named() {
-        for (given, why) in [
+    fn the_error_for_an_invalid_setting_names_it() {
+        for (given, reason) in [
             ("log.flush", "must be NAME=VALUE"),
             ("log.flush=1", "unknown setting `log.flush`"),
             ("min.insync.replicas=none", "not a whole number"),
             ("tickTime=1", "not a whole number from 2 on"),
         ] {
             let error = parse(&[given]).unwrap_err();
-            assert!(error.starts_with(&format!("--set {given}: ")) && error.contains(why), "{error}");
+            assert!(error.starts_with(&format!("--set {given}: ")) && error.contains(reason), "{error}");
         }
     }
 }

@@ -1,6 +1,6 @@
-//! The cluster on real sockets and files, judged from outside.
+//! Black-box tests of the cluster on real sockets and files.
 
-// Clients and files of the real world.
+// These tests use real sockets, files and clocks.
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)]
 
 mod kafka;

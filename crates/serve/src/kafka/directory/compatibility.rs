@@ -5,7 +5,7 @@
 
 use super::LOG_DIR;
 use super::contents::Contents;
-use super::manifest::{Kind, Manifest};
+use super::manifest::{Manifest, MetadataMode};
 use crate::Node;
 
 /// The cluster that the options describe.
@@ -18,10 +18,10 @@ pub(super) struct Requested<'a> {
     pub log_dirs: usize,
 }
 
-/// Returns the cluster that the directory holds; none if the directory is new.
+/// Returns the cluster that the directory holds, or `None` if the directory is new.
 ///
 /// # Errors
-/// The rest of a sentence that begins with the directory's path, and a line of help.
+/// The message that follows the directory's path, including a line of help.
 pub(super) fn check(
     manifest: Option<Manifest>,
     contents: &Contents,
@@ -30,7 +30,7 @@ pub(super) fn check(
     if let Some(node) = contents.foreign_nodes.first() {
         return Err(format!("holds `{node}`, which `odradek serve` did not write\nhelp: choose another --data"));
     }
-    let Some(stored) = recognise(manifest, contents, requested)? else {
+    let Some(stored) = detect_cluster(manifest, contents, requested)? else {
         return match contents.others.first() {
             Some(other) => Err(format!(
                 "is not empty and holds no cluster (it has `{}`)\nhelp: give --data a new or empty folder",
@@ -63,8 +63,8 @@ fn is_metadata(node: &Node) -> bool {
     !matches!(node, Node::Broker(_))
 }
 
-/// The stored cluster. The folders count beside the manifest, since an older release does not update the manifest.
-fn recognise(
+/// Detects the stored cluster from both the manifest and the folders, since older releases do not update the manifest.
+fn detect_cluster(
     manifest: Option<Manifest>,
     contents: &Contents,
     requested: Requested<'_>,
@@ -79,16 +79,19 @@ fn recognise(
         }
     }
     let declared = |kind| manifest.is_some_and(|manifest| manifest.kind == kind);
-    let kind = match (members > 0 || declared(Kind::ZooKeeper), controllers > 0 || declared(Kind::KRaft)) {
+    let kind = match (
+        members > 0 || declared(MetadataMode::ZooKeeper),
+        controllers > 0 || declared(MetadataMode::KRaft),
+    ) {
         (true, true) => {
             return Err("holds both a ZooKeeper and a KRaft cluster, and the brokers' logs can belong to only one\n\
                  help: move the folders of the other one (zk-N or controller-N) elsewhere, and remove odradek-data.json if it exists"
                 .to_owned());
         }
-        (true, false) => Kind::ZooKeeper,
-        (false, true) => Kind::KRaft,
-        (false, false) if contents.nodes.values().any(|folder| folder.has_metadata_log) => Kind::KRaft,
-        (false, false) if contents.nodes.values().any(|folder| folder.log_dirs > 0) => Kind::ZooKeeper,
+        (true, false) => MetadataMode::ZooKeeper,
+        (false, true) => MetadataMode::KRaft,
+        (false, false) if contents.nodes.values().any(|folder| folder.has_metadata_log) => MetadataMode::KRaft,
+        (false, false) if contents.nodes.values().any(|folder| folder.log_dirs > 0) => MetadataMode::ZooKeeper,
         (false, false) => return Ok(None),
     };
     if let Some(manifest) = manifest {
@@ -122,7 +125,7 @@ fn find_difference(stored: Manifest, log_dirs: usize, requested: Requested<'_>) 
 mod tests {
     use super::super::contents::NodeContents;
     use super::*;
-    use Kind::{KRaft, ZooKeeper};
+    use MetadataMode::{KRaft, ZooKeeper};
     use Node::{Broker, Controller, Member};
 
     fn contents(nodes: &[Node]) -> Contents {
@@ -192,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn folders_that_an_older_release_added_count_beside_the_manifest() {
+    fn folders_missing_from_the_manifest_count_as_part_of_the_cluster() {
         let cluster = Manifest::new(ZooKeeper, 1, 1);
         let problem = |nodes: &[Node]| check_whole(Some(cluster), &contents(nodes), cluster).unwrap_err();
         assert!(problem(&[Member(1), Broker(1), Broker(2)]).contains("--brokers 2"));

@@ -1,4 +1,5 @@
-//! Lists a data directory without changing it. Directories of older releases have no manifest and are known by this list alone.
+//! Lists a data directory without changing it. Directories of older releases have no manifest, and are recognised by
+//! this list alone.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,7 +10,7 @@ use super::manifest::MANIFEST;
 use crate::directory::{INCARNATION, LOCK};
 use crate::{Node, ServeError};
 
-/// Files that show the folder of a node of `serve --scenario`, which has neither a lock nor a count of starts.
+/// Files that identify a node's folder written by `serve --scenario`, which has no lock or incarnation file.
 const SCENARIO_FILES: [&str; 3] = ["zk", "metadata/quorum-state", "data/replication-offset-checkpoint"];
 /// Apache Kafka writes this file into every log directory; our brokers never do.
 const KAFKA_FILE: &str = "data/meta.properties";
@@ -32,7 +33,7 @@ pub(super) struct NodeContents {
     pub log_dirs: usize,
     /// Whether a log directory holds a partition.
     pub has_partitions: bool,
-    /// Whether it has a copy of KRaft's metadata log.
+    /// Whether the folder has a copy of KRaft's metadata log.
     pub has_metadata_log: bool,
 }
 
@@ -80,10 +81,10 @@ fn list(folder: &Path) -> Result<Vec<String>, ServeError> {
 /// Whether a path is an empty folder, or one that a node wrote.
 fn is_node_folder(path: &Path) -> Result<bool, ServeError> {
     let has = |file: &str| path.join(file).exists();
-    let is_of_scenario = || SCENARIO_FILES.into_iter().any(has) && !has(KAFKA_FILE);
+    let is_from_scenario = || SCENARIO_FILES.into_iter().any(has) && !has(KAFKA_FILE);
     let is_empty = || list(path).map(|names| names.iter().all(|name| name == "lost+found"));
-    // Emptiness comes first: another process may be creating the lock right now.
-    Ok(path.is_dir() && (is_empty()? || has(LOCK) || has(INCARNATION) || is_of_scenario()))
+    // Check for emptiness first: another process may be creating the lock right now.
+    Ok(path.is_dir() && (is_empty()? || has(LOCK) || has(INCARNATION) || is_from_scenario()))
 }
 
 /// The node with exactly this name.

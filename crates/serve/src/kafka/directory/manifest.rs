@@ -1,4 +1,4 @@
-//! The manifest of a data directory: the version of its format, the kind of its cluster, and the numbers of nodes.
+//! Reads and writes the manifest of a data directory: the format version, the kind of cluster, and the node counts.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -14,37 +14,37 @@ pub(super) const MANIFEST: &str = "odradek-data.json";
 /// The newest format. Raise it when an older release would misread or damage the files of the nodes.
 const VERSION: u32 = 1;
 
-/// Where a cluster keeps its metadata.
+/// The system that stores a cluster's metadata.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Kind {
+pub(super) enum MetadataMode {
     ZooKeeper,
     KRaft,
 }
 
-impl Kind {
+impl MetadataMode {
     /// The option that sets the number of metadata nodes.
     pub(super) fn option(self) -> &'static str {
         match self {
-            Kind::ZooKeeper => "--zookeepers",
-            Kind::KRaft => "--controllers",
+            MetadataMode::ZooKeeper => "--zookeepers",
+            MetadataMode::KRaft => "--controllers",
         }
     }
 
     /// The name of a metadata node without its number.
     pub(super) fn node_prefix(self) -> &'static str {
         match self {
-            Kind::ZooKeeper => "zk",
-            Kind::KRaft => "controller",
+            MetadataMode::ZooKeeper => "zk",
+            MetadataMode::KRaft => "controller",
         }
     }
 }
 
-impl fmt::Display for Kind {
+impl fmt::Display for MetadataMode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Kind::ZooKeeper => "ZooKeeper",
-            Kind::KRaft => "KRaft",
+            MetadataMode::ZooKeeper => "ZooKeeper",
+            MetadataMode::KRaft => "KRaft",
         })
     }
 }
@@ -53,26 +53,26 @@ impl fmt::Display for Kind {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(super) struct Manifest {
     version: u32,
-    pub kind: Kind,
+    pub kind: MetadataMode,
     /// The number of ZooKeeper nodes or KRaft controllers.
     pub metadata_nodes: u32,
     pub brokers: u32,
 }
 
 impl Manifest {
-    pub(super) fn new(kind: Kind, metadata_nodes: u32, brokers: u32) -> Manifest {
+    pub(super) fn new(kind: MetadataMode, metadata_nodes: u32, brokers: u32) -> Manifest {
         Manifest { version: VERSION, kind, metadata_nodes, brokers }
     }
 
     /// The manifest of a cluster with this layout.
     pub(super) fn of(layout: &Layout) -> Manifest {
         match layout.controllers().len() {
-            0 => Manifest::new(Kind::ZooKeeper, layout.members().len() as u32, layout.brokers()),
-            controllers => Manifest::new(Kind::KRaft, controllers as u32, layout.brokers()),
+            0 => Manifest::new(MetadataMode::ZooKeeper, layout.members().len() as u32, layout.brokers()),
+            controllers => Manifest::new(MetadataMode::KRaft, controllers as u32, layout.brokers()),
         }
     }
 
-    /// Reads the manifest of the data directory `root`; none if there is no such file.
+    /// Reads the manifest of the data directory `root`. Returns `None` if there is no such file.
     pub(super) fn read(root: &Path) -> Result<Option<Manifest>, ServeError> {
         let path = root.join(MANIFEST);
         match fs::read(&path) {
@@ -83,7 +83,7 @@ impl Manifest {
     }
 
     fn parse(bytes: &[u8]) -> Result<Manifest, String> {
-        // Read by itself, since the other fields of a newer format are unknown.
+        // The version is read first, since the other fields of a newer format are unknown.
         #[derive(Deserialize)]
         struct Versioned {
             version: u32,
@@ -105,11 +105,11 @@ impl Manifest {
     pub(super) fn write(&self, root: &Path, replace: bool) -> io::Result<()> {
         // The name begins with a dot, so that a file left by a crash does not make the directory a foreign one.
         let create = |path: &Path| File::create_new(path);
-        let mut draft = tempfile::Builder::new().prefix(".odradek-data-").make_in(root, create)?;
-        writeln!(draft, "{}", serde_json::to_string(self).expect("plain data becomes JSON"))?;
-        draft.as_file().sync_all()?;
+        let mut temporary = tempfile::Builder::new().prefix(".odradek-data-").make_in(root, create)?;
+        writeln!(temporary, "{}", serde_json::to_string(self).expect("the manifest serializes to JSON"))?;
+        temporary.as_file().sync_all()?;
         let path = root.join(MANIFEST);
-        let persisted = if replace { draft.persist(path) } else { draft.persist_noclobber(path) };
+        let persisted = if replace { temporary.persist(path) } else { temporary.persist_noclobber(path) };
         persisted.map_err(|failed| failed.error)?;
         File::open(root)?.sync_all()
     }
@@ -124,7 +124,7 @@ mod tests {
     #[test]
     fn a_manifest_is_replaced_only_on_request() {
         let root = tempfile::tempdir().unwrap();
-        let (first, second) = (Manifest::new(Kind::KRaft, 3, 2), Manifest::new(Kind::ZooKeeper, 1, 1));
+        let (first, second) = (Manifest::new(MetadataMode::KRaft, 3, 2), Manifest::new(MetadataMode::ZooKeeper, 1, 1));
         first.write(root.path(), false).unwrap();
         assert_eq!(second.write(root.path(), false).unwrap_err().kind(), io::ErrorKind::AlreadyExists);
         assert_eq!(fs::read_to_string(root.path().join(MANIFEST)).unwrap().trim(), STORED);

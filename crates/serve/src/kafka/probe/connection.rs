@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use wire::kafka::{MAXIMUM_FRAME, Request, RequestHeader, Response, decode_response, encode_request};
 
-/// For connecting, and for each read and write.
+/// Applies to connecting, and to each read and write.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) fn connect(socket: SocketAddr) -> io::Result<TcpStream> {

@@ -92,8 +92,8 @@ pub(super) fn fetch_view(call: Call<'_>, id: i32) -> Checked<View> {
 /// The check of a whole cluster, which is repeated until it passes.
 #[derive(Debug, Default)]
 pub(crate) struct ReadCheck {
-    /// The transactional ids that have had markers to write in every round since the coordinators loaded. Producers that are
-    /// running keep ending new transactions, and the check must not wait for those.
+    /// The transactional ids that have had markers to write in every round since the coordinators loaded. Running
+    /// producers keep ending new transactions, and the check must not wait for those.
     ending: Option<BTreeSet<String>>,
 }
 
@@ -105,7 +105,7 @@ impl ReadCheck {
             check_no_logs(call, views)?;
         }
         let high_watermarks = list_ends(call, partitions, READ_UNCOMMITTED)?;
-        // Only now: a coordinator begins to load when its broker becomes the leader.
+        // Checked after the leaders, because a coordinator starts loading when its broker becomes the leader.
         self.check_coordinators(call, views)?;
         let last_stable = list_ends(call, partitions, READ_COMMITTED)?;
         // An open transaction is no reason to wait: its producer may be waiting for "ready" to commit it.

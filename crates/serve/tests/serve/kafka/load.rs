@@ -1,4 +1,5 @@
-//! Our own clients on real hosts, each on a thread of its own: an administrator, a producer under way, a reader.
+//! Runs this project's clients on real hosts, each on its own thread: an admin client, a continuous producer and a
+//! reader.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,15 +13,15 @@ use host::{Address, Host, LocalBoxFuture};
 use tempfile::TempDir;
 use trace::{EventId, Name, Partition};
 
-/// Nothing here takes that long; a test that would wait longer fails.
+/// The timeout of every wait in these tests, far above the expected time.
 pub const DEADLINE: Duration = Duration::from_secs(120);
 pub const PARTITIONS: i32 = 3;
 
-/// Waits until `done`, looking again and again.
-pub fn until(what: &str, mut done: impl FnMut() -> bool) {
-    let begun = Instant::now();
+/// Polls `done` until it returns true. Panics after [`DEADLINE`].
+pub fn until(label: &str, mut done: impl FnMut() -> bool) {
+    let start = Instant::now();
     while !done() {
-        assert!(begun.elapsed() < DEADLINE, "{what}: not within {DEADLINE:?}");
+        assert!(start.elapsed() < DEADLINE, "{label}: not within {DEADLINE:?}");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
@@ -34,7 +35,7 @@ pub fn addresses(bootstrap: &str) -> Vec<Address> {
     bootstrap.split(',').map(one).collect()
 }
 
-/// A client that runs on a thread of its own until it has a result.
+/// A client that runs on its own thread until it has a result.
 pub struct Client<T> {
     thread: NodeThread,
     result: Receiver<T>,
@@ -78,7 +79,7 @@ pub fn create_topic(bootstrap: &str, topic: &'static str) {
     create_topic_with(bootstrap, topic, 3);
 }
 
-/// Creates a topic of three partitions with so many replicas.
+/// Creates a topic of three partitions with the given replication factor.
 pub fn create_topic_with(bootstrap: &str, topic: &'static str, replication: i16) {
     let servers = addresses(bootstrap);
     let created = Client::start("setup", move |host| {
@@ -111,10 +112,10 @@ pub fn is_in_sync(bootstrap: &str, topic: &'static str) -> bool {
     partitions.is_some_and(|partitions| partitions.values().all(|it| it.isr.len() == 3 && it.leader.is_some()))
 }
 
-/// A record as its producer knows it: who sent it, and under which number.
+/// Identifies a record by its producer's name and its sequence number.
 pub type Sent = (String, u64);
 
-/// A producer (acks=all, idempotent) that sends and sends.
+/// A producer (acks=all, idempotent) that sends continuously.
 pub struct Load {
     client: Client<Vec<Sent>>,
     stop: Arc<AtomicBool>,
@@ -154,13 +155,13 @@ impl Load {
         Load { client, stop, acked }
     }
 
-    /// Waits until so many records more are acknowledged.
+    /// Waits until `more` further records are acknowledged.
     pub fn wait_for(&self, more: usize) {
         let goal = self.acked.load(Ordering::Relaxed) + more;
         until("records are acknowledged", || self.acked.load(Ordering::Relaxed) >= goal);
     }
 
-    /// Ends it; returns what was acknowledged.
+    /// Stops the producer and returns the acknowledged records.
     pub fn finish(self) -> Vec<Sent> {
         self.stop.store(true, Ordering::Relaxed);
         self.client.result()
@@ -171,7 +172,7 @@ fn acknowledged(name: &str, delivery: &client::Delivery) -> Option<Sent> {
     matches!(delivery.outcome, Outcome::Acked { .. }).then(|| (name.to_owned(), delivery.sequence))
 }
 
-/// All records of a topic.
+/// Reads all records of a topic.
 pub fn read_topic(bootstrap: &str, topic: &'static str) -> Vec<Sent> {
     let servers = addresses(bootstrap);
     let reader = Client::start("reader", move |host| {
@@ -188,10 +189,10 @@ pub fn read_topic(bootstrap: &str, topic: &'static str) -> Vec<Sent> {
     reader.result()
 }
 
-/// Everything acknowledged is there, and nothing twice.
+/// Asserts that every acknowledged record was read, and no record twice.
 pub fn check_records(acknowledged: &[Sent], read: &[Sent]) {
-    let there: BTreeSet<&Sent> = read.iter().collect();
-    assert_eq!(there.len(), read.len(), "a record is there twice");
-    let lost: Vec<&Sent> = acknowledged.iter().filter(|sent| !there.contains(sent)).collect();
+    let distinct: BTreeSet<&Sent> = read.iter().collect();
+    assert_eq!(distinct.len(), read.len(), "a record is duplicated");
+    let lost: Vec<&Sent> = acknowledged.iter().filter(|sent| !distinct.contains(sent)).collect();
     assert!(lost.is_empty(), "{} of {} acknowledged records are lost: {lost:?}", lost.len(), acknowledged.len());
 }

@@ -1,4 +1,4 @@
-//! Whatever bytes come, they cost the connection that they came on and nothing else.
+//! Tests that malformed input closes only the connection on which it arrived.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -9,7 +9,7 @@ use wire::kafka::messages::ApiVersionsRequest;
 use wire::kafka::{Api, Request, RequestHeader, encode_request};
 
 use super::load::create_topic_with;
-use super::support::Served;
+use super::support::TestCluster;
 
 fn connect(socket: SocketAddr) -> TcpStream {
     let stream = TcpStream::connect(socket).unwrap();
@@ -18,11 +18,11 @@ fn connect(socket: SocketAddr) -> TcpStream {
     stream
 }
 
-/// Whether the other side has closed the connection, after whatever it had to say.
-fn closes(stream: &mut TcpStream) -> bool {
-    let mut answer = [0; 1024];
+/// Discards any response, and returns whether the peer then closed the connection.
+fn is_closed_by_peer(stream: &mut TcpStream) -> bool {
+    let mut response = [0; 1024];
     loop {
-        match stream.read(&mut answer) {
+        match stream.read(&mut response) {
             Ok(0) => return true,
             Ok(_) => {}
             Err(error) => return error.kind() == std::io::ErrorKind::ConnectionReset,
@@ -30,8 +30,8 @@ fn closes(stream: &mut TcpStream) -> bool {
     }
 }
 
-/// Whether a broker answers ApiVersions on this connection.
-fn answers(stream: &mut TcpStream) -> bool {
+/// Whether the broker responds to ApiVersions on this connection.
+fn responds(stream: &mut TcpStream) -> bool {
     let request: Request = ApiVersionsRequest::default().into();
     let frame = encode_request(&RequestHeader::new(Api::ApiVersions, 0, 7, None), &request).unwrap();
     let mut prefix = [0; 4];
@@ -55,12 +55,12 @@ fn request(api: i16, version: i16, body: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn a_hostile_frame_closes_one_connection_and_nothing_else() {
-    let mut served = Served::start(1, 1, &[]);
+fn a_malformed_frame_closes_only_its_connection() {
+    let mut served = TestCluster::start(1, 1, &[]);
     let socket = served.layout.client_socket(Node::Broker(1));
-    let mut honest = connect(socket);
-    assert!(answers(&mut honest));
-    let hostile: [(&str, Vec<u8>); 7] = [
+    let mut valid = connect(socket);
+    assert!(responds(&mut valid));
+    let malformed: [(&str, Vec<u8>); 7] = [
         ("text", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".to_vec()),
         ("a length of 2 GiB", [&0x7fff_ffff_u32.to_be_bytes()[..], &[0; 64]].concat()),
         ("a negative length", [&(-1_i32).to_be_bytes()[..], &[0; 64]].concat()),
@@ -69,26 +69,26 @@ fn a_hostile_frame_closes_one_connection_and_nothing_else() {
         ("Metadata with 2 billion topics", request(3, 1, &i32::MAX.to_be_bytes())),
         ("Metadata with a compact array of 2^32 topics", request(3, 12, &[0, 0xff, 0xff, 0xff, 0xff, 0x0f])),
     ];
-    for (what, bytes) in &hostile {
+    for (label, bytes) in &malformed {
         let mut stream = connect(socket);
         stream.write_all(bytes).unwrap();
-        assert!(closes(&mut stream), "{what}");
-        assert!(answers(&mut honest), "after {what}");
+        assert!(is_closed_by_peer(&mut stream), "{label}");
+        assert!(responds(&mut valid), "after {label}");
     }
-    served.check_alive();
-    served.end();
+    served.assert_alive();
+    served.shut_down();
 }
 
 #[test]
-fn half_a_frame_waits_for_its_rest_and_holds_nobody_up() {
-    let mut served = Served::start(1, 1, &[]);
+fn a_partial_frame_is_buffered_and_blocks_no_other_connection() {
+    let mut served = TestCluster::start(1, 1, &[]);
     let socket = served.layout.client_socket(Node::Broker(1));
     let frame = request(18, 0, &[]);
     let mut slow: Vec<TcpStream> = (0..frame.len()).map(|_| connect(socket)).collect();
     for (sent, stream) in slow.iter_mut().enumerate() {
         stream.write_all(&frame[..sent]).unwrap();
     }
-    assert!(answers(&mut connect(socket)));
+    assert!(responds(&mut connect(socket)));
     for (sent, stream) in slow.iter_mut().enumerate() {
         stream.write_all(&frame[sent..]).unwrap();
         stream.read_exact(&mut [0; 8]).unwrap();
@@ -97,34 +97,34 @@ fn half_a_frame_waits_for_its_rest_and_holds_nobody_up() {
     let mut halved = connect(socket);
     halved.write_all(&frame[..6]).unwrap();
     drop(halved);
-    assert!(answers(&mut connect(socket)));
-    served.check_alive();
-    served.end();
+    assert!(responds(&mut connect(socket)));
+    served.assert_alive();
+    served.shut_down();
 }
 
 #[test]
-fn no_body_under_any_header_ends_a_broker() {
-    let mut served = Served::start(1, 1, &[]);
+fn a_broker_survives_garbage_bodies_for_every_client_api() {
+    let mut served = TestCluster::start(1, 1, &[]);
     let socket = served.layout.client_socket(Node::Broker(1));
-    let fillings: [&[u8]; 4] = [&[0xff; 64], &[0x7f, 0xff, 0xff, 0xff].repeat(16), &[0x01; 64], &[0; 64]];
-    // Brokers believe each other, as in Kafka without authorization: what only brokers send is no client's to try.
-    let of_clients = (-1..70).filter(|key| !matches!(key, 4..=7));
-    for api in of_clients {
+    let bodies: [&[u8]; 4] = [&[0xff; 64], &[0x7f, 0xff, 0xff, 0xff].repeat(16), &[0x01; 64], &[0; 64]];
+    // Skip the inter-broker APIs: brokers trust these requests, as Kafka does without authorization.
+    let client_apis = (-1..70).filter(|key| !matches!(key, 4..=7));
+    for api in client_apis {
         for version in (0..14).chain([-1, i16::MAX]) {
-            for filling in fillings {
+            for body in bodies {
                 let mut stream = connect(socket);
-                let _ = stream.write_all(&request(api, version, filling)); // it may be closed already
+                let _ = stream.write_all(&request(api, version, body)); // the connection may be closed already
             }
         }
     }
-    assert!(answers(&mut connect(socket)));
-    served.check_alive();
-    served.end();
+    assert!(responds(&mut connect(socket)));
+    served.assert_alive();
+    served.shut_down();
 }
 
 #[test]
-fn the_ensemble_bears_hostile_bytes_on_all_its_ports() {
-    let mut served = Served::start(1, 3, &[]);
+fn the_ensemble_survives_garbage_on_all_its_ports() {
+    let mut served = TestCluster::start(1, 3, &[]);
     let ports: Vec<SocketAddr> = served.layout.addresses().into_values().collect();
     for socket in ports.iter().copied() {
         for bytes in
@@ -136,6 +136,6 @@ fn the_ensemble_bears_hostile_bytes_on_all_its_ports() {
         }
     }
     create_topic_with(&served.layout.bootstrap(), "after", 1);
-    served.check_alive();
-    served.end();
+    served.assert_alive();
+    served.shut_down();
 }

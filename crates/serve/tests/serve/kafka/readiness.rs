@@ -1,32 +1,32 @@
-//! When a restarted cluster is ready, and what the probe reports until then.
+//! Tests when a restarted cluster is ready, and the probe's reports until then.
 
 use std::fs;
 
 use client::{Producer, ProducerConfig, Record};
-use host::real::{Harm, Hit, LinkFault};
+use host::real::{LinkEffect, LinkFault, LinkSelector};
 use serve::{Node, Probe, Readiness};
 use trace::{EventId, Name};
 
 use super::load::{Client, DEADLINE, Load, addresses, check_records, create_topic_with, read_topic, until};
-use super::support::Served;
+use super::support::TestCluster;
 
 #[test]
 fn a_cluster_is_not_ready_while_a_high_watermark_is_behind_the_committed_records() {
-    let mut served = Served::start_kraft(2, &[]);
+    let mut served = TestCluster::start_kraft(2, &[]);
     let (bootstrap, nodes) = (served.layout.bootstrap(), served.layout.nodes());
     create_topic_with(&bootstrap, "orders", 2);
     let load = Load::start("load", &bootstrap, "orders");
     load.wait_for(30);
     let acknowledged = load.finish();
-    served.end();
-    // As after a kill before the first checkpoint.
+    served.shut_down();
+    // Imitates a kill before the first checkpoint.
     for broker in ["broker-1", "broker-2"] {
         fs::remove_file(served.data.path().join(broker).join("data/replication-offset-checkpoint")).unwrap();
     }
     // Both brokers register and know each other, but neither can fetch from the other.
     let (one, two) = (Node::Broker(1).name(), Node::Broker(2).name());
-    let hit = Hit::Links([(one, two), (two, one)].into());
-    served.cluster.harm_links(vec![LinkFault { fault: EventId::ROOT, hit, harm: Harm::Cut }]);
+    let hit = LinkSelector::Links([(one, two), (two, one)].into());
+    served.cluster.set_link_faults(vec![LinkFault { fault: EventId::ROOT, hit, harm: LinkEffect::Cut }]);
     nodes.iter().for_each(|node| served.cluster.start(*node).unwrap());
     let is_behind = |probe: &Probe| match probe.readiness() {
         Readiness::Waiting(reasons) => reasons.iter().any(|reason| reason.starts_with("orders/0: the high watermark")),
@@ -37,15 +37,15 @@ fn a_cluster_is_not_ready_while_a_high_watermark_is_behind_the_committed_records
     // A broker that is probed alone waits too, now that all others serve.
     let alone = Probe::start(&served.layout, &[Node::Broker(1)]);
     until("the partition is named", || is_behind(&alone));
-    served.cluster.harm_links(Vec::new());
+    served.cluster.set_link_faults(Vec::new());
     until("the cluster is ready", || whole.is_ready() && alone.is_ready());
     check_records(&acknowledged, &read_topic(&bootstrap, "orders"));
-    served.check_alive();
+    served.assert_alive();
 }
 
 #[test]
 fn an_open_transaction_is_a_warning_and_does_not_delay_ready() {
-    let served = Served::start_kraft(2, &["transaction.state.log.num.partitions=1"]);
+    let served = TestCluster::start_kraft(2, &["transaction.state.log.num.partitions=1"]);
     let bootstrap = served.layout.bootstrap();
     create_topic_with(&bootstrap, "orders", 2);
     let servers = addresses(&bootstrap);
@@ -62,10 +62,10 @@ fn an_open_transaction_is_a_warning_and_does_not_delay_ready() {
         })
     });
     producer.result();
-    let served = served.start_over();
+    let served = served.restart();
     let probe = Probe::start(&served.layout, &served.layout.nodes());
     until("the cluster is ready", || probe.is_ready());
-    let Readiness::Ready { warnings } = probe.readiness() else { unreachable!("it stays ready") };
+    let Readiness::Ready { warnings } = probe.readiness() else { unreachable!("a ready probe stays ready") };
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(warnings[0].starts_with("orders/1: an open transaction holds read_committed readers at offset 0 of 1"));
 }

@@ -1,19 +1,19 @@
-//! A cluster in this process, on ports that were free.
+//! Runs a test cluster in this process, on free ports.
 
 use std::net::IpAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use host::real::{End, SharedRecorder};
-use serve::{Cluster, ClusterSettings, DataDirectory, Ended, Layout, Node, Options, Probe, Wishes};
+use host::real::{NodeExit, SharedRecorder};
+use serve::{Cluster, ClusterSettings, DataDirectory, ExitedNode, Layout, LayoutOptions, Node, Options, Probe};
 use trace::{Event, EventKind, Mode};
 
 use super::load::{DEADLINE, until};
 
-/// Sessions of a few seconds, so that nobody waits long for the dead.
+/// Short sessions, so that killed nodes are detected within seconds.
 const SETTINGS: [&str; 2] = ["tickTime=1000", "zookeeper.session.timeout.ms=6000"];
 
-pub struct Served {
+pub struct TestCluster {
     pub cluster: Cluster,
     pub layout: Layout,
     pub data: DataDirectory,
@@ -22,23 +22,23 @@ pub struct Served {
     events: Vec<Event>,
 }
 
-impl Served {
+impl TestCluster {
     /// Starts a cluster and waits until it is ready.
-    pub fn start(brokers: u32, zookeepers: u32, settings: &[&str]) -> Served {
-        Served::start_with(Layout::new(&wishes(brokers, zookeepers)).unwrap(), parse(brokers, settings))
+    pub fn start(brokers: u32, zookeepers: u32, settings: &[&str]) -> TestCluster {
+        TestCluster::start_with(Layout::new(&layout_options(brokers, zookeepers)).unwrap(), parse(brokers, settings))
     }
 
     /// Starts a cluster with one KRaft controller and waits until it is ready.
-    pub fn start_kraft(brokers: u32, settings: &[&str]) -> Served {
-        let layout = Layout::with_controllers(&wishes(brokers, 0), 1, 0).unwrap();
-        Served::start_with(layout, parse(brokers, settings).with_controllers())
+    pub fn start_kraft(brokers: u32, settings: &[&str]) -> TestCluster {
+        let layout = Layout::with_controllers(&layout_options(brokers, 0), 1, 0).unwrap();
+        TestCluster::start_with(layout, parse(brokers, settings).with_controllers())
     }
 
-    fn start_with(layout: Layout, settings: ClusterSettings) -> Served {
+    fn start_with(layout: Layout, settings: ClusterSettings) -> TestCluster {
         let data = DataDirectory::open(None).unwrap();
         let recorder = SharedRecorder::new(Mode::None);
         let cluster = build(&layout, &settings, data.path(), &recorder);
-        let mut served = Served { cluster, layout, data, recorder, settings, events: Vec::new() };
+        let mut served = TestCluster { cluster, layout, data, recorder, settings, events: Vec::new() };
         served.start_all();
         served
     }
@@ -49,13 +49,13 @@ impl Served {
         self.wait_until_ready(&nodes);
     }
 
-    /// Ends all and starts all over the same data, as another process would.
-    pub fn start_over(mut self) -> Served {
-        self.end();
-        let Served { cluster, layout, data, recorder, settings, events } = self;
-        drop(cluster); // it holds the folders
+    /// Shuts down all nodes and starts a new cluster on the same data, as another process would.
+    pub fn restart(mut self) -> TestCluster {
+        self.shut_down();
+        let TestCluster { cluster, layout, data, recorder, settings, events } = self;
+        drop(cluster); // unlocks the folders
         let cluster = build(&layout, &settings, data.path(), &recorder);
-        let mut served = Served { cluster, layout, data, recorder, settings, events };
+        let mut served = TestCluster { cluster, layout, data, recorder, settings, events };
         served.start_all();
         served
     }
@@ -65,17 +65,17 @@ impl Served {
         until("the cluster is ready", || probe.is_ready());
     }
 
-    /// Ends one node well and waits for it.
+    /// Shuts down one node and asserts that it exits cleanly.
     pub fn stop(&mut self, node: Node) {
         assert!(self.cluster.stop(node));
-        let ended = self.cluster.wait(node, DEADLINE, &mut || ()).unwrap();
-        assert_eq!(ended, Ended { node, end: End::Exited, asked: true });
+        let exited = self.cluster.wait(node, DEADLINE, &mut || ()).unwrap();
+        assert_eq!(exited, ExitedNode { node, end: NodeExit::Exited, asked: true });
     }
 
-    /// Ends all; each must end well.
-    pub fn end(&mut self) {
-        for ended in self.cluster.shut_down(Duration::from_secs(60), &mut || ()) {
-            assert_eq!(ended.end, End::Exited, "{}", ended.node);
+    /// Shuts down all nodes and asserts that each exits cleanly.
+    pub fn shut_down(&mut self) {
+        for exited in self.cluster.shut_down(Duration::from_secs(60), &mut || ()) {
+            assert_eq!(exited.end, NodeExit::Exited, "{}", exited.node);
         }
     }
 
@@ -87,16 +87,23 @@ impl Served {
         &self.events
     }
 
-    /// No node has ended by itself.
-    pub fn check_alive(&mut self) {
-        assert_eq!(self.cluster.ended(), []);
+    /// Asserts that no node has exited unexpectedly or panicked.
+    pub fn assert_alive(&mut self) {
+        assert_eq!(self.cluster.take_exited(), []);
         let panicked = self.events().iter().find(|event| matches!(event.kind, EventKind::NodePanicked { .. }));
         assert_eq!(panicked, None);
     }
 }
 
-fn wishes(brokers: u32, zookeepers: u32) -> Wishes {
-    Wishes { brokers, zookeepers, port: 0, zookeeper_port: 0, bind: IpAddr::from([127, 0, 0, 1]), advertise: None }
+fn layout_options(brokers: u32, zookeepers: u32) -> LayoutOptions {
+    LayoutOptions {
+        brokers,
+        zookeepers,
+        port: 0,
+        zookeeper_port: 0,
+        bind: IpAddr::from([127, 0, 0, 1]),
+        advertise: None,
+    }
 }
 
 fn parse(brokers: u32, settings: &[&str]) -> ClusterSettings {
