@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use crate::exits::EXITS;
 use crate::glossary::terms;
+use crate::kafka::exits::EXITS;
 use crate::system::of_every_system;
 use crate::{
     ALLOWANCES, FAULTS, Key, ORACLES, SERVICE_KEYS, Setting, TABLES, TableForm, Unit, WRITE_ERRORS, fault_form, keys,

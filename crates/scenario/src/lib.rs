@@ -10,13 +10,10 @@ mod comparison;
 mod compat;
 mod condition;
 mod config;
-mod described;
 mod diagnostic;
 mod document;
-mod exits;
 mod explain;
 mod fault;
-mod flaws;
 mod functions;
 mod glossary;
 mod grammar;
@@ -30,7 +27,6 @@ mod overrides;
 mod pattern;
 mod place;
 mod plan;
-mod properties;
 mod quantity;
 mod random;
 mod read;
@@ -45,45 +41,41 @@ mod settings;
 mod syntax;
 mod system;
 mod table;
-mod template;
-mod volume;
 mod warnings;
 mod write;
-mod write_errors;
 
-pub use self::flaws::{FLAWS, Flaw, flaw};
 pub use bounds::{Bound, Bounds};
-pub use buggify::{BUGGIFY, Buggify};
+pub use buggify::Buggify;
 pub use comparison::{Comparison, Metrics, Operator, Target};
 pub use condition::Condition;
 pub use config::{Config, Value};
-pub use described::{DescribedCluster, scenario_of};
 pub use diagnostic::{Diagnostic, ScenarioError};
 pub use explain::{explain, explain_index, explain_nearest};
 pub use fault::{
     Direction, FAULTS, Fault, FaultForm, FaultGroup, FaultKind, FaultType, Keep, Parameter, Takes, Trigger, Until,
     fault_form,
 };
-pub use functions::{Argument, FUNCTIONS, Function, Unit};
+pub use flaws::FlawInfo as Flaw;
+pub use functions::{Argument, Function, Unit};
 pub use glossary::{GLOSSARY, Term};
 pub use grammar::{Key, TABLES, TableForm, keys, keys_of};
-pub use kafka::APIS;
+pub use kafka::{
+    APIS, BUGGIFY, DescribedCluster, Destination, FLAWS, FUNCTIONS, MARKS, Properties, SELECTORS, Topology,
+    WRITE_ERRORS, WriteError, flaw, scenario_of, template,
+};
 pub use model::{
     BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, Keepers, Network, Note,
     OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, TRANSACTIONS_TOPIC, Topic, Transactions, Variant,
     is_idempotent,
 };
-pub use oracles::{ALLOWANCES, Allowance, MARKS, Mark, ORACLES, Oracle, OracleId, oracle};
+pub use oracles::{ALLOWANCES, Allowance, Mark, ORACLES, Oracle, OracleId, oracle};
 pub use plan::{Plan, SEED_LIMIT};
-pub use properties::{Destination, Properties, Topology};
 pub use quantity::{Bandwidth, Distribution, Duration, Latency, Problem, Range, Rate, Ratio, Size};
 pub use render::{IDENTITY_HEADER, Rendered, Renderer};
 pub use scenario::{Options, Scenario};
 pub use secrets::hide_secrets;
 pub use selector::{ClusterView, Draw, Selector};
-pub use selectors::{SELECTORS, SelectorForm};
+pub use selectors::SelectorForm;
 pub use services::{SERVICE_KEYS, ServiceKey};
 pub use settings::{Fallback, Kind, Scope, Setting, all as settings, find as setting};
 pub use system::{Catalogue, System};
-pub use template::template;
-pub use write_errors::{WRITE_ERRORS, WriteError};

@@ -4,14 +4,13 @@
 //! because a mix of everything hides what only shows when something is missing. What is drawn is concrete: the plan holds
 //! faults with times and targets, and shrinking edits them one by one.
 
-mod faults;
 mod settings;
 
 use std::collections::BTreeMap;
 
+use crate::kafka::chaos::Drawing;
 use crate::random::Stream;
-use crate::{Catalogue, Chaos, Core, Distribution, Duration, Plan, Trigger};
-use faults::Drawing;
+use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, Trigger};
 
 pub(crate) use settings::{check_range, draw_settings, extremes};
 
@@ -19,7 +18,7 @@ pub(crate) use settings::{check_range, draw_settings, extremes};
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
     let catalogue = plan.system.catalogue();
     let weights = swarm(chaos, catalogue, plan.seed);
-    if weights.contains_key("power-loss") && !chaos.unrestricted {
+    if weights.contains_key(FaultType::PowerLoss.name()) && !chaos.unrestricted {
         // With Kafka's default of never flushing, losing acknowledged data to power losses is real behaviour, not a bug.
         if !plan.cluster.config.gives("log.flush.interval.messages") {
             plan.cluster.config.set("log.flush.interval.messages", crate::Value::Integer(1));
@@ -116,7 +115,7 @@ fn weighted(weights: &BTreeMap<&'static str, u32>, stream: &mut Stream) -> &'sta
             None => return kind,
         }
     }
-    weights.keys().next().copied().unwrap_or("crash")
+    weights.keys().next().copied().unwrap_or(FaultType::Crash.name())
 }
 
 fn gap(gap: Distribution, stretch: u64, stream: &mut Stream) -> Duration {

@@ -2,11 +2,34 @@
 
 mod apis;
 mod broker_settings;
+mod buggify;
+pub(crate) mod chaos;
 mod client_settings;
+mod described;
+pub(crate) mod exits;
+mod flaws;
+mod functions;
+mod marks;
 mod operator;
+mod properties;
+pub(crate) mod read;
+mod selectors;
+mod template;
 pub(crate) mod unsupported;
+pub(crate) mod volume;
+pub(crate) mod warnings;
+mod write_errors;
 
 pub use self::apis::APIS;
+pub use self::buggify::BUGGIFY;
+pub use self::described::{DescribedCluster, scenario_of};
+pub use self::flaws::{FLAWS, flaw};
+pub use self::functions::FUNCTIONS;
+pub use self::marks::MARKS;
+pub use self::properties::{Destination, Properties, Topology};
+pub use self::selectors::SELECTORS;
+pub use self::template::template;
+pub use self::write_errors::{WRITE_ERRORS, WriteError};
 use crate::{Catalogue, FaultType};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
@@ -17,8 +40,8 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         client_settings::PRODUCER,
         client_settings::CONSUMER,
     ],
-    selectors: crate::SELECTORS,
-    functions: crate::FUNCTIONS,
+    selectors: SELECTORS,
+    functions: FUNCTIONS,
     operator_actions: &[
         FaultType::Reassign,
         FaultType::ElectPreferred,
@@ -28,9 +51,9 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         FaultType::SetConfig,
     ],
     apis: apis::NAMES,
-    flaws: flaws::kafka::CATALOGUE,
-    marks: crate::MARKS,
-    buggify: crate::BUGGIFY,
+    flaws: FLAWS,
+    marks: MARKS,
+    buggify: BUGGIFY,
     chaos_weights: &[
         (FaultType::Crash.name(), 4),
         (FaultType::Shutdown.name(), 1),
@@ -51,8 +74,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
         (FaultType::FullDisk.name(), 1),
         (FaultType::DiskError.name(), 1),
         (FaultType::Clock.name(), 1),
-        // One of the faults that change the members of a consumer group.
-        ("rebalance", 0),
+        (chaos::REBALANCE, 0),
         (FaultType::KillClient.name(), 0),
         (FaultType::AddMember.name(), 0),
         (FaultType::RemoveMember.name(), 0),

@@ -4,17 +4,15 @@ use indexmap::IndexMap;
 
 use super::Reader;
 use super::config::{self, config};
-use super::libraries::library;
-use super::processors::transaction_conflicts;
 use crate::diagnostic::unknown;
 use crate::document::{Entry, Item};
+use crate::kafka::read::client_config::{conflicts, group_conflicts, of_its_time, transaction_conflicts};
+use crate::kafka::read::libraries::library;
 use crate::pattern;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
 use crate::table::{Placed, Read, Table};
-use crate::{
-    Commit, Config, Consumer, Duration, Payload, Problem, Producer, Rate, Ratio, Size, Transactions, Value, limits,
-};
+use crate::{Commit, Consumer, Duration, Payload, Problem, Producer, Rate, Ratio, Size, Transactions, limits};
 
 /// The size of a value where a producer does not describe it.
 const DEFAULT_VALUE: Size = Size(100);
@@ -41,7 +39,7 @@ pub(crate) fn name(name: &str) -> Result<(), Problem> {
 }
 
 /// The name and number of a client's nodes, declared.
-pub(super) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
+pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
     let given = table.required::<Placed<String>>("name", &mut reader.report);
     let count = table.optional::<Placed<u32>>("count", &mut reader.report);
     if let Some(count) = count.as_ref().filter(|count| count.value == 0 || count.value > limits::CLIENT_NODES) {
@@ -65,12 +63,12 @@ pub(super) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     (value, count)
 }
 
-pub(super) fn topic(reader: &mut Reader, topic: &Placed<String>) {
+pub(crate) fn topic(reader: &mut Reader, topic: &Placed<String>) {
     let known = reader.names.topic(&topic.value);
     reader.report.check(topic.span, known);
 }
 
-pub(super) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Vec<String> {
+pub(crate) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Vec<String> {
     let topics = table.required::<Vec<Placed<String>>>(key, &mut reader.report);
     if topics.as_ref().is_some_and(Vec::is_empty) {
         reader.report.error(table.place(key), Problem::new(format!("`{key}` names no topic")));
@@ -78,14 +76,6 @@ pub(super) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &'static s
     let topics = topics.unwrap_or_default();
     topics.iter().for_each(|name| topic(reader, name));
     topics.into_iter().map(|topic| topic.value).collect()
-}
-
-/// Clients of a KRaft cluster are as new as it is: since version 4.0 they ask the bootstrap servers again when no known broker answers.
-pub(super) fn of_its_time(reader: &Reader, config: &mut Config) {
-    const RECOVERY: &str = "metadata.recovery.strategy";
-    if reader.names.controllers > 0 && !config.gives(RECOVERY) {
-        config.set(RECOVERY, Value::Text("rebootstrap".into()));
-    }
 }
 
 pub(crate) fn producers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Producer> {
@@ -230,37 +220,6 @@ fn placeholders(text: &str, span: Span, known: &[&str], report: &mut Report) {
     }
 }
 
-/// Producer settings that exclude each other, as Kafka's own client has it (KIP-91, KIP-679).
-pub(super) fn conflicts(config: &Config) -> Vec<(&'static str, Problem)> {
-    let mut found = Vec::new();
-    let least = config.duration("request.timeout.ms").plus(config.duration("linger.ms"));
-    // Left out, it is raised instead.
-    if config.gives("delivery.timeout.ms") && config.duration("delivery.timeout.ms") < least {
-        let message = format!(
-            "delivery.timeout.ms ({}) is below linger.ms + request.timeout.ms ({least})",
-            config.duration("delivery.timeout.ms")
-        );
-        found.push(("delivery.timeout.ms", Problem::new(message)));
-    }
-    if !(config.gives("enable.idempotence") && config.boolean("enable.idempotence")) {
-        return found;
-    }
-    let mut conflict = |name, needs| {
-        let message = format!("enable.idempotence = true needs {name} {needs}");
-        found.push((name, Problem::new(message)));
-    };
-    if config.text("acks").as_deref() != Some("all") {
-        conflict("acks", "= \"all\"");
-    }
-    if config.integer("max.in.flight.requests.per.connection") > 5 {
-        conflict("max.in.flight.requests.per.connection", "of at most 5");
-    }
-    if config.integer("retries") == 0 {
-        conflict("retries", "above 0");
-    }
-    found
-}
-
 pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
     let consumers: Vec<Consumer> =
         root.tables("consumer", &mut reader.report).into_iter().map(|table| consumer(reader, table)).collect();
@@ -350,26 +309,4 @@ fn restart(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Option
         reader.report.error(restart.span, problem);
     }
     Some(restart.value)
-}
-
-/// What a consumer's settings contradict, as Kafka's own client has it.
-pub(super) fn group_conflicts(config: &Config, in_group: bool) -> Vec<(&'static str, Problem)> {
-    let mut found = Vec::new();
-    if config.gives("enable.auto.commit") {
-        let help = "write commit = \"auto\" for true; any other `commit` is false";
-        let problem = Problem::with_help("`commit` says whether enable.auto.commit is on", help);
-        found.push(("enable.auto.commit", problem));
-    }
-    if in_group {
-        let (heartbeat, session) = (config.duration("heartbeat.interval.ms"), config.duration("session.timeout.ms"));
-        if heartbeat >= session {
-            let message = format!("heartbeat.interval.ms ({heartbeat}) is not below session.timeout.ms ({session})");
-            let setting =
-                if config.gives("session.timeout.ms") { "session.timeout.ms" } else { "heartbeat.interval.ms" };
-            found.push((setting, Problem::with_help(message, "a third of it is usual")));
-        }
-    } else if config.gives("group.instance.id") {
-        found.push(("group.instance.id", Problem::new("only a consumer with a `group` is a static member")));
-    }
-    found
 }

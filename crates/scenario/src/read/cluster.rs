@@ -3,18 +3,11 @@
 use std::collections::BTreeSet;
 
 use super::Reader;
-use super::clients::is_word;
-use super::config::config;
-use super::version::{self, ELR};
 use crate::diagnostic::unknown;
 use crate::document::Item;
 use crate::report::{Report, Span};
-use crate::settings::Scope;
 use crate::table::{Placed, Read, Table};
-use crate::{
-    BrokerOverride, Cluster, Config, Core, Disk, Duration, Latency, Network, Phases, Problem, Ratio, System,
-    TRANSACTIONS_TOPIC, Topic, limits,
-};
+use crate::{Cluster, Core, Disk, Duration, Latency, Network, Phases, Problem, Ratio, System, limits};
 
 /// Reads `[cluster] system` ahead of the rest, whose names depend on it. Returns `None` if the value is invalid.
 pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {
@@ -26,67 +19,7 @@ pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {
     report.check(item.span, found.ok_or_else(|| unknown("system", &name, System::ALL.iter().map(|it| it.name()))))
 }
 
-pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Cluster {
-    let mut cluster = Cluster {
-        brokers: 3,
-        zookeepers: 3,
-        controllers: 0,
-        combined: false,
-        flaws: Vec::new(),
-        config: Config::new(Scope::Cluster),
-        restart: Some(Cluster::RESTART),
-        overrides: Vec::new(),
-    };
-    (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
-    let Some(mut table) = root.table("cluster", &mut reader.report) else {
-        if root.entry("cluster").is_none() {
-            let problem = Problem::new("`[cluster]` is missing: how many brokers and zookeepers there are");
-            reader.report.error(root.span, problem);
-        }
-        return cluster;
-    };
-    table.entry("system"); // `system` has read it
-    cluster.brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(cluster.brokers);
-    if table.entry("controllers").is_some() {
-        if table.entry("zookeepers").is_some() {
-            let problem = Problem::new("a cluster has `zookeepers` or `controllers`, not both");
-            reader.report.error(table.key_place("controllers"), problem);
-        }
-        cluster.combined = table.entry("controllers").is_some_and(|entry| entry.item.text() == Some(Cluster::COMBINED));
-        cluster.controllers = match cluster.combined {
-            true => {
-                table.optional::<String>("controllers", &mut reader.report);
-                Cluster::controllers_among(cluster.brokers)
-            }
-            false => nodes(reader, &mut table, "controllers", false).unwrap_or(3),
-        };
-        cluster.zookeepers = 0;
-    }
-    let has_ensemble = cluster.controllers == 0;
-    let zookeepers = nodes(reader, &mut table, "zookeepers", has_ensemble).filter(|_| has_ensemble);
-    cluster.zookeepers = zookeepers.unwrap_or(cluster.zookeepers);
-    (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
-    (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);
-    reader.remember("cluster.zookeepers", table.place("zookeepers"));
-    cluster.config = config(&mut table, "config", Scope::Cluster, &mut reader.report);
-    reader.remember_config("cluster", &table, "config", &cluster.config);
-    if let Some(restart) = table.optional::<Placed<String>>("restart", &mut reader.report) {
-        cluster.restart = match restart.value.as_str() {
-            "never" => None,
-            text => reader.report.check(restart.span, Duration::parse(text)).or(cluster.restart),
-        };
-    }
-    version::resolve(reader, &mut table, &mut cluster, is_plan);
-    cluster.flaws = flaws(reader, &mut table, cluster.controllers > 0);
-    reader.remember("cluster.broker", table.key_place("broker"));
-    for broker in table.tables("broker", &mut reader.report) {
-        broker_override(reader, broker, &mut cluster);
-    }
-    table.finish(&mut reader.report);
-    cluster
-}
-
-fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, required: bool) -> Option<u32> {
+pub(crate) fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, required: bool) -> Option<u32> {
     let count = match required {
         true => table.required::<Placed<u32>>(key, &mut reader.report)?,
         false => table.optional::<Placed<u32>>(key, &mut reader.report)?,
@@ -98,7 +31,7 @@ fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, required
     Some(count.value)
 }
 
-fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers: bool) -> Vec<String> {
+pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers: bool) -> Vec<String> {
     let known = reader.names.system.catalogue().flaws;
     let mut names: Vec<String> = Vec::new();
     for Placed { value: name, span } in
@@ -123,106 +56,6 @@ fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers: bool) -> V
         reader.report.error(span, problem);
     }
     names
-}
-
-fn broker_override(reader: &mut Reader, mut table: Table<'_>, cluster: &mut Cluster) {
-    let id = table.required::<Placed<u32>>("id", &mut reader.report);
-    let rack = table.optional::<String>("rack", &mut reader.report);
-    let config = config(&mut table, "config", Scope::Broker, &mut reader.report);
-    table.finish(&mut reader.report);
-    let Some(Placed { value: id, span }) = id else { return };
-    if id == 0 || id > cluster.brokers {
-        reader.report.error(span, Problem::new(format!("there is no broker {id}: ids are 1 to {}", cluster.brokers)));
-    } else if cluster.overrides.iter().any(|broker| broker.id == id) {
-        reader.report.error(span, Problem::new(format!("broker {id} is described twice")));
-    } else if config.gives("log.dirs") {
-        let help = "put `log.dirs` into [cluster.config]";
-        reader.report.error(span, Problem::with_help("all brokers have the same number of log directories", help));
-    } else if config.gives(ELR) {
-        let help = format!("put `{ELR}` into [cluster.config]");
-        reader.report.error(span, Problem::with_help("a feature is the same for the whole cluster", help));
-    } else {
-        cluster.overrides.push(BrokerOverride { id, rack, config });
-    }
-}
-
-pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluster) -> Vec<Topic> {
-    let mut topics: Vec<Topic> = Vec::new();
-    for mut table in root.tables("topic", &mut reader.report) {
-        let name = table.required::<Placed<String>>("name", &mut reader.report);
-        let read = topic(reader, &mut table, cluster, name.as_ref().map_or("", |name| &name.value));
-        if let Some(name) = name {
-            if !is_word(&name.value) || name.value.len() > limits::TOPIC_NAME_LENGTH {
-                let most = limits::TOPIC_NAME_LENGTH;
-                let problem =
-                    Problem::new(format!("a topic's name has letters, digits, `.`, `_` and `-`, at most {most}"));
-                reader.report.error(name.span, problem);
-            }
-            if reader.names.topics.insert(name.value.clone(), read.partitions).is_some() {
-                reader.report.error(name.span, Problem::new(format!("topic `{}` is declared twice", name.value)));
-            }
-            topics.push(Topic { name: name.value, ..read });
-        }
-        table.finish(&mut reader.report);
-    }
-    topics
-}
-
-fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Cluster, name: &str) -> Topic {
-    let report = &mut reader.report;
-    let default = |setting: &str| u32::try_from(cluster.config.integer(setting)).unwrap_or(u32::MAX);
-    let given = table.optional::<u32>("partitions", report);
-    let partitions = given.unwrap_or_else(|| default("num.partitions"));
-    let most = if crate::model::is_internal(name) { limits::INTERNAL_PARTITIONS } else { limits::PARTITIONS };
-    if !(1..=most).contains(&partitions) {
-        let origin =
-            if given.is_some() { String::new() } else { format!(", and num.partitions makes it {partitions}") };
-        report.error(table.place("partitions"), Problem::new(format!("`partitions` is from 1 to {most}{origin}")));
-    }
-    // The error is reported; a valid number avoids further errors about each selector.
-    let partitions = partitions.clamp(1, most);
-    let replication =
-        table.optional::<u32>("replication", report).unwrap_or_else(|| default("default.replication.factor"));
-    let place = table.place("replication");
-    if replication == 0 {
-        report.error(place, Problem::new("`replication` is at least 1"));
-    }
-    if replication > cluster.brokers {
-        let message = format!("replication {replication} is above the number of brokers, {}", cluster.brokers);
-        report.error(place, Problem::with_help(message, "every replica needs a broker of its own"));
-    }
-    let assignment = table.optional::<Vec<Vec<u32>>>("assignment", report);
-    if let Some(assignment) = &assignment {
-        report.check(table.place("assignment"), check_assignment(assignment, partitions, replication, cluster.brokers));
-    }
-    let mut config = config(table, "config", Scope::Topic, report);
-    if name == TRANSACTIONS_TOPIC && !config.gives("min.insync.replicas") {
-        config.set("min.insync.replicas", cluster.config.value("transaction.state.log.min.isr"));
-    }
-    reader.remember_config(&format!("topic.{name}"), table, "config", &config);
-    Topic { name: String::new(), partitions, replication, assignment, config }
-}
-
-fn check_assignment(assignment: &[Vec<u32>], partitions: u32, replication: u32, brokers: u32) -> Result<(), Problem> {
-    if assignment.len() != partitions as usize {
-        let message = format!("the assignment has {} partitions, the topic {partitions}", assignment.len());
-        return Err(Problem::new(message));
-    }
-    for (partition, replicas) in assignment.iter().enumerate() {
-        let distinct: BTreeSet<u32> = replicas.iter().copied().collect();
-        if replicas.len() < replication as usize || distinct.len() != replicas.len() {
-            return Err(Problem::new(format!("partition {partition} needs {replication} different replicas")));
-        }
-        if let Some(id) = replicas.iter().find(|id| **id == 0 || **id > brokers) {
-            return Err(Problem::new(format!("there is no broker {id}: ids are 1 to {brokers}")));
-        }
-    }
-    if let Some(fewest) = assignment.iter().map(Vec::len).min().filter(|fewest| *fewest != replication as usize) {
-        let message =
-            format!("the assignment gives each partition at least {fewest} replicas, and replication is {replication}");
-        return Err(Problem::with_help(message, format!("write replication = {fewest}")));
-    }
-    Ok(())
 }
 
 pub(crate) fn network(reader: &mut Reader, root: &mut Table<'_>) -> Network {

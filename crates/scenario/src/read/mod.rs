@@ -1,14 +1,11 @@
 //! Reads a scenario: document, changes from the command line, then section by section, with every error reported.
 
-mod clients;
-mod cluster;
-mod config;
+pub(crate) mod clients;
+pub(crate) mod cluster;
+pub(crate) mod config;
 mod expect;
 mod faults;
-mod libraries;
-mod processors;
 mod size;
-mod version;
 
 use std::collections::BTreeMap;
 
@@ -20,7 +17,7 @@ use crate::plan::{Origin, SEED_LIMIT};
 use crate::report::{Report, Span};
 use crate::scenario::Source;
 use crate::table::{Placed, Table};
-use crate::{Config, Options, Plan, Problem, SCHEMA, Scenario, ScenarioError, overrides};
+use crate::{Config, Options, Plan, Problem, SCHEMA, Scenario, ScenarioError, kafka, overrides};
 
 /// What all sections share while they are read.
 pub(crate) struct Reader {
@@ -216,11 +213,11 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
 
     size::check_faults(document, &mut reader.report)?;
     faults::ids(reader, &mut table);
-    let cluster = cluster::cluster(reader, &mut table, seed.is_some());
-    let topics = cluster::topics(reader, &mut table, &cluster);
+    let cluster = kafka::read::cluster(reader, &mut table, seed.is_some());
+    let topics = kafka::read::topics(reader, &mut table, &cluster);
     let producers = clients::producers(reader, &mut table);
     let mut consumers = clients::consumers(reader, &mut table);
-    consumers.extend(processors::processors(reader, &mut table));
+    consumers.extend(kafka::read::processors(reader, &mut table));
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
     let (phases, core) = cluster::phases(reader, &mut table, &cluster);

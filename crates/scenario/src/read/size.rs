@@ -1,8 +1,8 @@
 //! Checks the limits that concern a scenario as a whole.
 
 use crate::document::{Item, Node};
+use crate::kafka::volume::{Volume, gibibytes, largest_producer};
 use crate::report::Report;
-use crate::volume::{Volume, gibibytes, largest_producer};
 use crate::{Plan, Problem, Size, limits};
 
 /// Reports the first fault beyond the limit, before any fault is read; `None` if there is one.

@@ -1,7 +1,7 @@
 //! Settings that the cluster cannot meet, and runs that need much memory.
 
 use super::{Found, cluster_setting};
-use crate::volume::{Volume, gibibytes, largest_producer};
+use crate::kafka::volume::{Volume, gibibytes, largest_producer};
 use crate::{Config, Duration, OFFSETS_TOPIC, Plan, Problem, TRANSACTIONS_TOPIC, limits};
 
 pub(super) fn check(plan: &Plan, found: &mut Found<'_>) {
@@ -99,7 +99,7 @@ fn transactions_topic(plan: &Plan, found: &mut Found<'_>) {
             "{}, and `{TRANSACTIONS_TOPIC}` has replication {factor}: before Kafka 3.7 no transaction begins, and later versions take it as {factor}",
             stated(MIN_ISR)
         );
-        let help = format!("write {MIN_ISR} = {} in the `config` of [cluster]", super::usual(factor));
+        let help = format!("write {MIN_ISR} = {} in the `config` of [cluster]", super::topics::usual(factor));
         found.add(&cluster_setting(MIN_ISR), Problem::with_help(message, help));
     }
 }

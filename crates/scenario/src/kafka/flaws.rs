@@ -1,6 +1,6 @@
 //! The historical flaws that a scenario can switch on. Crate `flaws` declares them.
 
-pub use flaws::FlawInfo as Flaw;
+use crate::Flaw;
 
 /// Every flaw, in catalogue order.
 pub static FLAWS: &[Flaw] = flaws::kafka::CATALOGUE;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::lines::{Record, records};
+use crate::kafka::properties::is_harmless;
 use crate::model::is_internal;
-use crate::properties::is_harmless;
 use crate::secrets::hide_secrets;
 use crate::settings::{Scope, find};
 use crate::{Config, Problem, Value, limits};

@@ -5,9 +5,12 @@ use std::collections::BTreeMap;
 use crate::random::Stream;
 use crate::settings::Scope;
 use crate::{
-    Bandwidth, Chaos, Condition, Config, Direction, Duration, Fault, FaultKind, Keep, Latency, Plan, Ratio, Selector,
-    Trigger, Until, Value,
+    Bandwidth, Chaos, Condition, Config, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Plan, Ratio,
+    Selector, Trigger, Until, Value,
 };
+
+/// The key in `[chaos] weights` that stands for any fault that changes the members of a consumer group.
+pub(super) const REBALANCE: &str = "rebalance";
 
 // Requests that decide something: holding one back lets the world change before it arrives.
 const REPLICATION_APIS: &[&str] = &["Fetch", "OffsetForLeaderEpoch"];
@@ -19,7 +22,7 @@ const COORDINATOR_APIS: &[&str] = &["AddPartitionsToTxn", "WriteTxnMarkers"];
 const ENSEMBLE_APIS: &[&str] = &["setData", "multi", "create", "getData", "delete"];
 
 /// Draws the faults of one plan.
-pub(super) struct Drawing<'a> {
+pub(crate) struct Drawing<'a> {
     chaos: &'a Chaos,
     seed: u64,
     stream: Stream,
@@ -68,8 +71,8 @@ fn away(plan: &Plan, trigger: &Trigger, wanted: Duration) -> Option<Duration> {
 }
 
 impl<'a> Drawing<'a> {
-    pub(super) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> Drawing<'a> {
-        let destroys = ["replace-disk", "bit-rot"].iter().any(|kind| kinds.contains_key(kind));
+    pub(crate) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> Drawing<'a> {
+        let destroys = [FaultType::ReplaceDisk, FaultType::BitRot].iter().any(|kind| kinds.contains_key(kind.name()));
         let correlated = chaos.correlated && (chaos.unrestricted || !destroys);
         let mut stream = Stream::new(plan.seed, "chaos/atlas");
         let unlucky = Selector::Node(format!("broker-{}", stream.between(1, u64::from(plan.cluster.brokers))));
@@ -77,14 +80,14 @@ impl<'a> Drawing<'a> {
     }
 
     /// The next fault has its own stream: deleting another leaves its draws alone.
-    pub(super) fn begin(&mut self, id: &str) {
+    pub(crate) fn begin(&mut self, id: &str) {
         self.id = id.to_string();
         self.focus = None;
         self.stream = Stream::new(self.seed, &format!("chaos/fault/{id}"));
     }
 
     /// Now and then a fault waits for an event of the cluster instead of a time.
-    pub(super) fn event(&mut self, plan: &Plan) -> Option<Trigger> {
+    pub(crate) fn event(&mut self, plan: &Plan) -> Option<Trigger> {
         if !self.stream.one_in(6) || plan.topics.is_empty() {
             return None;
         }
@@ -134,16 +137,20 @@ impl<'a> Drawing<'a> {
     }
 
     /// What changes who is in a group.
-    fn rebalance(&mut self, plan: &Plan, kind: &str, lasts: Duration) -> Option<FaultKind> {
+    fn rebalance(&mut self, plan: &Plan, kind: Option<FaultType>, lasts: Duration) -> Option<FaultKind> {
         let consumer = self.consumer(plan)?;
-        let kind = match kind {
-            "rebalance" => *self.stream.pick(&["add-member", "remove-member", "kill-client", "slow-consumer"]),
-            kind => kind,
-        };
+        let kind = kind.unwrap_or_else(|| {
+            *self.stream.pick(&[
+                FaultType::AddMember,
+                FaultType::RemoveMember,
+                FaultType::KillClient,
+                FaultType::SlowConsumer,
+            ])
+        });
         Some(match kind {
-            "add-member" => FaultKind::AddMember { consumer },
-            "remove-member" => FaultKind::RemoveMember { consumer },
-            "slow-consumer" => {
+            FaultType::AddMember => FaultKind::AddMember { consumer },
+            FaultType::RemoveMember => FaultKind::RemoveMember { consumer },
+            FaultType::SlowConsumer => {
                 FaultKind::SlowConsumer { consumer, process: self.stream.duration(10, 10_000), lasts: Some(lasts) }
             }
             _ => FaultKind::KillClient { node: Selector::Any(Box::new(consumer)), down: Some(lasts) },
@@ -208,7 +215,7 @@ impl<'a> Drawing<'a> {
     }
 
     /// A fault of this kind; `None` where the cluster has nothing that it could hit.
-    pub(super) fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault> {
+    pub(crate) fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault> {
         let kind = match self.kind(plan, kind)? {
             FaultKind::ReplaceDisk { node, down } if !self.chaos.unrestricted => {
                 FaultKind::ReplaceDisk { node, down: Some(away(plan, &trigger, down.unwrap_or_default())?) }
@@ -227,21 +234,25 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    fn kind(&mut self, plan: &Plan, kind: &str) -> Option<FaultKind> {
+    fn kind(&mut self, plan: &Plan, name: &str) -> Option<FaultKind> {
         let time = self.lasts();
+        if name == REBALANCE {
+            return self.rebalance(plan, None, time);
+        }
+        let kind = FaultType::parse(name)?;
         let lasts = Some(time);
         Some(match kind {
-            "crash" => FaultKind::Crash { node: self.machine(plan), down: lasts },
-            "shutdown" => FaultKind::Shutdown { node: self.broker(plan), down: lasts },
-            "power-loss" => {
+            FaultType::Crash => FaultKind::Crash { node: self.machine(plan), down: lasts },
+            FaultType::Shutdown => FaultKind::Shutdown { node: self.broker(plan), down: lasts },
+            FaultType::PowerLoss => {
                 let keep = *self.stream.pick(&[Keep::Random, Keep::Random, Keep::None, Keep::All]);
                 let together = self.correlated && self.stream.one_in(4);
                 let node = if together { self.everyone(plan) } else { self.machine(plan) };
                 FaultKind::PowerLoss { node, down: lasts, keep }
             }
-            "pause" => FaultKind::Pause { node: self.machine(plan), lasts },
-            "replace-disk" => FaultKind::ReplaceDisk { node: self.harmed(plan), down: lasts },
-            "isolate" => {
+            FaultType::Pause => FaultKind::Pause { node: self.machine(plan), lasts },
+            FaultType::ReplaceDisk => FaultKind::ReplaceDisk { node: self.harmed(plan), down: lasts },
+            FaultType::Isolate => {
                 let node = self.machine(plan);
                 let except = match self.stream.below(6) {
                     0 => Some(Selector::Group(plan.cluster.keepers().group.into())),
@@ -250,39 +261,43 @@ impl<'a> Drawing<'a> {
                 };
                 FaultKind::Isolate { node, except, lasts }
             }
-            "swizzle" => {
+            FaultType::Swizzle => {
                 let group = if self.stream.one_in(4) { plan.cluster.keepers().group } else { "brokers" };
                 FaultKind::Swizzle { nodes: Selector::Group(group.into()), gap: self.stream.duration(50, 3_000), lasts }
             }
-            "bit-rot" => {
+            FaultType::BitRot => {
                 let (topic, partition) = (!plan.topics.is_empty()).then(|| self.partition(plan))?;
                 let count = self.stream.between(1, 8) as u32;
                 FaultKind::BitRot { node: self.harmed(plan), topic, partition, count, lasts }
             }
-            "slow-disk" => {
+            FaultType::SlowDisk => {
                 let (node, sync) = (self.machine(plan), self.latency(20, 2_000));
                 let bandwidth = self.stream.one_in(2).then(|| Bandwidth(self.stream.scaled(50_000, 50_000_000)));
                 FaultKind::SlowDisk { node, sync, bandwidth, lasts }
             }
-            "stall-disk" => FaultKind::StallDisk { node: self.machine(plan), lasts },
-            "full-disk" => FaultKind::FullDisk { node: self.machine(plan), lasts },
-            "disk-error" => FaultKind::DiskError { node: self.machine(plan), lasts },
-            "clock" => self.clock(plan, lasts),
-            "kill-client" => {
+            FaultType::StallDisk => FaultKind::StallDisk { node: self.machine(plan), lasts },
+            FaultType::FullDisk => FaultKind::FullDisk { node: self.machine(plan), lasts },
+            FaultType::DiskError => FaultKind::DiskError { node: self.machine(plan), lasts },
+            FaultType::Clock => self.clock(plan, lasts),
+            FaultType::KillClient => {
                 plan.clients().next()?;
                 FaultKind::KillClient { node: self.client(plan), down: lasts }
             }
-            "rebalance" | "add-member" | "remove-member" | "slow-consumer" => {
-                return self.rebalance(plan, kind, time);
+            FaultType::AddMember | FaultType::RemoveMember | FaultType::SlowConsumer => {
+                return self.rebalance(plan, Some(kind), time);
             }
-            "log-dir-error" => {
+            FaultType::LogDirError => {
                 let directories = plan.cluster.log_dirs();
                 // With a single one it would be a disk error.
                 let log_dir = (directories > 1).then(|| self.stream.between(1, u64::from(directories)) as u32)?;
                 FaultKind::LogDirError { node: self.broker(plan), log_dir, lasts }
             }
-            "new-address" => FaultKind::NewAddress { node: self.broker(plan), down: lasts },
-            "delete-topic" | "reassign" | "elect-preferred" | "add-partitions" | "set-config" => {
+            FaultType::NewAddress => FaultKind::NewAddress { node: self.broker(plan), down: lasts },
+            FaultType::DeleteTopic
+            | FaultType::Reassign
+            | FaultType::ElectPreferred
+            | FaultType::AddPartitions
+            | FaultType::SetConfig => {
                 return self.order(plan, kind);
             }
             _ => return self.link(plan, kind, lasts),
@@ -290,18 +305,18 @@ impl<'a> Drawing<'a> {
     }
 
     /// What an operator is asked to do with a topic.
-    fn order(&mut self, plan: &Plan, kind: &str) -> Option<FaultKind> {
+    fn order(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
         let topics: Vec<&crate::Topic> = plan.topics.iter().filter(|topic| !topic.is_internal()).collect();
         let known = if topics.is_empty() { return None } else { *self.stream.pick(&topics) };
         let topic = known.name.clone();
         Some(match kind {
             // It always comes back: without it most expectations would be about nothing.
-            "delete-topic" => FaultKind::DeleteTopic { topic, recreate: Some(self.stream.duration(0, 5_000)) },
-            "elect-preferred" => FaultKind::ElectPreferred { topic },
-            "add-partitions" => {
+            FaultType::DeleteTopic => FaultKind::DeleteTopic { topic, recreate: Some(self.stream.duration(0, 5_000)) },
+            FaultType::ElectPreferred => FaultKind::ElectPreferred { topic },
+            FaultType::AddPartitions => {
                 FaultKind::AddPartitions { topic, partitions: known.partitions + self.stream.between(1, 6) as u32 }
             }
-            "set-config" => {
+            FaultType::SetConfig => {
                 // What changes how logs are kept, and not what is promised of them.
                 let settings = [("segment.bytes", 100_000, 10_000_000), ("segment.ms", 500, 60_000)];
                 let (name, low, high) = *self.stream.pick(&settings);
@@ -327,24 +342,24 @@ impl<'a> Drawing<'a> {
         FaultKind::Clock { node: self.machine(plan), jump, drift, back: self.stream.one_in(2), lasts }
     }
 
-    fn link(&mut self, plan: &Plan, kind: &str, lasts: Option<Duration>) -> Option<FaultKind> {
-        if kind == "hold" {
+    fn link(&mut self, plan: &Plan, kind: FaultType, lasts: Option<Duration>) -> Option<FaultKind> {
+        if kind == FaultType::Hold {
             return Some(self.hold(plan));
         }
         let (from, to) = self.sides(plan);
         let direction = self.direction();
         Some(match kind {
-            "partition" => FaultKind::Partition { from, to, direction, lasts },
-            "flap" => {
+            FaultType::Partition => FaultKind::Partition { from, to, direction, lasts },
+            FaultType::Flap => {
                 let (down, up) = (self.stream.duration(50, 5_000), self.stream.duration(50, 5_000));
                 FaultKind::Flap { from, to, direction, down, up, lasts }
             }
-            "slow-link" => FaultKind::SlowLink { from, to, latency: self.latency(20, 2_000), direction, lasts },
-            "lossy-link" => {
+            FaultType::SlowLink => FaultKind::SlowLink { from, to, latency: self.latency(20, 2_000), direction, lasts },
+            FaultType::LossyLink => {
                 let loss = Ratio(self.stream.scaled(1_000, 500_000) as u32);
                 FaultKind::LossyLink { from, to, loss, direction, lasts }
             }
-            "reset-connections" => FaultKind::ResetConnections { from, to },
+            FaultType::ResetConnections => FaultKind::ResetConnections { from, to },
             _ => return None,
         })
     }

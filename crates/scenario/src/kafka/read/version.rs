@@ -1,6 +1,6 @@
 //! The version of Kafka that a cluster behaves like, and the features that depend on it.
 
-use super::Reader;
+use crate::read::Reader;
 use crate::table::Table;
 use crate::{Cluster, Problem, Value};
 

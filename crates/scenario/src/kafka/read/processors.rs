@@ -1,14 +1,14 @@
 //! Reads processors: services that read, make something of it, and write that.
 
-use super::Reader;
-use super::clients::{client, conflicts, group_conflicts, of_its_time, topic, topics};
-use super::config::{self, config};
-use crate::model::is_idempotent;
+use super::client_config::{conflicts, group_conflicts, of_its_time, transaction_conflicts};
+use crate::read::Reader;
+use crate::read::clients::{client, topic, topics};
+use crate::read::config::{self, config};
 use crate::settings::Scope;
 use crate::table::{Placed, Table};
 use crate::{Commit, Config, Consumer, Duration, Output, Problem, Value};
 
-pub(super) fn processors(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
+pub(crate) fn processors(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
     root.tables("processor", &mut reader.report).into_iter().filter_map(|table| processor(reader, table)).collect()
 }
 
@@ -69,20 +69,4 @@ fn output(reader: &mut Reader, table: &mut Table<'_>, exactly_once: bool) -> Con
         reader.report.error(config::place(table, "producer", setting), problem);
     }
     config
-}
-
-/// What a producer's settings contradict if it works in transactions, or if it does not.
-pub(super) fn transaction_conflicts(config: &Config, transactional: bool) -> Vec<(&'static str, Problem)> {
-    if transactional && !is_idempotent(config) {
-        let problem = Problem::with_help(
-            "transactions need enable.idempotence",
-            "leave out acks, retries, enable.idempotence and max.in.flight.requests.per.connection",
-        );
-        return vec![("enable.idempotence", problem)];
-    }
-    if !transactional && config.gives("transactional.id") {
-        let help = "write exactly_once = true in a [[processor]], or transaction = 10 in a [[producer]]";
-        return vec![("transactional.id", Problem::with_help("this service works in no transactions", help))];
-    }
-    Vec::new()
 }

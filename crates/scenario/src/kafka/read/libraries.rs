@@ -1,8 +1,8 @@
 //! Clients that are not Java's have other defaults: `client = "librdkafka"` gives a service those of the library below most clients in Python, Go,
 //! C#, Node and Rust.
 
-use super::Reader;
 use crate::diagnostic::unknown;
+use crate::read::Reader;
 use crate::settings::{Fallback, Scope};
 use crate::table::{Placed, Table};
 use crate::{Config, Value};
@@ -33,7 +33,7 @@ const OF_PRODUCERS: &[(&str, Fallback)] = &[
 const OF_CONSUMERS: &[(&str, Fallback)] = &[("partition.assignment.strategy", Fallback::Text("range,roundrobin"))];
 
 /// Reads which library a service uses, and gives its configuration the library's defaults where it says nothing else.
-pub(super) fn library(reader: &mut Reader, table: &mut Table<'_>, config: &mut Config, transactional: bool) {
+pub(crate) fn library(reader: &mut Reader, table: &mut Table<'_>, config: &mut Config, transactional: bool) {
     let Some(Placed { value, span }) = table.optional::<Placed<String>>("client", &mut reader.report) else { return };
     match value.as_str() {
         JAVA => {}

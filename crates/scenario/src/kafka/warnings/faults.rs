@@ -1,6 +1,6 @@
 //! Faults whose timers make them inert.
 
-use super::sessions;
+use super::ensemble::sessions;
 use crate::{Consumer, Duration, Fault, FaultKind, Plan, Problem, Selector, Trigger};
 
 /// Whom a selector may mean.

@@ -1,0 +1,82 @@
+//! Checks a client's settings for the conflicts that Kafka's Java client rejects, and sets version-dependent defaults.
+
+use crate::model::is_idempotent;
+use crate::read::Reader;
+use crate::{Config, Problem, Value};
+
+/// Clients of a KRaft cluster are as new as it is: since version 4.0 they ask the bootstrap servers again when no known broker answers.
+pub(crate) fn of_its_time(reader: &Reader, config: &mut Config) {
+    const RECOVERY: &str = "metadata.recovery.strategy";
+    if reader.names.controllers > 0 && !config.gives(RECOVERY) {
+        config.set(RECOVERY, Value::Text("rebootstrap".into()));
+    }
+}
+
+/// Producer settings that exclude each other, as Kafka's own client has it (KIP-91, KIP-679).
+pub(crate) fn conflicts(config: &Config) -> Vec<(&'static str, Problem)> {
+    let mut found = Vec::new();
+    let least = config.duration("request.timeout.ms").plus(config.duration("linger.ms"));
+    // Left out, it is raised instead.
+    if config.gives("delivery.timeout.ms") && config.duration("delivery.timeout.ms") < least {
+        let message = format!(
+            "delivery.timeout.ms ({}) is below linger.ms + request.timeout.ms ({least})",
+            config.duration("delivery.timeout.ms")
+        );
+        found.push(("delivery.timeout.ms", Problem::new(message)));
+    }
+    if !(config.gives("enable.idempotence") && config.boolean("enable.idempotence")) {
+        return found;
+    }
+    let mut conflict = |name, needs| {
+        let message = format!("enable.idempotence = true needs {name} {needs}");
+        found.push((name, Problem::new(message)));
+    };
+    if config.text("acks").as_deref() != Some("all") {
+        conflict("acks", "= \"all\"");
+    }
+    if config.integer("max.in.flight.requests.per.connection") > 5 {
+        conflict("max.in.flight.requests.per.connection", "of at most 5");
+    }
+    if config.integer("retries") == 0 {
+        conflict("retries", "above 0");
+    }
+    found
+}
+
+/// What a producer's settings contradict if it works in transactions, or if it does not.
+pub(crate) fn transaction_conflicts(config: &Config, transactional: bool) -> Vec<(&'static str, Problem)> {
+    if transactional && !is_idempotent(config) {
+        let problem = Problem::with_help(
+            "transactions need enable.idempotence",
+            "leave out acks, retries, enable.idempotence and max.in.flight.requests.per.connection",
+        );
+        return vec![("enable.idempotence", problem)];
+    }
+    if !transactional && config.gives("transactional.id") {
+        let help = "write exactly_once = true in a [[processor]], or transaction = 10 in a [[producer]]";
+        return vec![("transactional.id", Problem::with_help("this service works in no transactions", help))];
+    }
+    Vec::new()
+}
+
+/// What a consumer's settings contradict, as Kafka's own client has it.
+pub(crate) fn group_conflicts(config: &Config, in_group: bool) -> Vec<(&'static str, Problem)> {
+    let mut found = Vec::new();
+    if config.gives("enable.auto.commit") {
+        let help = "write commit = \"auto\" for true; any other `commit` is false";
+        let problem = Problem::with_help("`commit` says whether enable.auto.commit is on", help);
+        found.push(("enable.auto.commit", problem));
+    }
+    if in_group {
+        let (heartbeat, session) = (config.duration("heartbeat.interval.ms"), config.duration("session.timeout.ms"));
+        if heartbeat >= session {
+            let message = format!("heartbeat.interval.ms ({heartbeat}) is not below session.timeout.ms ({session})");
+            let setting =
+                if config.gives("session.timeout.ms") { "session.timeout.ms" } else { "heartbeat.interval.ms" };
+            found.push((setting, Problem::with_help(message, "a third of it is usual")));
+        }
+    } else if config.gives("group.instance.id") {
+        found.push(("group.instance.id", Problem::new("only a consumer with a `group` is a static member")));
+    }
+    found
+}

@@ -1,0 +1,79 @@
+//! Warns about topic settings that conflict with the replication factor or with a producer.
+
+use super::Found;
+use crate::{Payload, Plan, Problem, Size, Topic};
+
+pub(super) fn check_min_insync(plan: &Plan, found: &mut Found<'_>) {
+    for topic in &plan.topics {
+        let least = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
+        let replicas = i64::from(topic.replication);
+        let writers =
+            || plan.producers.iter().filter(|producer| producer.direct.is_none() && producer.topic == topic.name);
+        let acks_of = |producer: &crate::Producer| producer.config.text("acks").unwrap_or_default();
+        if least > replicas {
+            let version = plan.cluster.config.text("inter.broker.protocol.version").unwrap_or_default();
+            let message = format!("min.insync.replicas {least} is above replication {replicas}: ");
+            let message = match replicas {
+                // KAFKA-15583: only then is it no more than there are replicas.
+                _ if !plan.cluster.is_at_least(3, 7) => {
+                    message + &format!("brokers of Kafka {version} refuse every write with acks=all")
+                }
+                1 => message + "brokers take it as 1, so acks=all waits for the leader alone",
+                _ => {
+                    let meaning = "so writes with acks=all fail while any replica is not in sync";
+                    message + &format!("brokers take it as {replicas}, {meaning}")
+                }
+            };
+            found.add(&min_insync(topic), Problem::with_help(message, format!("{} is usual", usual(replicas))));
+        } else if least == replicas && replicas > 2 && writers().any(|producer| acks_of(producer) == "all") {
+            let message = format!(
+                "min.insync.replicas {least} is as high as replication: writes with acks=all fail while any replica is not in sync"
+            );
+            found.add(&min_insync(topic), Problem::with_help(message, format!("{} is usual", usual(replicas))));
+        }
+        for producer in writers().filter(|producer| least > 1 && acks_of(producer) != "all") {
+            let (topic, acks) = (&topic.name, acks_of(producer));
+            let message =
+                format!("min.insync.replicas of `{topic}` does not bind `{}`, which has acks={acks}", producer.name);
+            found.add(&[format!("producer.{}", producer.name)], Problem::new(message));
+        }
+    }
+}
+
+fn min_insync(topic: &Topic) -> [String; 3] {
+    let own = format!("topic.{}", topic.name);
+    [format!("{own}.config.min.insync.replicas"), "cluster.config.min.insync.replicas".into(), own]
+}
+
+/// What lets one replica be away.
+pub(super) fn usual(replicas: i64) -> i64 {
+    (replicas - 1).max(1)
+}
+
+/// Records that are larger than a producer or its topic takes.
+pub(super) fn check_record_sizes(plan: &Plan, found: &mut Found<'_>) {
+    for producer in plan.producers.iter().filter(|producer| producer.direct.is_none()) {
+        let Payload::Bytes(size) = producer.payload else { continue };
+        let Some(topic) = plan.topics.iter().find(|topic| topic.name == producer.topic) else { continue };
+        let limits = [
+            ("max.request.size", producer.config.integer("max.request.size")),
+            ("max.message.bytes", topic.effective_config(&plan.cluster).integer("max.message.bytes")),
+        ];
+        let limits = limits.map(|(name, limit)| (name, Size(u64::try_from(limit).unwrap_or(0))));
+        if let Some((name, limit)) = limits.into_iter().find(|(_, limit)| size.0 > limit.0) {
+            let message =
+                format!("{name} is {limit}: every record of `{}` fails, since its value has {size}", producer.name);
+            found.add(&[format!("producer.{}.value", producer.name)], Problem::new(message));
+        }
+        // A plan has only the defaults of a client library, and this partitioner is librdkafka's.
+        let is_librdkafka = producer.config.text("partitioner").as_deref() == Some("consistent_random");
+        let (batch, (_, limit)) = (producer.config.integer("batch.size"), limits[1]);
+        if is_librdkafka && batch > limit.0 as i64 {
+            let message = format!(
+                "batch.size {batch} is above max.message.bytes {limit}: this run splits a batch that is too large, and librdkafka fails it"
+            );
+            let help = "set the producer's batch.size to max.message.bytes or less";
+            found.add(&[format!("producer.{}", producer.name)], Problem::with_help(message, help));
+        }
+    }
+}

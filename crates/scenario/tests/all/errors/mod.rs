@@ -1,0 +1,78 @@
+//! Every class of error: its place, its words, its advice.
+
+mod conflicts;
+mod names;
+mod overrides;
+mod syntax;
+
+use odradek_scenario::{Scenario, ScenarioError};
+
+const GOOD: &str = r#"schema = 1
+name = "good"
+intent = "Nothing is wrong here."
+
+[cluster]
+brokers = 3
+zookeepers = 3
+config = { replica.lag.time.max.ms = "10s" }
+
+[[topic]]
+name = "orders"
+partitions = 3
+replication = 3
+config = { min.insync.replicas = 2 }
+
+[[producer]]
+name = "order-service"
+topic = "orders"
+rate = "20/s"
+value = "100B"
+config = { acks = "all" }
+
+[[consumer]]
+name = "mail-service"
+topics = ["orders"]
+
+[phases]
+warmup = "2s"
+chaos = "60s"
+settle = "30s"
+
+[[fault]]
+id = "cut"
+at = "5s"
+for = "20s"
+kind = "partition"
+from = "leader(orders/0)"
+to = "other(brokers)"
+
+[expect]
+always = ["default"]
+eventually = [{ that = "isr(orders/*) == 3", within = "20s" }]
+"#;
+
+fn errors(text: &str) -> ScenarioError {
+    match Scenario::parse("f.toml", text) {
+        Ok(_) => panic!("no error in:\n{text}"),
+        Err(error) => error,
+    }
+}
+
+/// Replaces `old` in the good scenario by `new`; the only error must read `LINE:COLUMN: message [help]`.
+fn check(old: &str, new: &str, expected: &str) {
+    assert_eq!(GOOD.matches(old).count(), 1, "`{old}` stands once in the good scenario");
+    let text = GOOD.replace(old, new);
+    let found: Vec<String> = errors(&text).diagnostics.iter().map(brief).collect();
+    assert_eq!(found, [expected], "after `{old}` became `{new}`");
+}
+
+fn brief(diagnostic: &odradek_scenario::Diagnostic) -> String {
+    let place = match diagnostic.line {
+        0 => diagnostic.file.clone(),
+        line => format!("{line}:{}", diagnostic.column),
+    };
+    match &diagnostic.suggestion {
+        Some(help) => format!("{place}: {} [{help}]", diagnostic.message),
+        None => format!("{place}: {}", diagnostic.message),
+    }
+}
