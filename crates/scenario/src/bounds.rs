@@ -1,23 +1,24 @@
-//! The values that a condition's functions can have under a plan, and the comparisons whose result follows from them.
+//! Computes the range of a condition's functions under a plan, to find comparisons whose result is fixed.
 
 use std::fmt;
 
 use crate::{Comparison, Condition, Duration, Function, Operator, Plan, Target, Unit};
 
-/// Functions that stay 0 while no record is written to their subject.
-const OF_RECORDS: [&str; 9] = ["hw", "leo", "cleaned", "lag", "blocked", "acked", "failed", "refused", "delivered"];
+/// Functions that stay 0 while no record is written to their target.
+const RECORD_FUNCTIONS: [&str; 9] =
+    ["hw", "leo", "cleaned", "lag", "blocked", "acked", "failed", "refused", "delivered"];
 /// Functions that have no value while their partition has no leader.
-const OF_LEADER: [&str; 3] = ["hw", "leo", "cleaned"];
+const LEADER_FUNCTIONS: [&str; 3] = ["hw", "leo", "cleaned"];
 
-/// The bounds of all functions under a plan. A condition that is decided by them does not depend on the run.
+/// The bounds of all functions under a plan. A condition that the bounds decide does not depend on the run.
 pub struct Bounds<'a> {
-    /// The plan.
+    /// The plan from which the bounds are derived.
     pub plan: &'a Plan,
     /// Whether records are written to a topic, or to one partition of it.
     pub is_written: &'a dyn Fn(&str, Option<u32>) -> bool,
 }
 
-/// The reason for a function's largest value. The smallest value of every function is 0.
+/// The reason for a function's maximum. The minimum of every function is 0.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Bound {
     /// No record is written to these topics or partitions.
@@ -30,7 +31,7 @@ pub enum Bound {
     NoZooKeeper,
     /// The value is 0 or 1.
     Truth,
-    /// No largest value is known.
+    /// No maximum is known.
     None,
 }
 
@@ -85,9 +86,10 @@ impl Bounds<'_> {
         self.decide(part).map(|_| self.bound(part.function, &part.target))
     }
 
-    /// Whether the comparison has no result while its partition has no leader. `hw(orders/0) >= 0` therefore waits for a leader.
+    /// Whether the comparison is unknown while its partition has no leader. `hw(orders/0) >= 0` therefore waits for a
+    /// leader.
     pub(crate) fn needs_leader(&self, part: &Comparison) -> bool {
-        OF_LEADER.contains(&part.function.name) && self.unwritten_topics(part.function, &part.target).is_none()
+        LEADER_FUNCTIONS.contains(&part.function.name) && self.unwritten_topics(part.function, &part.target).is_none()
     }
 
     fn first_reason(&self, condition: &Condition) -> Bound {
@@ -107,7 +109,7 @@ impl Bounds<'_> {
     }
 
     fn partitions(&self, topic: &str) -> Option<u32> {
-        self.plan.topics.iter().find(|it| it.name == topic).map(|it| self.plan.most_partitions(it))
+        self.plan.topics.iter().find(|it| it.name == topic).map(|it| self.plan.max_partitions(it))
     }
 
     fn bound(&self, function: &Function, target: &Target) -> Bound {
@@ -137,7 +139,7 @@ impl Bounds<'_> {
     /// The topics that the function measures, if it counts records and none is written to them.
     fn unwritten_topics<'t>(&'t self, function: &Function, target: &'t Target) -> Option<Vec<&'t str>> {
         let (topics, partition) = match target {
-            _ if !OF_RECORDS.contains(&function.name) => return None,
+            _ if !RECORD_FUNCTIONS.contains(&function.name) => return None,
             Target::Cluster => return None,
             Target::Error(of, _) => return self.unwritten_topics(function, of),
             Target::Partition(topic, partition) => (vec![topic.as_str()], Some(*partition)),
@@ -152,7 +154,7 @@ impl Bounds<'_> {
         (!topics.is_empty() && !topics.iter().any(is_written)).then_some(topics)
     }
 
-    /// The topics that a service or a group writes or reads. A service that is called directly has its own name as one.
+    /// The topics that a service or group writes or reads. The name of a directly called service counts as a topic.
     fn topics_of_client(&self, name: &str) -> Vec<&str> {
         let producers = self.plan.producers.iter().filter(|it| it.name == name);
         let written = producers.map(|it| it.direct.as_ref().unwrap_or(&it.topic));

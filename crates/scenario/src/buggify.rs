@@ -1,14 +1,14 @@
-//! Buggify marks: rare but legal paths that brokers, ensemble members and clients take often in a run that switches them on.
+//! Defines buggify marks: rare but legal paths that nodes take often in a run that enables them.
 //!
-//! Two levels, as in FoundationDB: `[chaos]` switches each mark on with a probability of a quarter per seed; one that is on
-//! takes its path each time with a probability of a quarter, until settle. So every run exaggerates other things.
+//! There are two levels, as in FoundationDB. In half of all seeds, `[chaos]` enables each mark with probability 1/4. An
+//! enabled mark takes its path with probability 1/4 each time, until settle. So each run stresses different paths.
 
-/// A mark.
+/// A catalogue entry for a buggify mark.
 #[derive(Debug)]
 pub struct Buggify {
-    /// Its name in `buggify`: where, and what.
+    /// The name in `buggify`, as `COMPONENT/EFFECT`.
     pub name: &'static str,
-    /// What happens, in a line.
+    /// A one-line description of the rare path.
     pub meaning: &'static str,
 }
 

@@ -1,4 +1,4 @@
-//! One comparison of a condition: `isr(orders/1) == 1`.
+//! Parses and evaluates one comparison of a condition, such as `isr(orders/1) == 1`.
 
 use std::fmt;
 
@@ -11,32 +11,32 @@ use crate::{Duration, Problem};
 /// `FUNCTION(ARGUMENT) OPERATOR VALUE`, evaluated by [`Comparison::holds`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// What is measured.
+    /// The function on the left-hand side.
     pub function: &'static Function,
-    /// Of what.
+    /// The function's argument.
     pub target: Target,
-    /// How it is compared.
+    /// The relation between the function's result and `value`.
     pub operator: Operator,
-    /// With what: a count, or nanoseconds (see [`Function::unit`]).
+    /// The right-hand side: a count, or nanoseconds (see [`Function::unit`]).
     pub value: i64,
 }
 
-/// What a condition's function is applied to.
+/// The argument of a function in a condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Target {
     /// The whole cluster: a function without an argument.
     Cluster,
     /// A topic's partition.
     Partition(String, u32),
-    /// Every partition of a topic, each for itself: `orders/*`.
+    /// Each partition of a topic separately: `orders/*`.
     EveryPartition(String),
     /// A topic, client, group, fault or mark, by name.
     Name(String),
-    /// Errors of one name alone, among those of a topic, partition or client: `orders, NOT_ENOUGH_REPLICAS`.
+    /// Only the errors with this name, of a topic, partition or client: `orders, NOT_ENOUGH_REPLICAS`.
     Error(Box<Target>, String),
 }
 
-/// A comparison.
+/// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operator {
     /// `==`
@@ -53,12 +53,12 @@ pub enum Operator {
     GreaterOrEqual,
 }
 
-/// What conditions must know of the running cluster.
+/// The view of the running cluster on which conditions are evaluated.
 pub trait Metrics {
-    /// The function's value now: a count, or nanoseconds; `None` while it is unknown (no such partition yet).
-    /// `target` never names every partition of a topic: [`Comparison::holds`] asks for each.
+    /// The function's current value: a count, or nanoseconds. `None` while it is unknown, as for a partition that does
+    /// not exist yet. `target` is never `T/*`: [`Comparison::holds`] queries each partition.
     fn value(&self, function: &Function, target: &Target) -> Option<i64>;
-    /// How many partitions a topic has now.
+    /// The topic's current number of partitions.
     fn partitions(&self, topic: &str) -> Option<u32>;
 }
 
@@ -84,7 +84,7 @@ impl Operator {
         }
     }
 
-    /// The operator that is true exactly where this one is false.
+    /// The logical negation of this operator.
     fn negated(self) -> Operator {
         match self {
             Operator::Equal => Operator::NotEqual,
@@ -98,7 +98,7 @@ impl Operator {
 }
 
 impl Target {
-    /// The topic of which every partition is meant, each for itself.
+    /// The topic `T`, if the target is `T/*`.
     fn every_partition_of(&self) -> Option<&str> {
         match self {
             Target::EveryPartition(topic) => Some(topic),
@@ -107,7 +107,7 @@ impl Target {
         }
     }
 
-    /// One partition of all that are meant.
+    /// Replaces the `*` of `T/*` with `partition`.
     fn at(&self, partition: u32) -> Target {
         match self {
             Target::EveryPartition(topic) => Target::Partition(topic.clone(), partition),
@@ -118,12 +118,12 @@ impl Target {
 }
 
 impl Comparison {
-    /// Whether it is true now; `None` while a value it needs is unknown. With `T/*`, every partition must satisfy it.
+    /// Evaluates the comparison. Returns `None` while a value is unknown. With `T/*`, every partition must satisfy it.
     pub fn holds(&self, metrics: &dyn Metrics) -> Option<bool> {
         self.for_all_targets(|topic| metrics.partitions(topic), |target| self.holds_for(metrics, target))
     }
 
-    /// Whether `holds` is true for each partition that `T/*` means, or for the one target.
+    /// Whether `holds` is true for each partition of `T/*`, or for the single target.
     pub(crate) fn for_all_targets(
         &self,
         partitions: impl Fn(&str) -> Option<u32>,
@@ -143,13 +143,13 @@ impl Comparison {
         all
     }
 
-    /// Each partition that `T/*` means, or the one target.
+    /// Each partition of `T/*`, or the single target.
     pub(crate) fn targets(&self, partitions: impl Fn(&str) -> Option<u32>) -> Option<Vec<Target>> {
         let count = self.target.every_partition_of().map_or(Some(1), partitions)?;
         Some((0..count).map(|partition| self.target.at(partition)).collect())
     }
 
-    /// For `T/*`, the comparison that every partition fails this one.
+    /// For `T/*`, the comparison that is true if no partition satisfies this one.
     pub(crate) fn for_no_partition(&self) -> Option<Comparison> {
         self.target.every_partition_of().map(|_| Comparison { operator: self.operator.negated(), ..self.clone() })
     }
@@ -158,9 +158,10 @@ impl Comparison {
         metrics.value(self.function, target).map(|value| self.operator.compare(value, self.value))
     }
 
-    /// Reads one comparison, of which `text` holds nothing after the value.
+    /// Parses the operator and value in `rest`, which follow `call`. `text` is the whole comparison, for error
+    /// messages.
     pub(crate) fn parse(call: &Call, rest: &str, text: &str) -> Result<Self, Problem> {
-        let (function, target) = measured(call)?;
+        let (function, target) = parse_operand(call)?;
         let rest = rest.trim();
         if rest.is_empty() && function.unit == Unit::Truth {
             return Ok(Comparison { function, target, operator: Operator::Equal, value: 1 });
@@ -176,8 +177,8 @@ impl Comparison {
     }
 }
 
-/// The function, and what it is applied to. A mark alone stands for `reached(MARK)`.
-fn measured(call: &Call) -> Result<(&'static Function, Target), Problem> {
+/// Parses the function and its target. A bare mark is short for `reached(MARK)`.
+fn parse_operand(call: &Call) -> Result<(&'static Function, Target), Problem> {
     let functions = || of_every_system(|it| it.functions).map(|function| function.name);
     if let Some(function) = of_every_system(|it| it.functions).find(|function| function.name == call.name) {
         return Ok((function, target(function, call)?));
@@ -196,19 +197,21 @@ fn measured(call: &Call) -> Result<(&'static Function, Target), Problem> {
 }
 
 fn reached() -> &'static Function {
-    of_every_system(|it| it.functions).find(|function| function.argument == Argument::Mark).expect("the table has it")
+    of_every_system(|it| it.functions)
+        .find(|function| function.argument == Argument::Mark)
+        .expect("the catalogue has a function for marks")
 }
 
-/// Whether a run can reach a mark of this name.
+/// Whether any system has a mark or buggify mark with this name.
 pub(crate) fn is_mark(name: &str) -> bool {
     of_every_system(|it| it.marks).any(|mark| mark.slug == name)
         || of_every_system(|it| it.buggify).any(|mark| mark.name == name)
 }
 
 fn target(function: &'static Function, call: &Call) -> Result<Target, Problem> {
-    let needs = |what: &str| {
+    let needs = |expected: &str| {
         Problem::with_help(
-            format!("`{}` takes {what}", function.name),
+            format!("`{}` takes {expected}", function.name),
             format!("write for example `{}`", function.example),
         )
     };
@@ -217,16 +220,16 @@ fn target(function: &'static Function, call: &Call) -> Result<Target, Problem> {
         (Argument::None, _) => return Err(Problem::new(format!("`{}` takes no argument", function.name))),
         (_, [argument]) => argument,
         (_, [argument, error]) if function.by_error => {
-            return Ok(Target::Error(Box::new(named(function, argument)?), error.word()?));
+            return Ok(Target::Error(Box::new(parse_argument(function, argument)?), error.word()?));
         }
         (Argument::Replicas, _) => return Err(needs("one argument, or none")),
         _ if function.by_error => return Err(needs("one argument, or two")),
         _ => return Err(needs("one argument")),
     };
-    named(function, argument)
+    parse_argument(function, argument)
 }
 
-fn named(function: &'static Function, argument: &Call) -> Result<Target, Problem> {
+fn parse_argument(function: &'static Function, argument: &Call) -> Result<Target, Problem> {
     let word = argument.word()?;
     let of_partitions = match function.argument {
         Argument::Partition => true,
@@ -263,22 +266,22 @@ impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Target::Cluster => Ok(()),
-            other => write!(f, "({})", Argued(other)),
+            other => write!(f, "({})", BareTarget(other)),
         }
     }
 }
 
-/// A target as it stands in the parentheses.
-struct Argued<'t>(&'t Target);
+/// Formats a target without the parentheses.
+struct BareTarget<'t>(&'t Target);
 
-impl fmt::Display for Argued<'_> {
+impl fmt::Display for BareTarget<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Target::Cluster => Ok(()),
             Target::Partition(topic, partition) => write!(f, "{topic}/{partition}"),
             Target::EveryPartition(topic) => write!(f, "{topic}/*"),
             Target::Name(name) => f.write_str(name),
-            Target::Error(of, error) => write!(f, "{}, {error}", Argued(of)),
+            Target::Error(of, error) => write!(f, "{}, {error}", BareTarget(of)),
         }
     }
 }

@@ -1,28 +1,29 @@
-//! Conditions on the true state of the cluster: comparisons, joined by `and`, `or`, `not` and parentheses.
+//! Parses and evaluates conditions on the cluster's true state: comparisons joined by `and`, `or`, `not` and
+//! parentheses.
 
 use std::fmt;
 
 use crate::Problem;
 use crate::comparison::{Comparison, Metrics};
-use crate::syntax::{Call, DEEPEST, is_word};
+use crate::syntax::{Call, MAX_DEPTH, is_word};
 
-/// What must be true: `isr(orders/1) == 1 and not done(cut)`.
+/// A boolean expression such as `isr(orders/1) == 1 and not done(cut)`.
 ///
-/// `not` binds more than `and`, and `and` more than `or`.
+/// `not` has the highest precedence, then `and`, then `or`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Condition {
     /// One comparison.
     Compare(Comparison),
-    /// The opposite.
+    /// The negation: `not`.
     Not(Box<Condition>),
-    /// All of them: joined by `and`.
+    /// A conjunction: `and`.
     All(Vec<Condition>),
-    /// At least one of them: joined by `or`.
+    /// A disjunction: `or`.
     Any(Vec<Condition>),
 }
 
-/// What stands here for a word of other languages, such as `&&`.
-fn foreign(word: &str) -> Option<(&str, &'static str)> {
+/// Recognises an operator of another language, such as `&&`, and returns it with the keyword to use instead.
+fn foreign_operator(word: &str) -> Option<(&str, &'static str)> {
     match word {
         "&&" | "AND" => Some((word, "and")),
         "||" | "OR" => Some((word, "or")),
@@ -33,14 +34,17 @@ fn foreign(word: &str) -> Option<(&str, &'static str)> {
 }
 
 impl Condition {
-    /// Reads `isr(orders/1) == 1 or blocked(orders) > 10s`; `done(cut)` alone stands for `done(cut) == 1`, and a mark such
+    /// Parses `isr(orders/1) == 1 or blocked(orders) > 10s`. `done(cut)` is short for `done(cut) == 1`, and a mark such
     /// as `send-failed` is true once the run has reached it.
     ///
     /// # Errors
-    /// When the text is no condition. Names are checked against the scenario elsewhere.
+    /// If the text is not a valid condition. Names are checked against the scenario elsewhere.
     pub fn parse(text: &str) -> Result<Self, Problem> {
-        if let Some((word, own)) = text.split_whitespace().find_map(foreign) {
-            return Err(Problem::with_help(format!("`{word}` means nothing in a condition"), format!("write `{own}`")));
+        if let Some((word, keyword)) = text.split_whitespace().find_map(foreign_operator) {
+            return Err(Problem::with_help(
+                format!("`{word}` means nothing in a condition"),
+                format!("write `{keyword}`"),
+            ));
         }
         let mut rest = text;
         let condition = any(text, &mut rest, 0)?;
@@ -50,7 +54,7 @@ impl Condition {
         }
     }
 
-    /// Whether the condition is true now; `None` while that hangs on a value that is unknown.
+    /// Evaluates the condition. Returns `None` while the result depends on an unknown value.
     pub fn holds(&self, metrics: &dyn Metrics) -> Option<bool> {
         self.evaluate(&|comparison| comparison.holds(metrics))
     }
@@ -60,8 +64,8 @@ impl Condition {
         match self {
             Condition::Compare(comparison) => result(comparison),
             Condition::Not(inner) => inner.evaluate(result).map(|holds| !holds),
-            Condition::All(parts) => decided(parts, result, false),
-            Condition::Any(parts) => decided(parts, result, true),
+            Condition::All(parts) => evaluate_junction(parts, result, false),
+            Condition::Any(parts) => evaluate_junction(parts, result, true),
         }
     }
 
@@ -85,7 +89,7 @@ impl Condition {
         }
     }
 
-    /// Every comparison in it, in the order of its text.
+    /// All comparisons, in source order.
     pub fn comparisons(&self) -> Vec<&Comparison> {
         match self {
             Condition::Compare(comparison) => vec![comparison],
@@ -94,7 +98,7 @@ impl Condition {
         }
     }
 
-    /// Every comparison in it with its truth now, to say which part made the condition true or kept it false.
+    /// Each comparison with its current result, to report which part decided the condition.
     pub fn truths(&self, metrics: &dyn Metrics) -> Vec<(&Comparison, Option<bool>)> {
         self.comparisons().into_iter().map(|comparison| (comparison, comparison.holds(metrics))).collect()
     }
@@ -102,8 +106,8 @@ impl Condition {
 
 type Results<'a> = dyn Fn(&Comparison) -> Option<bool> + 'a;
 
-/// One part that is `decisive` decides for all; without one, an unknown part leaves it open.
-fn decided(parts: &[Condition], result: &Results<'_>, decisive: bool) -> Option<bool> {
+/// Returns `decisive` if any part has that result. Otherwise the result is unknown if any part is.
+fn evaluate_junction(parts: &[Condition], result: &Results<'_>, decisive: bool) -> Option<bool> {
     let mut whole = Some(!decisive);
     for part in parts {
         match part.evaluate(result) {
@@ -120,7 +124,7 @@ fn any(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> 
 }
 
 fn all(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
-    joined(text, rest, "and", depth, &one).map(|parts| single(parts, Condition::All))
+    joined(text, rest, "and", depth, &parse_operand).map(|parts| single(parts, Condition::All))
 }
 
 fn single(mut parts: Vec<Condition>, join: fn(Vec<Condition>) -> Condition) -> Condition {
@@ -137,12 +141,12 @@ fn joined(text: &str, rest: &mut &str, by: &str, depth: usize, part: &Part) -> R
     Ok(parts)
 }
 
-fn one(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
-    if depth > DEEPEST {
+fn parse_operand(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
+    if depth > MAX_DEPTH {
         return Err(Problem::new(format!("`{text}` is nested too deeply")));
     }
     if take(rest, "not") {
-        return one(text, rest, depth + 1).map(|inner| Condition::Not(Box::new(inner)));
+        return parse_operand(text, rest, depth + 1).map(|inner| Condition::Not(Box::new(inner)));
     }
     if let Some(inside) = rest.trim_start().strip_prefix('(') {
         *rest = inside;
@@ -153,17 +157,20 @@ fn one(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> 
     }
     let from = *rest;
     let (call, after) = Call::prefix(from)?;
-    let end = after.char_indices().find(|(at, c)| *c == ')' || joins(after, *at)).map_or(after.len(), |(at, _)| at);
+    let end = after
+        .char_indices()
+        .find(|(at, c)| *c == ')' || is_connective_at(after, *at))
+        .map_or(after.len(), |(at, _)| at);
     *rest = &after[end..];
     Comparison::parse(&call, &after[..end], &from[..from.len() - rest.len()]).map(Condition::Compare)
 }
 
-/// Whether `and` or `or` stands in `text` at `at`.
-fn joins(text: &str, at: usize) -> bool {
+/// Whether the keyword `and` or `or` starts at byte `at`.
+fn is_connective_at(text: &str, at: usize) -> bool {
     !text[..at].ends_with(is_word) && ["and", "or"].iter().any(|word| take(&mut &text[at..], word))
 }
 
-/// Takes `word` from the start of `rest`, if it stands there as a whole.
+/// Consumes `word` if `rest` starts with it as a whole word.
 fn take(rest: &mut &str, word: &str) -> bool {
     match rest.trim_start().strip_prefix(word) {
         Some(after) if !after.starts_with(is_word) => {
@@ -175,8 +182,8 @@ fn take(rest: &mut &str, word: &str) -> bool {
 }
 
 impl Condition {
-    /// How closely its parts hold together; what binds less stands in parentheses inside it.
-    fn binds(&self) -> u8 {
+    /// Higher values bind tighter. An operand of lower precedence is printed in parentheses.
+    fn precedence(&self) -> u8 {
         match self {
             Condition::Any(_) => 0,
             Condition::All(_) => 1,
@@ -187,7 +194,7 @@ impl Condition {
 
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let inside = |part: &Condition| match part.binds() > self.binds() || part.binds() == 2 {
+        let inside = |part: &Condition| match part.precedence() > self.precedence() || part.precedence() == 2 {
             true => part.to_string(),
             false => format!("({part})"),
         };

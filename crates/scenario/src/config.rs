@@ -1,4 +1,4 @@
-//! Kafka settings with their values: `min.insync.replicas = 2`.
+//! Stores and validates the values of Kafka settings, such as `min.insync.replicas = 2`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,15 +14,15 @@ pub enum Value {
     Boolean(bool),
     /// A whole number.
     Integer(i64),
-    /// A number with a fraction.
+    /// A floating-point number.
     Decimal(f64),
-    /// A text.
+    /// A string.
     Text(String),
-    /// Nothing: Kafka's `null`.
+    /// Kafka's `null`.
     Unset,
 }
 
-/// The settings that a scenario names, in one scope; all others have Kafka's own defaults.
+/// The settings that a scenario sets in one scope. All others have Kafka's defaults.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Config {
     scope: Scope,
@@ -30,27 +30,27 @@ pub struct Config {
 }
 
 impl Config {
-    /// No setting differs from its default.
+    /// Creates a config in which every setting has its default.
     pub fn new(scope: Scope) -> Self {
         Config { scope, values: BTreeMap::new() }
     }
 
-    /// Whose settings these are.
+    /// The kind of component that these settings configure.
     pub fn scope(&self) -> Scope {
         self.scope
     }
 
-    /// The settings that were given, by name.
+    /// The explicitly set values, sorted by name.
     pub fn given(&self) -> impl Iterator<Item = (&str, &Value)> {
         self.values.iter().map(|(name, value)| (name.as_str(), value))
     }
 
-    /// Whether no setting was given.
+    /// Whether no setting is set explicitly.
     pub fn is_empty(&self) -> bool {
         self.values.is_empty()
     }
 
-    /// Whether this setting was given.
+    /// Whether this setting is set explicitly.
     pub fn gives(&self, name: &str) -> bool {
         self.values.contains_key(name)
     }
@@ -58,13 +58,13 @@ impl Config {
     /// Sets one setting.
     ///
     /// # Panics
-    /// If the scope has no such setting, or its type is another: a bug of the caller.
+    /// If the scope has no such setting, or the value is invalid for it.
     pub fn set(&mut self, name: &str, value: Value) {
         self.setting(name).check(&value).unwrap_or_else(|problem| panic!("{name}: {}", problem.message));
         self.values.insert(name.to_string(), value);
     }
 
-    /// The settings of one scope among these, such as a broker's among a cluster's.
+    /// The subset that belongs to `scope`, such as the broker settings of a cluster.
     #[must_use]
     pub fn only(&self, scope: Scope) -> Config {
         let fits = |name: &String| settings::find(scope, name).is_some();
@@ -72,7 +72,7 @@ impl Config {
         Config { scope, values: values.map(|(name, value)| (name.clone(), value.clone())).collect() }
     }
 
-    /// These settings, and those of `base` that are not given here.
+    /// Merges these settings over `base`.
     #[must_use]
     pub fn over(&self, base: &Config) -> Config {
         let mut merged = base.clone();
@@ -80,7 +80,7 @@ impl Config {
         merged
     }
 
-    /// A topic's settings with those that the brokers' settings give in their place, such as `log.retention.ms` for `retention.ms`.
+    /// Fills in a topic's unset settings from the broker's equivalents, such as `log.retention.ms` for `retention.ms`.
     #[must_use]
     pub fn over_broker(&self, broker: &Config) -> Config {
         let mut merged = self.clone();
@@ -95,7 +95,7 @@ impl Config {
     /// The value, or Kafka's default.
     ///
     /// # Panics
-    /// If the scope has no such setting: a bug of the caller (as with all getters here).
+    /// If the scope has no such setting. The same holds for all typed getters.
     pub fn value(&self, name: &str) -> Value {
         let setting = self.setting(name);
         self.values.get(name).cloned().unwrap_or_else(|| setting.default.value())
@@ -105,15 +105,15 @@ impl Config {
     pub fn integer(&self, name: &str) -> i64 {
         match self.value(name) {
             Value::Integer(value) => value,
-            other => panic!("{name} is no integer but {other:?}"),
+            other => panic!("{name} is not an integer: {other:?}"),
         }
     }
 
-    /// A switch.
+    /// The value of a boolean setting.
     pub fn boolean(&self, name: &str) -> bool {
         match self.value(name) {
             Value::Boolean(value) => value,
-            other => panic!("{name} is no boolean but {other:?}"),
+            other => panic!("{name} is not a boolean: {other:?}"),
         }
     }
 
@@ -125,20 +125,20 @@ impl Config {
         }
     }
 
-    /// A text; `None` where Kafka's default is `null`.
+    /// The value of a string setting; `None` if it is unset and Kafka's default is `null`.
     pub fn text(&self, name: &str) -> Option<String> {
         match self.value(name) {
             Value::Text(value) => Some(value),
             Value::Unset => None,
-            other => panic!("{name} is no text but {other:?}"),
+            other => panic!("{name} is not a string: {other:?}"),
         }
     }
 
-    /// A number with a fraction.
+    /// The value of a floating-point setting.
     pub fn decimal(&self, name: &str) -> f64 {
         match self.value(name) {
             Value::Decimal(value) => value,
-            other => panic!("{name} is no decimal but {other:?}"),
+            other => panic!("{name} is not a decimal: {other:?}"),
         }
     }
 
@@ -148,16 +148,16 @@ impl Config {
 }
 
 impl Setting {
-    /// The value that this setting has in a file of Kafka's own, without quotes or units. None if the setting or the value is one that Kafka has
-    /// and a simulation does not, such as a class of someone's own.
+    /// Parses a value as written in a properties file, without quotes or units. Returns `None` if Kafka has the setting
+    /// or value but the simulator does not, such as a custom class.
     ///
     /// # Errors
-    /// If Kafka refuses it, too.
+    /// If Kafka rejects the value too.
     pub fn read(&self, text: &str) -> Result<Option<Value>, Problem> {
         if !self.implemented() {
             return Ok(None);
         }
-        let wanted = || {
+        let type_error = || {
             let kind = match self.kind {
                 Kind::Milliseconds => "a whole number of milliseconds".to_owned(),
                 Kind::Bytes => "a whole number of bytes".to_owned(),
@@ -168,12 +168,12 @@ impl Setting {
         let value = match self.kind {
             Kind::Boolean if text.eq_ignore_ascii_case("true") => Value::Boolean(true),
             Kind::Boolean if text.eq_ignore_ascii_case("false") => Value::Boolean(false),
-            Kind::Boolean => return Err(wanted()),
-            Kind::Milliseconds | Kind::Bytes | Kind::Count => Value::Integer(text.parse().map_err(|_| wanted())?),
-            Kind::Decimal => Value::Decimal(text.parse().map_err(|_| wanted())?),
+            Kind::Boolean => return Err(type_error()),
+            Kind::Milliseconds | Kind::Bytes | Kind::Count => Value::Integer(text.parse().map_err(|_| type_error())?),
+            Kind::Decimal => Value::Decimal(text.parse().map_err(|_| type_error())?),
             Kind::Text => Value::Text(text.to_owned()),
             Kind::Choice(choices) => {
-                let text = own_name(self.name, text);
+                let text = normalize(self.name, text);
                 match choices.iter().find(|choice| choice.eq_ignore_ascii_case(&text)) {
                     Some(choice) => Value::Text((*choice).to_owned()),
                     None if text.contains(['.', ':']) || (text.is_empty() && self.name.ends_with("cleanup.policy")) => {
@@ -186,15 +186,15 @@ impl Setting {
         self.check(&value).map(|()| Some(value))
     }
 
-    /// Whether the setting takes this value.
+    /// Validates the value's type and range.
     pub(crate) fn check(&self, value: &Value) -> Result<(), Problem> {
         match (&self.kind, value) {
             (Kind::Boolean, Value::Boolean(_)) | (Kind::Text, Value::Text(_)) => Ok(()),
             (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(n)) if *n < self.least => {
                 Err(Problem::new(format!("`{}` is at least {}", self.name, self.least)))
             }
-            (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(n)) if *n > self.most() => {
-                Err(Problem::new(format!("`{}` is at most {}", self.name, self.most())))
+            (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(n)) if *n > self.max() => {
+                Err(Problem::new(format!("`{}` is at most {}", self.name, self.max())))
             }
             (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(_)) => Ok(()),
             (Kind::Decimal, Value::Decimal(n)) if (0.0..=1.0).contains(n) => Ok(()),
@@ -212,14 +212,14 @@ impl Setting {
 /// The setting that takes several of its choices, in order of preference.
 const ASSIGNORS: &str = "partition.assignment.strategy";
 
-/// Whether `text` names different ones of `choices`, with commas between.
+/// Whether `text` is a comma-separated list of distinct `choices`.
 fn is_list_of(text: &str, choices: &[&str]) -> bool {
     let names: Vec<&str> = text.split(',').collect();
     names.iter().enumerate().all(|(index, name)| choices.contains(name) && !names[..index].contains(name))
 }
 
-/// What a scenario calls a value that Kafka has several names for.
-fn own_name(setting: &str, text: &str) -> String {
+/// Normalizes a value that has several spellings in Kafka to the one that scenarios use.
+fn normalize(setting: &str, text: &str) -> String {
     match setting {
         "acks" if text == "-1" => "all".to_owned(),
         "cleanup.policy" | "log.cleanup.policy" if text.contains(',') => {
@@ -227,22 +227,22 @@ fn own_name(setting: &str, text: &str) -> String {
             policies.sort_unstable();
             policies.join(",")
         }
-        "inter.broker.protocol.version" => like(text).unwrap_or(text).to_owned(),
-        ASSIGNORS => text.split(',').map(|name| strategy(name.trim())).collect::<Vec<_>>().join(","),
+        "inter.broker.protocol.version" => modelled_version(text).unwrap_or(text).to_owned(),
+        ASSIGNORS => text.split(',').map(|name| assignor_name(name.trim())).collect::<Vec<_>>().join(","),
         _ => text.to_owned(),
     }
 }
 
-/// The version that brokers behave like, of those that a scenario can name.
-fn like(version: &str) -> Option<&'static str> {
+/// Maps a Kafka version to the modelled version that behaves like it.
+fn modelled_version(version: &str) -> Option<&'static str> {
     let mut parts = version.split(['.', '-']).map(str::parse::<u32>);
     let version = (parts.next()?.ok()?, parts.next()?.ok()?);
     let known = [((4, 1), "4.1"), ((4, 0), "4.0"), ((3, 9), "3.9"), ((3, 7), "3.7"), ((3, 1), "3.6"), ((2, 7), "2.7")];
     Some(known.into_iter().find(|(from, _)| version >= *from).map_or("2.6", |(_, name)| name))
 }
 
-/// The name of an assignor, which Java's clients call by its class.
-fn strategy(name: &str) -> &str {
+/// Maps the Java class of an assignor to its short name.
+fn assignor_name(name: &str) -> &str {
     match name.strip_prefix("org.apache.kafka.clients.consumer.") {
         Some("RangeAssignor") => "range",
         Some("RoundRobinAssignor") => "roundrobin",

@@ -1,25 +1,25 @@
-//! What is wrong with a scenario: where, what, and what to write instead.
+//! Defines errors and warnings about a scenario, and suggests corrections for unknown names.
 
 use std::fmt;
 
 use crate::Problem;
 
-/// One error or warning, with its place.
+/// An error or warning with its location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
     /// The file's name, or the command-line flag at fault (`--set topic.orders.partition=6`).
     pub file: String,
     /// The line, from 1; 0 if the diagnostic concerns the whole file or a flag.
     pub line: usize,
-    /// The column in characters, from 1; 0 as with `line`.
+    /// The column in characters, from 1; 0 if `line` is 0.
     pub column: usize,
-    /// What is wrong.
+    /// The description of the problem.
     pub message: String,
-    /// What to write instead.
+    /// A suggested fix, printed after `help:`.
     pub suggestion: Option<String>,
     /// The offending line of the source; empty if there is none, or if it is very long or may hold a secret.
     pub source: String,
-    /// How many characters are at fault.
+    /// The number of characters to underline.
     pub width: usize,
 }
 
@@ -47,7 +47,7 @@ impl fmt::Display for Diagnostic {
         } else {
             let gutter = self.line.to_string();
             let blank = " ".repeat(gutter.len());
-            // Tabs stay tabs, so that the caret stands under the fault however wide they are drawn.
+            // Keep tabs, so that the caret lines up at any tab width.
             let indent: String = self
                 .source
                 .chars()
@@ -64,7 +64,7 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// Why a scenario cannot be run: every error found, in file order.
+/// All errors that make a scenario invalid, in file order.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct ScenarioError {
     /// The errors; never empty.
@@ -84,13 +84,13 @@ impl fmt::Display for ScenarioError {
     }
 }
 
-/// An unknown `what`, with the nearest of `known`, or all of them if they are few.
-pub(crate) fn unknown<'a>(what: &str, name: &str, known: impl Iterator<Item = &'a str>) -> Problem {
+/// Builds an "unknown `kind`" problem that suggests the nearest of `known`, or lists them if they are few.
+pub(crate) fn unknown<'a>(kind: &str, name: &str, known: impl Iterator<Item = &'a str>) -> Problem {
     let known: Vec<&str> = known.collect();
-    Problem { message: format!("unknown {what} `{name}`"), help: suggest(name, &known) }
+    Problem { message: format!("unknown {kind} `{name}`"), help: suggest(name, &known) }
 }
 
-/// "did you mean ...?", or the choices.
+/// Returns "did you mean ...?", or a list of the choices.
 pub(crate) fn suggest(name: &str, known: &[&str]) -> Option<String> {
     if let Some(nearest) = nearest(name, known) {
         return Some(format!("did you mean `{nearest}`?"));
@@ -98,12 +98,12 @@ pub(crate) fn suggest(name: &str, known: &[&str]) -> Option<String> {
     match known {
         [] => None,
         [only] => Some(format!("there is only `{only}`")),
-        few if few.len() <= 12 => Some(format!("known are {}", few.join(", "))),
+        few if few.len() <= 12 => Some(format!("expected one of: {}", few.join(", "))),
         _ => None,
     }
 }
 
-/// The candidate that `name` is probably meant to be.
+/// The candidate that `name` most likely misspells.
 pub(crate) fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
     if name.len() > 100 {
         return None;

@@ -1,11 +1,11 @@
-//! A TOML document as a tree in which every key and value knows its place.
+//! Parses TOML into a tree in which every key and value has a span.
 
 use toml::de::{DeInteger, DeTable, DeValue};
 
 use crate::Problem;
 use crate::report::{Report, Span};
 
-/// A value.
+/// A TOML value.
 #[derive(Clone, Debug)]
 pub(crate) enum Node {
     Text(String),
@@ -17,7 +17,7 @@ pub(crate) enum Node {
     Table(Vec<Entry>),
 }
 
-/// A value and its place.
+/// A TOML value with its span.
 #[derive(Clone, Debug)]
 pub(crate) struct Item {
     pub(crate) span: Span,
@@ -33,7 +33,7 @@ pub(crate) struct Entry {
 }
 
 impl Item {
-    /// The entries, if it is a table.
+    /// The entries of a table.
     pub(crate) fn entries(&self) -> Option<&[Entry]> {
         match &self.node {
             Node::Table(entries) => Some(entries),
@@ -41,12 +41,12 @@ impl Item {
         }
     }
 
-    /// The value under a key, if it is a table.
+    /// The value under a table's key.
     pub(crate) fn get(&self, key: &str) -> Option<&Item> {
         self.entries()?.iter().find(|entry| entry.key == key).map(|entry| &entry.item)
     }
 
-    /// The text, if it is one.
+    /// The value of a string.
     pub(crate) fn text(&self) -> Option<&str> {
         match &self.node {
             Node::Text(text) => Some(text),
@@ -54,7 +54,7 @@ impl Item {
         }
     }
 
-    /// What it is, in words.
+    /// The type's name in error messages.
     pub(crate) fn type_name(&self) -> &'static str {
         match self.node {
             Node::Text(_) => "a text",
@@ -68,7 +68,7 @@ impl Item {
     }
 }
 
-/// Reads a whole document; `None` if it is not TOML, with every syntax error reported.
+/// Parses a whole document. Reports every syntax error, and returns `None` if there is one.
 pub(crate) fn parse(source: usize, text: &str, report: &mut Report) -> Option<Item> {
     let (table, errors) = DeTable::parse_recoverable(text);
     for error in &errors {
@@ -83,7 +83,7 @@ pub(crate) fn parse(source: usize, text: &str, report: &mut Report) -> Option<It
     Some(Item { span, node: Node::Table(entries(source, table.get_ref(), report)) })
 }
 
-/// Reads one value, as after `--set PATH=`; a text that is no TOML stands for itself.
+/// Parses one value, as after `--set PATH=`. Invalid TOML is taken as a string.
 pub(crate) fn value(source: usize, text: &str, report: &mut Report) -> Item {
     let span = Span::new(source, 0..0);
     let quoted = || Item { span, node: Node::Text(text.to_string()) };

@@ -1,4 +1,4 @@
-//! The meanings of words in scenarios and in the output, for `odradek explain`.
+//! Looks up the terms of scenarios and of the output, for `odradek explain`.
 
 use std::fmt::Write;
 
@@ -10,9 +10,9 @@ use crate::{
     keys_of, oracle, settings,
 };
 
-/// Every meaning of `word`: a term of the glossary, a table or key of a scenario, a fault kind or its parameter, a selector,
-/// function, setting, flaw, oracle, anomaly, mark or error; or a whole catalogue by its plural (`conditions`, `settings`,
-/// ...). `None` if nothing is called so.
+/// Every meaning of `word`: a glossary term, a table or key of a scenario, a fault kind or its parameter, a selector,
+/// function, setting, flaw, oracle, anomaly, mark or error. A plural such as `conditions` or `settings` lists a whole
+/// catalogue. Returns `None` for an unknown word.
 pub fn explain(word: &str) -> Option<String> {
     let named = terms().filter(|term| term.names.iter().any(|name| name.eq_ignore_ascii_case(word)));
     let mut parts: Vec<String> = named.map(|term| format!("{}\n  {}\n", term.names.join(", "), term.meaning)).collect();
@@ -41,7 +41,7 @@ pub fn explain(word: &str) -> Option<String> {
     parts.extend(parameter(word));
     parts.extend(settings().filter(|setting| setting.name == word).map(setting));
     parts.extend(of_every_system(|it| it.flaws).filter(|flaw| flaw.name == word).map(|flaw| {
-        let state = built(flaw.implemented);
+        let state = unsupported_clause(flaw.implemented);
         let reference = if flaw.reference.is_empty() { "from memory" } else { flaw.reference };
         format!(
             "{}: flaw {} ({reference}{state})\n  {}\n  Caught by: {}\n",
@@ -51,7 +51,7 @@ pub fn explain(word: &str) -> Option<String> {
     let by_number = ORACLES.iter().find(|oracle| !word.is_empty() && oracle.number == word);
     parts.extend(oracle(word).or(by_number).map(|oracle| {
         let kind = if oracle.number.is_empty() { "a check of what clients saw" } else { oracle.number };
-        format!("{}: an oracle, {kind}{}\n  {}\n", oracle.slug, aside(oracle.implemented), oracle.meaning)
+        format!("{}: an oracle, {kind}{}\n  {}\n", oracle.slug, unsupported_suffix(oracle.implemented), oracle.meaning)
     }));
     parts.extend(
         ALLOWANCES
@@ -66,11 +66,11 @@ pub fn explain(word: &str) -> Option<String> {
         format!("{}: a buggify mark, a rare path that a run may take often\n  {}\n", mark.name, mark.meaning)
     }));
     parts.extend(WRITE_ERRORS.iter().filter(|error| error.name == word).map(|error| {
-        let whose =
-            if error.by_broker { "with which a broker refuses a write" } else { "with which a producer gives up" };
-        format!("{}: an error {whose}\n  {}\n", error.name, error.meaning)
+        let origin =
+            if error.by_broker { "with which a broker refuses a write" } else { "that the producer raises itself" };
+        format!("{}: an error {origin}\n  {}\n", error.name, error.meaning)
     }));
-    // A violation's signature ends with the name, and the path of a hazard's scenario does: `quorum/metadata-lost`.
+    // Also accept a violation's signature or a hazard's path, which end with the name: `quorum/metadata-lost`.
     let exit = EXITS.iter().find(|(name, _)| word.rsplit('/').next() == Some(name));
     parts.extend(
         exit.map(|(name, meaning)| format!("{name}: a reason why a broker or a controller exits\n  {meaning}\n")),
@@ -82,7 +82,7 @@ pub fn explain(word: &str) -> Option<String> {
 pub fn explain_index() -> String {
     let mut out = String::new();
     let mut line = |title: &str, words: Vec<&str>| {
-        writeln!(out, "{title}:\n  {}\n", words.join(", ")).expect("a String takes all");
+        writeln!(out, "{title}:\n  {}\n", words.join(", ")).expect("writing to a String cannot fail");
     };
     let unique = |mut names: Vec<&'static str>| {
         names.sort_unstable();
@@ -109,7 +109,7 @@ pub fn explain_index() -> String {
     out
 }
 
-/// The nearest word that [`explain`] knows, for one that it does not.
+/// Suggests a known word for one that [`explain`] does not know.
 pub fn explain_nearest(word: &str) -> Option<String> {
     let index = explain_index();
     let words: Vec<&str> = index.split([',', '\n', ' ', ':']).filter(|word| !word.is_empty()).collect();
@@ -147,14 +147,14 @@ fn catalogue(name: &str) -> Option<String> {
         }
         "conditions" => of_every_system(|it| it.functions)
             .map(|function| (function.example.into(), format!("{} ({})", function.meaning, unit(function.unit))))
-            .chain([("send-failed".into(), "Any mark: true once the run has reached it.".into()), joined()])
+            .chain([("send-failed".into(), "Any mark: true once the run has reached it.".into()), operators_row()])
             .collect(),
         "oracles" => ORACLES
             .iter()
             .map(|oracle| {
                 (
                     format!("{} {}", oracle.number, oracle.slug).trim().into(),
-                    format!("{}{}", oracle.meaning, dot(oracle.implemented)),
+                    format!("{}{}", oracle.meaning, unsupported_sentence(oracle.implemented)),
                 )
             })
             .collect(),
@@ -163,7 +163,10 @@ fn catalogue(name: &str) -> Option<String> {
         "buggify" => of_every_system(|it| it.buggify).map(|mark| (mark.name.into(), mark.meaning.into())).collect(),
         "flaws" => of_every_system(|it| it.flaws)
             .map(|flaw| {
-                (format!("{} {}", flaw.number, flaw.name), format!("{}{}", flaw.meaning, dot(flaw.implemented)))
+                (
+                    format!("{} {}", flaw.number, flaw.name),
+                    format!("{}{}", flaw.meaning, unsupported_sentence(flaw.implemented)),
+                )
             })
             .collect(),
         "errors" => WRITE_ERRORS.iter().map(|error| (error.name.into(), error.meaning.into())).collect(),
@@ -172,7 +175,7 @@ fn catalogue(name: &str) -> Option<String> {
             .map(|setting| {
                 (
                     format!("{} {}", setting.scope.name(), setting.name),
-                    format!("{}{}", setting.meaning, dot(setting.implemented())),
+                    format!("{}{}", setting.meaning, unsupported_sentence(setting.implemented())),
                 )
             })
             .collect(),
@@ -181,8 +184,8 @@ fn catalogue(name: &str) -> Option<String> {
     Some(aligned(&rows))
 }
 
-/// How conditions are joined.
-fn joined() -> (String, String) {
+/// The row that explains the boolean operators.
+fn operators_row() -> (String, String) {
     let example = "isr(orders/0) < 3 and not done(cut)";
     (example.into(), "Conditions are joined by `and`, `or`, `not` and parentheses.".into())
 }
@@ -192,7 +195,7 @@ fn aligned(rows: &[(String, String)]) -> String {
     rows.iter().map(|(name, meaning)| format!("{name:width$}  {meaning}\n")).collect()
 }
 
-/// A table of a scenario with all its keys.
+/// Explains a table with all its keys.
 fn table(form: &TableForm) -> String {
     let row = |key: &Key| (format!("  {} = {}", key.name, key.example), key.meaning.to_owned());
     let rows: Vec<(String, String)> = keys_of(form.name).map(row).collect();
@@ -205,23 +208,23 @@ fn key(key: &Key) -> String {
     format!("{name}: a key of {header}\n  {meaning}\n  Example: {name} = {}\n", key.example)
 }
 
-/// A parameter, as each fault kind that has it takes it.
+/// Explains a parameter for each fault kind that has it.
 fn parameter(name: &str) -> Option<String> {
-    let with_it = |form: &'static crate::FaultForm| {
+    let row_of = |form: &'static crate::FaultForm| {
         let parameter = form.parameters.iter().find(|parameter| parameter.name == name)?;
         Some((format!("  {}", form.name), parameter.meaning.to_string()))
     };
-    let rows: Vec<(String, String)> = FAULTS.iter().filter_map(with_it).collect();
+    let rows: Vec<(String, String)> = FAULTS.iter().filter_map(row_of).collect();
     (!rows.is_empty()).then(|| format!("{name}: a parameter of these faults\n{}", aligned(&rows)))
 }
 
 fn fault(name: &str) -> String {
-    let form = fault_form(name).expect("the caller found it");
+    let form = fault_form(name).expect("the caller checked that the kind exists");
     let mut out = format!("{}: a fault\n  {}\n", form.name, form.meaning);
     for parameter in form.parameters {
         let needed = if parameter.required { "" } else { ", optional" };
-        writeln!(out, "  {}: {}{needed}. {}", parameter.name, parameter.takes.words(), parameter.meaning)
-            .expect("a String takes all");
+        writeln!(out, "  {}: {}{needed}. {}", parameter.name, parameter.takes.description(), parameter.meaning)
+            .expect("writing to a String cannot fail");
     }
     out
 }
@@ -235,7 +238,7 @@ fn setting(setting: &Setting) -> String {
         "{}: a {} setting{}\n  {}\n  Takes {}. Default: {default}\n",
         setting.name,
         setting.scope.name(),
-        aside(setting.implemented()),
+        unsupported_suffix(setting.implemented()),
         setting.meaning,
         setting.kind
     )
@@ -249,14 +252,14 @@ fn unit(unit: Unit) -> &'static str {
     }
 }
 
-fn built(implemented: bool) -> &'static str {
+fn unsupported_clause(implemented: bool) -> &'static str {
     if implemented { "" } else { "; not supported yet" }
 }
 
-fn aside(implemented: bool) -> &'static str {
+fn unsupported_suffix(implemented: bool) -> &'static str {
     if implemented { "" } else { ", not supported yet" }
 }
 
-fn dot(implemented: bool) -> &'static str {
+fn unsupported_sentence(implemented: bool) -> &'static str {
     if implemented { "" } else { " Not supported yet." }
 }

@@ -1,26 +1,26 @@
-//! The functions that conditions may use.
+//! Defines the catalogue entries for functions in conditions. Kafka's table is in `kafka/functions.rs`.
 
 /// A function of the cluster's true state.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Function {
-    /// Its name, as written in a condition.
+    /// The name in conditions.
     pub name: &'static str,
-    /// What it is applied to.
+    /// The kind of argument that the function takes.
     pub argument: Argument,
-    /// Whether the name of an error may follow: one of [`crate::WRITE_ERRORS`].
+    /// Whether a second argument may name one of [`crate::WRITE_ERRORS`].
     pub by_error: bool,
-    /// What its value counts.
+    /// The unit of the result.
     pub unit: Unit,
-    /// What it means.
+    /// The description in `odradek explain`.
     pub meaning: &'static str,
-    /// A condition that uses it.
+    /// A condition that uses the function.
     pub example: &'static str,
 }
 
-/// What a function is applied to.
+/// The kind of argument that a function takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Argument {
-    /// Nothing: the whole cluster.
+    /// No argument: the function measures the whole cluster.
     None,
     /// `TOPIC/PARTITION` or `TOPIC/*`.
     Partition,
@@ -40,14 +40,14 @@ pub enum Argument {
     Mark,
 }
 
-/// What a function's value counts.
+/// The unit of a function's result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
     /// A whole number.
     Count,
     /// A duration, compared in nanoseconds.
     Duration,
-    /// 1 or 0.
+    /// A boolean, as 1 or 0.
     Truth,
 }
 
@@ -61,7 +61,7 @@ pub(crate) const fn function(
     Function { name, argument, by_error: false, unit, meaning, example }
 }
 
-/// One that counts errors: all of them, or those of one name.
+/// A function that counts errors: all of them, or those with one name.
 pub(crate) const fn errors(
     name: &'static str,
     argument: Argument,

@@ -1,11 +1,11 @@
-//! The words that the program prints and the manual uses. `odradek explain` and docs/glossary.md read this table.
+//! Defines the terms in the program's output and the manual, for `odradek explain` and docs/glossary.md.
 
 /// One entry of the glossary.
 #[derive(Debug)]
 pub struct Term {
-    /// The word, and others that the entry explains too.
+    /// The term, followed by related terms that the entry also explains.
     pub names: &'static [&'static str],
-    /// One or a few sentences.
+    /// The definition, in a few sentences.
     pub meaning: &'static str,
 }
 
@@ -14,7 +14,7 @@ const fn term(names: &'static [&'static str], meaning: &'static str) -> Term {
 }
 
 /// The terms, in sections with a title.
-#[rustfmt::skip] // a table reads best by the line
+#[rustfmt::skip] // one row per line
 pub static GLOSSARY: &[(&str, &[Term])] = &[
     ("Runs", &[
         term(&["scenario"], "A TOML file with a cluster, its services, faults and expectations."),
@@ -115,7 +115,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
         term(&["truncated"], "A replica removed records from the end of its log to match the leader's."),
         term(&["cleaned"], "The log cleaner compacted the partition."),
         term(&["controller", "KRaft"], "The node that elects partition leaders. With ZooKeeper a broker has this role; with KRaft, the leader of a Raft quorum."),
-        term(&["resigned"], "The controller gave up its role, for example because it lost contact with the majority."),
+        term(&["resigned"], "The controller stepped down, for example because it lost contact with the majority."),
         term(&["metadata log"], "The replicated log in which KRaft's controllers store topics, leaders and ISRs."),
         term(&["ZooKeeper", "ensemble"], "The servers that store the metadata of a cluster without KRaft. Their nodes are called `zk-1`, `zk-2` and so on."),
         term(&["session", "session expired"], "A broker's or consumer's registration, which ends when its heartbeats stop for the session timeout."),
@@ -129,7 +129,6 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
     ]),
 ];
 
-/// All terms.
 pub(crate) fn terms() -> impl Iterator<Item = &'static Term> {
     GLOSSARY.iter().flat_map(|(_, terms)| *terms)
 }

@@ -1,15 +1,15 @@
-//! The tables of a scenario and their keys: what readers accept, `odradek explain` prints and docs/scenario.md lists.
+//! Lists the tables of a scenario and their keys, for the reader, `odradek explain` and docs/scenario.md.
 
 use crate::services::SERVICE_KEYS;
 
 /// A table of a scenario.
 #[derive(Debug)]
 pub struct TableForm {
-    /// Its path: `cluster`, or `cluster.broker` for one inside another; empty for the keys above all tables.
+    /// The path: `cluster`, or `cluster.broker` for a nested table. Empty for the top level.
     pub name: &'static str,
-    /// How its header is written.
+    /// The header as written in TOML, such as `[[topic]]`.
     pub header: &'static str,
-    /// What it says.
+    /// The description in `odradek explain`.
     pub meaning: &'static str,
 }
 
@@ -18,11 +18,11 @@ pub struct TableForm {
 pub struct Key {
     /// The table's path.
     pub table: &'static str,
-    /// The key.
+    /// The key as written in TOML.
     pub name: &'static str,
-    /// What it does.
+    /// The description in `odradek explain`, with the default.
     pub meaning: &'static str,
-    /// A value that may stand there.
+    /// A valid value, as TOML.
     pub example: &'static str,
 }
 
@@ -34,107 +34,107 @@ const fn key(table: &'static str, name: &'static str, example: &'static str, mea
     Key { table, name, meaning, example }
 }
 
-/// Every table, in the order in which one writes them.
-#[rustfmt::skip] // a table reads best by the line
+/// Every table, in the usual order of a scenario file.
+#[rustfmt::skip] // one row per line
 pub static TABLES: &[TableForm] = &[
-    table("", "the scenario", "The keys above all tables."),
+    table("", "the scenario", "The top-level keys."),
     table("cluster", "[cluster]", "The machines and their settings."),
-    table("cluster.broker", "[[cluster.broker]]", "What one broker has otherwise than the rest."),
-    table("topic", "[[topic]]", "A topic, created before the clients start. `__consumer_offsets` and `__transaction_state` may be among them: they say where groups and transactions are kept."),
-    table("producer", "[[producer]]", "A service that writes, until half of settle."),
-    table("consumer", "[[consumer]]", "A service that reads."),
-    table("processor", "[[processor]]", "A service that reads, transforms and writes."),
-    table("network", "[network]", "All links, unless a fault says otherwise."),
-    table("disk", "[disk]", "All disks, unless a fault says otherwise."),
-    table("phases", "[phases]", "How long each part of a run is."),
-    table("phases.settle", "settle = { ... }", "What settle heals, if that is not everything."),
-    table("fault", "[[fault]]", "Something that happens to the cluster. `odradek explain faults` lists the kinds; each has parameters of its own."),
+    table("cluster.broker", "[[cluster.broker]]", "The rack and settings of a single broker."),
+    table("topic", "[[topic]]", "A topic, created before the clients start. `__consumer_offsets` and `__transaction_state` can be declared too, to control where groups and transactions are stored."),
+    table("producer", "[[producer]]", "A service that writes records until halfway through settle."),
+    table("consumer", "[[consumer]]", "A service that reads records."),
+    table("processor", "[[processor]]", "A service that reads, transforms and writes records."),
+    table("network", "[network]", "The properties of all links, unless a fault overrides them."),
+    table("disk", "[disk]", "The properties of all disks, unless a fault overrides them."),
+    table("phases", "[phases]", "The duration of each phase of a run."),
+    table("phases.settle", "settle = { ... }", "A settle phase that heals only some of the nodes."),
+    table("fault", "[[fault]]", "A failure or an operator's action. `odradek explain faults` lists the kinds; each has its own parameters."),
     table("note", "[[note]]", "An explanation, shown in the story, the report and the visualizer."),
-    table("expect", "[expect]", "What a run must and may show."),
-    table("expect.eventually", "eventually = [{ ... }]", "A condition that must turn true after healing."),
-    table("variant", "[[variant]]", "The same scenario with other settings. `odradek run` runs all variants and compares them in one table."),
-    table("control", "[control]", "The run that must be clean: `--without-flaws` applies it, and drops `cluster.flaws` and `expect.violation`."),
+    table("expect", "[expect]", "The expectations by which a run passes or fails."),
+    table("expect.eventually", "eventually = [{ ... }]", "A condition that must become true after healing."),
+    table("variant", "[[variant]]", "The same scenario with different settings. `odradek run` runs all variants and compares them in one table."),
+    table("control", "[control]", "The control run, which must have no violations. `--without-flaws` applies this table, and drops `cluster.flaws` and `expect.violation`."),
     table("chaos", "[chaos]", "Faults and settings that each seed draws, for `odradek sweep`."),
-    table("reseed", "[[reseed]]", "From a moment on, all random numbers are drawn from another seed."),
+    table("reseed", "[[reseed]]", "From a point in time, all random numbers are drawn from another seed."),
 ];
 
-/// Every key but those of [`SERVICE_KEYS`], by table.
+/// Every key except those in [`SERVICE_KEYS`], grouped by table.
 #[rustfmt::skip]
 static KEYS: &[Key] = &[
     key("", "schema", "1", "The version of this grammar; always 1."),
     key("", "name", "\"mail\"", "The scenario's name: letters, digits, `.`, `_` and `-`."),
-    key("", "intent", "\"No acked order is lost.\"", "What the scenario shows, in a sentence."),
+    key("", "intent", "\"No acked order is lost.\"", "The purpose of the scenario, in one sentence."),
     key("", "buggify", "[\"client/fetches-little\"]", "Rare but legal paths that this run takes often."),
-    key("", "seed", "1", "In a plan: decides everything random. A file with a seed is a plan, in which nothing is left to draw."),
-    key("", "schedule_seed", "1", "In a plan: decides the order in which ready tasks run."),
+    key("", "seed", "1", "In a plan: the seed of all randomness. A file with a seed is a plan, in which all faults and settings are already drawn."),
+    key("", "schedule_seed", "1", "In a plan: the seed for the order in which ready tasks run."),
     key("cluster", "system", "\"kafka\"", "The kind of broker; default: \"kafka\", which is the only one."),
-    key("cluster", "brokers", "3", "How many brokers: broker-1, broker-2 and so on."),
-    key("cluster", "zookeepers", "3", "How many members the ZooKeeper ensemble has: zk-1, zk-2 and so on."),
-    key("cluster", "controllers", "3", "How many KRaft controllers there are, instead of a ZooKeeper ensemble: controller-1 and so on. With \"combined\" the first three brokers are the controllers, or all if there are fewer."),
-    key("cluster", "restart", "\"2s\"", "How soon a supervisor starts a broker again that gave up, since its former session still lives; or \"never\"."),
+    key("cluster", "brokers", "3", "The number of brokers: broker-1, broker-2 and so on."),
+    key("cluster", "zookeepers", "3", "The number of members of the ZooKeeper ensemble: zk-1, zk-2 and so on."),
+    key("cluster", "controllers", "3", "The number of KRaft controllers, instead of a ZooKeeper ensemble: controller-1 and so on. With \"combined\" the first three brokers are the controllers, or all if there are fewer."),
+    key("cluster", "restart", "\"2s\"", "The delay before a supervisor restarts a broker that exited, for example because its previous session has not expired; or \"never\". Default: 2s."),
     key("cluster", "config", "{ replica.lag.time.max.ms = \"10s\" }", "Settings of all brokers and of the ensemble."),
     key("cluster", "flaws", "[\"hw-truncation-loss\"]", "Historical bugs that are switched on."),
-    key("cluster", "broker", "[{ id = 1, rack = \"a\" }, { id = 2, rack = \"b\" }, { id = 3, rack = \"c\" }]", "What single brokers have otherwise; also written [[cluster.broker]]."),
-    key("cluster.broker", "id", "2", "Which broker, from 1."),
-    key("cluster.broker", "rack", "\"b\"", "Its rack, for the placement of replicas and for consumers that read from the nearest one. All brokers have a rack, or none."),
-    key("cluster.broker", "config", "{ log.flush.interval.messages = 1 }", "Its own settings."),
+    key("cluster", "broker", "[{ id = 1, rack = \"a\" }, { id = 2, rack = \"b\" }, { id = 3, rack = \"c\" }]", "The racks and settings of single brokers; also written [[cluster.broker]]."),
+    key("cluster.broker", "id", "2", "The broker's id, from 1."),
+    key("cluster.broker", "rack", "\"b\"", "The broker's rack, for replica placement and for consumers that read from the nearest replica. Either all brokers have a rack, or none."),
+    key("cluster.broker", "config", "{ log.flush.interval.messages = 1 }", "Settings that override the cluster's for this broker."),
     key("topic", "name", "\"orders\"", "The topic's name."),
-    key("topic", "partitions", "3", "How many partitions; num.partitions if not said."),
-    key("topic", "replication", "3", "How many replicas each has; default.replication.factor if not said."),
-    key("topic", "assignment", "[[1, 2, 3], [2, 3, 1], [3, 1, 2]]", "The replicas of each partition by broker id, preferred leader first; the controller places them if not said. If the lists differ in length, `replication` is that of the shortest."),
-    key("topic", "config", "{ min.insync.replicas = 2 }", "The topic's own settings."),
-    key("processor", "name", "\"billing\"", "Its nodes are called NAME-0, NAME-1 and so on."),
-    key("processor", "count", "2", "How many nodes; 1 if not said."),
-    key("processor", "group", "\"billing\"", "Its consumer group."),
-    key("processor", "from", "[\"orders\"]", "What it reads."),
-    key("processor", "to", "\"invoices\"", "Where it writes."),
-    key("processor", "exactly_once", "true", "Whether it works in transactions: what it writes and how far it has read then count together, or not at all."),
-    key("processor", "process", "\"2ms\"", "How long it works for each record."),
-    key("processor", "restart", "\"1s\"", "How soon a process is started again that gave up, such as one that another fenced; 1s if not said."),
-    key("processor", "consumer", "{ auto.offset.reset = \"earliest\" }", "Settings of its consumer. With `exactly_once` it reads committed records, if this says nothing else."),
-    key("processor", "producer", "{ transaction.timeout.ms = \"10s\" }", "Settings of its producer. Its `transactional.id` is its node's name, if this says nothing else."),
-    key("network", "latency", "{ p50 = \"1ms\", p99 = \"10ms\" }", "How long a frame takes: half of them at most p50, 99 of 100 at most p99. These are the defaults."),
-    key("network", "bandwidth", "\"100Mbit/s\"", "How much a link carries; without a limit if not said."),
-    key("network", "loss", "\"0.1%\"", "The share of frames that is lost and sent again; none if not said."),
-    key("disk", "sync", "{ p50 = \"2ms\", p99 = \"20ms\" }", "How long a sync takes. These are the defaults."),
-    key("phases", "warmup", "\"10s\"", "The cluster starts and clients begin; no faults. 10s if not said."),
-    key("phases", "chaos", "\"60s\"", "Faults happen; their times count from its start. 60s if not said."),
-    key("phases", "settle", "\"60s\"", "Everything is healed and restarted at its start; producers stop after half of it. 60s if not said."),
-    key("phases.settle", "for", "\"60s\"", "How long settle lasts."),
-    key("phases.settle", "core", "[\"zk-1\", \"zk-2\", \"broker-1\"]", "Heal only these machines and the links between them; \"random\" draws a quorum of both kinds. Other faults stay."),
-    key("fault", "id", "\"cut\"", "Names the fault in conditions and keeps its random numbers apart; KIND-1, KIND-2 and so on if not said."),
-    key("fault", "at", "\"5s\"", "When it happens, from the start of chaos."),
-    key("fault", "when", "\"isr(orders/0) == 1\"", "Instead of `at`: once, when this condition turns true during chaos."),
-    key("fault", "after", "\"200ms\"", "How long after `when` turned true."),
-    key("fault", "kind", "\"crash\"", "What happens."),
-    key("fault", "optional", "true", "Whether a run passes in which the fault never came or hit nothing; false if not said."),
-    key("fault", "max_down", "1", "With `optional`: the fault waits, and is left out at last, while more brokers, ensemble members or (for `kill-client`) clients than this would be down with it."),
-    key("note", "at", "\"5s\"", "When it is shown, from the start of chaos."),
-    key("note", "when", "\"isr(orders/0) == 1\"", "Instead of `at`: when this condition turns true."),
-    key("note", "after", "\"200ms\"", "How long after `when` turned true."),
-    key("note", "text", "{ en = \"Only the leader is left in sync.\" }", "The words by language; `en` at least."),
-    key("expect", "always", "[\"default\"]", "The oracles that judge the run: \"default\" is every one, a name adds one, \"-name\" leaves one out. With removals alone the list starts from \"default\"."),
+    key("topic", "partitions", "3", "The number of partitions; default: num.partitions."),
+    key("topic", "replication", "3", "The number of replicas of each partition; default: default.replication.factor."),
+    key("topic", "assignment", "[[1, 2, 3], [2, 3, 1], [3, 1, 2]]", "The replicas of each partition by broker id, preferred leader first; default: assigned by the controller. If the lists differ in length, `replication` must be the length of the shortest."),
+    key("topic", "config", "{ min.insync.replicas = 2 }", "The topic-level settings."),
+    key("processor", "name", "\"billing\"", "The service's name. Its nodes are NAME-0, NAME-1 and so on."),
+    key("processor", "count", "2", "The number of nodes; default: 1."),
+    key("processor", "group", "\"billing\"", "The consumer group."),
+    key("processor", "from", "[\"orders\"]", "The topics to read."),
+    key("processor", "to", "\"invoices\"", "The topic to write to."),
+    key("processor", "exactly_once", "true", "Whether the processor uses transactions, which commit its output and its consumed offsets atomically."),
+    key("processor", "process", "\"2ms\"", "The processing time of one record."),
+    key("processor", "restart", "\"1s\"", "The delay before a process that exited, such as a fenced one, is restarted; default: 1s."),
+    key("processor", "consumer", "{ auto.offset.reset = \"earliest\" }", "Settings of the processor's consumer. With `exactly_once`, `isolation.level` defaults to read_committed."),
+    key("processor", "producer", "{ transaction.timeout.ms = \"10s\" }", "Settings of the processor's producer. `transactional.id` defaults to the node's name."),
+    key("network", "latency", "{ p50 = \"1ms\", p99 = \"10ms\" }", "The latency of a frame, as median and 99th percentile. The example shows the defaults."),
+    key("network", "bandwidth", "\"100Mbit/s\"", "The capacity of a link; default: unlimited."),
+    key("network", "loss", "\"0.1%\"", "The share of frames that is lost and retransmitted; default: none."),
+    key("disk", "sync", "{ p50 = \"2ms\", p99 = \"20ms\" }", "The latency of a sync. The example shows the defaults."),
+    key("phases", "warmup", "\"10s\"", "The cluster and the clients start, without faults; default: 10s."),
+    key("phases", "chaos", "\"60s\"", "Faults are injected, at times counted from the start of this phase; default: 60s."),
+    key("phases", "settle", "\"60s\"", "All faults are healed and all nodes restarted at the start of this phase, and producers stop halfway through; default: 60s."),
+    key("phases.settle", "for", "\"60s\"", "The duration of settle."),
+    key("phases.settle", "core", "[\"zk-1\", \"zk-2\", \"broker-1\"]", "Heals only these machines and the links between them; \"random\" draws a majority of the brokers and of the metadata nodes. Other faults stay."),
+    key("fault", "id", "\"cut\"", "The name of the fault in conditions, and of its random stream; default: KIND-1, KIND-2 and so on."),
+    key("fault", "at", "\"5s\"", "The time at which the fault fires, from the start of chaos."),
+    key("fault", "when", "\"isr(orders/0) == 1\"", "Instead of `at`: fires once, when this condition becomes true during chaos."),
+    key("fault", "after", "\"200ms\"", "The delay after `when` became true."),
+    key("fault", "kind", "\"crash\"", "The kind of fault."),
+    key("fault", "optional", "true", "Whether a run may pass even if the fault never fired or hit nothing; default: false."),
+    key("fault", "max_down", "1", "With `optional`: the maximum number of brokers, ensemble members or (for `kill-client`) clients that may be down at once. A fault that would exceed it is postponed, and finally skipped."),
+    key("note", "at", "\"5s\"", "The time at which the note is shown, from the start of chaos."),
+    key("note", "when", "\"isr(orders/0) == 1\"", "Instead of `at`: shown when this condition becomes true."),
+    key("note", "after", "\"200ms\"", "The delay after `when` became true."),
+    key("note", "text", "{ en = \"Only the leader is left in sync.\" }", "The text by language code; `en` is required."),
+    key("expect", "always", "[\"default\"]", "The oracles that check the run: \"default\" is all of them, a name adds one, \"-name\" removes one. A list with only removals starts from \"default\"."),
     key("expect", "never", "[\"blocked(orders) > 30s\", \"send-failed\"]", "Conditions that must not be true at any moment. `orders/*` means any partition here."),
     key("expect", "sometimes", "[\"leader-changed\"]", "Marks that a sweep should reach."),
-    key("expect", "allow", "[\"redelivery\"]", "What this configuration legally permits: an anomaly, an oracle, or the beginning of a violation's signature."),
-    key("expect", "eventually", "[{ that = \"isr(orders/*) == 3\", within = \"30s\" }]", "Conditions that must turn true after healing."),
+    key("expect", "allow", "[\"redelivery\"]", "Anomalies that this configuration legally permits. Each entry is an anomaly, an oracle, or a prefix of a violation's signature."),
+    key("expect", "eventually", "[{ that = \"isr(orders/*) == 3\", within = \"30s\" }]", "Conditions that must become true after healing."),
     key("expect", "violation", "[\"lost-write\"]", "Violations that must all be found; any other fails the run."),
-    key("expect.eventually", "that", "\"lag(mail) == 0\"", "What must turn true."),
-    key("expect.eventually", "within", "\"30s\"", "By when, from the start of settle."),
+    key("expect.eventually", "that", "\"lag(mail) == 0\"", "The condition that must become true."),
+    key("expect.eventually", "within", "\"30s\"", "The deadline, from the start of settle."),
     key("variant", "name", "\"acks-1\"", "The variant's name."),
-    key("variant", "set", "{ \"producer.order-service.config.acks\" = \"1\" }", "What it changes: paths and values, as in `--set`."),
-    key("control", "set", "{ \"topic.orders.config.flush.messages\" = 1 }", "What it changes: paths and values, as in `--set`."),
-    key("chaos", "kinds", "\"1..4\"", "How many kinds of fault a seed gets, both ends included."),
-    key("chaos", "gap", "\"exp(2s)\"", "How long between two faults: a time, or the mean of an exponential distribution."),
+    key("variant", "set", "{ \"producer.order-service.config.acks\" = \"1\" }", "The changes: paths and values, as in `--set`."),
+    key("control", "set", "{ \"topic.orders.config.flush.messages\" = 1 }", "The changes: paths and values, as in `--set`."),
+    key("chaos", "kinds", "\"1..4\"", "The number of fault kinds per seed, as an inclusive range."),
+    key("chaos", "gap", "\"exp(2s)\"", "The time between two faults: a constant, or the mean of an exponential distribution."),
     key("chaos", "max_down", "{ brokers = 1, zookeepers = 1 }", "How many nodes of each group may be down at once. A broker counts as down until it is back in every ISR."),
     key("chaos", "weights", "{ crash = 4, pause = 2 }", "How often each kind is drawn, relative to the others; `rebalance` draws a change of a group's members."),
     key("chaos", "vary", "{ \"topic.orders.config.min.insync.replicas\" = \"1..2\" }", "Settings that each seed draws: a path, and a range such as \"2s..30s\" or alternatives such as \"all|1\"."),
-    key("chaos", "unrestricted", "true", "Whether disk faults may destroy every copy; then only safety is judged, not liveness."),
-    key("chaos", "buggify", "false", "Whether rare paths are switched on by the seed; true if not said."),
+    key("chaos", "unrestricted", "true", "Whether disk faults may destroy every copy; then only safety is checked, not liveness."),
+    key("chaos", "buggify", "false", "Whether each seed draws buggify marks, which enable rare paths; default: true."),
     key("chaos", "correlated", "true", "Whether all brokers, or the whole ensemble, may lose power at once."),
-    key("reseed", "at", "\"10s\"", "From when, counted from the start of chaos."),
-    key("reseed", "seed", "2", "The seed of what follows; 1 if not said."),
-    key("reseed", "faults", "false", "Whether faults still begin after it; true if not said."),
+    key("reseed", "at", "\"10s\"", "The time of the reseed, from the start of chaos."),
+    key("reseed", "seed", "2", "The new seed; default: 1."),
+    key("reseed", "faults", "false", "Whether faults still start after the reseed; default: true."),
 ];
 
 /// Every key of every table.

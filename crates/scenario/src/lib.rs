@@ -1,7 +1,10 @@
-//! Scenarios: the TOML grammar, its errors, and the resolved [`Plan`] that the simulator runs.
+//! Parses and validates scenario files, and resolves them to the [`Plan`] that the simulator runs.
 //!
-//! Text in, values out: this crate reads no file and knows no clock. `Scenario::parse` checks everything at once and
-//! reports every error with its place; `Scenario::resolve` turns a scenario and a seed into a plan.
+//! This crate reads no files and no clock. [`Scenario::parse`] reports all errors at once, each with its location.
+//! [`Scenario::resolve`] turns a scenario and a seed into a plan.
+//!
+//! The statics [`SELECTORS`], [`FUNCTIONS`], [`MARKS`], [`BUGGIFY`], [`FLAWS`] and [`APIS`] are Kafka's. Code that
+//! serves any kind of broker uses [`System::catalogue`].
 
 mod bounds;
 mod buggify;
@@ -19,13 +22,13 @@ mod glossary;
 mod grammar;
 mod kafka;
 pub mod limits;
+mod location;
 mod misplaced;
 mod model;
 mod names;
 mod oracles;
 mod overrides;
 mod pattern;
-mod place;
 mod plan;
 mod quantity;
 mod random;
@@ -47,6 +50,8 @@ mod write;
 pub use bounds::{Bound, Bounds};
 pub use buggify::Buggify;
 pub use comparison::{Comparison, Metrics, Operator, Target};
+#[allow(deprecated)]
+pub use compat::Keepers;
 pub use condition::Condition;
 pub use config::{Config, Value};
 pub use diagnostic::{Diagnostic, ScenarioError};
@@ -64,7 +69,7 @@ pub use kafka::{
     WRITE_ERRORS, WriteError, flaw, scenario_of, template,
 };
 pub use model::{
-    BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, Keepers, Network, Note,
+    BrokerOverride, Chaos, Cluster, Commit, Consumer, Core, Disk, Eventually, Expect, MetadataNodes, Network, Note,
     OFFSETS_TOPIC, Output, Payload, Phases, Producer, Reseed, SCHEMA, TRANSACTIONS_TOPIC, Topic, Transactions, Variant,
     is_idempotent,
 };

@@ -1,4 +1,4 @@
-//! The limits of input. The table in docs/scenario.md is generated from [`table`].
+//! Defines the limits on input. The table in docs/scenario.md is generated from [`table`].
 
 use crate::settings::{Scope, Setting};
 use crate::{Duration, Size};
@@ -15,11 +15,11 @@ pub const LEDGER_BYTES: u64 = 64 << 20;
 pub const NODES: u32 = 99;
 /// Nodes of one producer, consumer or processor.
 pub const CLIENT_NODES: u32 = 1_000;
-/// Partitions of a topic that is not one of Kafka's own.
+/// Partitions of a topic that is not internal.
 pub const PARTITIONS: u32 = 1_000;
-/// Partitions of an internal topic, or of one that brokers create on demand: the most that one request may create.
+/// Partitions of an internal or auto-created topic: the maximum that one request may create.
 pub const INTERNAL_PARTITIONS: u32 = 10_000;
-/// Records a second, for each node of a producer.
+/// Records per second, for each node of a producer.
 pub const RATE: u64 = 10_000_000;
 /// Bytes of a record's value.
 pub const VALUE_BYTES: u64 = 16 << 20;
@@ -47,9 +47,9 @@ pub const REPORTED_ERRORS: usize = 100;
 /// The length of one phase.
 pub(crate) const PHASE: Duration = Duration::from_secs(PHASE_DAYS * 24 * 3600);
 
-/// Every limit as a description and a value, for people.
+/// Every limit as a description and a formatted value.
 pub fn table() -> Vec<(String, String)> {
-    let row = |what: &str, limit: &dyn ToString| (what.to_owned(), limit.to_string());
+    let row = |label: &str, limit: &dyn ToString| (label.to_owned(), limit.to_string());
     let run_bytes =
         format!("bytes that all producers send in a run: each value, and {RECORD_OVERHEAD_BYTES} for each record");
     let internal = "partitions of `__consumer_offsets` and `__transaction_state`, and `num.partitions`";
@@ -79,7 +79,7 @@ pub fn table() -> Vec<(String, String)> {
 }
 
 /// The largest value of a numeric setting. Nodes keep some settings in fewer than 64 bits, as Kafka does.
-pub(crate) fn of_setting(setting: &Setting) -> i64 {
+pub(crate) fn setting_max(setting: &Setting) -> i64 {
     let is_client = matches!(setting.scope, Scope::Producer | Scope::Consumer);
     match setting.name {
         name if name.ends_with("num.partitions") => INTERNAL_PARTITIONS.into(),

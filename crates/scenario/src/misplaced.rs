@@ -1,11 +1,11 @@
-//! Where something belongs that was written in the wrong table.
+//! Suggests the right table for a key or setting that was written in the wrong one.
 
 use crate::document::Entry;
 use crate::grammar::{self, TABLES};
 use crate::overrides::flatten;
 use crate::settings::{self, BROKER_DEFAULT_OF, Scope};
 
-/// Where a setting belongs that `scope` does not have, or what it is called there.
+/// Help for a setting that `scope` lacks: its proper table, or its name in `scope`.
 pub(crate) fn setting(scope: Scope, name: &str) -> Option<String> {
     let same = |(topic, broker): &&(&'static str, &'static str)| match scope {
         Scope::Topic => *broker == name,
@@ -14,21 +14,21 @@ pub(crate) fn setting(scope: Scope, name: &str) -> Option<String> {
     };
     if let Some((topic, broker)) = BROKER_DEFAULT_OF.iter().find(same) {
         return Some(match scope {
-            Scope::Topic => format!("that is the brokers' name for it: a topic's is `{topic}`"),
+            Scope::Topic => format!("that is the broker setting; the topic setting is `{topic}`"),
             _ => format!("brokers call it `{broker}`; `{topic}` belongs in the `config` of [[topic]]"),
         });
     }
-    let mut homes: Vec<&str> = settings::all().filter(|it| it.name == name).map(|it| home(it.scope)).collect();
-    homes.dedup();
-    if homes.is_empty() {
+    let mut tables: Vec<&str> = settings::all().filter(|it| it.name == name).map(|it| header_of(it.scope)).collect();
+    tables.dedup();
+    if tables.is_empty() {
         let table = table_of(scope);
         let is_key = grammar::keys_of(table).any(|key| key.name == name);
-        return is_key.then(|| format!("it is no setting of Kafka: write `{name}` beside `config`, not in it"));
+        return is_key.then(|| format!("it is not a Kafka setting: write `{name}` beside `config`, not in it"));
     }
-    Some(format!("it belongs in the `config` of {}", homes.join(" or ")))
+    Some(format!("it belongs in the `config` of {}", tables.join(" or ")))
 }
 
-/// Where a key belongs that the table of this path does not have, if that is another table, or this one's `config`.
+/// Help for an unknown key of `table` that is really a setting, in this table's `config` or in another's.
 pub(crate) fn key(table: &str, entry: &Entry) -> Option<String> {
     let own = scope_of(table);
     for (name, ..) in flatten(std::slice::from_ref(entry)) {
@@ -44,19 +44,19 @@ pub(crate) fn key(table: &str, entry: &Entry) -> Option<String> {
     None
 }
 
-/// The tables that have a key of this name.
+/// Help that names the tables that have this key.
 pub(crate) fn elsewhere(name: &str) -> Option<String> {
-    let has_it = |path: &str| grammar::keys_of(path).any(|key| key.name == name);
-    let headers: Vec<&str> = TABLES.iter().filter(|table| has_it(table.name)).map(|table| table.header).collect();
+    let has_key = |path: &str| grammar::keys_of(path).any(|key| key.name == name);
+    let headers: Vec<&str> = TABLES.iter().filter(|table| has_key(table.name)).map(|table| table.header).collect();
     match headers.as_slice() {
         [] => None,
-        // What many tables have says nothing.
+        // A key that many tables have gives no useful hint.
         [_, _, _, ..] => None,
         few => Some(format!("`{name}` belongs in {}", few.join(" or "))),
     }
 }
 
-fn home(scope: Scope) -> &'static str {
+fn header_of(scope: Scope) -> &'static str {
     match scope {
         Scope::Cluster | Scope::Broker | Scope::ZooKeeper => "[cluster]",
         Scope::Topic => "[[topic]]",
@@ -65,7 +65,7 @@ fn home(scope: Scope) -> &'static str {
     }
 }
 
-/// Each table with settings, and whose they are.
+/// The tables that have a `config`, with its scope.
 const CONFIGURED: [(&str, Scope); 5] = [
     ("cluster", Scope::Cluster),
     ("cluster.broker", Scope::Broker),

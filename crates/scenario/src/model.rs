@@ -1,4 +1,4 @@
-//! What a scenario says, once read.
+//! Defines the parsed sections of a scenario.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +12,11 @@ pub const SCHEMA: u32 = 1;
 /// The machines and their settings.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cluster {
-    /// How many brokers: `broker-1` to `broker-N`.
+    /// The number of brokers: `broker-1` to `broker-N`.
     pub brokers: u32,
-    /// How many ensemble members: `zk-1` to `zk-N`; none in a KRaft cluster.
+    /// The number of ensemble members: `zk-1` to `zk-N`; 0 in a KRaft cluster.
     pub zookeepers: u32,
-    /// How many KRaft controllers: `controller-1` to `controller-N`; none in a ZooKeeper cluster.
+    /// The number of KRaft controllers: `controller-1` to `controller-N`; 0 in a ZooKeeper cluster.
     pub controllers: u32,
     /// Whether the first brokers are the controllers (`process.roles=broker,controller`).
     pub combined: bool,
@@ -24,28 +24,28 @@ pub struct Cluster {
     pub flaws: Vec<String>,
     /// Settings of all brokers and ensemble members.
     pub config: Config,
-    /// How long after a broker's process gave up its supervisor starts it again; none if there is no supervisor.
+    /// The delay before a supervisor restarts a broker that exited; `None` if there is no supervisor.
     pub restart: Option<Duration>,
-    /// What single brokers have otherwise.
+    /// Per-broker racks and settings.
     pub overrides: Vec<BrokerOverride>,
 }
 
-/// The machines that keep a cluster's metadata.
+/// The nodes that store a cluster's metadata: the ZooKeeper ensemble or the KRaft controllers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Keepers {
-    /// What selectors call them all.
+pub struct MetadataNodes {
+    /// The selector for all of them: `zookeepers` or `controllers`.
     pub group: &'static str,
-    /// What their names begin with.
+    /// The prefix of their node names, such as `zk` in `zk-1`.
     pub stem: &'static str,
-    /// How many there are.
+    /// The number of nodes.
     pub count: u32,
 }
 
 impl Cluster {
-    /// What `controllers` says if brokers do that work as well.
+    /// The value of `controllers` that selects combined mode.
     pub const COMBINED: &str = "combined";
 
-    /// How many of so many brokers are controllers as well: the first three, or all if there are fewer.
+    /// The number of brokers that are also controllers in combined mode: the first three, or all if there are fewer.
     pub fn controllers_among(brokers: u32) -> u32 {
         brokers.min(3)
     }
@@ -57,142 +57,142 @@ impl Cluster {
     }
 
     /// The members of the ZooKeeper ensemble, or KRaft's controllers.
-    pub fn keepers(&self) -> Keepers {
+    pub fn metadata_nodes(&self) -> MetadataNodes {
         match self.controllers {
-            0 => Keepers { group: "zookeepers", stem: "zk", count: self.zookeepers },
-            count if self.combined => Keepers { group: "controllers", stem: "broker", count },
-            count => Keepers { group: "controllers", stem: "controller", count },
+            0 => MetadataNodes { group: "zookeepers", stem: "zk", count: self.zookeepers },
+            count if self.combined => MetadataNodes { group: "controllers", stem: "broker", count },
+            count => MetadataNodes { group: "controllers", stem: "controller", count },
         }
     }
 }
 
-/// What one broker has otherwise than the rest.
+/// The rack and settings of a single broker.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BrokerOverride {
     /// The broker's id, from 1.
     pub id: u32,
-    /// Its rack.
+    /// The value of `broker.rack`.
     pub rack: Option<String>,
-    /// Its settings.
+    /// Settings that override the cluster's.
     pub config: Config,
 }
 
-/// The brokers' own topic, in which groups and their offsets are. A scenario may declare it, above all to say where its replicas are.
+/// The internal topic for groups and their offsets. A scenario may declare it, mainly to assign its replicas.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
-/// The brokers' own topic for the state of transactions. A scenario may declare it, like [`OFFSETS_TOPIC`].
+/// The internal topic for the state of transactions. A scenario may declare it, like [`OFFSETS_TOPIC`].
 pub const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 
 /// A topic, created before the clients start.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Topic {
-    /// Its name.
+    /// The name, which is unique in the scenario.
     pub name: String,
-    /// How many partitions.
+    /// The initial number of partitions.
     pub partitions: u32,
-    /// How many replicas each; the fewest, if the assignment gives some partitions more.
+    /// The replication factor; the smallest one if the assignment is uneven.
     pub replication: u32,
-    /// The replicas of each partition by broker id, preferred leader first; otherwise the controller places them.
+    /// The replicas of each partition by broker id, preferred leader first. If `None`, the controller assigns them.
     pub assignment: Option<Vec<Vec<u32>>>,
-    /// Its settings.
+    /// The topic-level settings.
     pub config: Config,
 }
 
-/// A service that writes.
+/// A service that writes records.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Producer {
-    /// Its name; its nodes are `NAME-0` and so on.
+    /// The service's name. Its nodes are `NAME-0`, `NAME-1` and so on.
     pub name: String,
-    /// How many nodes.
+    /// The number of nodes.
     pub count: u32,
-    /// Where it writes. One that calls a service directly has that service's name here.
+    /// The topic to write to. With `direct`, the name of the called service.
     pub topic: String,
-    /// The consumer that it calls itself, with no broker in between, for comparison.
+    /// The consumer to call directly, without a broker, as a baseline for comparison.
     pub direct: Option<String>,
     /// How often each node sends a record, with constant spacing.
     pub rate: Rate,
-    /// How many different keys.
+    /// The number of distinct keys.
     pub keys: u32,
-    /// A key's text: `{k}` is its number, below `keys`.
+    /// The template of a key: `{k}` is its number, below `keys`.
     pub key: String,
-    /// What it writes.
+    /// The content of the values.
     pub payload: Payload,
-    /// How it works in transactions, if it does.
+    /// `None` if the producer is not transactional.
     pub transactions: Option<Transactions>,
-    /// Whether it sends a record again that Kafka's producer gave up.
+    /// Whether the service sends a record again after Kafka's producer reported it as failed.
     pub resends: bool,
-    /// Its settings.
+    /// The settings of Kafka's producer.
     pub config: Config,
 }
 
-/// How a producer works in transactions.
+/// The transaction pattern of a producer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Transactions {
-    /// How many records go into one.
+    /// The number of records per transaction.
     pub records: u32,
-    /// Which share of them it aborts by itself.
+    /// The share of transactions that the producer aborts on purpose.
     pub aborted: Ratio,
 }
 
-/// What a producer writes. In texts, `{n}` is the record's number from 0 at its node, `{key}` its key,
-/// `{k}` the key's number and `{client}` the node's name.
+/// The content of a producer's values. In templates, `{n}` is the record's number at its node (from 0), `{key}` its
+/// key, `{k}` the key's number and `{client}` the node's name.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Payload {
-    /// So many bytes of filler.
+    /// Filler of this size.
     Bytes(Size),
-    /// A text.
+    /// A string template.
     Template(String),
-    /// A JSON object of texts.
+    /// A JSON object whose values are string templates.
     Fields(IndexMap<String, String>),
 }
 
-/// A service that reads. One that also writes what it makes of it has an [`Output`]: `[[processor]]`.
+/// A service that reads records. A `[[processor]]` is a consumer with an [`Output`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Consumer {
-    /// Its name; its nodes are `NAME-0` and so on.
+    /// The service's name. Its nodes are `NAME-0`, `NAME-1` and so on.
     pub name: String,
-    /// How many nodes.
+    /// The initial number of nodes.
     pub count: u32,
-    /// Its group; without one, each node reads every partition by itself.
+    /// The consumer group. Without one, each node reads every partition.
     pub group: Option<String>,
-    /// What it reads: with a pattern, the scenario's topics that match.
+    /// The topics to read. With `pattern`, the scenario's topics that match it.
     pub topics: Vec<String>,
-    /// What the names of its topics look like; `.*` in it stands for any text.
+    /// The subscription pattern, in which `.*` matches any text.
     pub pattern: Option<String>,
-    /// How long it works on a record.
+    /// The processing time of one record.
     pub process: Duration,
-    /// When it commits.
+    /// The point at which offsets are committed.
     pub commit: Commit,
-    /// How long after a process gave up (another has its `group.instance.id`) its supervisor starts it again; else never.
+    /// The delay before a supervisor restarts a process that exited, such as a fenced static member; `None` for never.
     pub restart: Option<Duration>,
-    /// What it makes of the records.
+    /// The output, if the service is a processor.
     pub output: Option<Output>,
-    /// Its settings.
+    /// The settings of Kafka's consumer.
     pub config: Config,
 }
 
-/// What a service makes of what it reads: one record of each.
+/// The output of a processor: one record for each input record.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Output {
-    /// Where it writes.
+    /// The topic to write to.
     pub to: String,
-    /// Whether in transactions: then what it writes and how far it has read count together, or not at all.
+    /// Whether output records and consumed offsets are committed atomically, in transactions.
     pub exactly_once: bool,
-    /// Its producer's settings.
+    /// The settings of the processor's producer.
     pub config: Config,
 }
 
-/// When a consumer commits its offsets.
+/// The point at which a consumer commits its offsets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Commit {
     /// Never: the only mode without a group.
     #[default]
     None,
-    /// After it processed the polled records.
+    /// After processing the polled records.
     AfterProcessing,
-    /// Before it processes them.
+    /// Before processing the polled records.
     BeforeProcessing,
-    /// By the client's timer, at poll.
+    /// Periodically during poll (`enable.auto.commit`).
     Auto,
 }
 
@@ -206,120 +206,120 @@ impl Commit {
     ];
 }
 
-/// All links, unless a fault says otherwise.
+/// The properties of all links, unless a fault overrides them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Network {
-    /// How long a frame takes.
+    /// The latency of a frame.
     pub latency: Latency,
-    /// How much a link carries; unlimited by default.
+    /// The capacity of a link; `None` for unlimited.
     pub bandwidth: Option<Bandwidth>,
-    /// Which share of frames is lost, and sent again.
+    /// The share of frames that is lost and retransmitted.
     pub loss: Ratio,
 }
 
-/// All disks.
+/// The properties of all disks, unless a fault overrides them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Disk {
-    /// How long a sync takes.
+    /// The latency of a sync.
     pub sync: Latency,
 }
 
-/// How long each part of a run is.
+/// The duration of each phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Phases {
-    /// No faults yet.
+    /// The first phase, without faults.
     pub warmup: Duration,
-    /// Faults; their times count from its start.
+    /// The phase with faults, whose times count from its start.
     pub chaos: Duration,
-    /// All is healed at its start; the liveness clock runs.
+    /// The recovery phase. Faults are healed at its start, and liveness deadlines run.
     pub settle: Duration,
 }
 
-/// What is healed when settle begins.
+/// The live core: the nodes that are healed when settle begins.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Core {
-    /// Everything.
+    /// All nodes.
     #[default]
     All,
-    /// A quorum of ensemble members and of brokers that each seed draws; a plan names them.
+    /// A random majority of the metadata nodes and of the brokers, drawn per seed. A plan lists them as `Nodes`.
     Random,
-    /// These machines, and the links between them and to clients; faults that touch others last for ever.
+    /// These machines, and the links between them and to clients. Faults on other nodes are never healed.
     Nodes(Vec<String>),
 }
 
 impl Phases {
-    /// When chaos starts, from the start of the run.
+    /// The start of chaos, from the start of the run.
     pub fn chaos_starts(&self) -> Duration {
         self.warmup
     }
 
-    /// When settle starts, from the start of the run.
+    /// The start of settle, from the start of the run.
     pub fn settle_starts(&self) -> Duration {
         self.warmup.plus(self.chaos)
     }
 
-    /// When producers stop: half of settle.
+    /// The time at which producers stop: halfway through settle.
     pub fn producers_stop(&self) -> Duration {
         self.settle_starts().plus(Duration::from_nanos(self.settle.nanos() / 2))
     }
 
-    /// When the run ends.
+    /// The total duration of the run.
     pub fn end(&self) -> Duration {
         self.settle_starts().plus(self.settle)
     }
 }
 
-/// Faults that are drawn per seed.
+/// The `[chaos]` table, which controls the faults and settings that each seed draws.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Chaos {
-    /// How many kinds of fault a seed gets.
+    /// The number of fault kinds per seed.
     pub kinds: Range,
-    /// How long between two faults.
+    /// The time between two faults.
     pub gap: Distribution,
-    /// How many nodes of each group may be down at once.
+    /// The maximum number of nodes that are down at once, by group.
     pub max_down: BTreeMap<String, u32>,
-    /// How often each kind is drawn, relative to the others.
+    /// The relative frequency of each kind, by name.
     pub weights: BTreeMap<String, u32>,
     /// Settings that are drawn: path to range, as written.
     pub vary: BTreeMap<String, String>,
-    /// Whether disk faults may destroy every copy; then safety alone is judged, not liveness.
+    /// Whether disk faults may destroy every copy. Then only safety is checked, not liveness.
     pub unrestricted: bool,
     /// Whether buggify marks are switched on; see [`crate::BUGGIFY`].
     pub buggify: bool,
-    /// Whether a power loss may hit all brokers, or the whole ensemble, at once, whatever `max_down` says.
+    /// Whether a power loss may hit all brokers, or the whole ensemble, at once, regardless of `max_down`.
     pub correlated: bool,
 }
 
-/// The same scenario with other settings.
+/// A named set of changes to a scenario.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Variant {
-    /// Its name.
+    /// The name for `--variant`.
     pub name: String,
-    /// What it sets: path to value, as TOML.
+    /// The changes: path to value, as TOML.
     pub set: BTreeMap<String, String>,
 }
 
-/// All randomness is drawn again from a moment on: up to it, the run is the one without.
+/// Reseeds all random streams at a point in time. Until then, the run equals the one without the reseed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reseed {
-    /// When, from the start of chaos.
+    /// The time from the start of chaos.
     pub at: Duration,
-    /// What decides the new numbers.
+    /// The new seed.
     pub seed: u64,
-    /// Whether faults begin after it.
+    /// Whether faults still start after the reseed.
     pub faults: bool,
 }
 
-/// An explanation for people, shown when its trigger fires.
+/// A comment from the scenario's author, shown when its trigger fires.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Note {
-    /// When it is shown.
+    /// The time or condition at which the note is shown.
     pub trigger: Trigger,
-    /// Its text by language code; always has `en`.
+    /// The text by language code; always includes `en`.
     pub text: BTreeMap<String, String>,
 }
 
-/// What a run must and may show.
+/// The expectations by which a run passes or fails.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Expect {
     /// `default`, slugs of oracles, and `-slug` to leave one out; see [`Expect::oracles`].
@@ -332,21 +332,21 @@ pub struct Expect {
     pub allow: Vec<String>,
     /// Conditions that must hold in the end.
     pub eventually: Vec<Eventually>,
-    /// Violations that must all fire; any other fails the run.
+    /// Violations that must all occur; any other fails the run.
     pub violation: Vec<String>,
 }
 
-/// A condition that must turn true.
+/// A condition that must become true during settle.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Eventually {
-    /// What must hold.
+    /// The condition to wait for.
     pub that: Condition,
-    /// By when, from the start of settle.
+    /// The deadline, from the start of settle.
     pub within: Duration,
 }
 
 impl Expect {
-    /// The oracles that `always` names one by one.
+    /// The oracles that `always` names explicitly.
     pub fn named_oracles(&self) -> impl Iterator<Item = &str> {
         self.always.iter().map(String::as_str).filter(|entry| *entry != "default" && !entry.starts_with('-'))
     }
@@ -366,10 +366,10 @@ impl Expect {
 }
 
 impl Cluster {
-    /// How soon supervisors start a broker again, if the scenario does not say.
+    /// The default of [`Cluster::restart`].
     pub const RESTART: Duration = Duration::from_secs(2);
 
-    /// The settings of broker `id`: the cluster's (without those of the ensemble), and its own over them.
+    /// The settings of broker `id`: the cluster's broker settings, overridden by its own.
     pub fn broker_config(&self, id: u32) -> Config {
         let common = self.config.only(crate::Scope::Broker);
         match self.overrides.iter().find(|broker| broker.id == id) {
@@ -390,36 +390,37 @@ impl Cluster {
     }
 }
 
-/// Whether the topic of this name belongs to the brokers.
+/// Whether the topic is one of Kafka's internal topics.
 pub(crate) fn is_internal(topic: &str) -> bool {
     topic == OFFSETS_TOPIC || topic == TRANSACTIONS_TOPIC
 }
 
 impl Topic {
-    /// Whether it belongs to the brokers.
+    /// Whether this is one of Kafka's internal topics.
     pub fn is_internal(&self) -> bool {
         is_internal(&self.name)
     }
 
-    /// The topic's settings, with those that the cluster gives in their place.
+    /// The topic's settings, with the cluster's equivalents filled in for unset ones.
     pub fn effective_config(&self, cluster: &Cluster) -> Config {
         self.config.over_broker(&cluster.config)
     }
 }
 
 impl Consumer {
-    /// How soon a supervisor starts a processor again that gave up, such as one whose `transactional.id` another has taken over.
+    /// The default delay before a processor that exited is restarted, such as one whose `transactional.id` was fenced.
     pub const RESTART: Duration = Duration::from_secs(1);
 }
 
 impl Producer {
-    /// Whether it runs with idempotence; see [`is_idempotent`].
+    /// Whether the producer is idempotent; see [`is_idempotent`].
     pub fn idempotent(&self) -> bool {
         is_idempotent(&self.config)
     }
 }
 
-/// Whether a producer with these settings runs with idempotence: as in Kafka, the default (on) yields to settings that conflict with it.
+/// Whether a producer with these settings is idempotent. As in Kafka, conflicting settings disable idempotence unless
+/// it is enabled explicitly.
 pub fn is_idempotent(config: &Config) -> bool {
     let fits = config.text("acks").as_deref() == Some("all")
         && config.integer("max.in.flight.requests.per.connection") <= 5

@@ -1,4 +1,4 @@
-//! What a scenario declares, and whether a reference names something of it.
+//! Collects the names that a scenario declares, and checks references against them.
 
 use std::collections::BTreeSet;
 
@@ -17,9 +17,9 @@ pub(crate) struct Names {
     pub(crate) controllers: u32,
     /// Whether brokers are the controllers.
     pub(crate) combined: bool,
-    /// Partitions by topic.
+    /// The number of partitions, by topic.
     pub(crate) topics: Map<String, u32>,
-    /// Nodes by client.
+    /// The number of nodes, by client.
     pub(crate) clients: Map<String, u32>,
     pub(crate) groups: Set<String>,
     /// Consumers with a group.
@@ -27,9 +27,9 @@ pub(crate) struct Names {
     /// Consumers without a group.
     pub(crate) readers: Set<String>,
     pub(crate) faults: BTreeSet<String>,
-    /// Nodes that faults add, by consumer.
+    /// The number of nodes that faults add, by consumer.
     pub(crate) added: Map<String, u32>,
-    /// Consumers that producers call directly, and where the file says so.
+    /// Consumers that producers call directly, with the span of the `direct` value.
     pub(crate) called: Map<String, Span>,
 }
 
@@ -72,7 +72,7 @@ impl Names {
         }
     }
 
-    /// Whether there is such a topic.
+    /// Checks that the topic is declared.
     pub(crate) fn topic(&self, name: &str) -> Result<(), Problem> {
         match self.topics.contains_key(name) {
             true => Ok(()),
@@ -131,8 +131,8 @@ impl Names {
         Err(self.unknown_node("node or selector", name, known))
     }
 
-    /// An unknown node or group, with the node that it resembles, or else the nearest of `known`.
-    fn unknown_node(&self, what: &str, name: &str, known: Vec<&str>) -> Problem {
+    /// The problem for an unknown node or group. Suggests the node that it resembles, or else the nearest of `known`.
+    fn unknown_node(&self, kind: &str, name: &str, known: Vec<&str>) -> Problem {
         let lower = name.to_ascii_lowercase();
         let stem = lower.trim_end_matches(|c: char| c.is_ascii_digit());
         let (number, stem) = (lower[stem.len()..].parse::<u32>(), stem.trim_end_matches(['-', '_', '.']));
@@ -147,7 +147,7 @@ impl Names {
             "controller" => Some("controller"),
             _ => self.clients.keys().map(String::as_str).find(|client| client.eq_ignore_ascii_case(stem)),
         };
-        let problem = unknown(what, name, known.into_iter());
+        let problem = unknown(kind, name, known.into_iter());
         let (Some(stem), Ok(number)) = (stem, number) else { return problem };
         let node = format!("{stem}-{number}");
         let help = self.node(&node).map_or_else(|absent| absent.help, |()| Some(format!("did you mean `{node}`?")));
@@ -189,7 +189,7 @@ impl Names {
     }
 }
 
-/// Whether a run can reach such a mark.
+/// Checks that the mark exists.
 pub(crate) fn mark(system: System, name: &str) -> Result<(), Problem> {
     match crate::comparison::is_mark(name) {
         true => Ok(()),
@@ -197,12 +197,12 @@ pub(crate) fn mark(system: System, name: &str) -> Result<(), Problem> {
     }
 }
 
-/// Whether what `function` counts can have such an error.
+/// Checks that `function` can count the error with this name.
 fn write_error(function: &Function, name: &str) -> Result<(), Problem> {
     let refusals_only = function.name == "refused";
     let known = || WRITE_ERRORS.iter().filter(|error| error.by_broker || !refusals_only).map(|error| error.name);
     match known().any(|error| error == name) {
         true => Ok(()),
-        false => Err(unknown("error of a write", name, known())),
+        false => Err(unknown("write error", name, known())),
     }
 }

@@ -1,15 +1,15 @@
-//! The oracles that judge a run, the anomalies that may be allowed, and the marks that a sweep should reach.
+//! Lists the oracles and the anomalies that a scenario may allow, and defines the catalogue entry for marks.
 
 /// An oracle, or a check of the client history.
 #[derive(Debug)]
 pub struct Oracle {
     /// `O1` to `O22`; empty for checks of the client history.
     pub number: &'static str,
-    /// Its fixed name.
+    /// The stable name in scenarios and reports.
     pub slug: &'static str,
-    /// What it demands, in a line.
+    /// The checked property, in one line.
     pub meaning: &'static str,
-    /// Whether it is built.
+    /// Whether the oracle is implemented.
     pub implemented: bool,
 }
 
@@ -52,49 +52,49 @@ declare_oracles! {
     ("O2", "log-matching", "The same offset and epoch on two replicas mean the same batch and the same prefix.") => LogMatching,
     ("O3", "log-shape", "Offsets strictly increase, epochs never decrease, and the epoch cache matches the log.") => LogShape,
     ("O4", "one-leader-per-epoch", "At most one broker appends in a partition's leader epoch.") => OneLeaderPerEpoch,
-    ("O5", "high-watermark", "A high watermark never falls but by truncation, and never covers what an in-sync replica lacks.") => HighWatermark,
+    ("O5", "high-watermark", "A high watermark decreases only by truncation, and never covers a record that an in-sync replica lacks.") => HighWatermark,
     ("O6", "isr-safety", "Every running ISR member holds all data below any presumed leader's high watermark.") => IsrSafety,
     ("O7", "visibility", "Only offsets below the high watermark are served, and always with the same bytes.") => Visibility,
-    ("O8", "control-fencing", "A broker applies only the highest controller epoch seen, for its own broker epoch.") => ControlFencing,
+    ("O8", "control-fencing", "A broker applies only requests with the highest controller epoch it has seen, and with its own broker epoch.") => ControlFencing,
     ("O9", "ensemble", "ZooKeeper keeps one total order, and ephemerals live exactly as long as their sessions.") => Ensemble,
-    ("O10", "idempotence", "At most one record for a producer's epoch and sequence; an acked offset is where the record is.") => Idempotence,
-    ("O11", "transaction-atomicity", "A transaction ends in the same way in every partition, as its producer was told.") => TransactionAtomicity,
-    ("O12", "last-stable-offset", "A read_committed consumer gets nothing from the first open transaction on, and every transaction ends.") => LastStableOffset,
-    ("O13", "producer-fencing", "Nothing of an old producer epoch is appended after a newer one arrived.") => ProducerFencing,
+    ("O10", "idempotence", "Each producer epoch and sequence has at most one record, and an acked record is at the acked offset.") => Idempotence,
+    ("O11", "transaction-atomicity", "A transaction has the same outcome in every partition, and it is the outcome reported to its producer.") => TransactionAtomicity,
+    ("O12", "last-stable-offset", "A read_committed consumer reads nothing at or after the first open transaction, and every transaction ends.") => LastStableOffset,
+    ("O13", "producer-fencing", "No batch of an old producer epoch is appended after one of a newer epoch.") => ProducerFencing,
     ("O14", "assignment", "A partition has at most one owner in a generation.") => Assignment,
     ("O15", "group-offsets", "A committed offset changes only by an accepted commit, a deletion or legal expiry.") => GroupOffsets,
     ("O16", "exactly-once", "Each input record that a processor has committed has exactly one committed output record.") => ExactlyOnce,
     ("O17", "retention", "Nothing above the high watermark is deleted, and the latest value of a key survives.") => Retention,
-    ("O18", "recovery", "After a crash, a log is a prefix of what it was and includes all that was synced.") => Recovery,
+    ("O18", "recovery", "After a crash, a log is a prefix of the log before the crash and includes all synced data.") => Recovery,
     ("O19", "list-offsets", "The end offset that ListOffsets returns never decreases under clean elections.") => ListOffsets,
-    ("O20", "liveness", "After healing, within a bound: leaders exist, the ISR is all live replicas, every request is answered.") => Liveness,
+    ("O20", "liveness", "Within a deadline after healing, partitions have leaders, every live replica is in the ISR, and every request gets a response.") => Liveness,
     ("O21", "client-contract", "A consumer's position moves only by delivery, seek or a declared reset.") => ClientContract,
-    ("O22", "quorum", "KRaft's metadata log has one leader per epoch, which has all committed records and elects no fenced broker; every replica commits the same.") => Quorum,
-    ("", "lost-write", "A record that was acked, or read by someone, is never missing from later reads.") => LostWrite,
-    ("", "duplicate", "A record is at one offset only.") => Duplicate,
-    ("", "inconsistent-offsets", "One offset holds one record, for all readers.") => InconsistentOffsets,
+    ("O22", "quorum", "KRaft's metadata log has one leader per epoch, which has all committed records and elects no fenced broker; every replica commits the same records.") => Quorum,
+    ("", "lost-write", "A record that was acked or read is never missing from later reads.") => LostWrite,
+    ("", "duplicate", "A record is stored at only one offset.") => Duplicate,
+    ("", "inconsistent-offsets", "All readers see the same record at an offset.") => InconsistentOffsets,
     ("", "aborted-read", "No record of an aborted transaction is read (G1a).") => AbortedRead,
     ("", "precommitted-read", "A read_committed consumer gets no record of an open transaction, so committed transactions never read from each other in a cycle.") => PrecommittedRead,
     ("", "int-poll-skip", "One poll skips no record."),
     ("", "int-nonmonotonic-poll", "One poll returns records in order."),
     ("", "int-nonmonotonic-send", "One producer's transaction writes records in order."),
-    ("", "nonmonotonic-poll", "A reader's next poll does not go back.") => NonmonotonicPoll,
+    ("", "nonmonotonic-poll", "A reader's next poll never returns to an earlier offset.") => NonmonotonicPoll,
     ("", "poll-skip", "A reader's next poll skips no record.") => PollSkip,
-    ("", "nonmonotonic-send", "A producer's next record is after its last."),
+    ("", "nonmonotonic-send", "A producer's next record has a higher offset than its previous one."),
     ("", "unseen", "Every acked record is read in the end.") => Unseen,
     ("", "redelivery", "A group that commits before it processes handles no record twice.") => Redelivery,
     ("", "unprocessed", "A group has processed every record below its committed offset.") => Unprocessed,
     ("", "never-read", "A group misses no acked record through retention or an offset reset.") => NeverRead,
-    ("", "out-of-order", "Records of one key are stored in the order sent, where the producer promises it.") => OutOfOrder,
+    ("", "out-of-order", "Records with the same key are stored in the order sent, if the producer's settings guarantee order.") => OutOfOrder,
 }
 
 /// An anomaly that `expect.allow` may permit. Besides these, `allow` takes the slug of any oracle, and the beginning of a
 /// violation's signature such as `lost-write/acked-one`.
 #[derive(Debug)]
 pub struct Allowance {
-    /// Its name.
+    /// The name in `expect.allow`.
     pub slug: &'static str,
-    /// What it permits.
+    /// A description of the anomaly.
     pub meaning: &'static str,
 }
 
@@ -103,23 +103,23 @@ pub struct Allowance {
 pub static ALLOWANCES: &[Allowance] = &[
     Allowance { slug: "redelivery", meaning: "A consumer may process a record again, after a rebalance or a restart." },
     Allowance { slug: "duplicate", meaning: "Without idempotence, a retry may write a record twice." },
-    Allowance { slug: "duplicate/forgotten", meaning: "A leader that restarts remembers only each producer's last batch; a retry of an earlier one is written twice." },
-    Allowance { slug: "last-stable-offset/unmarked/forgotten", meaning: "A new transaction coordinator answers from its whole log, and other replicas may lack the end of it. If that is lost, a partition has no marker until the producer's next transaction." },
+    Allowance { slug: "duplicate/forgotten", meaning: "A restarted leader knows only each producer's last batch, so a retry of an earlier one is written twice." },
+    Allowance { slug: "last-stable-offset/unmarked/forgotten", meaning: "A new transaction coordinator responds based on its whole log, including a tail that other replicas may lack. If that tail is lost, a partition has no marker until the producer's next transaction." },
     Allowance { slug: "out-of-order", meaning: "Without idempotence, retries with several requests in flight may change the order." },
     Allowance { slug: "lost-write", meaning: "With acks=1 or 0, or unclean election, an acked record may be lost." },
     Allowance { slug: "unseen", meaning: "An acked record may stay unread." },
-    Allowance { slug: "inconsistent-offsets", meaning: "After an unclean election, an offset may hold another record than before." },
-    Allowance { slug: "nonmonotonic-poll", meaning: "A reader may go back." },
+    Allowance { slug: "inconsistent-offsets", meaning: "After an unclean election, an offset may hold a different record than before." },
+    Allowance { slug: "nonmonotonic-poll", meaning: "A reader may return to an earlier offset." },
     Allowance { slug: "poll-skip", meaning: "A reader may skip records, for instance those beyond retention." },
     Allowance { slug: "aborted-read", meaning: "With read_uncommitted, records of aborted transactions are read." },
 ];
 
-/// Something that a run reached, counted over a sweep.
+/// A named rare state. A sweep counts the runs that reach it.
 #[derive(Debug)]
 pub struct Mark {
-    /// Its name.
+    /// The name in `expect.sometimes` and in conditions.
     pub slug: &'static str,
-    /// What happened.
+    /// A description of the state.
     pub meaning: &'static str,
 }
 

@@ -1,4 +1,4 @@
-//! Changes to a document by path: `--set topic.orders.partitions=6`, `[control] set`, variants.
+//! Applies overrides to a document by path: `--set topic.orders.partitions=6`, `[control] set` and variants.
 
 use std::collections::BTreeMap;
 
@@ -7,24 +7,24 @@ use crate::diagnostic::unknown;
 use crate::document::{Entry, Item, Node};
 use crate::report::Span;
 
-/// Arrays of tables in the grammar: a path through one names an element.
+/// The arrays of tables in the grammar. The next segment of a path names an element.
 const ARRAYS: [&str; 8] = ["topic", "producer", "consumer", "processor", "fault", "note", "variant", "reseed"];
 
-/// Who keeps the metadata, by the keys of [cluster].
-const KEEPERS: [&str; 2] = ["zookeepers", "controllers"];
+/// The mutually exclusive keys of `[cluster]` for the metadata nodes.
+const METADATA_NODE_KEYS: [&str; 2] = ["zookeepers", "controllers"];
 
-/// A longer path is a mistake, and would cost stack.
-const DEEPEST: usize = 32;
+/// The maximum number of segments in a path, which bounds the recursion.
+const MAX_DEPTH: usize = 32;
 
-/// Puts `item` at `path`. What is not there yet is made, so that unknown keys are found when the document is read.
+/// Sets `path` to `item`. Missing tables are created, so that the reader reports unknown keys later.
 pub(crate) fn apply(root: &mut Item, path: &str, item: Item) -> Result<(), Problem> {
-    if path.split('.').any(str::is_empty) || path.split('.').count() > DEEPEST {
+    if path.split('.').any(str::is_empty) || path.split('.').count() > MAX_DEPTH {
         return Err(Problem::with_help(
             format!("`{path}` is not a path"),
             "write PATH=VALUE, such as topic.orders.partitions=6",
         ));
     }
-    // Further down the same word may be part of a setting's name, such as offsets.topic.num.partitions.
+    // Check only the first segment: later ones may be part of a setting's name, such as offsets.topic.num.partitions.
     if let Some((first, _)) = path.split_once('.')
         && ARRAYS.contains(&first)
         && root.get(first).is_none()
@@ -52,7 +52,7 @@ fn descend(parent: &mut Item, name: &str, path: &str, item: Item) -> Result<(), 
 }
 
 fn in_table(entries: &mut Vec<Entry>, path: &str, item: Item) -> Result<(), Problem> {
-    // A key may hold dots itself ("min.insync.replicas" in quotes): the longest that fits is meant.
+    // A quoted key can contain dots ("min.insync.replicas"), so the longest matching key wins.
     let whole = |key: &str| path == key || path.strip_prefix(key).is_some_and(|rest| rest.starts_with('.'));
     let key = entries.iter().map(|entry| entry.key.clone()).filter(|key| whole(key)).max_by_key(String::len);
     let key = key.unwrap_or_else(|| path.split('.').next().expect("a path has a first part").to_string());
@@ -62,20 +62,20 @@ fn in_table(entries: &mut Vec<Entry>, path: &str, item: Item) -> Result<(), Prob
         let empty = Item { span, node: Node::Table(Vec::new()) };
         entries.push(Entry { key: key.clone(), span, item: empty });
     }
-    // A cluster has one kind of keepers: a change that names the other kind wants that instead.
-    if let Some(place) = KEEPERS.iter().position(|keepers| *keepers == key) {
-        entries.retain(|entry| entry.key != KEEPERS[1 - place]);
+    // A cluster has one kind of metadata nodes, so setting one key removes the other.
+    if let Some(index) = METADATA_NODE_KEYS.iter().position(|key_name| *key_name == key) {
+        entries.retain(|entry| entry.key != METADATA_NODE_KEYS[1 - index]);
     }
-    let entry = entries.iter_mut().find(|entry| entry.key == key).expect("it was just put there");
+    let entry = entries.iter_mut().find(|entry| entry.key == key).expect("the entry was inserted above");
     if !rest.is_empty() {
         return descend(&mut entry.item, &key, rest, item);
     }
-    // The value moves in with its own place; the key too, so that an unknown one cites its flag.
+    // The key takes the span of a flag too, so that an error about an unknown key cites the flag.
     *entry = Entry { key, span: if span.source == 0 { entry.span } else { span }, item };
     Ok(())
 }
 
-/// Which element of an array a path names, by name, id or position, and the path within it.
+/// Finds the array element that a path names by name, id or index. Returns its index and the rest of the path.
 fn element<'p>(items: &[Item], array: &str, path: &'p str) -> Result<(usize, &'p str), Problem> {
     let names = names(items);
     let fits = |name: &str| path == name || path.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'));
@@ -89,7 +89,7 @@ fn element<'p>(items: &[Item], array: &str, path: &'p str) -> Result<(usize, &'p
     }
 }
 
-/// What the elements of an array are called: `name`, `id`, a fault's default id, or else their position from 0.
+/// The name of each array element: `name`, `id`, a fault's default id, or else its index.
 fn names(items: &[Item]) -> Vec<String> {
     let ids = default_ids(items);
     let own = |item: &Item| {
@@ -103,7 +103,7 @@ fn names(items: &[Item]) -> Vec<String> {
     items.iter().zip(ids).enumerate().map(|(index, (item, id))| own(item).or(id).unwrap_or(index.to_string())).collect()
 }
 
-/// The ids that faults have if they name none: `KIND-N`, N counting faults of that kind from 1.
+/// The default id of each fault: `KIND-N`, where N counts the faults of that kind from 1.
 pub(crate) fn default_ids(items: &[Item]) -> Vec<Option<String>> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     let mut default_id = |item| {
@@ -115,7 +115,7 @@ pub(crate) fn default_ids(items: &[Item]) -> Vec<Option<String>> {
     items.iter().map(&mut default_id).collect()
 }
 
-/// A table of settings as paths and values: nested tables are flattened.
+/// Flattens nested tables into dotted paths and values.
 pub(crate) fn flatten(entries: &[Entry]) -> Vec<(String, Span, &Item)> {
     let mut flat = Vec::new();
     for entry in entries {

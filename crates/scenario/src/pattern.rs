@@ -1,8 +1,8 @@
-//! The patterns by which a consumer finds its topics: `.*` stands for any text, everything else for itself.
+//! Matches topics against a subscription pattern: `.*` matches any text, and everything else is literal.
 
 use crate::model::is_internal;
 
-/// Whether `topic` has the form of `pattern`. Kafka's own topics never have (`exclude.internal.topics`).
+/// Whether `topic` matches `pattern`. Internal topics never match (`exclude.internal.topics`).
 pub fn matches(pattern: &str, topic: &str) -> bool {
     if is_internal(topic) {
         return false;
@@ -22,7 +22,7 @@ mod tests {
     use super::matches;
 
     #[test]
-    fn only_a_star_after_a_dot_stands_for_other_text() {
+    fn only_dot_star_is_a_wildcard() {
         for (pattern, topic) in
             [("mail", "mail"), ("mail.*", "mail-eu"), (".*", "sms"), ("a.*b.*c", "a1b2c"), ("a.*a", "aa")]
         {

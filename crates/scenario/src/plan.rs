@@ -1,15 +1,15 @@
-//! A plan: a scenario in which nothing is left to chance but what its seeds decide.
+//! Defines the plan: a scenario that is resolved for one seed.
 
 use std::collections::BTreeMap;
 
 use crate::diagnostic::{Diagnostic, ScenarioError};
-use crate::place::Place;
+use crate::location::Location;
 use crate::{
     Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, Network, Note, Options, Phases, Producer, Reseed,
     Scenario, System, Topic,
 };
 
-/// Seeds are below 2^53, so that every JSON reader keeps them whole.
+/// Seeds are below 2^53, so that every JSON parser represents them exactly.
 pub const SEED_LIMIT: u64 = 1 << 53;
 
 /// A resolved scenario: what the simulator runs. Same grammar as a scenario, with `seed`.
@@ -17,11 +17,11 @@ pub const SEED_LIMIT: u64 = 1 << 53;
 pub struct Plan {
     /// The scenario's name.
     pub name: String,
-    /// What the scenario shows, in a sentence.
+    /// The purpose of the scenario, in one sentence.
     pub intent: String,
-    /// Decides everything random in the world.
+    /// The seed of all randomness in the simulated world.
     pub seed: u64,
-    /// Decides the order in which ready tasks run.
+    /// The seed for the order in which ready tasks run.
     pub schedule_seed: u64,
     /// The buggify marks that are switched on; see [`crate::BUGGIFY`].
     pub buggify: Vec<String>,
@@ -29,40 +29,40 @@ pub struct Plan {
     pub system: System,
     /// The machines and their settings.
     pub cluster: Cluster,
-    /// The topics.
+    /// The declared topics, in file order.
     pub topics: Vec<Topic>,
     /// The services that write.
     pub producers: Vec<Producer>,
-    /// The services that read, also those that write what they make of it.
+    /// The services that read, including processors.
     pub consumers: Vec<Consumer>,
-    /// All links.
+    /// The default properties of links.
     pub network: Network,
-    /// All disks.
+    /// The default properties of disks.
     pub disk: Disk,
-    /// How long each part of the run is.
+    /// The duration of each phase.
     pub phases: Phases,
-    /// What is healed when settle begins: in a plan never [`Core::Random`].
+    /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
     pub core: Core,
     /// The faults, in file order.
     pub faults: Vec<Fault>,
-    /// When random streams start again from another seed.
+    /// The points at which random streams restart from another seed, in time order.
     pub reseeds: Vec<Reseed>,
-    /// Explanations.
+    /// The author's comments for the story.
     pub notes: Vec<Note>,
-    /// What the run must and may show.
+    /// The expectations by which the run passes or fails.
     pub expect: Expect,
-    /// What `--without-flaws` sets: path to value, as TOML.
+    /// The changes that `--without-flaws` applies: path to value, as TOML.
     pub control: BTreeMap<String, String>,
     pub(crate) origin: Origin,
 }
 
-/// Where the parts of a scenario were read. Never part of equality.
+/// The source locations of a scenario's parts. Ignored by equality.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Origin {
     /// The file's name.
     pub(crate) file: String,
-    /// Where each part stands, by its path: `fault.cut`.
-    pub(crate) places: BTreeMap<String, Place>,
+    /// The location of each part, by its path, such as `fault.cut`.
+    pub(crate) locations: BTreeMap<String, Location>,
 }
 
 impl PartialEq for Origin {
@@ -72,18 +72,18 @@ impl PartialEq for Origin {
 }
 
 impl Plan {
-    /// Reads a plan.
+    /// Parses a plan.
     ///
     /// # Errors
-    /// All that is wrong with the text; also when it has no `seed`.
+    /// If the text is not a valid scenario, or has no `seed`.
     pub fn parse(file: &str, text: &str) -> Result<Plan, ScenarioError> {
         Plan::parse_with(file, text, &Options::default())
     }
 
-    /// Reads a plan with changes from the command line.
+    /// Parses a plan with overrides from the command line.
     ///
     /// # Errors
-    /// As [`Plan::parse`]; also when a change does not fit.
+    /// As [`Plan::parse`], and if an override is invalid.
     pub fn parse_with(file: &str, text: &str, options: &Options) -> Result<Plan, ScenarioError> {
         let scenario = Scenario::parse_with(file, text, options)?;
         let Some(seed) = scenario.seed else {
@@ -95,14 +95,14 @@ impl Plan {
         scenario.resolve(seed, schedule_seed)
     }
 
-    /// Whether a fault creates this topic: then it does not exist before.
+    /// Whether a fault creates this topic, which then does not exist at the start.
     pub fn is_created_by_a_fault(&self, topic: &str) -> bool {
         self.faults
             .iter()
             .any(|fault| matches!(&fault.kind, FaultKind::CreateTopic { topic: created } if created == topic))
     }
 
-    /// A topic as the scenario describes it, and as each operator leaves it who changes its settings or moves replicas.
+    /// The topic as declared, followed by its state after each `set-config` or `reassign` fault on it.
     pub fn versions<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = Topic> + 'a {
         let operated = self.faults.iter().filter(|fault| fault.kind.operated_topic() == Some(&topic.name));
         let changed = operated.filter_map(|fault| match &fault.kind {
@@ -113,8 +113,8 @@ impl Plan {
         std::iter::once(topic.clone()).chain(changed)
     }
 
-    /// How many partitions a topic has in the end, if every fault that adds some does so.
-    pub fn most_partitions(&self, topic: &Topic) -> u32 {
+    /// The topic's final number of partitions if every `add-partitions` fault succeeds.
+    pub fn max_partitions(&self, topic: &Topic) -> u32 {
         let added = self.faults.iter().filter_map(|fault| match &fault.kind {
             FaultKind::AddPartitions { topic: grown, partitions } if *grown == topic.name => Some(*partitions),
             _ => None,
@@ -122,10 +122,10 @@ impl Plan {
         added.fold(topic.partitions, u32::max)
     }
 
-    /// Every node by name: brokers, those that keep the metadata, then clients, as the scenario orders them.
+    /// The names of all nodes: brokers, metadata nodes, then clients in the scenario's order.
     pub fn nodes(&self) -> Vec<String> {
-        let keepers = self.group(self.cluster.keepers().group).filter(|_| !self.cluster.combined);
-        [self.group("brokers"), keepers, self.group("clients")].into_iter().flatten().flatten().collect()
+        let metadata_nodes = self.group(self.cluster.metadata_nodes().group).filter(|_| !self.cluster.combined);
+        [self.group("brokers"), metadata_nodes, self.group("clients")].into_iter().flatten().flatten().collect()
     }
 
     /// The nodes of `brokers`, `zookeepers`, `controllers`, `clients` or a client's name; `None` if there is no such group.
@@ -134,17 +134,17 @@ impl Plan {
         match name {
             "brokers" => Some(from_one("broker", self.cluster.brokers)),
             "controllers" if self.cluster.controllers == 0 => None,
-            // A scenario that was written for ZooKeeper means those that do the same work.
+            // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
             "zookeepers" | "controllers" => {
-                let keepers = self.cluster.keepers();
-                Some(from_one(keepers.stem, keepers.count))
+                let metadata_nodes = self.cluster.metadata_nodes();
+                Some(from_one(metadata_nodes.stem, metadata_nodes.count))
             }
             "clients" => Some(self.clients().flat_map(|(name, count)| client_nodes(name, count)).collect()),
             _ => self.clients().find(|(client, _)| *client == name).map(|(name, count)| client_nodes(name, count)),
         }
     }
 
-    /// The nodes of a client that start at the beginning; those that faults add come later.
+    /// The nodes of a client that start with the run, without those that faults add later.
     pub fn first_nodes(&self, client: &str) -> Vec<String> {
         let consumers = self.consumers.iter().map(|client| (&client.name, client.count));
         let nodes = self.group(client).unwrap_or_default();
@@ -160,7 +160,8 @@ impl Plan {
         self.faults.iter().filter(adds).count() as u32
     }
 
-    /// Clients by name and number of nodes, those that faults add included: producers, then consumers and processors.
+    /// The name and node count of each client, including nodes that faults add: producers, then consumers and
+    /// processors.
     pub fn clients(&self) -> impl Iterator<Item = (&str, u32)> {
         let producers = self.producers.iter().map(|client| (client.name.as_str(), client.count));
         let consumers =
@@ -168,7 +169,7 @@ impl Plan {
         producers.chain(consumers)
     }
 
-    /// What is legal but probably not meant, such as timers that make a fault inert.
+    /// Warnings about legal but probably unintended input, such as a fault that is too short to have an effect.
     pub fn warnings(&self) -> Vec<Diagnostic> {
         crate::warnings::find(self)
     }

@@ -1,25 +1,25 @@
-//! Quantities with units: what `"10s"`, `"200/s"`, `"1KiB"` and their kin mean.
+//! Parses and prints quantities with units, such as `"10s"`, `"200/s"` and `"1KiB"`.
 //!
-//! Numbers are read exactly (no floating point), so that a plan prints back what it was given.
+//! Numbers are parsed exactly, without floating point, so that a plan round-trips.
 
 use std::fmt;
 
-/// What is wrong with a piece of text, and what would be right.
+/// An error or warning without a location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// What is wrong, as a sentence without a full stop.
+    /// The description, as a sentence without a full stop.
     pub message: String,
-    /// What to write instead.
+    /// A suggested fix.
     pub help: Option<String>,
 }
 
 impl Problem {
-    /// A problem without advice.
+    /// Creates a problem without a suggested fix.
     pub fn new(message: impl Into<String>) -> Self {
         Problem { message: message.into(), help: None }
     }
 
-    /// A problem with advice.
+    /// Creates a problem with a suggested fix.
     pub fn with_help(message: impl Into<String>, help: impl Into<String>) -> Self {
         Problem { message: message.into(), help: Some(help.into()) }
     }
@@ -62,20 +62,23 @@ fn split(text: &str) -> (&str, &str) {
     (&text[..end], text[end..].trim())
 }
 
-/// Reads `text` as a number with one of `units`, in the smallest of them.
-fn measure(text: &str, units: Units, what: &str) -> Result<u128, Problem> {
+/// Parses a number with one of `units`, and returns it in the smallest unit.
+fn parse_quantity(text: &str, units: Units, expected: &str) -> Result<u128, Problem> {
     let (digits, unit) = split(text);
     if digits.is_empty() {
-        return Err(Problem::new(format!("`{text}` is not {what}: a number with a unit ({})", listed(units))));
+        return Err(Problem::new(format!("`{text}` is not {expected}: a number with a unit ({})", listed(units))));
     }
-    // "1KB" is as clear as "1kB".
+    // Ignore case: "1KB" is as clear as "1kB".
     let Some((_, factor)) = units.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit)) else {
-        let help = format!("{what} takes {}", listed(units));
-        let message =
-            if unit.is_empty() { format!("`{text}` has no unit") } else { format!("`{unit}` is not a unit of {what}") };
+        let help = format!("{expected} takes {}", listed(units));
+        let message = if unit.is_empty() {
+            format!("`{text}` has no unit")
+        } else {
+            format!("`{unit}` is not a unit of {expected}")
+        };
         return Err(Problem::with_help(message, help));
     };
-    decimal(digits, *factor).ok_or_else(|| Problem::new(format!("`{text}` is too precise or too large for {what}")))
+    decimal(digits, *factor).ok_or_else(|| Problem::new(format!("`{text}` is too precise or too large for {expected}")))
 }
 
 /// `digits` times `factor`, if that is a whole number that fits 64 bits.
@@ -92,7 +95,7 @@ fn decimal(digits: &str, factor: u128) -> Option<u128> {
 }
 
 /// Prints `value` with the largest of `units` that divides it.
-fn exact(value: u64, units: &[(&'static str, u128)], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+fn write_exact(value: u64, units: &[(&'static str, u128)], f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let value = u128::from(value);
     let (name, factor) =
         units.iter().rev().find(|(_, factor)| value >= *factor && value.is_multiple_of(*factor)).unwrap_or(&units[0]);
@@ -104,22 +107,22 @@ fn exact(value: u64, units: &[(&'static str, u128)], f: &mut fmt::Formatter<'_>)
 pub struct Duration(u64);
 
 impl Duration {
-    /// No time at all.
+    /// The empty duration.
     pub const ZERO: Duration = Duration(0);
     /// Longer than any run; Kafka writes it as `Long.MAX_VALUE`.
     pub const NEVER: Duration = Duration(u64::MAX);
 
-    /// A duration of so many nanoseconds.
+    /// Creates a duration from nanoseconds.
     pub const fn from_nanos(nanos: u64) -> Self {
         Duration(nanos)
     }
 
-    /// A duration of so many milliseconds; [`Duration::NEVER`] if that does not fit.
+    /// Creates a duration from milliseconds, saturating at [`Duration::NEVER`].
     pub const fn from_millis(millis: u64) -> Self {
         Duration(millis.saturating_mul(1_000_000))
     }
 
-    /// A duration of so many seconds; [`Duration::NEVER`] if that does not fit.
+    /// Creates a duration from seconds, saturating at [`Duration::NEVER`].
     pub const fn from_secs(seconds: u64) -> Self {
         Duration(seconds.saturating_mul(1_000_000_000))
     }
@@ -134,15 +137,15 @@ impl Duration {
         self.0 / 1_000_000
     }
 
-    /// The sum, at most [`Duration::NEVER`].
+    /// The sum, saturating at [`Duration::NEVER`].
     pub const fn plus(self, other: Duration) -> Duration {
         Duration(self.0.saturating_add(other.0))
     }
 
-    /// Reads `"10s"`, or a sum with the largest unit first: `"1m30s"`.
+    /// Parses `"10s"`, or a sum with the largest unit first: `"1m30s"`.
     ///
     /// # Errors
-    /// Without a unit, with an unknown one, or beyond 64 bits of nanoseconds.
+    /// If the unit is missing or unknown, or the nanoseconds exceed 64 bits.
     pub fn parse(text: &str) -> Result<Self, Problem> {
         let (mut rest, mut sum, mut previous_unit) = (text, 0, u128::MAX);
         loop {
@@ -151,8 +154,8 @@ impl Duration {
             let (unit, next) = after_digits.split_at(unit_length);
             let is_last = unit.is_empty() || !next.trim_start().starts_with(|c: char| c.is_ascii_digit());
             let term = if is_last { rest } else { &rest[..rest.trim_end().len() - next.len()] };
-            sum += measure(term, TIME, "a duration")?;
-            let unit = measure(&format!("1{unit}"), TIME, "a duration")?;
+            sum += parse_quantity(term, TIME, "a duration")?;
+            let unit = parse_quantity(&format!("1{unit}"), TIME, "a duration")?;
             if unit >= previous_unit {
                 let help = "write each unit once, the largest first, as in \"1m30s\"";
                 return Err(Problem::with_help(format!("`{text}` is not a duration"), help));
@@ -177,32 +180,32 @@ impl fmt::Display for Duration {
         if *self == Duration::ZERO {
             return f.write_str("0s");
         }
-        exact(self.0, &TIME[..4], f) // seconds at most: "90s" reads better than a mix
+        write_exact(self.0, &TIME[..4], f) // seconds at most: "90s" reads better than a mix
     }
 }
 
-/// How often something happens: `"200/s"`, `"10/m"`, `"1/h"`.
+/// A frequency: `"200/s"`, `"10/m"`, `"1/h"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rate {
-    /// How many times in each period; never 0.
+    /// The number of events per period; never 0.
     pub count: u64,
     /// The period: a second, a minute or an hour.
     pub per: Duration,
 }
 
 impl Rate {
-    /// The constant spacing between two happenings.
+    /// The time between two events.
     pub const fn interval(self) -> Duration {
         Duration(self.per.0 / self.count)
     }
 
-    /// Reads `"200/s"`.
+    /// Parses `"200/s"`.
     ///
     /// # Errors
-    /// Without a unit, zero, or more than a thousand million a second.
+    /// If the unit is missing, or the rate is zero or above 10^9 per second.
     pub fn parse(text: &str) -> Result<Self, Problem> {
         let (digits, unit) = split(text);
-        measure(&format!("1{unit}"), PERIOD, "a rate")
+        parse_quantity(&format!("1{unit}"), PERIOD, "a rate")
             .map_err(|problem| match unit.is_empty() {
                 true => Problem { message: format!("`{text}` has no unit"), ..problem },
                 false => problem,
@@ -227,32 +230,32 @@ impl fmt::Display for Rate {
 pub struct Size(pub u64);
 
 impl Size {
-    /// Reads `"1KiB"`.
+    /// Parses `"1KiB"`.
     ///
     /// # Errors
-    /// Without a unit, or with an unknown one.
+    /// If the unit is missing or unknown.
     pub fn parse(text: &str) -> Result<Self, Problem> {
-        measure(text, SIZE, "a size").map(|n| Size(n as u64))
+        parse_quantity(text, SIZE, "a size").map(|n| Size(n as u64))
     }
 }
 
 impl fmt::Display for Size {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        exact(self.0, &[SIZE[0], SIZE[2], SIZE[4], SIZE[6]], f)
+        write_exact(self.0, &[SIZE[0], SIZE[2], SIZE[4], SIZE[6]], f)
     }
 }
 
-/// A link's capacity in bits a second: `"1Mbit/s"`.
+/// A link's capacity in bits per second: `"1Mbit/s"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Bandwidth(pub u64);
 
 impl Bandwidth {
-    /// Reads `"1Mbit/s"`.
+    /// Parses `"1Mbit/s"`.
     ///
     /// # Errors
-    /// Without a unit, with an unknown one, or zero.
+    /// If the unit is missing or unknown, or the value is zero.
     pub fn parse(text: &str) -> Result<Self, Problem> {
-        match measure(text, BANDWIDTH, "a bandwidth")? {
+        match parse_quantity(text, BANDWIDTH, "a bandwidth")? {
             0 => Err(Problem::new("a link of no bandwidth carries nothing: use a partition instead")),
             n => Ok(Bandwidth(n as u64)),
         }
@@ -261,23 +264,23 @@ impl Bandwidth {
 
 impl fmt::Display for Bandwidth {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        exact(self.0, BANDWIDTH, f)
+        write_exact(self.0, BANDWIDTH, f)
     }
 }
 
-/// A share in parts per million: `"200ppm"`, `"1%"`; at most one whole.
+/// A share in parts per million, up to 100%: `"200ppm"`, `"1%"`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ratio(pub u32);
 
 impl Ratio {
-    /// Reads `"200ppm"` or `"1%"`.
+    /// Parses `"200ppm"` or `"1%"`.
     ///
     /// # Errors
-    /// Without a unit, or above 100 %.
+    /// If the unit is missing, or the value is above 100%.
     pub fn parse(text: &str) -> Result<Self, Problem> {
-        match measure(text, RATIO, "a share")? {
+        match parse_quantity(text, RATIO, "a share")? {
             n if n <= 1_000_000 => Ok(Ratio(n as u32)),
-            _ => Err(Problem::new(format!("`{text}` is more than all of it"))),
+            _ => Err(Problem::new(format!("`{text}` is more than 100%"))),
         }
     }
 }
@@ -291,17 +294,17 @@ impl fmt::Display for Ratio {
 /// Whole numbers from `low` to `high`, both included: `"1..4"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Range {
-    /// The least.
+    /// The inclusive lower bound.
     pub low: u64,
-    /// The greatest, included.
+    /// The inclusive upper bound.
     pub high: u64,
 }
 
 impl Range {
-    /// Reads `"1..4"`, or `"3"` for exactly three.
+    /// Parses `"1..4"`, or `"3"` for exactly three.
     ///
     /// # Errors
-    /// When it is not two numbers in ascending order.
+    /// If a bound is not a number, or the bounds are in descending order.
     pub fn parse(text: &str) -> Result<Self, Problem> {
         let problem = || Problem::new(format!("`{text}` is not a range such as `1..4` (both ends included)"));
         let (low, high) = text.split_once("..").unwrap_or((text, text));
@@ -317,7 +320,7 @@ impl fmt::Display for Range {
     }
 }
 
-/// How a drawn duration is spread: `"exp(2s)"`, or `"2s"` for always the same.
+/// The distribution of a random duration: `"exp(2s)"`, or `"2s"` for a constant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Distribution {
     /// Always this long.
@@ -327,10 +330,10 @@ pub enum Distribution {
 }
 
 impl Distribution {
-    /// Reads `"exp(2s)"` or `"2s"`.
+    /// Parses `"exp(2s)"` or `"2s"`.
     ///
     /// # Errors
-    /// When it is neither.
+    /// If the text has neither form.
     pub fn parse(text: &str) -> Result<Self, Problem> {
         match text.trim().strip_prefix("exp(").and_then(|rest| rest.strip_suffix(')')) {
             Some(mean) => Duration::parse(mean).map(Distribution::Exponential),
@@ -354,8 +357,8 @@ impl fmt::Display for Distribution {
 /// A latency distribution by its median and its 99th percentile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Latency {
-    /// Half of all are at most this long.
+    /// The median.
     pub p50: Duration,
-    /// 99 of 100 are at most this long; at least `p50`.
+    /// The 99th percentile; at least `p50`.
     pub p99: Duration,
 }

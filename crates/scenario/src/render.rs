@@ -1,24 +1,25 @@
-//! What a producer's n-th record holds: a pure function of seed, client and n.
+//! Renders a producer's n-th record, as a pure function of seed, client and n.
 
-use crate::random::{mix, of_name};
+use crate::random::{hash_name, mix};
 use crate::{Payload, Producer};
 
-/// The record header that carries [`Rendered::identity`], so that values stay as the scenario wrote them.
+/// The record header that carries [`Rendered::identity`], so that values stay exactly as the scenario defines them.
 pub const IDENTITY_HEADER: &str = "odradek";
 
 /// A record, ready to send.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rendered {
-    /// Its key.
+    /// The key, rendered from [`Producer::key`].
     pub key: String,
-    /// Its value.
+    /// The value, rendered from [`Producer::payload`].
     pub value: String,
     /// `CLIENT/SEQUENCE`, such as `order-service-0/17`: the value of the header [`IDENTITY_HEADER`].
     pub identity: String,
 }
 
 impl Producer {
-    /// Record `n` (from 0) of node `NAME-client_index`. It depends on nothing else than this producer's lines and `seed`.
+    /// Renders record `n` (from 0) of node `NAME-client_index`. The result depends only on this producer and the
+    /// arguments.
     pub fn render(&self, seed: u64, client_index: u32, n: u64) -> Rendered {
         let mut renderer = self.renderer(seed, client_index);
         let identity = format!("{}/{n}", renderer.client);
@@ -26,7 +27,7 @@ impl Producer {
         Rendered { key: String::from_utf8_lossy(key).into(), value: String::from_utf8_lossy(value).into(), identity }
     }
 
-    /// What renders many records of node `NAME-client_index`, as [`Producer::render`] does.
+    /// Creates a renderer for many records of node `NAME-client_index`, with the same results as [`Producer::render`].
     pub fn renderer(&self, seed: u64, client_index: u32) -> Renderer {
         let client = format!("{}-{client_index}", self.name);
         let template = |text: &str| Template::new(text, &["n", "k", "key", "client"]);
@@ -40,12 +41,12 @@ impl Producer {
             }
         };
         Renderer {
-            stream: mix(seed ^ of_name(&client)),
+            stream: mix(seed ^ hash_name(&client)),
             client,
             keys: Divisor::new(self.keys.max(1)),
             key_form: Template::new(&self.key, &["k"]),
             form,
-            known_keys: vec![String::new(); (self.keys as usize).clamp(1, KNOWN_KEYS)],
+            cached_keys: vec![String::new(); (self.keys as usize).clamp(1, CACHED_KEYS)],
             key: String::new(),
             text: String::new(),
             value: Vec::new(),
@@ -53,18 +54,18 @@ impl Producer {
     }
 }
 
-/// So many keys are rendered once.
-const KNOWN_KEYS: usize = 256;
+/// The number of rendered keys that are cached.
+const CACHED_KEYS: usize = 256;
 
-/// Renders the records of one node, with templates that are parsed once and into memory that is reused.
+/// Renders the records of one node. Parses the templates once and reuses its buffers.
 pub struct Renderer {
     client: String,
     stream: u64,
     keys: Divisor,
     key_form: Template,
     form: Form,
-    /// The first keys; empty until a record has had it.
-    known_keys: Vec<String>,
+    /// The cache of keys, by key number. An entry is empty until its first use.
+    cached_keys: Vec<String>,
     key: String,
     text: String,
     value: Vec<u8>,
@@ -80,11 +81,11 @@ enum Form {
 impl Renderer {
     /// Key and value of record `n`.
     pub fn render(&mut self, n: u64) -> (&[u8], &[u8]) {
-        let Renderer { client, known_keys, key, text, value, .. } = self;
+        let Renderer { client, cached_keys, key, text, value, .. } = self;
         let draw = mix(self.stream ^ n);
         let (mut n_digits, mut k_digits) = (itoa::Buffer::new(), itoa::Buffer::new());
         let (n, k) = (n_digits.format(n), self.keys.remainder(draw));
-        let key = match known_keys.get_mut(k as usize) {
+        let key = match cached_keys.get_mut(k as usize) {
             Some(known) if !known.is_empty() => known,
             unknown => self.key_form.fill(&[k_digits.format(k)], unknown.unwrap_or(key)),
         };
@@ -95,13 +96,13 @@ impl Renderer {
                 value.extend_from_slice(template.fill(&[n, k_digits.format(k), key, client], text).as_bytes());
             }
             Form::Fields(fields) => {
-                let places = [n, k_digits.format(k), key, client];
+                let values = [n, k_digits.format(k), key, client];
                 value.push(b'{');
-                for (place, (name, template)) in fields.iter().enumerate() {
-                    value.extend((place > 0).then_some(b','));
+                for (index, (name, template)) in fields.iter().enumerate() {
+                    value.extend((index > 0).then_some(b','));
                     json(value, name);
                     value.push(b':');
-                    json(value, template.fill(&places, text));
+                    json(value, template.fill(&values, text));
                 }
                 value.push(b'}');
             }
@@ -110,7 +111,7 @@ impl Renderer {
     }
 }
 
-/// Divides by multiplying (Barrett reduction): a division of 64 bits takes as long as half of a record's letters.
+/// Divides by multiplying (Barrett reduction). A 64-bit division costs as much as generating half of a record's filler.
 struct Divisor {
     divisor: u64,
     reciprocal: u64,
@@ -122,7 +123,7 @@ impl Divisor {
     }
 
     fn remainder(&self, of: u64) -> u64 {
-        // It is the quotient, or one less.
+        // The estimate is the quotient, or one less.
         let quotient = ((u128::from(of) * u128::from(self.reciprocal)) >> 64) as u64;
         let rest = of - quotient * self.divisor;
         rest.min(rest.wrapping_sub(self.divisor))
@@ -130,10 +131,10 @@ impl Divisor {
 }
 
 fn json(out: &mut Vec<u8>, text: &str) {
-    serde_json::to_writer(out, text).expect("memory takes any text");
+    serde_json::to_writer(out, text).expect("writing to a Vec cannot fail");
 }
 
-/// A text with places for values: each piece of text, and the value that follows it.
+/// A parsed template: literal pieces, each with the index of the placeholder that follows it.
 struct Template(Vec<(String, Option<usize>)>);
 
 impl Template {
@@ -142,8 +143,8 @@ impl Template {
         let (mut pieces, mut done) = (Vec::new(), 0);
         for (open, _) in text.match_indices('{') {
             let Some((name, _)) = text[open + 1..].split_once('}') else { break };
-            if let Some(place) = names.iter().position(|known| *known == name) {
-                pieces.push((text[done..open].to_owned(), Some(place)));
+            if let Some(index) = names.iter().position(|known| *known == name) {
+                pieces.push((text[done..open].to_owned(), Some(index)));
                 done = open + name.len() + 2;
             }
         }
@@ -151,18 +152,18 @@ impl Template {
         Template(pieces)
     }
 
-    /// Replaces `out` by the text with these values, which come in the order of their names.
+    /// Renders the template into `out`. `values` are in the order of the placeholder names.
     fn fill<'a>(&self, values: &[&str], out: &'a mut String) -> &'a str {
         out.clear();
-        for (text, place) in &self.0 {
+        for (text, index) in &self.0 {
             out.push_str(text);
-            out.push_str(place.map_or("", |place| values[place]));
+            out.push_str(index.map_or("", |index| values[index]));
         }
         out
     }
 }
 
-/// `size` bytes that start with the identity and go on with drawn letters.
+/// Writes `size` bytes: the record's identity, followed by random letters.
 fn filler(value: &mut Vec<u8>, (client, n): (&str, &str), size: usize, draw: u64) {
     value.extend_from_slice(client.as_bytes());
     value.push(b'/');
@@ -188,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_remainder_is_that_of_a_division() {
+    fn barrett_remainder_equals_the_modulo_operator() {
         for divisor in (1..100).chain([1 << 31, u32::MAX]) {
             for of in (0..200).flat_map(|near| [near, u64::MAX - near, mix(near)]) {
                 assert_eq!(Divisor::new(divisor).remainder(of), of % u64::from(divisor));
@@ -197,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn each_byte_becomes_its_own_letter() {
+    fn letters_maps_each_byte_independently() {
         for first in 0..=u8::MAX {
             let bytes = [0, 255, 1, 26, 100, 25, 77, 200].map(|step| first.wrapping_add(step));
             assert_eq!(letters(u64::from_le_bytes(bytes)).to_le_bytes(), bytes.map(|byte| b'a' + byte % 26));
@@ -205,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filler_has_its_size_and_begins_like_every_longer_one() {
+    fn filler_has_the_requested_size_and_is_a_prefix_of_longer_fillers() {
         let of_size = |size| {
             let mut value = Vec::new();
             filler(&mut value, ("mail-0", "7"), size, 1);
@@ -217,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn braces_around_anything_except_a_name_stay() {
+    fn braces_without_a_known_placeholder_are_kept() {
         let template = Template::new("{{n}}{k}{ü} {n", &["n", "k"]);
         assert_eq!(template.fill(&["{k}", "2"], &mut "old".to_owned()), "{{k}}2{ü} {n");
     }

@@ -1,14 +1,14 @@
-//! Collects what is wrong while a document is read, so that all of it is reported at once.
+//! Collects errors while a document is read, so that all are reported at once.
 
 use std::ops;
 use std::sync::Arc;
 
 use crate::limits::REPORTED_ERRORS;
-use crate::place::{Place, SourceText, locate};
+use crate::location::{Location, SourceText, locate};
 use crate::secrets::hide_secrets;
 use crate::{Diagnostic, Problem, ScenarioError};
 
-/// A place: bytes of the file (source 0) or a `--set` flag (source 1 and up).
+/// A byte range in the file (source 0) or in a `--set` flag (source 1 and up).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Span {
     pub(crate) source: usize,
@@ -21,7 +21,7 @@ impl Span {
         Span { source, start: range.start, end: range.end }
     }
 
-    /// From the start of this to the end of `other`.
+    /// The span from the start of `self` to the end of `other`.
     pub(crate) fn to(self, other: Span) -> Span {
         if self.source == other.source { Span { end: other.end.max(self.end), ..self } } else { other }
     }
@@ -41,13 +41,13 @@ impl Report {
         Report { file: file.into(), text: SourceText::new(text), flags, errors: Vec::new() }
     }
 
-    /// Notes an error.
+    /// Records an error.
     pub(crate) fn error(&mut self, span: Span, problem: Problem) {
         if self.errors.len() > REPORTED_ERRORS {
             return;
         }
-        let diagnostic = match self.place(span) {
-            Some(place) => locate(&self.file, place, problem),
+        let diagnostic = match self.location(span) {
+            Some(location) => locate(&self.file, location, problem),
             None => Diagnostic::of_file(&self.flags[span.source - 1], problem.message, problem.help.as_deref()),
         };
         if self.errors.iter().any(|(_, known)| *known == diagnostic) {
@@ -61,13 +61,13 @@ impl Report {
         }
     }
 
-    /// Notes an error of a flag that is no `--set`.
+    /// Records an error about a flag other than `--set`.
     pub(crate) fn flag_error(&mut self, flag: &str, problem: Problem) {
         let diagnostic = Diagnostic::of_file(flag, problem.message, problem.help.as_deref());
         self.errors.push((Span::new(usize::MAX, 0..0), diagnostic));
     }
 
-    /// The value, or `None` with its problem noted.
+    /// Returns the value, or records the problem and returns `None`.
     pub(crate) fn check<T>(&mut self, span: Span, result: Result<T, Problem>) -> Option<T> {
         result.map_err(|problem| self.error(span, problem)).ok()
     }
@@ -82,8 +82,8 @@ impl Report {
         ScenarioError { diagnostics: self.errors.into_iter().map(|(_, diagnostic)| diagnostic).collect() }
     }
 
-    /// The place of a span in the file; none for a flag.
-    pub(crate) fn place(&self, span: Span) -> Option<Place> {
-        (span.source == 0).then(|| Place { source: self.text.clone(), bytes: span.start..span.end })
+    /// The location of a span in the file; `None` for a flag.
+    pub(crate) fn location(&self, span: Span) -> Option<Location> {
+        (span.source == 0).then(|| Location { source: self.text.clone(), bytes: span.start..span.end })
     }
 }

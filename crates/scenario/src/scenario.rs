@@ -1,33 +1,33 @@
-//! A scenario: what a TOML file says, before seeds decide the rest.
+//! Defines a parsed scenario, and resolves it to a plan for a seed.
 
 use crate::diagnostic::ScenarioError;
 use crate::plan::SEED_LIMIT;
 use crate::{Chaos, Plan, Variant, random};
 
-/// A scenario as it was read and checked.
+/// A parsed and validated scenario.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scenario {
     /// The seed, if the file is a plan.
     pub seed: Option<u64>,
     /// The schedule seed, if the file is a plan that names one.
     pub schedule_seed: Option<u64>,
-    /// Faults drawn per seed.
+    /// The `[chaos]` table, if there is one.
     pub chaos: Option<Chaos>,
-    /// The same scenario with other settings.
+    /// The `[[variant]]` tables, in file order.
     pub variants: Vec<Variant>,
-    /// All that is certain already; its seeds mean nothing yet.
+    /// The plan without anything that is drawn. Its seeds are placeholders.
     pub(crate) draft: Plan,
-    /// What was read, to read it again with the settings that a seed draws.
+    /// The input, which is parsed again with the settings that a seed draws.
     pub(crate) source: Source,
 }
 
 impl Scenario {
-    /// Whether a consumer is in a group, whatever the seed.
+    /// Whether any consumer has a group. Does not depend on the seed.
     pub fn has_group(&self) -> bool {
         self.draft.consumers.iter().any(|consumer| consumer.group.is_some())
     }
 
-    /// Whether a client works in transactions, whatever the seed.
+    /// Whether any client uses transactions. Does not depend on the seed.
     pub fn has_transactions(&self) -> bool {
         let mut outputs = self.draft.consumers.iter().filter_map(|consumer| consumer.output.as_ref());
         outputs.any(|output| output.exactly_once)
@@ -35,7 +35,7 @@ impl Scenario {
     }
 }
 
-/// The text of a scenario with the changes made to it.
+/// The text of a scenario and its command-line overrides.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Source {
     pub(crate) text: String,
@@ -49,23 +49,23 @@ pub struct Options {
     pub set: Vec<String>,
     /// `--without-flaws`: applies `[control]`, drops `cluster.flaws` and `expect.violation`.
     pub without_flaws: bool,
-    /// `--variant`: which variant's settings apply.
+    /// `--variant`: the variant to apply.
     pub variant: Option<String>,
 }
 
 impl Scenario {
-    /// Reads a scenario (or a plan). `file` is only named in errors.
+    /// Parses a scenario or a plan. `file` is used only in diagnostics.
     ///
     /// # Errors
-    /// All that is wrong with the text.
+    /// If the text is invalid. All errors are reported together.
     pub fn parse(file: &str, text: &str) -> Result<Scenario, ScenarioError> {
         Scenario::parse_with(file, text, &Options::default())
     }
 
-    /// Reads a scenario with changes from the command line.
+    /// Parses a scenario with overrides from the command line.
     ///
     /// # Errors
-    /// As [`Scenario::parse`]; also when a change does not fit, naming the flag.
+    /// As [`Scenario::parse`], and if an override is invalid. That error names the flag.
     pub fn parse_with(file: &str, text: &str, options: &Options) -> Result<Scenario, ScenarioError> {
         crate::read::scenario(file, text, options)
     }
@@ -75,12 +75,12 @@ impl Scenario {
         &self.draft.name
     }
 
-    /// What the scenario shows, in a sentence.
+    /// The purpose of the scenario, in one sentence.
     pub fn intent(&self) -> &str {
         &self.draft.intent
     }
 
-    /// The variant whose settings were applied, if one was asked for.
+    /// The variant that was applied, if any.
     pub fn variant(&self) -> Option<&str> {
         self.source.options.variant.as_deref()
     }
@@ -90,10 +90,10 @@ impl Scenario {
         self.seed.is_some()
     }
 
-    /// The scenario with all that a seed decides. Without a schedule seed, one is derived from `seed`.
+    /// Resolves the scenario to a plan. The default schedule seed is derived from `seed`.
     ///
     /// # Errors
-    /// When a seed is 2^53 or more, or settings that `[chaos] vary` draws do not fit together.
+    /// If a seed is 2^53 or more, or the settings that `[chaos] vary` draws conflict.
     pub fn resolve(&self, seed: u64, schedule_seed: Option<u64>) -> Result<Plan, ScenarioError> {
         let schedule_seed = schedule_seed.unwrap_or_else(|| random::schedule_seed(seed));
         for (name, value) in [("seed", seed), ("schedule seed", schedule_seed)] {
@@ -107,15 +107,15 @@ impl Scenario {
             crate::chaos::draw_core(&mut plan);
             return Ok(plan);
         };
-        let varied = self.with(&crate::chaos::draw_settings(chaos, seed))?;
+        let varied = self.draft_with(&crate::chaos::draw_settings(chaos, seed))?;
         let mut plan = Plan { seed, schedule_seed, ..varied };
         crate::chaos::draw_core(&mut plan);
         crate::chaos::draw_faults(chaos, &mut plan);
         Ok(plan)
     }
 
-    /// The draft with settings that a seed drew: variants and the command line have the last word.
-    pub(crate) fn with(&self, drawn: &[String]) -> Result<Plan, ScenarioError> {
+    /// The draft with the settings that a seed drew. Variants and the command line override them.
+    pub(crate) fn draft_with(&self, drawn: &[String]) -> Result<Plan, ScenarioError> {
         if drawn.is_empty() {
             return Ok(self.draft.clone());
         }

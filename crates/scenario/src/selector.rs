@@ -1,4 +1,4 @@
-//! Selectors: which nodes a fault hits, resolved when it fires.
+//! Parses selectors, and resolves them to the nodes that a fault hits when it fires.
 
 use std::fmt;
 
@@ -14,7 +14,7 @@ pub enum Selector {
     Group(String),
     /// The leader of a topic's partition.
     Leader(String, u32),
-    /// One follower of a topic's partition (drawn, if there are several); `all(follower(T/P))` is every one.
+    /// One random follower of a topic's partition; `all(follower(T/P))` selects every one.
     Follower(String, u32),
     /// The active controller.
     Controller,
@@ -26,27 +26,27 @@ pub enum Selector {
     GroupCoordinator(String),
     /// The coordinator of a transactional id.
     TransactionCoordinator(String),
-    /// One of them, drawn.
+    /// One random node of the inner selector.
     Any(Box<Selector>),
-    /// All of them.
+    /// All nodes of the inner selector.
     All(Box<Selector>),
-    /// All of them but those that `from` resolved to.
+    /// The nodes of the inner selector, except those that `from` resolved to.
     Other(Box<Selector>),
-    /// The largest number of them that is less than half, drawn.
+    /// A random largest minority of the inner selector's nodes.
     Minority(Box<Selector>),
-    /// The smallest number of them that is more than half, drawn.
+    /// A random smallest majority of the inner selector's nodes.
     Majority(Box<Selector>),
     /// The union of several selectors.
     List(Vec<Selector>),
 }
 
-/// What a selector must know of the running cluster. Node names are those of `Plan::nodes`.
+/// The view of the running cluster on which selectors are resolved. Node names are those of `Plan::nodes`.
 pub trait ClusterView {
     /// All nodes of a group, up or down: `brokers`, `zookeepers`, `clients`, or a client's name.
     fn nodes(&self, group: &str) -> Vec<String>;
     /// The partition's leader, if it has one.
     fn leader(&self, topic: &str, partition: u32) -> Option<String>;
-    /// The partition's replicas but its leader, in assignment order.
+    /// The partition's replicas except its leader, in assignment order.
     fn followers(&self, topic: &str, partition: u32) -> Vec<String>;
     /// The active controller.
     fn controller(&self) -> Option<String>;
@@ -62,7 +62,7 @@ pub trait ClusterView {
     fn transaction_coordinator(&self, transactional_id: &str) -> Option<String>;
 }
 
-/// A source of draws; every `FnMut(usize) -> usize` is one.
+/// A source of random numbers. Implemented for every `FnMut(usize) -> usize`.
 pub trait Draw {
     /// A number below `bound`, which is never 0.
     fn below(&mut self, bound: usize) -> usize;
@@ -75,10 +75,10 @@ impl<F: FnMut(usize) -> usize> Draw for F {
 }
 
 impl Selector {
-    /// Reads `other(brokers)`; names are checked against the scenario elsewhere.
+    /// Parses a selector such as `other(brokers)`. Names are checked against the scenario elsewhere.
     ///
     /// # Errors
-    /// When the text is no selector.
+    /// If the text is not a valid selector.
     pub fn parse(text: &str) -> Result<Self, Problem> {
         Self::from_call(&Call::parse(text)?)
     }
@@ -121,7 +121,7 @@ impl Selector {
         }
     }
 
-    /// All nodes that the selector may mean.
+    /// All nodes that the selector can resolve to.
     fn candidates(&self, view: &dyn ClusterView, draw: &mut dyn Draw, from: &[String]) -> Vec<String> {
         match self {
             Selector::Node(name) => vec![name.clone()],
@@ -175,7 +175,7 @@ impl Selector {
     }
 }
 
-/// `size` of `all`, drawn, in their first order.
+/// Keeps `size` random elements of `all`, in their original order.
 fn take(mut all: Vec<String>, size: usize, draw: &mut dyn Draw) -> Vec<String> {
     while all.len() > size {
         all.remove(draw.below(all.len()));

@@ -1,13 +1,13 @@
-//! The table of selectors, for `odradek explain`.
+//! Defines the catalogue entry for selectors. Kafka's table is in `kafka/selectors.rs`.
 
 /// A selector's name, form and meaning.
 #[derive(Debug)]
 pub struct SelectorForm {
-    /// Its name.
+    /// The name without arguments, such as `leader`.
     pub name: &'static str,
-    /// How it is written.
+    /// The syntax, such as `leader(TOPIC/PARTITION)`.
     pub form: &'static str,
-    /// Which nodes it selects.
+    /// A description of the selected nodes.
     pub meaning: &'static str,
 }
 

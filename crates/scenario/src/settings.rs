@@ -1,11 +1,11 @@
-//! Kafka's and ZooKeeper's settings: names, units and their own default values.
+//! Defines the catalogue entry for settings, with type, unit and default. Kafka's tables are in `kafka/`.
 
 use std::fmt;
 
 use crate::Value;
 use crate::system::of_every_system;
 
-/// Whose settings.
+/// The kind of component that a setting configures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
     /// `cluster.config`: brokers and ensemble members.
@@ -35,26 +35,26 @@ pub enum Kind {
     Count,
     /// A number from 0 to 1.
     Decimal,
-    /// A text.
+    /// A string.
     Text,
-    /// One of these.
+    /// One of these strings.
     Choice(&'static [&'static str]),
 }
 
-/// A setting.
+/// A catalogue entry for a setting.
 #[derive(Debug)]
 pub struct Setting {
-    /// Kafka's name for it.
+    /// The name in Kafka's configuration.
     pub name: &'static str,
-    /// Whose it is.
+    /// The component that the setting configures.
     pub scope: Scope,
-    /// Its type and unit.
+    /// The type and unit.
     pub kind: Kind,
     /// Kafka's default.
     pub default: Fallback,
-    /// The least number it takes; -1 stands for "no limit" where it is allowed.
+    /// The minimum of a numeric setting. Where -1 is allowed, it usually means "no limit".
     pub least: i64,
-    /// What it does, in a line.
+    /// A one-line description.
     pub meaning: &'static str,
 }
 
@@ -65,9 +65,9 @@ pub enum Fallback {
     Boolean(bool),
     /// A whole number in the setting's unit.
     Integer(i64),
-    /// A number with a fraction.
+    /// A floating-point number.
     Decimal(f64),
-    /// A text.
+    /// A string.
     Text(&'static str),
     /// Kafka's `null`.
     Unset,
@@ -87,24 +87,24 @@ impl Fallback {
 }
 
 impl Setting {
-    /// The largest number it takes.
-    pub fn most(&self) -> i64 {
-        crate::limits::of_setting(self)
+    /// The maximum of a numeric setting.
+    pub fn max(&self) -> i64 {
+        crate::limits::setting_max(self)
     }
 
-    /// Whether it is in effect; one that is not is refused.
+    /// Whether the simulator implements the setting. The reader rejects those that it does not.
     pub fn implemented(&self) -> bool {
         crate::kafka::unsupported::is_supported(self)
     }
 }
 
 impl Scope {
-    /// Whether settings of `other` may stand here.
+    /// Whether a config of this scope may contain settings of `other`.
     pub fn accepts(self, other: Scope) -> bool {
         self == other || (self == Scope::Cluster && matches!(other, Scope::Broker | Scope::ZooKeeper))
     }
 
-    /// The scope as a word.
+    /// The scope's name in messages.
     pub fn name(self) -> &'static str {
         match self {
             Scope::Cluster => "cluster",
@@ -141,7 +141,7 @@ pub fn all() -> impl Iterator<Item = &'static Setting> {
     of_every_system(|catalogue| catalogue.settings).copied().flatten()
 }
 
-/// Which broker setting a topic's setting falls back to.
+/// Each topic setting, with the broker setting that provides its default.
 pub(crate) const BROKER_DEFAULT_OF: &[(&str, &str)] = &[
     ("min.insync.replicas", "min.insync.replicas"),
     ("unclean.leader.election.enable", "unclean.leader.election.enable"),

@@ -1,18 +1,16 @@
-//! The little language inside strings: `other(brokers)`, `leader(orders/0)`, `isr(orders/1)`.
+//! Parses the call syntax of selectors and conditions: `other(brokers)`, `leader(orders/0)`, `isr(orders/1)`.
 
 use crate::Problem;
 
-/// Nesting beyond this is a mistake, and would cost stack.
-pub(crate) const DEEPEST: usize = crate::limits::NESTING;
+/// The maximum nesting, which bounds the recursion.
+pub(crate) const MAX_DEPTH: usize = crate::limits::NESTING;
 
-/// A word, or a word applied to arguments.
+/// A name, optionally with arguments in parentheses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Call {
-    /// The word.
     pub(crate) name: String,
-    /// Whether parentheses follow it.
+    /// Whether parentheses follow the name.
     pub(crate) called: bool,
-    /// What stands in the parentheses.
     pub(crate) arguments: Vec<Call>,
 }
 
@@ -33,7 +31,7 @@ impl Call {
     }
 
     fn read(whole: &str, rest: &mut &str, depth: usize) -> Result<Self, Problem> {
-        if depth > DEEPEST {
+        if depth > MAX_DEPTH {
             return Err(Problem::new(format!("`{whole}` is nested too deeply")));
         }
         *rest = rest.trim_start();
@@ -88,7 +86,7 @@ impl Call {
     }
 }
 
-/// Whether a word may hold this character.
+/// Whether a name may contain this character.
 pub(crate) fn is_word(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '/' | '*')
 }

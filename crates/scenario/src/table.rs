@@ -1,4 +1,4 @@
-//! A cursor over a table that knows which keys it was asked for, and so which ones are unknown.
+//! Reads typed values from a TOML table, and tracks the requested keys to report unknown ones.
 
 use std::collections::BTreeMap;
 
@@ -13,27 +13,26 @@ use crate::{
 /// A table being read.
 pub(crate) struct Table<'d> {
     entries: &'d [Entry],
-    /// Where it stands.
     pub(crate) span: Span,
-    /// How errors call it: `[cluster]`.
-    what: String,
-    /// Its path in [`crate::TABLES`], such as `cluster.broker`; `None` for a table that is a value.
+    /// The table's name in error messages, such as `[cluster]`.
+    label: String,
+    /// The path in [`crate::TABLES`], such as `cluster.broker`; `None` for a table that is a value.
     path: Option<String>,
     known: Vec<&'static str>,
 }
 
-/// Something that a TOML value can mean.
+/// A type that can be read from a TOML value.
 pub(crate) trait Read: Sized {
-    /// What the value must be, in words.
-    const WHAT: &'static str;
-    /// The meaning; `None` if there is none, with the error reported.
+    /// Describes the expected value, for error messages.
+    const EXPECTED: &'static str;
+    /// Converts the value, or reports an error and returns `None`.
     fn read(item: &Item, report: &mut Report) -> Option<Self>;
 }
 
 impl<'d> Table<'d> {
-    /// Starts reading; `None` if the item is no table.
-    pub(crate) fn open(item: &'d Item, what: impl Into<String>, report: &mut Report) -> Option<Self> {
-        let what = what.into();
+    /// Starts reading a table. Reports an error and returns `None` if the item is not a table.
+    pub(crate) fn open(item: &'d Item, label: impl Into<String>, report: &mut Report) -> Option<Self> {
+        let label = label.into();
         match item.entries() {
             Some(entries) => {
                 let span = if item.span.end > item.span.start {
@@ -41,27 +40,27 @@ impl<'d> Table<'d> {
                 } else {
                     Span { end: item.span.start, ..item.span }
                 };
-                Some(Table { entries, span, what, path: None, known: Vec::new() })
+                Some(Table { entries, span, label, path: None, known: Vec::new() })
             }
             None => {
-                wrong_type(item, &format!("{what} is a table"), report);
+                wrong_type(item, &format!("{label} is a table"), report);
                 None
             }
         }
     }
 
-    /// The scenario itself.
+    /// Opens the top-level table.
     pub(crate) fn root(document: &'d Item, report: &mut Report) -> Option<Self> {
         Table::open(document, "the scenario", report).map(|table| Table { path: Some(String::new()), ..table })
     }
 
-    /// A table under `key` of this one.
-    fn inner(&self, key: &str, item: &'d Item, what: String, report: &mut Report) -> Option<Table<'d>> {
+    /// Opens a nested table.
+    fn inner(&self, key: &str, item: &'d Item, label: String, report: &mut Report) -> Option<Table<'d>> {
         let path = self.path.as_deref().map(|path| inside(path, key));
-        Table::open(item, what, report).map(|table| Table { path, ..table })
+        Table::open(item, label, report).map(|table| Table { path, ..table })
     }
 
-    /// The entry under `key`.
+    /// Returns the entry under `key`, and marks the key as known.
     pub(crate) fn entry(&mut self, key: &'static str) -> Option<&'d Entry> {
         if !self.known.contains(&key) {
             self.known.push(key);
@@ -69,13 +68,13 @@ impl<'d> Table<'d> {
         self.entries.iter().find(|entry| entry.key == key)
     }
 
-    /// Where the value of `key` stands, or else the table.
-    pub(crate) fn place(&self, key: &str) -> Span {
+    /// The span of the value of `key`, or of the table if the key is missing.
+    pub(crate) fn value_span(&self, key: &str) -> Span {
         self.entries.iter().find(|entry| entry.key == key).map_or(self.span, |entry| entry.item.span)
     }
 
-    /// Where `key` itself stands, or else the table.
-    pub(crate) fn key_place(&self, key: &str) -> Span {
+    /// The span of `key` itself, or of the table if the key is missing.
+    pub(crate) fn key_span(&self, key: &str) -> Span {
         self.entries.iter().find(|entry| entry.key == key).map_or(self.span, |entry| entry.span)
     }
 
@@ -85,10 +84,10 @@ impl<'d> Table<'d> {
         T::read(&entry.item, report)
     }
 
-    /// The value of a key that must be there.
+    /// The value of a required key. Reports an error if it is missing.
     pub(crate) fn required<T: Read>(&mut self, key: &'static str, report: &mut Report) -> Option<T> {
         if self.entry(key).is_none() {
-            report.error(self.span, Problem::new(format!("`{key}` is missing in {} ({})", self.what, T::WHAT)));
+            report.error(self.span, Problem::new(format!("`{key}` is missing in {} ({})", self.label, T::EXPECTED)));
             return None;
         }
         self.optional(key, report)
@@ -114,19 +113,19 @@ impl<'d> Table<'d> {
         self.inner(key, &entry.item, format!("[{key}]"), report)
     }
 
-    /// All entries, for tables whose keys are names; no key is unknown then.
+    /// All entries, for tables whose keys are arbitrary names.
     pub(crate) fn all(&self) -> &'d [Entry] {
         self.entries
     }
 
-    /// Ends reading: every key that no one asked for is an error, and so is one that the grammar does not list.
+    /// Reports every key that was never requested, or that the grammar does not list.
     pub(crate) fn finish(self, report: &mut Report) {
         for entry in self.entries {
             if !self.known.contains(&entry.key.as_str()) || !self.lists(&entry.key) {
-                let help = self.advice(entry);
+                let help = self.help_for(entry);
                 report.error(
                     entry.span,
-                    Problem { message: format!("unknown key `{}` in {}", entry.key, self.what), help },
+                    Problem { message: format!("unknown key `{}` in {}", entry.key, self.label), help },
                 );
             }
         }
@@ -144,12 +143,12 @@ impl Table<'_> {
             || (path == "fault" && is_parameter())
     }
 
-    /// Where a setting belongs; the nearest key that is still free, or else the nearest; the table that has this key; or all
-    /// that are free.
-    fn advice(&self, entry: &Entry) -> Option<String> {
+    /// Help for an unknown key. In order of preference: the table of a misplaced setting, the nearest unused key, the
+    /// nearest key, the table that has this key, or a list of the unused keys.
+    fn help_for(&self, entry: &Entry) -> Option<String> {
         let key = entry.key.as_str();
-        if let Some(place) = self.path.as_deref().and_then(|path| misplaced::key(path, entry)) {
-            return Some(place);
+        if let Some(help) = self.path.as_deref().and_then(|path| misplaced::key(path, entry)) {
+            return Some(help);
         }
         let free: Vec<&str> =
             self.known.iter().copied().filter(|known| !self.entries.iter().any(|entry| entry.key == *known)).collect();
@@ -160,7 +159,7 @@ impl Table<'_> {
     }
 }
 
-/// The path of the table under `key` of the one at `path`.
+/// Appends `key` to a table's path.
 fn inside(path: &str, key: &str) -> String {
     if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
 }
@@ -171,7 +170,7 @@ pub(crate) fn wrong_type(item: &Item, expected: &str, report: &mut Report) {
 }
 
 impl Read for String {
-    const WHAT: &'static str = "a text";
+    const EXPECTED: &'static str = "a text";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         if item.text().is_none() {
             wrong_type(item, "this is a text in quotes", report);
@@ -181,7 +180,7 @@ impl Read for String {
 }
 
 impl Read for bool {
-    const WHAT: &'static str = "true or false";
+    const EXPECTED: &'static str = "true or false";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         match item.node {
             Node::Boolean(value) => Some(value),
@@ -194,7 +193,7 @@ impl Read for bool {
 }
 
 impl Read for u64 {
-    const WHAT: &'static str = "a whole number";
+    const EXPECTED: &'static str = "a whole number";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         match item.node {
             Node::Integer(value) if value >= 0 => Some(value as u64),
@@ -211,7 +210,7 @@ impl Read for u64 {
 }
 
 impl Read for u32 {
-    const WHAT: &'static str = "a whole number";
+    const EXPECTED: &'static str = "a whole number";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         let value = u64::read(item, report)?;
         report.check(item.span, u32::try_from(value).map_err(|_| Problem::new("this number is too large")))
@@ -219,7 +218,7 @@ impl Read for u32 {
 }
 
 impl<T: Read> Read for Vec<T> {
-    const WHAT: &'static str = "a list";
+    const EXPECTED: &'static str = "a list";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         let Node::Array(items) = &item.node else {
             wrong_type(item, "this is a list in brackets", report);
@@ -230,28 +229,28 @@ impl<T: Read> Read for Vec<T> {
     }
 }
 
-/// A value and where it stands.
+/// A value with its span.
 #[derive(Clone, Debug)]
-pub(crate) struct Placed<T> {
+pub(crate) struct Spanned<T> {
     pub(crate) value: T,
     pub(crate) span: Span,
 }
 
-impl<T: Read> Read for Placed<T> {
-    const WHAT: &'static str = T::WHAT;
+impl<T: Read> Read for Spanned<T> {
+    const EXPECTED: &'static str = T::EXPECTED;
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
-        T::read(item, report).map(|value| Placed { value, span: item.span })
+        T::read(item, report).map(|value| Spanned { value, span: item.span })
     }
 }
 
-/// Implements [`Read`] for a type that is parsed from a text, with an example that has a unit.
+/// Implements [`Read`] for types that are parsed from a string. Each row has the type, its description and an example.
 macro_rules! read_text {
-    ($($type:ty, $what:literal, $example:literal;)*) => {$(
+    ($($type:ty, $label:literal, $example:literal;)*) => {$(
         impl Read for $type {
-            const WHAT: &'static str = $what;
+            const EXPECTED: &'static str = $label;
             fn read(item: &Item, report: &mut Report) -> Option<Self> {
                 let problem = || Problem::with_help(
-                    format!("this is {}, not {}", $what, item.type_name()),
+                    format!("this is {}, not {}", $label, item.type_name()),
                     format!("write for example {}", $example),
                 );
                 report.check(item.span, item.text().ok_or_else(problem).and_then(<$type>::parse))
@@ -271,7 +270,7 @@ read_text! {
 }
 
 impl Read for Range {
-    const WHAT: &'static str = "a range such as \"1..4\"";
+    const EXPECTED: &'static str = "a range such as \"1..4\"";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         match &item.node {
             Node::Integer(value) => report.check(item.span, Range::parse(&value.to_string())),
@@ -285,7 +284,7 @@ impl Read for Range {
 }
 
 impl Read for Selector {
-    const WHAT: &'static str = "a selector, or a list of them";
+    const EXPECTED: &'static str = "a selector, or a list of them";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         match &item.node {
             Node::Text(text) => report.check(item.span, Selector::parse(text)),
@@ -308,23 +307,23 @@ impl Read for Selector {
 }
 
 impl Read for Latency {
-    const WHAT: &'static str = "{ p50 = \"1ms\", p99 = \"10ms\" }";
+    const EXPECTED: &'static str = "{ p50 = \"1ms\", p99 = \"10ms\" }";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         let mut table = Table::open(item, "a latency", report)?;
         let p50 = table.required::<Duration>("p50", report);
         let p99 = table.required::<Duration>("p99", report);
-        let place = table.place("p99");
+        let span = table.value_span("p99");
         table.finish(report);
         let latency = Latency { p50: p50?, p99: p99? };
         if latency.p99 < latency.p50 {
-            report.error(place, Problem::new(format!("p99 ({}) is below p50 ({})", latency.p99, latency.p50)));
+            report.error(span, Problem::new(format!("p99 ({}) is below p50 ({})", latency.p99, latency.p50)));
         }
         Some(latency)
     }
 }
 
 impl Read for BTreeMap<String, String> {
-    const WHAT: &'static str = "a table of texts";
+    const EXPECTED: &'static str = "a table of texts";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         let table = Table::open(item, "this", report)?;
         let texts = table.all().iter().map(|entry| Some((entry.key.clone(), String::read(&entry.item, report)?)));

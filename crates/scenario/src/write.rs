@@ -1,4 +1,4 @@
-//! Writes a plan as TOML, in the grammar that it was read in.
+//! Serializes a plan as TOML, in the grammar of scenarios.
 
 use std::collections::BTreeMap;
 use std::fmt::{Display, Write};
@@ -10,7 +10,6 @@ use crate::{
     Value,
 };
 
-/// The whole plan.
 pub(crate) fn plan(plan: &Plan) -> String {
     let mut out = Writer { out: String::new() };
     out.key("schema", SCHEMA);
@@ -54,8 +53,11 @@ pub(crate) fn plan(plan: &Plan) -> String {
     for note in &plan.notes {
         out.header("[[note]]");
         out.trigger(&note.trigger);
-        let texts: Vec<String> =
-            note.text.iter().map(|(language, words)| format!("{} = {}", key(language), text(words))).collect();
+        let texts: Vec<String> = note
+            .text
+            .iter()
+            .map(|(language, translation)| format!("{} = {}", key(language), text(translation)))
+            .collect();
         out.key("text", inline(&texts));
     }
     out.expect(plan);
@@ -89,7 +91,7 @@ struct Writer {
 
 impl Writer {
     fn line(&mut self, line: impl Display) {
-        writeln!(self.out, "{line}").expect("a String takes all");
+        writeln!(self.out, "{line}").expect("writing to a String cannot fail");
     }
 
     fn key(&mut self, name: &str, value: impl Display) {
@@ -118,12 +120,12 @@ impl Writer {
             self.key("system", quoted(plan.system));
         }
         self.key("brokers", cluster.brokers);
-        let keepers = cluster.keepers();
+        let metadata_nodes = cluster.metadata_nodes();
         match cluster.combined {
-            true => self.key(keepers.group, text(Cluster::COMBINED)),
-            false => self.key(keepers.group, keepers.count),
+            true => self.key(metadata_nodes.group, text(Cluster::COMBINED)),
+            false => self.key(metadata_nodes.group, metadata_nodes.count),
         }
-        // An empty list would stand for the version that flaws were found in.
+        // Even an empty `flaws` list would change the default Kafka version to 2.6.
         if !cluster.flaws.is_empty() {
             self.key("flaws", texts(&cluster.flaws));
         }
@@ -272,7 +274,7 @@ impl Writer {
     }
 }
 
-/// Any text in quotes, escaped.
+/// Quotes and escapes a string for TOML.
 pub(crate) fn text(value: &str) -> String {
     if value.chars().all(|character| matches!(character, ' '..='~') && character != '#') {
         return toml::Value::String(value.to_string()).to_string();
@@ -295,7 +297,7 @@ fn texts(values: &[String]) -> String {
     format!("[{}]", values.iter().map(|value| text(value)).collect::<Vec<_>>().join(", "))
 }
 
-/// A key, in quotes if it is no bare one.
+/// A TOML key, quoted unless it is valid as a bare key.
 fn key(name: &str) -> String {
     let bare = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'));
     if bare { name.to_string() } else { text(name) }
@@ -313,7 +315,7 @@ fn latency(latency: &Latency) -> String {
     format!("{{ p50 = {}, p99 = {} }}", quoted(latency.p50), quoted(latency.p99))
 }
 
-/// Settings as a table in one line.
+/// Settings as an inline table.
 pub(crate) fn settings(config: &Config) -> String {
     let parts: Vec<String> = config
         .given()

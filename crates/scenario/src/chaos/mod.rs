@@ -1,23 +1,23 @@
-//! `[chaos]`: draws a seed's settings and faults, before the run and apart from it.
+//! Draws a seed's settings and faults for `[chaos]`, before the run and independently of it.
 //!
-//! Swarm testing (Groce et al., ISSTA 2012): each seed disables a random subset of the fault kinds and varies the rest wildly,
-//! because a mix of everything hides what only shows when something is missing. What is drawn is concrete: the plan holds
-//! faults with times and targets, and shrinking edits them one by one.
+//! This is swarm testing (Groce et al., ISSTA 2012): each seed disables a random subset of the fault kinds and varies
+//! the rest widely, because some bugs appear only when certain faults are absent. The plan lists each drawn fault with
+//! its time and target, so that shrinking can edit them one by one.
 
 mod settings;
 
 use std::collections::BTreeMap;
 
-use crate::kafka::chaos::Drawing;
+use crate::kafka::chaos::FaultGenerator;
 use crate::random::Stream;
 use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, Trigger};
 
 pub(crate) use settings::{check_range, draw_settings, extremes};
 
-/// Adds the faults that the plan's seed draws, and what they need of the cluster.
+/// Adds the faults that the plan's seed draws, and the cluster settings that they require.
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
     let catalogue = plan.system.catalogue();
-    let weights = swarm(chaos, catalogue, plan.seed);
+    let weights = draw_kinds(chaos, catalogue, plan.seed);
     if weights.contains_key(FaultType::PowerLoss.name()) && !chaos.unrestricted {
         // With Kafka's default of never flushing, losing acknowledged data to power losses is real behaviour, not a bug.
         if !plan.cluster.config.gives("log.flush.interval.messages") {
@@ -32,38 +32,38 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
         plan.buggify = draw_marks(catalogue, plan.seed, &plan.name);
     }
     let mut times = Stream::new(plan.seed, "chaos/times");
-    let mut drawing = Drawing::new(chaos, plan, &weights);
-    // A seed's faults come thick or thin.
-    let stretch = *times.pick(&[1_u64, 2, 4, 8]);
+    let mut generator = FaultGenerator::new(chaos, plan, &weights);
+    // The density of faults varies per seed.
+    let gap_factor = *times.pick(&[1_u64, 2, 4, 8]);
     let mut at = Duration::ZERO;
     let mut number = 0;
     while number < crate::limits::DRAWN_FAULTS {
-        at = at.plus(gap(chaos.gap, stretch, &mut times));
+        at = at.plus(gap(chaos.gap, gap_factor, &mut times));
         if times.one_in(12) {
-            // A stability window: what was started may finish, and what goes wrong only in peace can.
+            // A quiet period lets operations complete, and exposes bugs that need a stable cluster.
             at = at.plus(times.duration(5_000, 20_000));
         }
         if at >= plan.phases.chaos {
             break;
         }
         number += 1;
-        let kind = weighted(&weights, &mut times);
-        drawing.begin(&format!("chaos-{number}"));
-        let trigger = drawing.event(plan).unwrap_or(Trigger::At(at));
-        if let Some(fault) = drawing.fault(plan, kind, trigger) {
+        let kind = pick_weighted(&weights, &mut times);
+        generator.begin(&format!("chaos-{number}"));
+        let trigger = generator.conditional_trigger(plan).unwrap_or(Trigger::At(at));
+        if let Some(fault) = generator.fault(plan, kind, trigger) {
             plan.faults.push(fault);
         }
     }
 }
 
-/// Names the machines of a random live core: a bare quorum of the ensemble, and a bare majority of the brokers.
+/// Draws a random live core: a bare majority of the metadata nodes and of the brokers.
 pub(crate) fn draw_core(plan: &mut Plan) {
     if plan.core != Core::Random {
         return;
     }
     let mut stream = Stream::new(plan.seed, "chaos/core");
     let mut names = Vec::new();
-    for group in ["brokers", plan.cluster.keepers().group] {
+    for group in ["brokers", plan.cluster.metadata_nodes().group] {
         let mut left = plan.group(group).unwrap_or_default();
         for _ in 0..left.len() / 2 + 1 {
             names.push(left.remove(stream.below(left.len() as u64) as usize));
@@ -73,8 +73,8 @@ pub(crate) fn draw_core(plan: &mut Plan) {
     plan.core = Core::Nodes(names);
 }
 
-/// The buggify marks of this seed: half of all seeds have none, the others each with a probability of a quarter. One seed draws
-/// other marks in another scenario, so that a sweep over several sees more of their combinations.
+/// Draws the buggify marks. Half of all seeds have none; the others enable each mark with probability 1/4. The draw
+/// depends on the scenario's name, so that a sweep over several scenarios covers more combinations.
 fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
     let mut stream = Stream::new(seed, &format!("chaos/buggify/{scenario}"));
     if stream.one_in(2) {
@@ -83,8 +83,8 @@ fn draw_marks(catalogue: &Catalogue, seed: u64, scenario: &str) -> Vec<String> {
     catalogue.buggify.iter().filter(|_| stream.one_in(4)).map(|mark| mark.name.to_owned()).collect()
 }
 
-/// The kinds of this seed with their weights.
-fn swarm(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'static str, u32> {
+/// Draws the fault kinds of this seed and their weights.
+fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'static str, u32> {
     let mut stream = Stream::new(seed, "chaos/kinds");
     let weight = |kind: &str, default: u32| match chaos.weights.is_empty() {
         true => default,
@@ -99,14 +99,14 @@ fn swarm(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'static s
     let wanted = stream.between(chaos.kinds.low, chaos.kinds.high) as usize;
     let mut chosen = BTreeMap::new();
     while chosen.len() < wanted && !all.is_empty() {
-        let kind = weighted(&all, &mut stream);
-        let weight = all.remove(kind).expect("it was drawn from them");
+        let kind = pick_weighted(&all, &mut stream);
+        let weight = all.remove(kind).expect("the kind was drawn from this map");
         chosen.insert(kind, weight.saturating_mul(1 << stream.below(4)));
     }
     chosen
 }
 
-fn weighted(weights: &BTreeMap<&'static str, u32>, stream: &mut Stream) -> &'static str {
+fn pick_weighted(weights: &BTreeMap<&'static str, u32>, stream: &mut Stream) -> &'static str {
     let total: u64 = weights.values().map(|weight| u64::from(*weight)).sum();
     let mut left = stream.below(total.max(1));
     for (kind, weight) in weights {
@@ -118,11 +118,11 @@ fn weighted(weights: &BTreeMap<&'static str, u32>, stream: &mut Stream) -> &'sta
     weights.keys().next().copied().unwrap_or(FaultType::Crash.name())
 }
 
-fn gap(gap: Distribution, stretch: u64, stream: &mut Stream) -> Duration {
+fn gap(gap: Distribution, gap_factor: u64, stream: &mut Stream) -> Duration {
     let drawn = match gap {
         Distribution::Constant(gap) => gap,
         Distribution::Exponential(mean) => {
-            stream.exponential(Duration::from_nanos(mean.nanos().saturating_mul(stretch)))
+            stream.exponential(Duration::from_nanos(mean.nanos().saturating_mul(gap_factor)))
         }
     };
     Duration::from_millis(drawn.millis().max(1))

@@ -1,20 +1,23 @@
-//! `[chaos] vary`: settings drawn per seed.
+//! Draws the settings of `[chaos] vary` for a seed.
 
 use crate::random::Stream;
 use crate::{Chaos, Duration, Range, Size};
 
-/// What may be drawn.
+/// A range or list of alternatives to draw from.
 enum Choice {
     Numbers(Range),
     Durations(u64, u64),
     Sizes(u64, u64),
-    Words(Vec<String>),
+    Alternatives(Vec<String>),
 }
 
 fn parse(text: &str) -> Option<Choice> {
     if text.contains('|') {
-        let words: Vec<String> = text.split('|').map(|word| word.trim().to_string()).collect();
-        return words.iter().all(|word| !word.is_empty()).then_some(Choice::Words(words));
+        let alternatives: Vec<String> = text.split('|').map(|toml_value| toml_value.trim().to_string()).collect();
+        return alternatives
+            .iter()
+            .all(|toml_value| !toml_value.is_empty())
+            .then_some(Choice::Alternatives(alternatives));
     }
     if let Ok(range) = Range::parse(text) {
         return Some(Choice::Numbers(range));
@@ -27,15 +30,15 @@ fn parse(text: &str) -> Option<Choice> {
     (low <= high).then_some(Choice::Sizes(low.0, high.0))
 }
 
-/// Whether this is a range.
+/// Returns `None` unless `text` is a valid range or list of alternatives.
 pub(crate) fn check_range(text: &str) -> Option<()> {
     parse(text).map(|_| ())
 }
 
-fn word(word: &str) -> String {
-    match word.parse::<i64>().is_ok() || matches!(word, "true" | "false") {
-        true => word.to_string(),
-        false => toml::Value::String(word.to_string()).to_string(),
+fn toml_value(toml_value: &str) -> String {
+    match toml_value.parse::<i64>().is_ok() || matches!(toml_value, "true" | "false") {
+        true => toml_value.to_string(),
+        false => toml::Value::String(toml_value.to_string()).to_string(),
     }
 }
 
@@ -58,19 +61,21 @@ pub(crate) fn draw_settings(chaos: &Chaos, seed: u64) -> Vec<String> {
         let mut stream = Stream::new(seed, &format!("chaos/vary/{name}"));
         match choice {
             Choice::Numbers(range) if range.high - range.low < 16 => stream.between(range.low, range.high).to_string(),
-            Choice::Numbers(range) => stream.scaled(range.low, range.high).to_string(),
+            Choice::Numbers(range) => stream.log_uniform(range.low, range.high).to_string(),
             Choice::Durations(low, high) => {
                 // Whole milliseconds, which Kafka's settings need, unless an end of the range is finer.
                 let unit = if [low, high].iter().all(|end| end.is_multiple_of(1_000_000)) { 1_000_000 } else { 1 };
-                format!("\"{}\"", Duration::from_nanos(stream.scaled(low / unit, high / unit) * unit))
+                format!("\"{}\"", Duration::from_nanos(stream.log_uniform(low / unit, high / unit) * unit))
             }
-            Choice::Sizes(low, high) => format!("\"{}\"", Size(stream.scaled(low, high))),
-            Choice::Words(words) => word(&words[stream.below(words.len() as u64) as usize]),
+            Choice::Sizes(low, high) => format!("\"{}\"", Size(stream.log_uniform(low, high))),
+            Choice::Alternatives(alternatives) => {
+                toml_value(&alternatives[stream.below(alternatives.len() as u64) as usize])
+            }
         }
     })
 }
 
-/// All at their lowest, and all at their highest.
+/// Two sets of overrides: all settings at their minimum, and all at their maximum.
 pub(crate) fn extremes(chaos: &Chaos) -> Vec<Vec<String>> {
     if chaos.vary.is_empty() {
         return Vec::new();
@@ -78,9 +83,11 @@ pub(crate) fn extremes(chaos: &Chaos) -> Vec<Vec<String>> {
     let ends = [true, false].map(|low| {
         set(chaos, |_, choice| match choice {
             Choice::Numbers(range) => if low { range.low } else { range.high }.to_string(),
-            Choice::Durations(least, most) => format!("\"{}\"", Duration::from_nanos(if low { least } else { most })),
-            Choice::Sizes(least, most) => format!("\"{}\"", Size(if low { least } else { most })),
-            Choice::Words(words) => word(if low { &words[0] } else { &words[words.len() - 1] }),
+            Choice::Durations(min, max) => format!("\"{}\"", Duration::from_nanos(if low { min } else { max })),
+            Choice::Sizes(min, max) => format!("\"{}\"", Size(if low { min } else { max })),
+            Choice::Alternatives(alternatives) => {
+                toml_value(if low { &alternatives[0] } else { &alternatives[alternatives.len() - 1] })
+            }
         })
     });
     ends.into()

@@ -2,33 +2,33 @@
 
 use super::FaultType;
 
-/// A kind of fault.
+/// A catalogue entry for a kind of fault.
 #[derive(Debug)]
 pub struct FaultForm {
-    /// Its name in `kind = "..."`.
+    /// The name in `kind = "..."`.
     pub name: &'static str,
-    /// What it does, and how it heals.
+    /// A description of the fault's effect and of how it heals.
     pub meaning: &'static str,
-    /// The colour by which people recognise it, by name.
+    /// The name of the colour in which the fault is displayed.
     pub colour: &'static str,
-    /// Its parameters.
+    /// The parameters, in the order in which plans list them.
     pub parameters: &'static [Parameter],
 }
 
 /// A parameter of a fault.
 #[derive(Debug)]
 pub struct Parameter {
-    /// Its name.
+    /// The key in `[[fault]]`.
     pub name: &'static str,
-    /// What it takes.
+    /// The type of the value.
     pub takes: Takes,
-    /// Whether it must be given.
+    /// Whether the key must be present.
     pub required: bool,
-    /// What it means, and its default.
+    /// A description, with the default.
     pub meaning: &'static str,
 }
 
-/// What a parameter takes.
+/// The type of a fault parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Takes {
     /// A selector, or a list of them.
@@ -55,7 +55,7 @@ pub enum Takes {
     Ratio,
     /// A bandwidth such as `1Mbit/s`.
     Bandwidth,
-    /// A text.
+    /// A string.
     Text,
     /// A consumer that has a group.
     Consumer,
@@ -68,8 +68,8 @@ pub enum Takes {
 }
 
 impl Takes {
-    /// What it takes, in words.
-    pub fn words(self) -> &'static str {
+    /// Describes the accepted values, for help and error messages.
+    pub fn description(self) -> &'static str {
         match self {
             Takes::Selector => "a selector, or a list of them",
             Takes::Duration => "a duration such as \"10s\"",

@@ -16,29 +16,31 @@ use crate::{Condition, Duration, Selector};
 /// One fault of a plan.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fault {
-    /// Names its random stream; unique in a plan. Default: `KIND-N`, N counting faults of this kind from 1.
+    /// Unique in a plan, and the name of the fault's random stream. Default: `KIND-N`, where N counts the faults of
+    /// this kind from 1.
     pub id: String,
-    /// When it fires.
+    /// The time or condition at which the fault fires.
     pub trigger: Trigger,
-    /// What it does.
+    /// The kind of fault, with its parameters.
     pub kind: FaultKind,
-    /// Whether a run in which it never fired, or hit nothing, may still pass.
+    /// Whether a run may pass even if the fault never fired or hit nothing.
     pub optional: bool,
-    /// It waits a while, and is left out at last, if with it more than so many nodes of its target's group (brokers, ensemble
-    /// members) would be down. A broker counts as down until it is back in every ISR.
+    /// The maximum number of nodes in the target's group (brokers or ensemble members) that may be down at once. A
+    /// fault that would exceed it is postponed, and finally skipped. A broker counts as down until it is back in every
+    /// ISR.
     pub max_down: Option<u32>,
 }
 
-/// When a fault fires, or a note is shown.
+/// The time or condition at which a fault fires or a note is shown.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Trigger {
     /// At this time after the start of chaos.
     At(Duration),
     /// Once, `after` the condition turned from false to true; armed only during chaos.
     When {
-        /// What must turn true.
+        /// The condition to wait for.
         condition: Condition,
-        /// How much later it fires.
+        /// The delay after the condition became true.
         after: Duration,
     },
 }
@@ -58,36 +60,36 @@ pub enum FaultGroup {
     Operator,
 }
 
-/// What a held frame waits for.
+/// The event that releases a held frame.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Until {
-    /// So long.
+    /// This time has passed since the start of the fault.
     Elapsed(Duration),
-    /// A condition to turn true, at the latest the start of settle.
+    /// The condition becomes true, or settle begins.
     Condition(Condition),
 }
 
-/// Which way a cut or slow link works.
+/// The direction of the frames that a link fault affects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Direction {
     /// Frames from `from` to `to`.
     Outbound,
     /// Frames from `to` to `from`.
     Inbound,
-    /// Both.
+    /// Frames in both directions.
     #[default]
     Both,
 }
 
-/// Which unsynced pages survive a power loss.
+/// The unsynced pages that survive a power loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Keep {
-    /// Each page and directory entry by a draw.
+    /// Each page and directory entry survives at random.
     #[default]
     Random,
-    /// None of them.
+    /// No unsynced page survives.
     None,
-    /// All of them.
+    /// All unsynced pages survive.
     All,
 }
 

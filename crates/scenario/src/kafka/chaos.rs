@@ -1,4 +1,4 @@
-//! One drawn fault: whom it hits, how hard, how long.
+//! Draws the target, intensity and duration of each `[chaos]` fault in a Kafka cluster.
 
 use std::collections::BTreeMap;
 
@@ -12,26 +12,26 @@ use crate::{
 /// The key in `[chaos] weights` that stands for any fault that changes the members of a consumer group.
 pub(super) const REBALANCE: &str = "rebalance";
 
-// Requests that decide something: holding one back lets the world change before it arrives.
+// Requests that change state. Holding one lets the cluster change before it arrives.
 const REPLICATION_APIS: &[&str] = &["Fetch", "OffsetForLeaderEpoch"];
 const CONTROL_APIS: &[&str] = &["LeaderAndIsr", "UpdateMetadata", "StopReplica"];
 const GROUP_APIS: &[&str] = &["JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup", "OffsetCommit", "OffsetFetch"];
-/// What clients ask within transactions, and what brokers ask each other about them.
+/// Transactional requests from clients, and below, those between brokers.
 const TRANSACTION_APIS: &[&str] = &["Produce", "TxnOffsetCommit", "EndTxn", "InitProducerId"];
 const COORDINATOR_APIS: &[&str] = &["AddPartitionsToTxn", "WriteTxnMarkers"];
 const ENSEMBLE_APIS: &[&str] = &["setData", "multi", "create", "getData", "delete"];
 
 /// Draws the faults of one plan.
-pub(crate) struct Drawing<'a> {
+pub(crate) struct FaultGenerator<'a> {
     chaos: &'a Chaos,
     seed: u64,
     stream: Stream,
     id: String,
-    /// The partition whose event the fault waits for: it rather hits that one's replicas.
+    /// The partition in the fault's trigger condition. The fault prefers that partition's replicas as targets.
     focus: Option<(String, u32)>,
-    /// Fault atlas: without `unrestricted`, only this broker's disk is ever harmed, so that a good copy survives.
-    unlucky: Selector,
-    /// Whether all machines may lose power at once: not where one of the copies may be destroyed.
+    /// The fault atlas: without `unrestricted`, only this broker's disk ever loses data, so that a good copy survives.
+    data_loss_broker: Selector,
+    /// Whether all machines may lose power at once. Without `unrestricted`, not if a copy may also be destroyed.
     correlated: bool,
 }
 
@@ -40,9 +40,9 @@ fn other(group: &str) -> Selector {
     Selector::Other(Box::new(Selector::Group(group.into())))
 }
 
-/// The clients that work in transactions of version 2. With version 1 a late request may reach into the next transaction
+/// The clients that use transactions version 2. With version 1 a late request may affect the next transaction
 /// (scenarios/hazards/late-end-of-transaction.toml).
-fn transacting(plan: &Plan) -> Vec<&str> {
+fn transactional_clients(plan: &Plan) -> Vec<&str> {
     if plan.cluster.controllers == 0 || !plan.cluster.is_at_least(4, 0) {
         return Vec::new();
     }
@@ -52,42 +52,42 @@ fn transacting(plan: &Plan) -> Vec<&str> {
     producers.map(|it| it.name.as_str()).chain(processors.map(|it| it.name.as_str())).collect()
 }
 
-/// For how long a fault may be put off while other machines are down.
-const PUT_OFF: Duration = Duration::from_secs(15);
+/// The longest time for which a fault is postponed while other machines are down.
+const MAX_POSTPONEMENT: Duration = Duration::from_secs(15);
 
-/// How long a broker whose disk is replaced is away: until no stored ISR names it, or longer. One that is back before, with an empty
-/// disk, may be elected by a controller that is new itself, since ISRs name brokers and not their incarnations (KIP-903): ZooKeeper-mode
-/// Kafka loses records then. None if chaos ends too early for that, since settle brings everything back.
-fn away(plan: &Plan, trigger: &Trigger, wanted: Duration) -> Option<Duration> {
+/// The downtime of a broker whose disk is replaced: at least until no stored ISR lists it. If it returns earlier with
+/// an empty disk, a new controller may elect it, because ISRs list brokers and not their incarnations (KIP-903). Kafka
+/// in ZooKeeper mode then loses records. Returns `None` if chaos ends too early, because settle restarts every node.
+fn replacement_downtime(plan: &Plan, trigger: &Trigger, wanted: Duration) -> Option<Duration> {
     let Trigger::At(at) = trigger else { return None };
     let timeout =
         if plan.cluster.controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
     let session = |id| plan.cluster.broker_config(id).duration(timeout);
     let longest = (1..=plan.cluster.brokers).map(session).max()?;
-    // A new leader of the ensemble gives each session its whole timeout again, and the controller needs its time.
-    let least = longest.plus(longest).plus(Duration::from_secs(5));
-    let most = plan.phases.chaos.nanos().checked_sub(at.plus(PUT_OFF).nanos()).map(Duration::from_nanos)?;
-    (least <= most).then(|| wanted.clamp(least, most))
+    // A new ensemble leader restarts each session's timeout, and the controller needs time to react.
+    let min = longest.plus(longest).plus(Duration::from_secs(5));
+    let max = plan.phases.chaos.nanos().checked_sub(at.plus(MAX_POSTPONEMENT).nanos()).map(Duration::from_nanos)?;
+    (min <= max).then(|| wanted.clamp(min, max))
 }
 
-impl<'a> Drawing<'a> {
-    pub(crate) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> Drawing<'a> {
+impl<'a> FaultGenerator<'a> {
+    pub(crate) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> FaultGenerator<'a> {
         let destroys = [FaultType::ReplaceDisk, FaultType::BitRot].iter().any(|kind| kinds.contains_key(kind.name()));
         let correlated = chaos.correlated && (chaos.unrestricted || !destroys);
         let mut stream = Stream::new(plan.seed, "chaos/atlas");
-        let unlucky = Selector::Node(format!("broker-{}", stream.between(1, u64::from(plan.cluster.brokers))));
-        Drawing { chaos, seed: plan.seed, stream, id: String::new(), focus: None, unlucky, correlated }
+        let data_loss_broker = Selector::Node(format!("broker-{}", stream.between(1, u64::from(plan.cluster.brokers))));
+        FaultGenerator { chaos, seed: plan.seed, stream, id: String::new(), focus: None, data_loss_broker, correlated }
     }
 
-    /// The next fault has its own stream: deleting another leaves its draws alone.
+    /// Starts the next fault on its own random stream, so that removing another fault does not change its draws.
     pub(crate) fn begin(&mut self, id: &str) {
         self.id = id.to_string();
         self.focus = None;
         self.stream = Stream::new(self.seed, &format!("chaos/fault/{id}"));
     }
 
-    /// Now and then a fault waits for an event of the cluster instead of a time.
-    pub(crate) fn event(&mut self, plan: &Plan) -> Option<Trigger> {
+    /// Draws a trigger condition for one fault in six. The others fire at a fixed time.
+    pub(crate) fn conditional_trigger(&mut self, plan: &Plan) -> Option<Trigger> {
         if !self.stream.one_in(6) || plan.topics.is_empty() {
             return None;
         }
@@ -98,7 +98,7 @@ impl<'a> Drawing<'a> {
             _ => format!("isr({topic}/{partition}) == 1"),
         };
         self.focus = Some((topic, partition));
-        let condition = Condition::parse(&text).expect("it is written here");
+        let condition = Condition::parse(&text).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
     }
 
@@ -114,7 +114,7 @@ impl<'a> Drawing<'a> {
         (topic.name.clone(), self.stream.below(u64::from(topic.partitions)) as u32)
     }
 
-    /// A broker: by name, or by what it does at that moment.
+    /// Draws a broker, by name or by its role when the fault fires.
     fn broker(&mut self, plan: &Plan) -> Selector {
         let group = plan.consumers.iter().find_map(|consumer| consumer.group.clone());
         match self.stream.below(if self.focus.is_some() { 3 } else { 4 }) {
@@ -130,13 +130,13 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    /// A consumer that has a group.
+    /// Draws a consumer that has a group.
     fn consumer(&mut self, plan: &Plan) -> Option<Selector> {
         let consumers: Vec<&crate::Consumer> = plan.consumers.iter().filter(|it| it.group.is_some()).collect();
         (!consumers.is_empty()).then(|| Selector::Group(self.stream.pick(&consumers).name.clone()))
     }
 
-    /// What changes who is in a group.
+    /// Draws a fault that changes a group's membership. If `kind` is `None`, the kind is drawn too.
     fn rebalance(&mut self, plan: &Plan, kind: Option<FaultType>, lasts: Duration) -> Option<FaultKind> {
         let consumer = self.consumer(plan)?;
         let kind = kind.unwrap_or_else(|| {
@@ -157,33 +157,37 @@ impl<'a> Drawing<'a> {
         })
     }
 
-    fn member(&mut self, plan: &Plan) -> Selector {
+    fn metadata_node(&mut self, plan: &Plan) -> Selector {
         match self.stream.below(3) {
             0 if plan.cluster.controllers > 0 => Selector::QuorumLeader,
             0 => Selector::ZkLeader,
             _ => {
-                let keepers = plan.cluster.keepers();
-                Selector::Node(format!("{}-{}", keepers.stem, self.stream.between(1, u64::from(keepers.count))))
+                let metadata_nodes = plan.cluster.metadata_nodes();
+                Selector::Node(format!(
+                    "{}-{}",
+                    metadata_nodes.stem,
+                    self.stream.between(1, u64::from(metadata_nodes.count))
+                ))
             }
         }
     }
 
-    /// A broker or, more seldom, a member of the ensemble.
+    /// Draws a broker or, less often, a metadata node.
     fn machine(&mut self, plan: &Plan) -> Selector {
-        if self.stream.one_in(4) { self.member(plan) } else { self.broker(plan) }
+        if self.stream.one_in(4) { self.metadata_node(plan) } else { self.broker(plan) }
     }
 
-    /// All machines of a kind: they hang on one power supply.
-    fn everyone(&mut self, plan: &Plan) -> Selector {
-        Selector::Group(if self.stream.one_in(3) { plan.cluster.keepers().group } else { "brokers" }.into())
+    /// Draws all brokers or all metadata nodes, as if they shared a power supply.
+    fn whole_group(&mut self, plan: &Plan) -> Selector {
+        Selector::Group(if self.stream.one_in(3) { plan.cluster.metadata_nodes().group } else { "brokers" }.into())
     }
 
-    /// Two sides of a link.
+    /// Draws the two sides of a link.
     fn sides(&mut self, plan: &Plan) -> (Selector, Selector) {
         match self.stream.below(10) {
             0..3 => (self.broker(plan), other("brokers")),
-            3..5 => (self.broker(plan), Selector::Group(plan.cluster.keepers().group.into())),
-            5 => (self.member(plan), other(plan.cluster.keepers().group)),
+            3..5 => (self.broker(plan), Selector::Group(plan.cluster.metadata_nodes().group.into())),
+            5 => (self.metadata_node(plan), other(plan.cluster.metadata_nodes().group)),
             6 if !plan.topics.is_empty() => self.replicas(plan),
             7 if plan.clients().next().is_some() => (self.broker(plan), Selector::Group("clients".into())),
             8 if plan.clients().next().is_some() => {
@@ -193,7 +197,7 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    /// A follower and its leader: one link of replication, while the others go on.
+    /// Draws a follower and its leader, to affect one replication link while the others keep working.
     fn replicas(&mut self, plan: &Plan) -> (Selector, Selector) {
         let (topic, partition) = self.partition(plan);
         (Selector::Follower(topic.clone(), partition), Selector::Leader(topic, partition))
@@ -214,19 +218,21 @@ impl<'a> Drawing<'a> {
         Latency { p50, p99: Duration::from_nanos(p50.nanos() * self.stream.between(1, 8)) }
     }
 
-    /// A fault of this kind; `None` where the cluster has nothing that it could hit.
+    /// Draws a fault of this kind. Returns `None` if the cluster has no target for it.
     pub(crate) fn fault(&mut self, plan: &Plan, kind: &str, trigger: Trigger) -> Option<Fault> {
         let kind = match self.kind(plan, kind)? {
-            FaultKind::ReplaceDisk { node, down } if !self.chaos.unrestricted => {
-                FaultKind::ReplaceDisk { node, down: Some(away(plan, &trigger, down.unwrap_or_default())?) }
-            }
+            FaultKind::ReplaceDisk { node, down } if !self.chaos.unrestricted => FaultKind::ReplaceDisk {
+                node,
+                down: Some(replacement_downtime(plan, &trigger, down.unwrap_or_default())?),
+            },
             kind => kind,
         };
         let max_down = self.max_down(&kind);
         Some(Fault { id: self.id.clone(), trigger, kind, optional: true, max_down })
     }
 
-    /// Of every order of magnitude; some outlast sessions, lags and whole elections.
+    /// Draws a duration of any order of magnitude. Some exceed session timeouts, the replica lag limit and whole
+    /// elections.
     fn lasts(&mut self) -> Duration {
         match self.stream.one_in(5) {
             true => self.stream.duration(10_000, 60_000),
@@ -247,32 +253,32 @@ impl<'a> Drawing<'a> {
             FaultType::PowerLoss => {
                 let keep = *self.stream.pick(&[Keep::Random, Keep::Random, Keep::None, Keep::All]);
                 let together = self.correlated && self.stream.one_in(4);
-                let node = if together { self.everyone(plan) } else { self.machine(plan) };
+                let node = if together { self.whole_group(plan) } else { self.machine(plan) };
                 FaultKind::PowerLoss { node, down: lasts, keep }
             }
             FaultType::Pause => FaultKind::Pause { node: self.machine(plan), lasts },
-            FaultType::ReplaceDisk => FaultKind::ReplaceDisk { node: self.harmed(plan), down: lasts },
+            FaultType::ReplaceDisk => FaultKind::ReplaceDisk { node: self.data_loss_target(plan), down: lasts },
             FaultType::Isolate => {
                 let node = self.machine(plan);
                 let except = match self.stream.below(6) {
-                    0 => Some(Selector::Group(plan.cluster.keepers().group.into())),
+                    0 => Some(Selector::Group(plan.cluster.metadata_nodes().group.into())),
                     1 if plan.clients().next().is_some() => Some(self.client(plan)),
                     _ => None,
                 };
                 FaultKind::Isolate { node, except, lasts }
             }
             FaultType::Swizzle => {
-                let group = if self.stream.one_in(4) { plan.cluster.keepers().group } else { "brokers" };
+                let group = if self.stream.one_in(4) { plan.cluster.metadata_nodes().group } else { "brokers" };
                 FaultKind::Swizzle { nodes: Selector::Group(group.into()), gap: self.stream.duration(50, 3_000), lasts }
             }
             FaultType::BitRot => {
                 let (topic, partition) = (!plan.topics.is_empty()).then(|| self.partition(plan))?;
                 let count = self.stream.between(1, 8) as u32;
-                FaultKind::BitRot { node: self.harmed(plan), topic, partition, count, lasts }
+                FaultKind::BitRot { node: self.data_loss_target(plan), topic, partition, count, lasts }
             }
             FaultType::SlowDisk => {
                 let (node, sync) = (self.machine(plan), self.latency(20, 2_000));
-                let bandwidth = self.stream.one_in(2).then(|| Bandwidth(self.stream.scaled(50_000, 50_000_000)));
+                let bandwidth = self.stream.one_in(2).then(|| Bandwidth(self.stream.log_uniform(50_000, 50_000_000)));
                 FaultKind::SlowDisk { node, sync, bandwidth, lasts }
             }
             FaultType::StallDisk => FaultKind::StallDisk { node: self.machine(plan), lasts },
@@ -288,7 +294,7 @@ impl<'a> Drawing<'a> {
             }
             FaultType::LogDirError => {
                 let directories = plan.cluster.log_dirs();
-                // With a single one it would be a disk error.
+                // With a single directory this would be the same as `disk-error`.
                 let log_dir = (directories > 1).then(|| self.stream.between(1, u64::from(directories)) as u32)?;
                 FaultKind::LogDirError { node: self.broker(plan), log_dir, lasts }
             }
@@ -298,30 +304,30 @@ impl<'a> Drawing<'a> {
             | FaultType::ElectPreferred
             | FaultType::AddPartitions
             | FaultType::SetConfig => {
-                return self.order(plan, kind);
+                return self.operator_action(plan, kind);
             }
             _ => return self.link(plan, kind, lasts),
         })
     }
 
-    /// What an operator is asked to do with a topic.
-    fn order(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
+    /// Draws an operator's action on a topic.
+    fn operator_action(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
         let topics: Vec<&crate::Topic> = plan.topics.iter().filter(|topic| !topic.is_internal()).collect();
         let known = if topics.is_empty() { return None } else { *self.stream.pick(&topics) };
         let topic = known.name.clone();
         Some(match kind {
-            // It always comes back: without it most expectations would be about nothing.
+            // Always recreate the topic, or most expectations would be vacuous.
             FaultType::DeleteTopic => FaultKind::DeleteTopic { topic, recreate: Some(self.stream.duration(0, 5_000)) },
             FaultType::ElectPreferred => FaultKind::ElectPreferred { topic },
             FaultType::AddPartitions => {
                 FaultKind::AddPartitions { topic, partitions: known.partitions + self.stream.between(1, 6) as u32 }
             }
             FaultType::SetConfig => {
-                // What changes how logs are kept, and not what is promised of them.
+                // These settings change the layout of logs, but not their guarantees.
                 let settings = [("segment.bytes", 100_000, 10_000_000), ("segment.ms", 500, 60_000)];
                 let (name, low, high) = *self.stream.pick(&settings);
                 let mut config = Config::new(Scope::Topic);
-                config.set(name, Value::Integer(self.stream.scaled(low, high) as i64));
+                config.set(name, Value::Integer(self.stream.log_uniform(low, high) as i64));
                 FaultKind::SetConfig { topic, config }
             }
             _ => {
@@ -330,7 +336,7 @@ impl<'a> Drawing<'a> {
                 let replicas = (0..count).map(|_| brokers.remove(self.stream.below(brokers.len() as u64) as usize));
                 let replicas = replicas.collect();
                 let partition = self.stream.below(u64::from(known.partitions)) as u32;
-                let throttle = self.stream.one_in(3).then(|| Bandwidth(self.stream.scaled(80_000, 80_000_000)));
+                let throttle = self.stream.one_in(3).then(|| Bandwidth(self.stream.log_uniform(80_000, 80_000_000)));
                 FaultKind::Reassign { topic, partition, replicas, throttle }
             }
         })
@@ -338,7 +344,7 @@ impl<'a> Drawing<'a> {
 
     fn clock(&mut self, plan: &Plan, lasts: Option<Duration>) -> FaultKind {
         let jump = if self.stream.one_in(2) { Duration::ZERO } else { self.stream.duration(10, 3_600_000) };
-        let drift = Ratio(self.stream.scaled(10, 50_000) as u32);
+        let drift = Ratio(self.stream.log_uniform(10, 50_000) as u32);
         FaultKind::Clock { node: self.machine(plan), jump, drift, back: self.stream.one_in(2), lasts }
     }
 
@@ -356,7 +362,7 @@ impl<'a> Drawing<'a> {
             }
             FaultType::SlowLink => FaultKind::SlowLink { from, to, latency: self.latency(20, 2_000), direction, lasts },
             FaultType::LossyLink => {
-                let loss = Ratio(self.stream.scaled(1_000, 500_000) as u32);
+                let loss = Ratio(self.stream.log_uniform(1_000, 500_000) as u32);
                 FaultKind::LossyLink { from, to, loss, direction, lasts }
             }
             FaultType::ResetConnections => FaultKind::ResetConnections { from, to },
@@ -365,10 +371,10 @@ impl<'a> Drawing<'a> {
     }
 
     fn hold(&mut self, plan: &Plan) -> FaultKind {
-        let transacting = transacting(plan);
-        let (apis, from, to) = match self.stream.below(if transacting.is_empty() { 6 } else { 10 }) {
+        let transactional_clients = transactional_clients(plan);
+        let (apis, from, to) = match self.stream.below(if transactional_clients.is_empty() { 6 } else { 10 }) {
             6..9 => {
-                let client = Selector::Group((*self.stream.pick(&transacting)).to_owned());
+                let client = Selector::Group((*self.stream.pick(&transactional_clients)).to_owned());
                 (TRANSACTION_APIS, Selector::Any(Box::new(client)), Selector::Group("brokers".into()))
             }
             9 => (COORDINATOR_APIS, self.broker(plan), other("brokers")),
@@ -379,24 +385,25 @@ impl<'a> Drawing<'a> {
             }
             4 => (CONTROL_APIS, Selector::Controller, other("brokers")),
             5 if plan.consumers.iter().any(|consumer| consumer.group.is_some()) => {
-                let consumer = self.consumer(plan).expect("one has a group");
+                let consumer = self.consumer(plan).expect("a consumer with a group exists");
                 (GROUP_APIS, Selector::Any(Box::new(consumer)), Selector::Group("brokers".into()))
             }
             _ => (REPLICATION_APIS, self.broker(plan), other("brokers")),
         };
         let api = *self.stream.pick(apis);
-        // Fetches are many; of the others the tenth may never come.
-        let nth = self.stream.scaled(1, if matches!(api, "Fetch" | "Heartbeat") { 20 } else { 3 }) as u32;
+        // Fetches and heartbeats are frequent. The tenth request of another API may never be sent.
+        let nth = self.stream.log_uniform(1, if matches!(api, "Fetch" | "Heartbeat") { 20 } else { 3 }) as u32;
         let until = Until::Elapsed(self.lasts());
         FaultKind::Hold { api: api.to_string(), from, to, nth, until, response: self.stream.one_in(2) }
     }
 
-    /// Whose disk loses data: only a broker's, since an ensemble cannot bear a member that forgot what it voted for.
-    fn harmed(&mut self, plan: &Plan) -> Selector {
-        if self.chaos.unrestricted { self.broker(plan) } else { self.unlucky.clone() }
+    /// Draws the node whose disk loses data. Always a broker, because an ensemble cannot tolerate a member that forgets
+    /// its votes.
+    fn data_loss_target(&mut self, plan: &Plan) -> Selector {
+        if self.chaos.unrestricted { self.broker(plan) } else { self.data_loss_broker.clone() }
     }
 
-    /// How many of the group may be down at once, for kinds that take a machine down.
+    /// The limit on nodes of the target's group that are down at once, for kinds that take a machine down.
     fn max_down(&self, kind: &FaultKind) -> Option<u32> {
         if let FaultKind::KillClient { .. } = kind {
             return self.chaos.max_down.get("clients").copied();
@@ -424,9 +431,9 @@ impl<'a> Drawing<'a> {
             _ => false,
         };
         let group = if ensemble { "zookeepers" } else { "brokers" };
-        // A scenario that runs on either kind of cluster may speak of the one that it was written for.
-        let keepers = || self.chaos.max_down.get("controllers").copied();
-        let limit = self.chaos.max_down.get(group).copied().or_else(|| keepers().filter(|_| ensemble));
+        // A scenario that runs with ZooKeeper and with KRaft may use either key.
+        let controllers_limit = || self.chaos.max_down.get("controllers").copied();
+        let limit = self.chaos.max_down.get(group).copied().or_else(|| controllers_limit().filter(|_| ensemble));
         // Without a limit, a disk that loses data must still leave a good copy elsewhere.
         let destroys = matches!(kind, FaultKind::ReplaceDisk { .. } | FaultKind::BitRot { .. });
         let atlas = (destroys && !self.chaos.unrestricted).then_some(1);

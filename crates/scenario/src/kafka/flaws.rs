@@ -2,10 +2,10 @@
 
 use crate::Flaw;
 
-/// Every flaw, in catalogue order.
+/// Kafka's flaws, in catalogue order.
 pub static FLAWS: &[Flaw] = flaws::kafka::CATALOGUE;
 
-/// Looks up a flaw by name.
+/// Looks up one of Kafka's flaws by name.
 pub fn flaw(name: &str) -> Option<&'static Flaw> {
     FLAWS.iter().find(|flaw| flaw.name == name)
 }

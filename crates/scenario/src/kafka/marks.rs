@@ -2,19 +2,19 @@
 
 use crate::Mark;
 
-/// Every mark that `expect.sometimes` may name.
+/// Kafka's marks, for `expect.sometimes` and conditions.
 #[rustfmt::skip]
 pub static MARKS: &[Mark] = &[
-    Mark { slug: "leader-changed", meaning: "A partition got another leader." },
+    Mark { slug: "leader-changed", meaning: "A partition's leader changed." },
     Mark { slug: "unclean-election", meaning: "A replica outside the ISR was elected." },
     Mark { slug: "isr-shrunk", meaning: "A replica left an ISR." },
-    Mark { slug: "isr-expanded", meaning: "A replica came back into an ISR." },
+    Mark { slug: "isr-expanded", meaning: "A replica rejoined an ISR." },
     Mark { slug: "log-truncated", meaning: "A replica removed records from the end of its log." },
     Mark { slug: "controller-changed", meaning: "Another broker became the controller." },
     Mark { slug: "zk-leader-changed", meaning: "Another member of the ensemble, or of the quorum of controllers, became the leader." },
-    Mark { slug: "session-expired", meaning: "A broker's session expired, or another client's of ZooKeeper." },
+    Mark { slug: "session-expired", meaning: "The session of a broker, or of another ZooKeeper client, expired." },
     Mark { slug: "rebalanced", meaning: "A consumer group got a new generation." },
     Mark { slug: "retried", meaning: "A producer sent a batch again." },
-    Mark { slug: "send-failed", meaning: "A producer gave up on a record." },
-    Mark { slug: "recovered-unclean", meaning: "A broker recovered its logs after an unclean stop." },
+    Mark { slug: "send-failed", meaning: "A producer reported a record as failed." },
+    Mark { slug: "recovered-unclean", meaning: "A broker recovered its logs after an unclean shutdown." },
 ];

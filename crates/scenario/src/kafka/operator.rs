@@ -1,4 +1,4 @@
-//! What an operator is asked to do, in words.
+//! Describes the operator actions on a Kafka cluster.
 
 use crate::FaultKind;
 
@@ -16,8 +16,9 @@ impl FaultKind {
         }
     }
 
-    /// The order, such as `orders/0 to broker-4, broker-3`; `None` for a fault that needs no operator.
-    pub fn order(&self) -> Option<String> {
+    /// Describes an operator's action, such as `orders/0 to broker-4, broker-3`; `None` for other faults. The text
+    /// appears in traces.
+    pub fn describe_action(&self) -> Option<String> {
         Some(match self {
             FaultKind::CreateTopic { topic } | FaultKind::ElectPreferred { topic } => topic.clone(),
             FaultKind::DeleteTopic { topic, recreate: None } => topic.clone(),

@@ -3,7 +3,7 @@
 use crate::SelectorForm;
 use crate::selectors::form;
 
-/// Every selector but plain node names.
+/// Kafka's selectors, other than plain node names.
 pub static SELECTORS: &[SelectorForm] = &[
     form("brokers", "brokers", "All brokers: broker-1, broker-2, ..."),
     form(
@@ -20,25 +20,33 @@ pub static SELECTORS: &[SelectorForm] = &[
     form(
         "follower",
         "follower(TOPIC/PARTITION)",
-        "One follower of the partition, drawn; all(follower(T/P)) is every one.",
+        "One random follower of the partition; all(follower(T/P)) selects every one.",
     ),
     form("controller", "controller", "The active controller."),
     form(
         "controllers",
         "controllers",
-        "All KRaft controllers: controller-1, controller-2, ..., or the brokers that do their work.",
+        "All KRaft controllers: controller-1, controller-2, ..., or in combined mode the brokers with that role.",
     ),
     form(
         "quorum-leader",
         "quorum-leader",
         "The leader of KRaft's metadata quorum, whether it is the active controller yet or not.",
     ),
-    form("zk-leader", "zk-leader", "The leader of the ZooKeeper ensemble. In a KRaft cluster: as quorum-leader."),
+    form(
+        "zk-leader",
+        "zk-leader",
+        "The leader of the ZooKeeper ensemble. In a KRaft cluster: the same as quorum-leader.",
+    ),
     form("group-coordinator", "group-coordinator(GROUP)", "The broker that coordinates the consumer group."),
     form("transaction-coordinator", "transaction-coordinator(ID)", "The broker that coordinates the transactional id."),
-    form("any", "any(SELECTOR)", "One of them, drawn."),
-    form("all", "all(SELECTOR)", "All of them."),
-    form("other", "other(SELECTOR)", "All of them except the nodes that the fault's `from` (or `node`) resolved to."),
-    form("minority", "minority(SELECTOR)", "The largest number of them that is less than half, drawn."),
-    form("majority", "majority(SELECTOR)", "The smallest number of them that is more than half, drawn."),
+    form("any", "any(SELECTOR)", "One random node of SELECTOR."),
+    form("all", "all(SELECTOR)", "All nodes of SELECTOR."),
+    form(
+        "other",
+        "other(SELECTOR)",
+        "The nodes of SELECTOR, except those that the fault's `from` (or `node`) resolved to.",
+    ),
+    form("minority", "minority(SELECTOR)", "Random nodes of SELECTOR: the largest number that is less than half."),
+    form("majority", "majority(SELECTOR)", "Random nodes of SELECTOR: the smallest number that is more than half."),
 ];

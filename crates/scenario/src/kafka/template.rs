@@ -1,6 +1,6 @@
 //! The commented scenario that `odradek new` writes.
 
-/// A scenario called `name` that explains itself.
+/// Returns a commented example scenario with this name.
 pub fn template(name: &str) -> String {
     TEMPLATE.replace("NAME", &toml::Value::String(name.to_string()).to_string())
 }

@@ -3,7 +3,8 @@
 use crate::limits::RECORD_OVERHEAD_BYTES;
 use crate::{Config, FaultKind, Payload, Plan, Producer};
 
-/// Memory for each byte of a value: the log, which replicas share, its spare capacity and the final read. Measured with values of 900 kB.
+/// Bytes of memory for each byte of a value: the log, which replicas share, its spare capacity and the final read.
+/// Measured with values of 900 kB.
 const MEMORY_PER_BYTE: u128 = 3;
 /// Bytes of memory for each record in a run without a trace. Measured with values of 100 bytes, as is the next.
 const MEMORY_PER_RECORD: u128 = 300;
@@ -35,7 +36,7 @@ impl Volume {
             Payload::Template(text) => text.len() as u128,
             Payload::Fields(fields) => fields.iter().map(|(name, text)| (name.len() + text.len()) as u128).sum(),
         };
-        // A value that is too large is refused, and takes no memory.
+        // A value that is too large is rejected and uses no memory.
         let topic = plan.topics.iter().find(|topic| topic.name == producer.topic && producer.direct.is_none());
         let is_refused = topic.is_some_and(|topic| {
             let accepted = topic.effective_config(&plan.cluster).integer("max.message.bytes");
@@ -57,8 +58,8 @@ impl Volume {
 }
 
 impl Plan {
-    /// An error message if a run needs more than `limit` bytes of memory by the estimate. A run that may delete or compress records has
-    /// no estimate.
+    /// Returns an error message if the run's estimated memory exceeds `limit` bytes. There is no estimate for a run
+    /// that may delete or compress records.
     pub fn exceeds_memory(&self, limit: u64, traced: bool) -> Option<String> {
         let needed = Volume::of(self).memory(traced);
         (needed > limit.into() && self.keeps_all_bytes()).then(|| {
@@ -89,7 +90,7 @@ pub(crate) fn largest_producer(plan: &Plan) -> Option<usize> {
     (0..plan.producers.len()).max_by_key(|index| Volume::of_producer(&plan.producers[*index], plan).bytes())
 }
 
-/// A number of bytes for people, such as `4.2GiB`.
+/// Formats a number of bytes, such as `4.2GiB`.
 pub(crate) fn gibibytes(bytes: u128) -> String {
     format!("{:.1}GiB", bytes as f64 / f64::from(1 << 30))
 }

@@ -6,17 +6,17 @@ use super::Reader;
 use super::config::{self, config};
 use crate::diagnostic::unknown;
 use crate::document::{Entry, Item};
-use crate::kafka::read::client_config::{conflicts, group_conflicts, of_its_time, transaction_conflicts};
-use crate::kafka::read::libraries::library;
+use crate::kafka::read::client_config::{apply_version_defaults, conflicts, group_conflicts, transaction_conflicts};
+use crate::kafka::read::libraries::apply_library_defaults;
 use crate::pattern;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
-use crate::table::{Placed, Read, Table};
+use crate::table::{Read, Spanned, Table};
 use crate::{Commit, Consumer, Duration, Payload, Problem, Producer, Rate, Ratio, Size, Transactions, limits};
 
-/// The size of a value where a producer does not describe it.
+/// The size of a value if a producer sets no `value`, `template` or `fields`.
 const DEFAULT_VALUE: Size = Size(100);
-/// What may stand in braces in a producer's texts.
+/// The names that may appear in braces in a producer's templates.
 const PLACEHOLDERS: [&str; 4] = ["n", "k", "key", "client"];
 
 /// Whether a name has only letters, digits, `.`, `_` and `-`.
@@ -27,26 +27,24 @@ pub(crate) fn is_word(name: &str) -> bool {
         && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-'))
 }
 
-/// Whether a scenario, variant, fault or client may be called so: names become folders and node names.
+/// Validates the name of a scenario, variant, fault or client. Names become directory and node names.
 pub(crate) fn name(name: &str) -> Result<(), Problem> {
-    let most = limits::NAME_LENGTH;
-    match is_word(name) && name.len() <= most {
+    let max = limits::NAME_LENGTH;
+    match is_word(name) && name.len() <= max {
         true => Ok(()),
-        false => {
-            Err(Problem::new(format!("`{name}` is not a name: letters, digits, `.`, `_` and `-`, at most {most}")))
-        }
+        false => Err(Problem::new(format!("`{name}` is not a name: letters, digits, `.`, `_` and `-`, at most {max}"))),
     }
 }
 
-/// The name and number of a client's nodes, declared.
+/// Reads a client's name and node count, and declares the client.
 pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32) {
-    let given = table.required::<Placed<String>>("name", &mut reader.report);
-    let count = table.optional::<Placed<u32>>("count", &mut reader.report);
+    let given = table.required::<Spanned<String>>("name", &mut reader.report);
+    let count = table.optional::<Spanned<u32>>("count", &mut reader.report);
     if let Some(count) = count.as_ref().filter(|count| count.value == 0 || count.value > limits::CLIENT_NODES) {
         reader.report.error(count.span, Problem::new(format!("`count` is from 1 to {}", limits::CLIENT_NODES)));
     }
     let count = count.map_or(1, |count| count.value);
-    let Some(Placed { value, span }) = given else { return (String::new(), count) };
+    let Some(Spanned { value, span }) = given else { return (String::new(), count) };
     reader.report.check(span, name(&value));
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];
     let numbered = value.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
@@ -63,15 +61,15 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     (value, count)
 }
 
-pub(crate) fn topic(reader: &mut Reader, topic: &Placed<String>) {
+pub(crate) fn topic(reader: &mut Reader, topic: &Spanned<String>) {
     let known = reader.names.topic(&topic.value);
     reader.report.check(topic.span, known);
 }
 
 pub(crate) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Vec<String> {
-    let topics = table.required::<Vec<Placed<String>>>(key, &mut reader.report);
+    let topics = table.required::<Vec<Spanned<String>>>(key, &mut reader.report);
     if topics.as_ref().is_some_and(Vec::is_empty) {
-        reader.report.error(table.place(key), Problem::new(format!("`{key}` names no topic")));
+        reader.report.error(table.value_span(key), Problem::new(format!("`{key}` names no topic")));
     }
     let topics = topics.unwrap_or_default();
     topics.iter().for_each(|name| topic(reader, name));
@@ -84,12 +82,12 @@ pub(crate) fn producers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Produc
 
 fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     let (name, count) = client(reader, &mut table);
-    reader.remember(format!("producer.{name}"), config::place(&table, "config", "acks"));
-    let direct = table.optional::<Placed<String>>("direct", &mut reader.report);
-    // A variant may add `direct` to a producer that has a topic: that is where it writes otherwise.
+    reader.record_location(format!("producer.{name}"), config::setting_span(&table, "config", "acks"));
+    let direct = table.optional::<Spanned<String>>("direct", &mut reader.report);
+    // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
     let target = match &direct {
-        Some(_) => table.optional::<Placed<String>>("topic", &mut reader.report),
-        None => table.required::<Placed<String>>("topic", &mut reader.report),
+        Some(_) => table.optional::<Spanned<String>>("topic", &mut reader.report),
+        None => table.required::<Spanned<String>>("topic", &mut reader.report),
     };
     if let Some(target) = &target {
         topic(reader, target);
@@ -98,36 +96,36 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         reader.names.called.insert(direct.value.clone(), direct.span);
     }
     let rate = table.required::<Rate>("rate", &mut reader.report);
-    reader.remember(format!("producer.{name}.rate"), table.place("rate"));
+    reader.record_location(format!("producer.{name}.rate"), table.value_span("rate"));
     if rate.is_some_and(|rate| rate.count / (rate.per.millis() / 1_000) > limits::RATE) {
-        reader.report.error(table.place("rate"), Problem::new(format!("`rate` is at most {}/s", limits::RATE)));
+        reader.report.error(table.value_span("rate"), Problem::new(format!("`rate` is at most {}/s", limits::RATE)));
     }
     let keys = table.optional::<u32>("keys", &mut reader.report).unwrap_or(64);
     if keys == 0 {
-        reader.report.error(table.place("keys"), Problem::new("`keys` is at least 1"));
+        reader.report.error(table.value_span("keys"), Problem::new("`keys` is at least 1"));
     }
-    let key = table.optional::<Placed<String>>("key", &mut reader.report);
+    let key = table.optional::<Spanned<String>>("key", &mut reader.report);
     if let Some(key) = &key {
         placeholders(&key.value, key.span, &["k"], &mut reader.report);
     }
-    reader.remember(format!("producer.{name}.value"), table.place("value"));
+    reader.record_location(format!("producer.{name}.value"), table.value_span("value"));
     let payload = payload(&mut table, &mut reader.report);
     let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
-    let resends = table.optional::<Placed<bool>>("resends", &mut reader.report);
+    let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
     if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
         let other = if direct.is_some() { "direct" } else { "transaction" };
         reader.report.error(resends.span, Problem::new(format!("`{other}` and `resends` exclude each other")));
     }
     let resends = resends.is_some_and(|it| it.value);
     let mut config = config(&mut table, "config", Scope::Producer, &mut reader.report);
-    library(reader, &mut table, &mut config, transactions.is_some());
+    apply_library_defaults(reader, &mut table, &mut config, transactions.is_some());
     if direct.is_none() {
-        of_its_time(reader, &mut config);
+        apply_version_defaults(reader, &mut config);
     }
     for (setting, problem) in
         conflicts(&config).into_iter().chain(transaction_conflicts(&config, transactions.is_some()))
     {
-        reader.report.error(config::place(&table, "config", setting), problem);
+        reader.report.error(config::setting_span(&table, "config", setting), problem);
     }
     table.finish(&mut reader.report);
     let key = key.map_or_else(|| "key-{k}".to_string(), |key| key.value);
@@ -149,11 +147,12 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
 }
 
 fn transactions(table: &mut Table<'_>, calls: bool, report: &mut Report) -> Option<Transactions> {
-    let records = table.optional::<Placed<u32>>("transaction", report);
-    let aborted = table.optional::<Placed<Ratio>>("aborts", report);
+    let records = table.optional::<Spanned<u32>>("transaction", report);
+    let aborted = table.optional::<Spanned<Ratio>>("aborts", report);
     let Some(records) = records else {
         if let Some(aborted) = aborted {
-            let problem = Problem::with_help("it has no transactions to abort", "write transaction = 10 as well");
+            let problem =
+                Problem::with_help("the producer has no transactions to abort", "write transaction = 10 as well");
             report.error(aborted.span, problem);
         }
         return None;
@@ -169,8 +168,8 @@ fn transactions(table: &mut Table<'_>, calls: bool, report: &mut Report) -> Opti
 
 fn payload(table: &mut Table<'_>, report: &mut Report) -> Option<Payload> {
     let choices = ["value", "template", "fields"];
-    let size = table.optional::<Placed<Size>>("value", report);
-    let template = table.optional::<Placed<String>>("template", report);
+    let size = table.optional::<Spanned<Size>>("value", report);
+    let template = table.optional::<Spanned<String>>("template", report);
     let fields = table.optional::<Fields>("fields", report);
     let given: Vec<&str> =
         choices.into_iter().filter(|key| table.all().iter().any(|entry| entry.key == *key)).collect();
@@ -179,7 +178,7 @@ fn payload(table: &mut Table<'_>, report: &mut Report) -> Option<Payload> {
         [] => return Some(Payload::Bytes(DEFAULT_VALUE)),
         [_, second, ..] => {
             let problem = Problem::new(format!("`{}` and `{second}` exclude each other", given[0]));
-            report.error(table.key_place(second), problem);
+            report.error(table.key_span(second), problem);
         }
     }
     if let Some(size) = size.as_ref().filter(|size| size.value.0 > limits::VALUE_BYTES) {
@@ -197,7 +196,7 @@ fn payload(table: &mut Table<'_>, report: &mut Report) -> Option<Payload> {
 struct Fields(IndexMap<String, String>);
 
 impl Read for Fields {
-    const WHAT: &'static str = "a table of texts";
+    const EXPECTED: &'static str = "a table of texts";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         let table = Table::open(item, "`fields`", report)?;
         let mut fields = IndexMap::new();
@@ -210,7 +209,7 @@ impl Read for Fields {
     }
 }
 
-/// Reports a word in braces that is no placeholder: a typing error would be sent as it is.
+/// Reports unknown placeholders, because a typo would otherwise be sent literally.
 fn placeholders(text: &str, span: Span, known: &[&str], report: &mut Report) {
     for part in text.split('{').skip(1) {
         let Some((word, _)) = part.split_once('}') else { continue };
@@ -234,7 +233,7 @@ pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consum
 
 fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
     let (name, count) = client(reader, &mut table);
-    let group = table.optional::<Placed<String>>("group", &mut reader.report);
+    let group = table.optional::<Spanned<String>>("group", &mut reader.report);
     match &group {
         Some(group) => {
             reader.names.groups.insert(group.value.clone());
@@ -252,24 +251,24 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
     let commit = commit(reader, &mut table, group.is_some());
     let restart = restart(reader, &mut table, group.is_some());
     let mut config = config(&mut table, "config", Scope::Consumer, &mut reader.report);
-    library(reader, &mut table, &mut config, false);
-    of_its_time(reader, &mut config);
-    reader.remember_config(&format!("consumer.{name}"), &table, "config", &config);
+    apply_library_defaults(reader, &mut table, &mut config, false);
+    apply_version_defaults(reader, &mut config);
+    reader.record_config_locations(&format!("consumer.{name}"), &table, "config", &config);
     for (setting, problem) in group_conflicts(&config, group.is_some()) {
-        reader.report.error(config::place(&table, "config", setting), problem);
+        reader.report.error(config::setting_span(&table, "config", setting), problem);
     }
     table.finish(&mut reader.report);
     let group = group.map(|group| group.value);
     Consumer { name, count, group, topics, pattern, process, commit, restart, output: None, config }
 }
 
-/// The topics that a consumer reads, and the pattern that it finds them by.
+/// Reads a consumer's topics, and its subscription pattern if it has one.
 fn subscription(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> (Vec<String>, Option<String>) {
-    let pattern = table.optional::<Placed<String>>("pattern", &mut reader.report);
-    let Some(Placed { value: pattern, span }) = pattern else { return (topics(reader, table, "topics"), None) };
+    let pattern = table.optional::<Spanned<String>>("pattern", &mut reader.report);
+    let Some(Spanned { value: pattern, span }) = pattern else { return (topics(reader, table, "topics"), None) };
     if table.all().iter().any(|entry| entry.key == "topics") {
-        reader.report.error(table.key_place("topics"), Problem::new("`pattern` and `topics` exclude each other"));
-        table.optional::<Vec<Placed<String>>>("topics", &mut reader.report);
+        reader.report.error(table.key_span("topics"), Problem::new("`pattern` and `topics` exclude each other"));
+        table.optional::<Vec<Spanned<String>>>("topics", &mut reader.report);
     }
     if !in_group {
         let problem = Problem::with_help("only a consumer with a `group` subscribes by pattern", "list its `topics`");
@@ -278,17 +277,17 @@ fn subscription(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> (
     let known = reader.names.topics.keys();
     let topics: Vec<String> = known.filter(|topic| pattern::matches(&pattern, topic)).cloned().collect();
     if topics.is_empty() {
-        let help = "in a pattern `.*` stands for any text, all else for itself";
+        let help = "in a pattern `.*` matches any text, and everything else is literal";
         reader.report.error(span, Problem::with_help(format!("no topic matches `{pattern}`"), help));
     }
     (topics, Some(pattern))
 }
 
 fn commit(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Commit {
-    let given = table.optional::<Placed<String>>("commit", &mut reader.report);
+    let given = table.optional::<Spanned<String>>("commit", &mut reader.report);
     let commit = given.and_then(|commit| {
         let found = Commit::NAMES.iter().find(|(name, _)| *name == commit.value).map(|(_, commit)| *commit);
-        let problem = || unknown("way to commit", &commit.value, Commit::NAMES.iter().map(|(name, _)| *name));
+        let problem = || unknown("commit mode", &commit.value, Commit::NAMES.iter().map(|(name, _)| *name));
         let found = reader.report.check(commit.span, found.ok_or_else(problem))?;
         if found != Commit::None && !in_group {
             let problem = Problem::with_help(
@@ -303,9 +302,12 @@ fn commit(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Commit 
 }
 
 fn restart(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Option<Duration> {
-    let restart = table.optional::<Placed<Duration>>("restart", &mut reader.report)?;
+    let restart = table.optional::<Spanned<Duration>>("restart", &mut reader.report)?;
     if !in_group {
-        let problem = Problem::with_help("a consumer without a `group` never gives up", "leave `restart` out");
+        let problem = Problem::with_help(
+            "a consumer without a `group` never exits, so it is never restarted",
+            "leave `restart` out",
+        );
         reader.report.error(restart.span, problem);
     }
     Some(restart.value)

@@ -1,4 +1,4 @@
-//! Reads machines, topics, links, disks and phases.
+//! Reads the parts of a cluster that every system has: node counts, flaws, network, disks and phases.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use super::Reader;
 use crate::diagnostic::unknown;
 use crate::document::Item;
 use crate::report::{Report, Span};
-use crate::table::{Placed, Read, Table};
+use crate::table::{Read, Spanned, Table};
 use crate::{Cluster, Core, Disk, Duration, Latency, Network, Phases, Problem, Ratio, System, limits};
 
 /// Reads `[cluster] system` ahead of the rest, whose names depend on it. Returns `None` if the value is invalid.
@@ -21,8 +21,8 @@ pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {
 
 pub(crate) fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static str, required: bool) -> Option<u32> {
     let count = match required {
-        true => table.required::<Placed<u32>>(key, &mut reader.report)?,
-        false => table.optional::<Placed<u32>>(key, &mut reader.report)?,
+        true => table.required::<Spanned<u32>>(key, &mut reader.report)?,
+        false => table.optional::<Spanned<u32>>(key, &mut reader.report)?,
     };
     if count.value == 0 || count.value > limits::NODES {
         reader.report.error(count.span, Problem::new(format!("`{key}` is from 1 to {}", limits::NODES)));
@@ -34,8 +34,8 @@ pub(crate) fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static st
 pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers: bool) -> Vec<String> {
     let known = reader.names.system.catalogue().flaws;
     let mut names: Vec<String> = Vec::new();
-    for Placed { value: name, span } in
-        table.optional::<Vec<Placed<String>>>("flaws", &mut reader.report).unwrap_or_default()
+    for Spanned { value: name, span } in
+        table.optional::<Vec<Spanned<String>>>("flaws", &mut reader.report).unwrap_or_default()
     {
         let problem = match known.iter().find(|flaw| flaw.name == name) {
             None => unknown("flaw", &name, known.iter().map(|flaw| flaw.name)),
@@ -87,15 +87,15 @@ pub(crate) fn phases(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
     if let Some(mut table) = root.table("phases", &mut reader.report) {
         for (key, phase) in [("warmup", &mut phases.warmup), ("chaos", &mut phases.chaos)] {
             *phase = table.optional(key, &mut reader.report).unwrap_or(*phase);
-            bounded(reader, table.place(key), key, *phase);
+            check_phase_length(reader, table.value_span(key), key, *phase);
         }
         let whole = table.entry("settle").is_some_and(|entry| entry.item.entries().is_some());
         if !whole {
             phases.settle = table.optional("settle", &mut reader.report).unwrap_or(phases.settle);
-            bounded(reader, table.place("settle"), "settle", phases.settle);
+            check_phase_length(reader, table.value_span("settle"), "settle", phases.settle);
         } else if let Some(mut settle) = table.table("settle", &mut reader.report) {
             phases.settle = settle.required("for", &mut reader.report).unwrap_or(phases.settle);
-            bounded(reader, settle.place("for"), "settle", phases.settle);
+            check_phase_length(reader, settle.value_span("for"), "settle", phases.settle);
             core = live_core(reader, &mut settle, cluster);
             settle.finish(&mut reader.report);
         }
@@ -104,9 +104,9 @@ pub(crate) fn phases(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
     (phases, core)
 }
 
-/// `core`: `"random"`, or the machines by name.
+/// Reads `core`: `"random"`, or a list of node names.
 fn live_core(reader: &mut Reader, settle: &mut Table<'_>, cluster: &Cluster) -> Core {
-    let place = settle.place("core");
+    let span = settle.value_span("core");
     let Some(entry) = settle.entry("core") else { return Core::All };
     if entry.item.text().is_some_and(|text| text == "random") {
         settle.optional::<String>("core", &mut reader.report);
@@ -114,23 +114,23 @@ fn live_core(reader: &mut Reader, settle: &mut Table<'_>, cluster: &Cluster) -> 
     }
     let names = settle.optional::<Vec<String>>("core", &mut reader.report).unwrap_or_default();
     let machines = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
-    let keepers = cluster.keepers();
-    let ensemble = machines(keepers.stem, keepers.count);
+    let metadata_nodes = cluster.metadata_nodes();
+    let ensemble = machines(metadata_nodes.stem, metadata_nodes.count);
     let known: BTreeSet<String> = machines("broker", cluster.brokers).into_iter().chain(ensemble.clone()).collect();
     for name in names.iter().filter(|name| !known.contains(*name)) {
-        reader.report.error(place, unknown("machine", name, known.iter().map(String::as_str)));
+        reader.report.error(span, unknown("machine", name, known.iter().map(String::as_str)));
     }
     let members = ensemble.iter().filter(|member| names.contains(member)).count();
     let quorum = ensemble.len() / 2 + 1;
     if members < quorum {
-        let message = format!("the core has {members} {}, and a quorum is {quorum}", keepers.group);
-        reader.report.error(place, Problem::with_help(message, "without a quorum nothing could converge"));
+        let message = format!("the core has {members} {}, and a quorum is {quorum}", metadata_nodes.group);
+        reader.report.error(span, Problem::with_help(message, "the cluster cannot recover without a quorum"));
     }
     Core::Nodes(names)
 }
 
-/// Simulated years are a typing error, and times must add up without overflow.
-fn bounded(reader: &mut Reader, span: Span, key: &str, phase: Duration) {
+/// Limits the length of a phase. Simulated years are probably a typo, and the sum of the phases must not overflow.
+fn check_phase_length(reader: &mut Reader, span: Span, key: &str, phase: Duration) {
     if phase > limits::PHASE {
         reader.report.error(span, Problem::new(format!("`{key}` is at most {} days", limits::PHASE_DAYS)));
     }

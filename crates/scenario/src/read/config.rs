@@ -8,7 +8,7 @@ use crate::settings::{self, Scope, Setting};
 use crate::table::{Table, wrong_type};
 use crate::{Config, Duration, Kind, Problem, Size, Value, misplaced};
 
-/// The settings under `key`; those of `scope` without any if there is no such key.
+/// Reads the settings under `key`. Returns an empty config if the key is missing.
 pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, report: &mut Report) -> Config {
     match table.entry(key) {
         Some(entry) => settings(&entry.item, scope, report),
@@ -36,7 +36,7 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
         }
         let Some(value) = report.check(item.span, value(setting, item)) else { continue };
         if config.gives(&name) && span.source == 0 {
-            // In the file twice, once quoted and once dotted; a flag may replace either.
+            // The file has the setting twice, once quoted and once dotted. A flag may replace either.
             if !from_flag.contains(&name) {
                 report.error(span, Problem::new(format!("`{name}` is given twice")));
             }
@@ -52,8 +52,8 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
 
 fn unknown_setting(scope: Scope, name: &str) -> Problem {
     let message = format!("unknown {} setting `{name}`", scope.name());
-    if let Some(place) = misplaced::setting(scope, name) {
-        return Problem::with_help(message, place);
+    if let Some(help) = misplaced::setting(scope, name) {
+        return Problem::with_help(message, help);
     }
     let known: Vec<&str> =
         settings::all().filter(|other| scope.accepts(other.scope)).map(|setting| setting.name).collect();
@@ -69,7 +69,7 @@ fn value(setting: &Setting, item: &Item) -> Result<Value, Problem> {
         (Kind::Boolean, Node::Boolean(value)) => Value::Boolean(*value),
         (Kind::Decimal, Node::Decimal(value)) => Value::Decimal(*value),
         (Kind::Decimal, Node::Integer(value)) => Value::Decimal(*value as f64),
-        // `acks = 1` and `acks = -1` are as good as in quotes; -1 is Kafka's other name for "all".
+        // `acks = 1` and `acks = -1` need no quotes. -1 is Kafka's alias for "all".
         (Kind::Choice(_), Node::Integer(-1)) if setting.name == "acks" => Value::Text("all".into()),
         (Kind::Choice(_), Node::Text(text)) if setting.name == "acks" && text == "-1" => Value::Text("all".into()),
         (Kind::Choice(_), Node::Integer(value)) => Value::Text(value.to_string()),
@@ -94,11 +94,11 @@ fn signed(value: u64) -> Result<i64, Problem> {
     i64::try_from(value).map_err(|_| Problem::new("this is too large"))
 }
 
-/// Where the setting `name` stands in the table of settings under `key`, or else that table.
-pub(crate) fn place(table: &Table<'_>, key: &str, name: &str) -> Span {
+/// The span of the value of setting `name` in the table under `key`, or else of `key`.
+pub(crate) fn setting_span(table: &Table<'_>, key: &str, name: &str) -> Span {
     let config = table.all().iter().find(|entry| entry.key == key);
     let found = config.and_then(|entry| entry.item.entries()).and_then(|entries| {
         flatten(entries).into_iter().find(|(setting, _, _)| setting == name).map(|(_, _, item)| item.span)
     });
-    found.unwrap_or(table.key_place(key))
+    found.unwrap_or(table.key_span(key))
 }

@@ -1,4 +1,4 @@
-//! Reads what a run must show, its control, and variants.
+//! Reads `[expect]`, `[control]` and `[[variant]]`.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::diagnostic::unknown;
 use crate::names::mark;
 use crate::oracles::{ALLOWANCES, ORACLES, oracle};
 use crate::overrides::flatten;
-use crate::table::{Placed, Table};
+use crate::table::{Spanned, Table};
 use crate::{Condition, Duration, Eventually, Expect, Phases, Problem, Variant, write};
 
 pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> Expect {
@@ -21,7 +21,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         violation: Vec::new(),
     };
     let Some(mut table) = root.table("expect", &mut reader.report) else { return expect };
-    if let Some(always) = table.optional::<Vec<Placed<String>>>("always", &mut reader.report) {
+    if let Some(always) = table.optional::<Vec<Spanned<String>>>("always", &mut reader.report) {
         expect.always = always.into_iter().map(|entry| oracle_entry(reader, entry)).collect();
         if !expect.always.is_empty() && expect.always.iter().all(|entry| entry.starts_with('-')) {
             expect.always.insert(0, "default".into());
@@ -31,12 +31,12 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         if expect.oracles().is_empty() && expect.always.iter().all(is_known) {
             let help = "leave `always` out for all oracles, name those that you want, or remove some with \"-name\"";
             let problem = Problem::with_help("`always` leaves no oracle, so nothing would judge the run", help);
-            reader.report.error(table.place("always"), problem);
+            reader.report.error(table.value_span("always"), problem);
         }
     }
-    for never in table.optional::<Vec<Placed<Condition>>>("never", &mut reader.report).unwrap_or_default() {
+    for never in table.optional::<Vec<Spanned<Condition>>>("never", &mut reader.report).unwrap_or_default() {
         reader.names.check_condition(&never.value, never.span, &mut reader.report);
-        reader.remember(format!("expect.never.{}", expect.never.len()), never.span);
+        reader.record_location(format!("expect.never.{}", expect.never.len()), never.span);
         expect.never.push(never.value);
     }
     let system = reader.names.system;
@@ -51,7 +51,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         Err(unknown("anomaly", slug, ALLOWANCES.iter().map(|allowance| allowance.slug).chain(oracles)))
     });
     for eventually in table.tables("eventually", &mut reader.report) {
-        reader.remember(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
+        reader.record_location(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
         expect.eventually.extend(self::eventually(reader, eventually, phases));
     }
     expect.violation = slugs(reader, &mut table, "violation", "oracle", &known_oracle);
@@ -63,18 +63,18 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         } else {
             continue;
         };
-        reader.report.error(table.place("violation"), Problem::new(problem));
+        reader.report.error(table.value_span("violation"), Problem::new(problem));
     }
     table.finish(&mut reader.report);
     expect
 }
 
 /// An entry of `always`: `default`, a slug, or `-slug`.
-fn oracle_entry(reader: &mut Reader, entry: Placed<String>) -> String {
+fn oracle_entry(reader: &mut Reader, entry: Spanned<String>) -> String {
     let slug = entry.value.strip_prefix('-').unwrap_or(&entry.value);
     let result = match (slug, oracle(slug)) {
         ("default", _) if slug == entry.value => Ok(()),
-        // What is not built may be left out: that changes nothing.
+        // Excluding an unimplemented oracle is allowed, and has no effect.
         (_, Some(_)) if slug != entry.value => Ok(()),
         _ => known_oracle(slug),
     };
@@ -91,7 +91,7 @@ fn known_oracle(slug: &str) -> Result<(), Problem> {
             match by_number {
                 Some(oracle) => Err(Problem::with_help(
                     format!("unknown oracle `{slug}`"),
-                    format!("oracles go by their slug: `{}`", oracle.slug),
+                    format!("use the oracle's name: `{}`", oracle.slug),
                 )),
                 None => Err(unknown("oracle", slug, ORACLES.iter().map(|oracle| oracle.slug))),
             }
@@ -103,14 +103,14 @@ fn slugs(
     reader: &mut Reader,
     table: &mut Table<'_>,
     key: &'static str,
-    what: &str,
+    kind: &str,
     check: &dyn Fn(&str) -> Result<(), Problem>,
 ) -> Vec<String> {
     let mut slugs: Vec<String> = Vec::new();
-    for slug in table.optional::<Vec<Placed<String>>>(key, &mut reader.report).unwrap_or_default() {
+    for slug in table.optional::<Vec<Spanned<String>>>(key, &mut reader.report).unwrap_or_default() {
         reader.report.check(slug.span, check(&slug.value));
         if slugs.contains(&slug.value) {
-            reader.report.error(slug.span, Problem::new(format!("{what} `{}` is named twice", slug.value)));
+            reader.report.error(slug.span, Problem::new(format!("{kind} `{}` is named twice", slug.value)));
         }
         slugs.push(slug.value);
     }
@@ -118,11 +118,11 @@ fn slugs(
 }
 
 fn eventually(reader: &mut Reader, mut table: Table<'_>, phases: &Phases) -> Option<Eventually> {
-    let that = table.required::<Placed<Condition>>("that", &mut reader.report);
+    let that = table.required::<Spanned<Condition>>("that", &mut reader.report);
     if let Some(that) = &that {
         reader.names.check_condition(&that.value, that.span, &mut reader.report);
     }
-    let within = table.required::<Placed<Duration>>("within", &mut reader.report);
+    let within = table.required::<Spanned<Duration>>("within", &mut reader.report);
     if let Some(within) = within.as_ref().filter(|within| within.value > phases.settle) {
         let message = format!("settle lasts only {}, so this cannot be judged within {}", phases.settle, within.value);
         reader.report.error(within.span, Problem::new(message));
@@ -150,14 +150,14 @@ pub(crate) fn variants(reader: &mut Reader, root: &mut Table<'_>, plan: bool) ->
         if plan {
             reader.report.error(table.span, Problem::new("a plan has no variants"));
         }
-        let given = table.required::<Placed<String>>("name", &mut reader.report);
+        let given = table.required::<Spanned<String>>("name", &mut reader.report);
         let set = set(reader, &mut table);
         table.finish(&mut reader.report);
         let Some(given) = given else { continue };
         reader.report.check(given.span, name(&given.value));
         if given.value.bytes().all(|byte| byte.is_ascii_digit()) {
-            // Runs lie in runs/SCENARIO/SEED and runs/SCENARIO/VARIANT/SEED.
-            let message = format!("variant `{}` reads like a seed: give it a letter", given.value);
+            // Runs are stored in runs/SCENARIO/SEED and runs/SCENARIO/VARIANT/SEED, which must not collide.
+            let message = format!("variant `{}` looks like a seed: add a letter to its name", given.value);
             reader.report.error(given.span, Problem::new(message));
         }
         if variants.iter().any(|variant| variant.name == given.value) {

@@ -1,4 +1,4 @@
-//! Reads what happens to the cluster: faults, notes, reseeding, chaos.
+//! Reads `[[fault]]`, `[[note]]`, `[[reseed]]`, `buggify` and `[chaos]`.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +11,14 @@ use crate::fault::ParameterValue;
 use crate::overrides::default_ids;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
-use crate::table::{Placed, Read, Table, wrong_type};
+use crate::table::{Read, Spanned, Table, wrong_type};
 use crate::{
     Bandwidth, Catalogue, Chaos, Condition, Direction, Distribution, Duration, Fault, FaultKind, Keep, Latency, Note,
     Phases, Problem, Range, Ratio, Reseed, SEED_LIMIT, Selector, Takes, Trigger, Until, limits,
 };
 
-/// Learns the ids of all faults, so that conditions may name one that comes later, and which consumers they add nodes to.
+/// Declares the ids of all faults, so that a condition can name a later one, and counts the nodes that `add-member`
+/// adds.
 pub(crate) fn ids(reader: &mut Reader, root: &mut Table<'_>) {
     let Some(Entry { item: Item { node: Node::Array(items), .. }, .. }) = root.entry("fault") else { return };
     for (item, default) in items.iter().zip(default_ids(items)) {
@@ -44,20 +45,20 @@ pub(crate) fn faults(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
 }
 
 fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, phases: &Phases) -> Option<Fault> {
-    let id = table.optional::<Placed<String>>("id", &mut reader.report);
+    let id = table.optional::<Spanned<String>>("id", &mut reader.report);
     if let Some(id) = &id {
         reader.report.check(id.span, name(&id.value));
     }
     let id = id.map(|id| id.value).or(default_id);
     let trigger = trigger(reader, &mut table, phases);
     let optional = table.optional::<bool>("optional", &mut reader.report).unwrap_or(false);
-    let max_down = table.optional::<Placed<u32>>("max_down", &mut reader.report);
+    let max_down = table.optional::<Spanned<u32>>("max_down", &mut reader.report);
     if let Some(limit) = max_down.as_ref().filter(|_| !optional) {
-        let help = "add `optional = true`: a fault that may be left out must not be needed";
-        reader.report.error(limit.span, Problem::with_help("`max_down` goes with `optional`", help));
+        let help = "add `optional = true`: a fault that exceeds `max_down` may be skipped";
+        reader.report.error(limit.span, Problem::with_help("`max_down` requires `optional`", help));
     }
     let max_down = max_down.map(|limit| limit.value);
-    let kind = table.required::<Placed<String>>("kind", &mut reader.report)?;
+    let kind = table.required::<Spanned<String>>("kind", &mut reader.report)?;
     let catalogue = reader.names.system.catalogue();
     let Some(fault_type) = catalogue.faults().find(|fault_type| fault_type.name() == kind.value) else {
         reader.report.error(kind.span, unknown_kind(&kind.value, catalogue));
@@ -74,20 +75,20 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
             }
             None if parameter.required => {
                 let message =
-                    format!("`{}` is missing: {} needs {}", parameter.name, form.name, parameter.takes.words());
+                    format!("`{}` is missing: {} needs {}", parameter.name, form.name, parameter.takes.description());
                 reader.report.error(table.span, Problem::with_help(message, parameter.meaning));
             }
             None => {}
         }
     }
     let id = id?;
-    reader.remember(format!("fault.{id}"), kind.span);
+    reader.record_location(format!("fault.{id}"), kind.span);
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
     Some(Fault { id, trigger: trigger?, kind, optional, max_down })
 }
 
-/// Words that people use for a kind of fault, and the advice for them.
+/// Common synonyms for kinds of fault, with the help for each.
 const SYNONYMS: [(&[&str], &str); 8] = [
     (
         &["kill", "sigkill", "kill-broker", "kill-node", "restart"],
@@ -118,7 +119,7 @@ fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> 
         Takes::Duration => ParameterValue::Duration(Duration::read(item, report)?),
         Takes::Latency => ParameterValue::Latency(Latency::read(item, report)?),
         Takes::Direction => ParameterValue::Direction(one_of(item, "direction", &Direction::NAMES, report)?),
-        Takes::Keep => ParameterValue::Keep(one_of(item, "choice of pages", &Keep::NAMES, report)?),
+        Takes::Keep => ParameterValue::Keep(one_of(item, "value for `keep`", &Keep::NAMES, report)?),
         Takes::Api => {
             let api = String::read(item, report)?;
             let apis = reader.names.system.catalogue().apis;
@@ -144,23 +145,23 @@ fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> 
         Takes::Bandwidth => ParameterValue::Bandwidth(Bandwidth::read(item, report)?),
         Takes::Consumer => ParameterValue::Selector(consumer(reader, item)?),
         Takes::Topic => ParameterValue::Text(topic(reader, item)?),
-        // The only texts that a kind takes.
+        // The only string parameters are partitions.
         Takes::Text => partition(reader, item)?,
         Takes::Counts => ParameterValue::Counts(brokers(reader, item)?),
         Takes::Settings => ParameterValue::Settings(config::settings(item, Scope::Topic, report)),
     })
 }
 
-/// Brokers by their ids, each once.
+/// Reads a list of distinct broker ids.
 fn brokers(reader: &mut Reader, item: &Item) -> Option<Vec<u32>> {
     let ids = Vec::<u32>::read(item, &mut reader.report)?;
     if ids.is_empty() {
         reader
             .report
-            .error(item.span, Problem::with_help("no broker is left to have it", "write some, such as [1, 2]"));
+            .error(item.span, Problem::with_help("the list of replicas is empty", "list broker ids, such as [1, 2]"));
     }
-    for (place, id) in ids.iter().enumerate() {
-        if ids[..place].contains(id) {
+    for (index, id) in ids.iter().enumerate() {
+        if ids[..index].contains(id) {
             reader.report.error(item.span, Problem::new(format!("broker {id} is named twice")));
         }
         reader.names.check_selector(&Selector::Node(format!("broker-{id}")), item.span, &mut reader.report);
@@ -168,7 +169,7 @@ fn brokers(reader: &mut Reader, item: &Item) -> Option<Vec<u32>> {
     Some(ids)
 }
 
-/// `TOPIC/PARTITION`, of a topic of the scenario.
+/// Reads `TOPIC/PARTITION`, for a declared topic.
 fn partition(reader: &mut Reader, item: &Item) -> Option<ParameterValue> {
     let text = String::read(item, &mut reader.report)?;
     let parts = text.rsplit_once('/').and_then(|(topic, index)| Some((topic.to_string(), index.parse().ok()?)));
@@ -182,17 +183,17 @@ fn partition(reader: &mut Reader, item: &Item) -> Option<ParameterValue> {
     Some(ParameterValue::Partition((topic, index)))
 }
 
-/// A topic that an operator may delete: not the brokers' own.
+/// Reads the topic of an operator's action, which must not be internal.
 fn topic(reader: &mut Reader, item: &Item) -> Option<String> {
     let name = String::read(item, &mut reader.report)?;
     reader.report.check(item.span, reader.names.topic(&name));
     if crate::model::is_internal(&name) {
-        reader.report.error(item.span, Problem::new(format!("`{name}` is the brokers' own")));
+        reader.report.error(item.span, Problem::new(format!("`{name}` is an internal topic")));
     }
     Some(name)
 }
 
-/// All nodes of a consumer that has a group.
+/// Reads the name of a consumer with a group, as a selector for all its nodes.
 fn consumer(reader: &mut Reader, item: &Item) -> Option<Selector> {
     let name = String::read(item, &mut reader.report)?;
     if !reader.names.members.contains(&name) {
@@ -208,16 +209,17 @@ fn selector(reader: &mut Reader, item: &Item, key: &str) -> Option<Selector> {
     let mut other = false;
     selector.walk(&mut |part| other |= matches!(part, Selector::Other(_)));
     if other && !matches!(key, "to" | "except") {
-        let message = format!("`other` in `{key}` has no one to leave out: it means all except those of `from`");
+        let message =
+            format!("`other` in `{key}` has no nodes to exclude: it selects all nodes except those of `from`");
         reader.report.error(item.span, Problem::new(message));
     }
     Some(selector)
 }
 
-fn one_of<T: Copy>(item: &Item, what: &str, names: &[(&str, T)], report: &mut Report) -> Option<T> {
+fn one_of<T: Copy>(item: &Item, kind: &str, names: &[(&str, T)], report: &mut Report) -> Option<T> {
     let text = String::read(item, report)?;
     let found = names.iter().find(|(name, _)| *name == text).map(|(_, value)| *value);
-    report.check(item.span, found.ok_or_else(|| unknown(what, &text, names.iter().map(|(name, _)| *name))))
+    report.check(item.span, found.ok_or_else(|| unknown(kind, &text, names.iter().map(|(name, _)| *name))))
 }
 
 fn until(reader: &mut Reader, item: &Item) -> Option<Until> {
@@ -235,10 +237,10 @@ fn condition(reader: &mut Reader, item: &Item) -> Option<Condition> {
     Some(condition)
 }
 
-/// `at`, or `when` and perhaps `after`.
+/// Reads `at`, or `when` with an optional `after`.
 fn trigger(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Option<Trigger> {
-    let at = table.optional::<Placed<Duration>>("at", &mut reader.report);
-    let when = table.optional::<Placed<Condition>>("when", &mut reader.report);
+    let at = table.optional::<Spanned<Duration>>("at", &mut reader.report);
+    let when = table.optional::<Spanned<Condition>>("when", &mut reader.report);
     let after = table.optional::<Duration>("after", &mut reader.report);
     let has = |key: &str| table.all().iter().any(|entry| entry.key == key);
     match (has("at"), has("when")) {
@@ -247,24 +249,24 @@ fn trigger(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Optio
             reader.report.error(table.span, Problem::with_help("`at` or `when` is missing", help));
         }
         (true, true) => {
-            reader.report.error(table.key_place("when"), Problem::new("`at` and `when` exclude each other"));
+            reader.report.error(table.key_span("when"), Problem::new("`at` and `when` exclude each other"));
         }
         (true, false) if has("after") => {
-            let problem = Problem::with_help("`after` goes with `when`", "add it to `at` instead");
-            reader.report.error(table.key_place("after"), problem);
+            let problem = Problem::with_help("`after` requires `when`", "add it to `at` instead");
+            reader.report.error(table.key_span("after"), problem);
         }
         _ => {}
     }
     if let Some(at) = at {
-        in_chaos(reader, at.span, at.value, phases);
+        check_within_chaos(reader, at.span, at.value, phases);
         return Some(Trigger::At(at.value));
     }
-    let Placed { value: condition, span } = when?;
+    let Spanned { value: condition, span } = when?;
     reader.names.check_condition(&condition, span, &mut reader.report);
     Some(Trigger::When { condition, after: after.unwrap_or(Duration::ZERO) })
 }
 
-fn in_chaos(reader: &mut Reader, span: Span, at: Duration, phases: &Phases) {
+fn check_within_chaos(reader: &mut Reader, span: Span, at: Duration, phases: &Phases) {
     if at >= phases.chaos {
         let message = format!("{at} is past the end of chaos, which lasts {}", phases.chaos);
         reader.report.error(span, Problem::with_help(message, "times count from the start of chaos"));
@@ -277,7 +279,7 @@ pub(crate) fn notes(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) 
         let trigger = trigger(reader, &mut table, phases);
         let text = table.required::<BTreeMap<String, String>>("text", &mut reader.report);
         if text.as_ref().is_some_and(|text| !text.contains_key("en")) {
-            reader.report.error(table.place("text"), Problem::new("a note has at least an English text: `en`"));
+            reader.report.error(table.value_span("text"), Problem::new("a note needs an English text: `en`"));
         }
         table.finish(&mut reader.report);
         if let (Some(trigger), Some(text)) = (trigger, text) {
@@ -290,14 +292,14 @@ pub(crate) fn notes(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) 
 pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> Vec<Reseed> {
     let mut reseeds = Vec::new();
     for mut table in root.tables("reseed", &mut reader.report) {
-        let at = table.required::<Placed<Duration>>("at", &mut reader.report);
-        let seed = table.optional::<Placed<u64>>("seed", &mut reader.report);
+        let at = table.required::<Spanned<Duration>>("at", &mut reader.report);
+        let seed = table.optional::<Spanned<u64>>("seed", &mut reader.report);
         if let Some(seed) = seed.as_ref().filter(|seed| seed.value >= SEED_LIMIT) {
             reader.report.error(seed.span, Problem::new("`seed` is below 2^53"));
         }
         let faults = table.optional::<bool>("faults", &mut reader.report).unwrap_or(true);
         if let Some(at) = at {
-            in_chaos(reader, at.span, at.value, phases);
+            check_within_chaos(reader, at.span, at.value, phases);
             reseeds.push(Reseed { at: at.value, seed: seed.map_or(1, |seed| seed.value), faults });
         }
         table.finish(&mut reader.report);
@@ -306,9 +308,9 @@ pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases
     reseeds
 }
 
-/// The buggify marks that are on from the start.
+/// Reads the buggify marks that the file enables.
 pub(crate) fn buggify(reader: &mut Reader, root: &mut Table<'_>) -> Vec<String> {
-    let marks = root.optional::<Vec<Placed<String>>>("buggify", &mut reader.report).unwrap_or_default();
+    let marks = root.optional::<Vec<Spanned<String>>>("buggify", &mut reader.report).unwrap_or_default();
     let catalogue = reader.names.system.catalogue();
     let known = || catalogue.buggify.iter().map(|mark| mark.name);
     for mark in marks.iter().filter(|mark| !known().any(|name| name == mark.value)) {
@@ -319,7 +321,7 @@ pub(crate) fn buggify(reader: &mut Reader, root: &mut Table<'_>) -> Vec<String> 
 
 pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Option<Chaos> {
     let mut table = root.table("chaos", &mut reader.report)?;
-    let span = root.key_place("chaos");
+    let span = root.key_span("chaos");
     if plan {
         reader.report.error(span, Problem::new("a plan has no [chaos]: its faults are drawn already"));
     }
@@ -353,7 +355,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Op
             let Some(range) = String::read(item, &mut reader.report) else { continue };
             if crate::chaos::check_range(&range).is_none() {
                 let help = "write a range such as \"1..3\" or \"2s..30s\", or alternatives such as \"all|1\"";
-                let message = format!("`{range}` is no range to draw from");
+                let message = format!("`{range}` is not a range or a list of alternatives");
                 reader.report.error(item.span, Problem::with_help(message, help));
             }
             vary.insert(path, range);

@@ -1,4 +1,4 @@
-//! Reads a scenario: document, changes from the command line, then section by section, with every error reported.
+//! Reads a scenario: parses the document, applies overrides, then validates each section and collects all errors.
 
 pub(crate) mod clients;
 pub(crate) mod cluster;
@@ -11,35 +11,35 @@ use std::collections::BTreeMap;
 
 use crate::diagnostic::unknown;
 use crate::document::{self, Entry, Item, Node};
+use crate::location::Location;
 use crate::names::Names;
-use crate::place::Place;
 use crate::plan::{Origin, SEED_LIMIT};
 use crate::report::{Report, Span};
 use crate::scenario::Source;
-use crate::table::{Placed, Table};
+use crate::table::{Spanned, Table};
 use crate::{Config, Options, Plan, Problem, SCHEMA, Scenario, ScenarioError, kafka, overrides};
 
-/// What all sections share while they are read.
+/// The state that the readers of all sections share.
 pub(crate) struct Reader {
     pub(crate) report: Report,
     pub(crate) names: Names,
-    pub(crate) places: BTreeMap<String, Place>,
+    pub(crate) locations: BTreeMap<String, Location>,
 }
 
 impl Reader {
-    /// Remembers where a part stands, for warnings.
-    pub(crate) fn remember(&mut self, path: impl Into<String>, span: Span) {
-        if let Some(place) = self.report.place(span) {
-            self.places.insert(path.into(), place);
+    /// Records the location of a part, for warnings.
+    pub(crate) fn record_location(&mut self, path: impl Into<String>, span: Span) {
+        if let Some(location) = self.report.location(span) {
+            self.locations.insert(path.into(), location);
         }
     }
 
-    /// Remembers where the settings under `key` of a table stand, and the table itself, under `path`.
-    pub(crate) fn remember_config(&mut self, path: &str, table: &Table<'_>, key: &str, config: &Config) {
-        self.remember(path, table.span);
-        self.remember(format!("{path}.config"), table.key_place(key));
+    /// Records the locations of a table and of the settings under its `key`, below `path`.
+    pub(crate) fn record_config_locations(&mut self, path: &str, table: &Table<'_>, key: &str, config: &Config) {
+        self.record_location(path, table.span);
+        self.record_location(format!("{path}.config"), table.key_span(key));
         for (name, _) in config.given() {
-            self.remember(format!("{path}.config.{name}"), config::place(table, key, name));
+            self.record_location(format!("{path}.config.{name}"), config::setting_span(table, key, name));
         }
     }
 }
@@ -55,13 +55,12 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scen
     let scenario = scenario.expect("a scenario without errors was read");
     let scenario = Scenario { source: Source { text: text.into(), options: options.clone() }, ..scenario };
     if let Some(chaos) = &scenario.chaos {
-        // Both ends of every range must be valid, or some seed would be the first to say so.
+        // Validate both ends of every range now, rather than when some seed draws one.
         for settings in crate::chaos::extremes(chaos) {
-            scenario.with(&settings)?;
+            scenario.draft_with(&settings)?;
         }
     }
-    // Every variant must be valid, and the control run of each, or `--variant` and `--without-flaws` would be the first
-    // to say so.
+    // Validate every variant and its control run now, rather than when `--variant` or `--without-flaws` selects one.
     let controls: &[bool] =
         if options.without_flaws || scenario.draft.control.is_empty() { &[false] } else { &[false, true] };
     let variants: Vec<Option<String>> = match &options.variant {
@@ -84,12 +83,17 @@ pub(crate) fn scenario(file: &str, text: &str, options: &Options) -> Result<Scen
     Ok(scenario)
 }
 
-/// Reads the certain part of a scenario alone, with what a seed `drew`.
-pub(crate) fn draft(file: &str, text: &str, options: &Options, drew: &[String]) -> Result<Plan, ScenarioError> {
-    let flags: Vec<String> = options.set.iter().chain(drew).cloned().collect();
+/// Reads only the draft plan, with the settings that a seed drew.
+pub(crate) fn draft(
+    file: &str,
+    text: &str,
+    options: &Options,
+    drawn_settings: &[String],
+) -> Result<Plan, ScenarioError> {
+    let flags: Vec<String> = options.set.iter().chain(drawn_settings).cloned().collect();
     let mut report = Report::new(file, text, &flags);
     let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
-    match read(file, document, options, drew, report) {
+    match read(file, document, options, drawn_settings, report) {
         (Some(scenario), report) if report.is_empty() => Ok(scenario.draft),
         (_, report) => Err(report.into_error()),
     }
@@ -99,13 +103,13 @@ fn read(
     file: &str,
     mut document: Item,
     options: &Options,
-    drew: &[String],
+    drawn_settings: &[String],
     mut report: Report,
 ) -> (Option<Scenario>, Report) {
-    change(&mut document, options, drew, &mut report);
-    let mut reader = Reader { report, names: Names::default(), places: BTreeMap::new() };
+    apply_overrides(&mut document, options, drawn_settings, &mut report);
+    let mut reader = Reader { report, names: Names::default(), locations: BTreeMap::new() };
     let scenario = root(&mut reader, &document).map(|mut scenario| {
-        scenario.draft.origin = Origin { file: file.into(), places: std::mem::take(&mut reader.places) };
+        scenario.draft.origin = Origin { file: file.into(), locations: std::mem::take(&mut reader.locations) };
         scenario
     });
     if let (Some(wanted), Some(scenario)) = (&options.variant, &scenario)
@@ -120,15 +124,16 @@ fn read(
     (scenario, reader.report)
 }
 
-/// Applies `[control]`, then what a seed drew, then the variant, then `--set`, and drops the flaws at last.
-fn change(document: &mut Item, options: &Options, drew: &[String], report: &mut Report) {
+/// Applies `[control]`, the drawn settings, the variant and `--set`, in this order. Then removes the flaws for a
+/// control run.
+fn apply_overrides(document: &mut Item, options: &Options, drawn_settings: &[String], report: &mut Report) {
     let set = document.get("control").and_then(|control| control.get("set")).cloned();
     if let (true, Some(set)) = (options.without_flaws, &set) {
         settings(document, set, report);
     }
-    // Flags are cited by their number: those of the command line come first.
+    // Errors cite flags by number, and those of the command line come first.
     let flags = options.set.len();
-    drew.iter().enumerate().for_each(|(index, drawn)| flag(document, flags + index + 1, drawn, report));
+    drawn_settings.iter().enumerate().for_each(|(index, drawn)| flag(document, flags + index + 1, drawn, report));
     if let Some(wanted) = &options.variant {
         let variants = match document.get("variant").map(|variants| &variants.node) {
             Some(Node::Array(variants)) => variants.as_slice(),
@@ -141,7 +146,7 @@ fn change(document: &mut Item, options: &Options, drew: &[String], report: &mut 
     }
     options.set.iter().enumerate().for_each(|(index, set)| flag(document, index + 1, set, report));
     if options.without_flaws {
-        empty(document, "cluster", "flaws");
+        clear_list(document, "cluster", "flaws");
         remove(document, "expect", "violation");
     }
 }
@@ -153,7 +158,7 @@ fn settings(document: &mut Item, set: &Item, report: &mut Report) {
     }
 }
 
-/// Applies `PATH=VALUE`, the flag of this number.
+/// Applies the `PATH=VALUE` flag with this number.
 fn flag(document: &mut Item, number: usize, flag: &str, report: &mut Report) {
     let span = Span::new(number, 0..0);
     match flag.split_once('=') {
@@ -166,8 +171,8 @@ fn flag(document: &mut Item, number: usize, flag: &str, report: &mut Report) {
     }
 }
 
-/// Leaves an empty list: what the key brings with it stays.
-fn empty(document: &mut Item, table: &str, key: &str) {
+/// Empties a list but keeps its key, whose presence can select other defaults.
+fn clear_list(document: &mut Item, table: &str, key: &str) {
     let Node::Table(entries) = &mut document.node else { return };
     for entry in entries.iter_mut().filter(|entry| entry.key == table) {
         let Node::Table(inner) = &mut entry.item.node else { continue };
@@ -188,19 +193,19 @@ fn remove(document: &mut Item, table: &str, key: &str) {
 
 fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let mut table = Table::root(document, &mut reader.report)?;
-    let schema = table.required::<Placed<u64>>("schema", &mut reader.report);
+    let schema = table.required::<Spanned<u64>>("schema", &mut reader.report);
     if let Some(schema) = &schema
         && schema.value != u64::from(SCHEMA)
     {
         let message = format!("this file has schema {}, and this build reads schema {SCHEMA}", schema.value);
         reader.report.error(schema.span, Problem::new(message));
-        return None; // anything else may mean something else there
+        return None; // other keys may have another meaning in that schema
     }
-    let name = table.required::<Placed<String>>("name", &mut reader.report);
+    let name = table.required::<Spanned<String>>("name", &mut reader.report);
     if let Some(name) = &name {
         reader.report.check(name.span, clients::name(&name.value));
     }
-    let intent = table.required::<Placed<String>>("intent", &mut reader.report);
+    let intent = table.required::<Spanned<String>>("intent", &mut reader.report);
     if let Some(intent) = intent.as_ref().filter(|intent| intent.value.trim().is_empty()) {
         reader
             .report
@@ -260,7 +265,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
 
 fn seeds(reader: &mut Reader, table: &mut Table<'_>) -> (Option<u64>, Option<u64>) {
     let mut seed = |key: &'static str| {
-        let seed = table.optional::<Placed<u64>>(key, &mut reader.report)?;
+        let seed = table.optional::<Spanned<u64>>(key, &mut reader.report)?;
         if seed.value >= SEED_LIMIT {
             reader.report.error(seed.span, Problem::new(format!("`{key}` is below 2^53")));
         }
@@ -269,7 +274,7 @@ fn seeds(reader: &mut Reader, table: &mut Table<'_>) -> (Option<u64>, Option<u64
     let (seed, schedule_seed) = (seed("seed"), seed("schedule_seed"));
     if schedule_seed.is_some() && seed.is_none() {
         let problem = Problem::with_help("`schedule_seed` without `seed`", "a plan has both; a scenario has neither");
-        reader.report.error(table.key_place("schedule_seed"), problem);
+        reader.report.error(table.key_span("schedule_seed"), problem);
     }
     (seed, schedule_seed)
 }

@@ -5,7 +5,7 @@ use crate::kafka::volume::{Volume, gibibytes, largest_producer};
 use crate::report::Report;
 use crate::{Plan, Problem, Size, limits};
 
-/// Reports the first fault beyond the limit, before any fault is read; `None` if there is one.
+/// Checks the number of faults before any is read. Reports the first one beyond the limit and returns `None`.
 pub(super) fn check_faults(document: &Item, report: &mut Report) -> Option<()> {
     let faults = elements(document, "fault");
     let Some(first) = faults.get(limits::FAULTS) else { return Some(()) };
@@ -13,7 +13,7 @@ pub(super) fn check_faults(document: &Item, report: &mut Report) -> Option<()> {
     report.check(first.span, Err(Problem::with_help(message, "split the scenario, or let [chaos] draw the faults")))
 }
 
-/// Reports a run that sends too many bytes, at the rate of its largest producer; `None` if it does.
+/// Checks the bytes that a run sends. Reports an excess at the largest producer's `rate` and returns `None`.
 pub(super) fn check_volume(document: &Item, plan: &Plan, report: &mut Report) -> Option<()> {
     let volume = Volume::of(plan);
     if volume.bytes() <= u128::from(limits::RUN_BYTES) {

@@ -1,26 +1,26 @@
-//! Consumers and expectations that cannot notice anything in this scenario.
+//! Warns about consumers and expectations that are vacuous in this scenario.
 
-use super::Found;
+use super::Warnings;
 use crate::{Bound, Bounds, Comparison, Plan, Problem};
 
-pub(super) fn check(plan: &Plan, found: &mut Found<'_>) {
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let is_written = |topic: &str, _| plan.has_writer(topic) || plan.is_called(topic);
     let bounds = Bounds { plan, is_written: &is_written };
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
         if !consumer.topics.iter().any(|topic| topic.starts_with("__") || plan.has_writer(topic)) {
             let message = format!("`{}` reads only {}", consumer.name, without_writer(&consumer.topics));
-            found.add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, HELP));
+            warnings.add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, HELP));
         }
     }
     for (index, condition) in plan.expect.never.iter().enumerate() {
         let path = [format!("expect.never.{index}")];
         let parts = condition.comparisons().into_iter();
-        parts.filter_map(|part| fixed_result(part, &bounds)).for_each(|it| found.add(&path, it));
+        parts.filter_map(|part| fixed_result(part, &bounds)).for_each(|it| warnings.add(&path, it));
     }
     for (index, eventually) in plan.expect.eventually.iter().enumerate() {
         let path = [format!("expect.eventually.{index}")];
         let parts = eventually.that.comparisons().into_iter().filter(|part| !bounds.needs_leader(part));
-        parts.filter_map(|part| fixed_result(part, &bounds)).for_each(|it| found.add(&path, it));
+        parts.filter_map(|part| fixed_result(part, &bounds)).for_each(|it| warnings.add(&path, it));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Chaos is drawn before the run: concrete, repeatable, within the limits that the scenario sets.
+//! Drawn faults are concrete, repeatable and within the scenario's limits.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ fn kinds(plan: &Plan) -> BTreeSet<&'static str> {
 }
 
 #[test]
-fn a_seed_always_draws_the_same_plan_and_the_plan_comes_back_from_its_text() {
+fn a_seed_always_draws_the_same_plan_and_the_plan_round_trips() {
     let again = plans("kinds = \"1..6\"", 60);
     for (plan, again) in plans("kinds = \"1..6\"", 60).iter().zip(&again) {
         assert_eq!(plan, again);
@@ -32,7 +32,7 @@ fn a_seed_always_draws_the_same_plan_and_the_plan_comes_back_from_its_text() {
 }
 
 #[test]
-fn each_seed_disables_most_kinds_and_together_they_use_them_all() {
+fn each_seed_uses_few_kinds_and_a_sweep_uses_all_default_kinds() {
     let plans = plans("kinds = \"1..3\"\ngap = \"exp(1s)\"", 300);
     assert!(plans.iter().all(|plan| kinds(plan).len() <= 3));
     let all: BTreeSet<_> = plans.iter().flat_map(kinds).collect();
@@ -41,14 +41,14 @@ fn each_seed_disables_most_kinds_and_together_they_use_them_all() {
 }
 
 #[test]
-fn weights_leave_kinds_out() {
+fn kinds_without_a_weight_are_never_drawn() {
     for plan in plans("kinds = \"4\"\nweights = { crash = 1, pause = 9 }", 40) {
         assert!(kinds(&plan).is_subset(&BTreeSet::from(["crash", "pause"])));
     }
 }
 
 #[test]
-fn power_losses_come_with_a_flush_of_every_message() {
+fn drawing_power_loss_enables_a_flush_of_every_message() {
     for plan in plans("kinds = \"1\"\nweights = { crash = 1, power-loss = 1 }\ngap = \"1s\"", 40) {
         let flush = plan.cluster.config.gives("log.flush.interval.messages");
         assert_eq!(flush, kinds(&plan).contains("power-loss"), "seed {}", plan.seed);
@@ -56,8 +56,8 @@ fn power_losses_come_with_a_flush_of_every_message() {
 }
 
 #[test]
-fn the_fault_atlas_leaves_all_disks_but_one_whole() {
-    let harmed = |chaos: &str| {
+fn only_one_disk_loses_data_unless_chaos_is_unrestricted() {
+    let damaged = |chaos: &str| {
         let of = |plan: &Plan| -> BTreeSet<String> {
             let disks = plan.faults.iter().filter_map(|fault| match &fault.kind {
                 FaultKind::BitRot { node, .. } | FaultKind::ReplaceDisk { node, .. } => Some((node, fault.max_down)),
@@ -68,14 +68,16 @@ fn the_fault_atlas_leaves_all_disks_but_one_whole() {
         plans(chaos, 40).iter().map(of).collect::<Vec<_>>()
     };
     let weights = "kinds = \"2\"\ngap = \"1s\"\nweights = { bit-rot = 1, replace-disk = 1 }";
-    assert!(harmed(weights).iter().all(|nodes| nodes.len() <= 1 && nodes.iter().all(|node| node.ends_with("Some(1)"))));
+    assert!(
+        damaged(weights).iter().all(|nodes| nodes.len() <= 1 && nodes.iter().all(|node| node.ends_with("Some(1)")))
+    );
     let unrestricted = format!("{weights}\nunrestricted = true");
-    assert!(harmed(&unrestricted).iter().any(|nodes| nodes.len() > 1));
+    assert!(damaged(&unrestricted).iter().any(|nodes| nodes.len() > 1));
     assert!(plans(&unrestricted, 5).iter().all(|plan| !plan.expect.oracles().contains(&"liveness")));
 }
 
 #[test]
-fn max_down_goes_with_every_fault_that_takes_a_machine_down() {
+fn max_down_is_set_on_every_fault_that_takes_a_machine_down() {
     for plan in plans("max_down = { brokers = 1, zookeepers = 1 }", 60) {
         for fault in plan.faults.iter().filter(|fault| fault.id.starts_with("chaos-")) {
             let stops = matches!(
@@ -106,7 +108,7 @@ fn settings_vary_within_their_ranges_and_the_command_line_wins() {
 }
 
 #[test]
-fn ranges_that_make_no_valid_scenario_are_refused_when_it_is_read() {
+fn invalid_vary_ranges_are_rejected_at_parse_time() {
     for wrong in [
         "vary = { brokers = \"5..3\" }",
         "vary = { brokers = \"0..3\" }",
@@ -132,18 +134,18 @@ fn drawn_targets_are_nodes_or_roles() {
 }
 
 #[test]
-fn half_of_all_seeds_switch_buggify_marks_on_each_with_a_quarter() {
+fn half_of_all_seeds_enable_a_quarter_of_the_buggify_marks() {
     let plans = plans("kinds = \"1\"", 400);
     let marked = plans.iter().filter(|plan| !plan.buggify.is_empty()).count();
     assert!((150..=230).contains(&marked), "{marked} of 400 seeds");
     let marks: usize = plans.iter().map(|plan| plan.buggify.len()).sum();
-    let most = 200 * odradek_scenario::BUGGIFY.len();
-    assert!((most / 5..=most / 3).contains(&marks), "{marks} of {most}");
+    let max = 200 * odradek_scenario::BUGGIFY.len();
+    assert!((max / 5..=max / 3).contains(&marks), "{marks} of {max}");
     assert!(self::plans("buggify = false", 60).iter().all(|plan| plan.buggify.is_empty()));
 }
 
 #[test]
-fn one_seed_draws_other_marks_in_another_scenario() {
+fn the_same_seed_draws_different_marks_in_another_scenario() {
     let marks = |name: &str| {
         let text = format!("{}\n[chaos]\nkinds = \"1\"\n", template(name));
         let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
@@ -154,8 +156,8 @@ fn one_seed_draws_other_marks_in_another_scenario() {
 }
 
 #[test]
-fn a_machine_with_a_new_disk_stays_away_until_no_stored_isr_names_it() {
-    let away = |chaos: &str| {
+fn a_broker_with_a_replaced_disk_stays_down_until_it_has_left_every_isr() {
+    let downtime = |chaos: &str| {
         let plans = plans(chaos, 60);
         let down = |fault: &odradek_scenario::Fault| match &fault.kind {
             FaultKind::ReplaceDisk { down, .. } => *down,
@@ -165,12 +167,12 @@ fn a_machine_with_a_new_disk_stays_away_until_no_stored_isr_names_it() {
     };
     let weights = "gap = \"2s\"\nweights = { replace-disk = 1 }";
     // Two sessions of 6 s, and 5 s for the controller.
-    assert!(away(weights).is_some_and(|least| least >= 17_000));
-    assert!(away(&format!("{weights}\nunrestricted = true")).is_some_and(|least| least < 17_000));
+    assert!(downtime(weights).is_some_and(|min| min >= 17_000));
+    assert!(downtime(&format!("{weights}\nunrestricted = true")).is_some_and(|min| min < 17_000));
 }
 
 #[test]
-fn all_machines_lose_power_at_once_only_on_request_and_never_where_a_disk_is_replaced() {
+fn correlated_power_loss_is_opt_in_and_never_combined_with_disk_replacement() {
     let together = |chaos: &str| {
         let plans = plans(chaos, 200);
         let all = |plan: &Plan| {
@@ -186,7 +188,7 @@ fn all_machines_lose_power_at_once_only_on_request_and_never_where_a_disk_is_rep
 }
 
 #[test]
-fn a_random_core_is_a_bare_quorum_that_the_plan_names() {
+fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
     let text = template("t").replace("settle = \"30s\"", "settle = { for = \"30s\", core = \"random\" }");
     assert!(text.contains("core"), "the template has a settle phase to change");
     let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
@@ -203,7 +205,7 @@ fn a_random_core_is_a_bare_quorum_that_the_plan_names() {
 }
 
 #[test]
-fn requests_within_transactions_are_held_where_each_transaction_has_its_epoch() {
+fn transactional_requests_are_held_only_with_transactions_v2() {
     let text = include_str!("../../../../scenarios/chaos/transactions.toml");
     let held = |text: &str| -> BTreeSet<String> {
         let scenario = Scenario::parse("t.toml", text).unwrap_or_else(|error| panic!("{error}"));

@@ -1,10 +1,10 @@
-//! Conditions: what they compare, how they are joined, and how they come back from their text.
+//! Parsing, evaluation and printing of conditions.
 
 use std::collections::BTreeMap;
 
 use odradek_scenario::{Condition, Function, Metrics, Target};
 
-/// Values by target, as text.
+/// Fake metrics, keyed by the text of function and target.
 struct Table(BTreeMap<&'static str, i64>);
 
 impl Metrics for Table {
@@ -17,7 +17,7 @@ impl Metrics for Table {
 }
 
 #[test]
-fn conditions_compare_what_they_measure() {
+fn comparisons_evaluate_against_the_metrics() {
     let table = Table(BTreeMap::from([
         ("isr(t/0)", 3),
         ("isr(t/1)", 2),
@@ -44,19 +44,19 @@ fn conditions_compare_what_they_measure() {
         ("done(cut)", Some(true)),
         ("done(cut) == false", Some(false)),
     ] {
-        check(text, &table, expected);
+        assert_evaluates(text, &table, expected);
     }
 }
 
-/// The condition's truth; it must also come back from its text.
-fn check(text: &str, metrics: &dyn Metrics, expected: Option<bool>) {
+/// Asserts the condition's result, and that it round-trips through its text.
+fn assert_evaluates(text: &str, metrics: &dyn Metrics, expected: Option<bool>) {
     let condition = Condition::parse(text).unwrap_or_else(|problem| panic!("{text}: {problem:?}"));
     assert_eq!(condition.holds(metrics), expected, "{text}");
-    assert_eq!(Condition::parse(&condition.to_string()), Ok(condition), "{text} comes back from its text");
+    assert_eq!(Condition::parse(&condition.to_string()), Ok(condition), "{text} round-trips through its text");
 }
 
 #[test]
-fn conditions_are_joined_by_words_and_parentheses() {
+fn boolean_operators_follow_precedence_and_three_valued_logic() {
     let table = Table(BTreeMap::from([("isr(t/0)", 3), ("lag(mail)", 5), ("sessions", 3)]));
     let (yes, no, open) = ("isr(t/0) == 3", "lag(mail) == 0", "hw(t/0) > 0");
     for (text, expected) in [
@@ -70,7 +70,7 @@ fn conditions_are_joined_by_words_and_parentheses() {
         (format!("not ({yes} and {no})"), Some(true)),
         (format!("({yes})and({yes})"), Some(true)),
         (format!("(({yes} or {no}) and {yes}) or {open}"), Some(true)),
-        // What is unknown leaves the whole open, unless the rest decides.
+        // An unknown operand makes the result unknown, unless the other operand decides it.
         (open.to_owned(), None),
         (format!("not {open}"), None),
         (format!("{yes} and {open}"), None),
@@ -78,12 +78,12 @@ fn conditions_are_joined_by_words_and_parentheses() {
         (format!("{yes} or {open}"), Some(true)),
         (format!("{no} or {open}"), None),
     ] {
-        check(&text, &table, expected);
+        assert_evaluates(&text, &table, expected);
     }
 }
 
 #[test]
-fn a_joined_condition_reads_as_it_was_written() {
+fn a_compound_condition_prints_as_it_was_written() {
     for text in [
         "isr(t/0) == 3 and lag(mail) == 0 or blocked(t) > 30s",
         "isr(t/0) == 3 and (lag(mail) == 0 or not (sessions < 3 and in-sync(t) == 1))",
@@ -95,7 +95,7 @@ fn a_joined_condition_reads_as_it_was_written() {
 }
 
 #[test]
-fn a_condition_tells_which_of_its_parts_is_true() {
+fn truths_reports_the_result_of_each_comparison() {
     let table = Table(BTreeMap::from([("isr(t/0)", 3), ("lag(mail)", 5)]));
     let condition = Condition::parse("isr(t/0) == 3 and not (lag(mail) == 0 or hw(t/0) > 0)").expect("a condition");
     let truths: Vec<(String, Option<bool>)> =
@@ -125,12 +125,12 @@ fn a_mark_is_true_once_it_was_reached_and_errors_are_counted_by_name() {
         ("in-sync()", Some(true)),
         ("in-sync", Some(true)),
     ] {
-        check(text, &table, expected);
+        assert_evaluates(text, &table, expected);
     }
 }
 
 #[test]
-fn what_is_no_condition_says_what_to_write() {
+fn an_invalid_condition_is_rejected_with_help() {
     for (text, message, help) in [
         ("isr(t/0) == 3 && sessions == 3", "`&&` means nothing in a condition", "write `and`"),
         ("!done(cut)", "`!` means nothing in a condition", "write `not`"),

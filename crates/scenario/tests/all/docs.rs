@@ -26,7 +26,7 @@ fn code(text: &str) -> String {
     format!("`{}`", text.replace('|', "\\|"))
 }
 
-/// The table that stands between `<!-- NAME -->` and `<!-- end -->`.
+/// Generates the table between `<!-- NAME -->` and `<!-- end -->`.
 fn listed(name: &str) -> String {
     let parameters = |form: &scenario::FaultForm| {
         let name = |it: &scenario::Parameter| if it.required { code(it.name) } else { format!("[{}]", code(it.name)) };
@@ -34,10 +34,10 @@ fn listed(name: &str) -> String {
     };
     match name {
         "faults" => {
-            let built = scenario::FAULTS.iter();
+            let forms = scenario::FAULTS.iter();
             let row =
                 |form: &scenario::FaultForm| format!("{} | {} | {}", code(form.name), parameters(form), form.meaning);
-            table("kind | parameters | what happens", built.map(row))
+            table("kind | parameters | what happens", forms.map(row))
         }
         "selectors" => {
             let row = |it: &scenario::SelectorForm| format!("{} | {}", code(it.form), it.meaning);
@@ -48,7 +48,7 @@ fn listed(name: &str) -> String {
             table("example | what is compared", scenario::FUNCTIONS.iter().map(row))
         }
         "limits" => {
-            table("what | limit", scenario::limits::table().iter().map(|(what, limit)| format!("{what} | {limit}")))
+            table("what | limit", scenario::limits::table().iter().map(|(label, limit)| format!("{label} | {limit}")))
         }
         "marks" => {
             let row = |it: &scenario::Mark| format!("{} | {}", code(it.slug), it.meaning);
@@ -118,7 +118,7 @@ fn the_glossary_and_the_page_of_oracles_match_the_catalogues() {
 }
 
 #[test]
-fn the_page_lists_every_table_and_key_of_the_grammar_and_nothing_else() {
+fn the_scenario_page_lists_exactly_the_tables_and_keys_of_the_grammar() {
     let text = assert_current("scenario.md");
     let names: Vec<&str> = blocks(&text).into_iter().map(|(name, _)| name).collect();
     for table in scenario::TABLES.iter() {
@@ -131,7 +131,7 @@ fn the_page_lists_every_table_and_key_of_the_grammar_and_nothing_else() {
 }
 
 #[test]
-fn every_whole_scenario_on_the_page_can_be_run() {
+fn every_complete_scenario_in_the_docs_resolves_without_warnings() {
     let text = read("scenario.md");
     let examples: Vec<&str> = text.split("```toml\n").skip(1).filter_map(|block| block.split("```").next()).collect();
     let whole: Vec<&&str> = examples.iter().filter(|example| example.contains("schema = 1")).collect();

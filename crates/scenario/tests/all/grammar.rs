@@ -1,4 +1,4 @@
-//! The whole grammar, read and checked.
+//! Validation of a scenario that uses the whole grammar.
 
 use odradek_scenario::{Diagnostic, Scenario};
 
@@ -110,17 +110,17 @@ set = {}
 "#;
 
 #[test]
-fn what_the_whole_grammar_has_is_read_and_only_what_is_not_built_is_refused() {
-    let error = Scenario::parse("f.toml", WHOLE).expect_err("parts of it are not built");
+fn the_whole_grammar_parses_except_for_an_unsupported_setting() {
+    let error = Scenario::parse("f.toml", WHOLE).expect_err("one setting is unsupported");
     let messages: Vec<&str> = error.diagnostics.iter().map(|diagnostic| diagnostic.message.as_str()).collect();
     let expected = ["consumer setting `group.protocol` is not supported yet"];
     assert_eq!(messages, expected, "{error}");
 }
 
-/// After a change to a part that is not built, the error must be among those reported.
-fn check(old: &str, new: &str, expected: &str) {
-    assert_eq!(WHOLE.matches(old).count(), 1, "`{old}` stands once");
-    let error = Scenario::parse("f.toml", &WHOLE.replace(old, new)).expect_err("it is wrong");
+/// Replaces `old` with `new`, and asserts that `expected` is among the errors.
+fn assert_has_error(old: &str, new: &str, expected: &str) {
+    assert_eq!(WHOLE.matches(old).count(), 1, "`{old}` occurs once");
+    let error = Scenario::parse("f.toml", &WHOLE.replace(old, new)).expect_err("the scenario is invalid");
     let brief = |diagnostic: &Diagnostic| match &diagnostic.suggestion {
         Some(help) => format!("{} [{help}]", diagnostic.message),
         None => diagnostic.message.clone(),
@@ -130,24 +130,32 @@ fn check(old: &str, new: &str, expected: &str) {
 }
 
 #[test]
-fn what_is_not_built_is_checked_nevertheless() {
-    check("\"1..4\"", "\"4..1\"", "`4..1` is not a range such as `1..4` (both ends included)");
-    check("\"exp(2s)\"", "\"norm(2s)\"", "`norm(2s)` is not a distribution [write `exp(2s)` or `2s`]");
-    check("power-loss = 2", "powerloss = 2", "unknown name `powerloss` [did you mean `power-loss`?]");
-    check("brokers = 1, zookeepers = 1", "broker = 1", "unknown name `broker` [did you mean `brokers`?]");
-    check("to = \"invoices\"", "to = \"invoice\"", "unknown topic `invoice` [did you mean `invoices`?]");
-    check(
+fn an_unsupported_setting_does_not_hide_other_errors() {
+    assert_has_error("\"1..4\"", "\"4..1\"", "`4..1` is not a range such as `1..4` (both ends included)");
+    assert_has_error("\"exp(2s)\"", "\"norm(2s)\"", "`norm(2s)` is not a distribution [write `exp(2s)` or `2s`]");
+    assert_has_error("power-loss = 2", "powerloss = 2", "unknown name `powerloss` [did you mean `power-loss`?]");
+    assert_has_error("brokers = 1, zookeepers = 1", "broker = 1", "unknown name `broker` [did you mean `brokers`?]");
+    assert_has_error("to = \"invoices\"", "to = \"invoice\"", "unknown topic `invoice` [did you mean `invoices`?]");
+    assert_has_error(
         "\"after-processing\"",
         "\"afterprocessing\"",
-        "unknown way to commit `afterprocessing` [did you mean `after-processing`?]",
+        "unknown commit mode `afterprocessing` [did you mean `after-processing`?]",
     );
-    check("group-coordinator(mail)", "group-coordinator(mial)", "unknown consumer group `mial` [did you mean `mail`?]");
-    check("generations(mail)", "generations(maill)", "unknown consumer group `maill` [did you mean `mail`?]");
-    check(
+    assert_has_error(
+        "group-coordinator(mail)",
+        "group-coordinator(mial)",
+        "unknown consumer group `mial` [did you mean `mail`?]",
+    );
+    assert_has_error(
+        "generations(mail)",
+        "generations(maill)",
+        "unknown consumer group `maill` [did you mean `mail`?]",
+    );
+    assert_has_error(
         "[[reseed]]\nat = \"10s\"",
         "[[reseed]]\nat = \"99s\"",
         "99s is past the end of chaos, which lasts 60s [times count from the start of chaos]",
     );
-    check("en = \"Only", "de = \"Nur", "a note has at least an English text: `en`");
-    check("group = \"billing\"\n", "", "`group` is missing in [[processor]] (a text)");
+    assert_has_error("en = \"Only", "de = \"Nur", "a note needs an English text: `en`");
+    assert_has_error("group = \"billing\"\n", "", "`group` is missing in [[processor]] (a text)");
 }

@@ -57,7 +57,7 @@ fn a_version_without_quotes_is_accepted() {
 }
 
 #[test]
-fn a_near_miss_gets_the_name_that_was_meant() {
+fn a_misspelt_node_or_fault_kind_gets_a_suggestion() {
     assert_refused(&case("broker1"), &[], "did you mean `broker-1`?");
     for (node, help) in
         [("Broker_2", "`broker-2`?"), ("zookeeper-3", "`zk-3`?"), ("p0", "`p-0`?"), ("broker7", "to `broker-3`")]

@@ -1,4 +1,4 @@
-//! Whatever the text, reading never panics; whatever is read comes back from its plan.
+//! Property tests: parsing never panics, and every parsed scenario round-trips through its plan.
 
 use odradek_scenario::{Condition, Duration, Options, Plan, Rate, Scenario, Selector, Size, explain, template};
 use proptest::prelude::*;
@@ -210,7 +210,7 @@ set = { "topic.orders.config.flush.messages" = 2, "producer.template.config.acks
 "#;
 
 #[test]
-fn every_part_of_the_grammar_comes_back_from_a_plan() {
+fn every_part_of_the_grammar_round_trips_through_a_plan() {
     let scenario = Scenario::parse("f.toml", EVERYTHING).unwrap_or_else(|error| panic!("{error}"));
     let plan = scenario.resolve(3, Some(4)).expect("small seeds");
     let written = plan.to_toml();
@@ -248,7 +248,8 @@ fn every_part_of_the_grammar_comes_back_from_a_plan() {
 
 #[test]
 fn a_plan_is_a_scenario_that_resolves_to_itself() {
-    let plan = Scenario::parse("f.toml", EVERYTHING).expect("it is good").resolve(3, None).expect("a small seed");
+    let plan =
+        Scenario::parse("f.toml", EVERYTHING).expect("the scenario is valid").resolve(3, None).expect("a small seed");
     let pinned = Scenario::parse("plan.toml", &plan.to_toml()).expect("a plan is a scenario");
     assert!(pinned.is_plan());
     let again = pinned.resolve(pinned.seed.expect("it is a plan"), pinned.schedule_seed).expect("the same seeds");
@@ -256,17 +257,18 @@ fn a_plan_is_a_scenario_that_resolves_to_itself() {
 }
 
 #[test]
-fn a_control_run_of_a_plan_is_that_of_its_scenario() {
+fn a_plan_and_its_scenario_have_the_same_control_run() {
     let options = Options { without_flaws: true, ..Options::default() };
-    let scenario = Scenario::parse_with("f.toml", EVERYTHING, &options).expect("it is good");
-    let flawed = Scenario::parse("f.toml", EVERYTHING).expect("it is good").resolve(3, None).expect("a small seed");
-    let plan = Plan::parse_with("plan.toml", &flawed.to_toml(), &options).expect("it is good");
+    let scenario = Scenario::parse_with("f.toml", EVERYTHING, &options).expect("the scenario is valid");
+    let flawed =
+        Scenario::parse("f.toml", EVERYTHING).expect("the scenario is valid").resolve(3, None).expect("a small seed");
+    let plan = Plan::parse_with("plan.toml", &flawed.to_toml(), &options).expect("the scenario is valid");
     assert_eq!(scenario.resolve(3, None).expect("a small seed"), plan);
     assert_eq!(plan.topics[0].config.integer("flush.messages"), 2, "quoted and dotted names are the same setting");
     assert_eq!(plan.cluster.rack(2), Some("c"));
 }
 
-/// Reads everything that reads text; only that it returns matters.
+/// Passes `text` to every parser, to check that none panics.
 fn read_all(text: &str) {
     let _ = Scenario::parse("f.toml", text).map_err(|error| error.to_string());
     let _ = Duration::parse(text).map(|it| it.to_string());
@@ -325,7 +327,7 @@ proptest! {
     }
 
     #[test]
-    fn lines_may_be_dropped_and_swapped(first in 0usize..200, second in 0usize..200) {
+    fn dropping_or_swapping_lines_never_panics(first in 0usize..200, second in 0usize..200) {
         let mut lines: Vec<&str> = EVERYTHING.lines().collect();
         let (first, second) = (first % lines.len(), second % lines.len());
         lines.swap(first, second);
@@ -335,13 +337,13 @@ proptest! {
     }
 
     #[test]
-    fn durations_come_back_from_their_text(nanos in any::<u64>()) {
+    fn durations_round_trip_through_their_text(nanos in any::<u64>()) {
         let duration = Duration::from_nanos(nanos);
         prop_assert_eq!(Duration::parse(&duration.to_string()), Ok(duration));
     }
 
     #[test]
-    fn any_name_makes_a_template_that_never_panics(name in "\\PC{0,20}") {
+    fn parsing_the_template_never_panics_for_any_name(name in "\\PC{0,20}") {
         let _ = Scenario::parse("f.toml", &template(&name)).map_err(|error| error.to_string());
     }
 }

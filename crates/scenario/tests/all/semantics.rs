@@ -1,4 +1,4 @@
-//! What the parts of a scenario mean: quantities, selectors, settings, records, catalogues.
+//! The semantics of quantities, selectors, settings, records and catalogues.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use odradek_scenario::{
 };
 
 #[test]
-fn quantities_are_exact() {
+fn quantities_parse_and_print_exactly() {
     let nanos = |text: &str| Duration::parse(text).expect("a duration").nanos();
     assert_eq!(nanos("10s"), 10_000_000_000);
     assert_eq!(nanos("1.5ms"), 1_500_000);
@@ -63,28 +63,28 @@ fn names(names: &[&str]) -> Vec<String> {
     names.iter().map(|name| name.to_string()).collect()
 }
 
-/// Resolves with draws that always take the first, which drops the first candidates.
-fn check_selector(text: &str, from: &[&str], expected: &[&str]) {
+/// Resolves with a draw that always returns 0, which drops the first candidates.
+fn assert_resolves(text: &str, from: &[&str], expected: &[&str]) {
     let selector = Selector::parse(text).expect("a selector");
     let found = selector.resolve(&View, &mut |_: usize| 0, &names(from));
     assert_eq!(found, names(expected), "{text}");
-    assert_eq!(Selector::parse(&selector.to_string()), Ok(selector), "{text} comes back from its text");
+    assert_eq!(Selector::parse(&selector.to_string()), Ok(selector), "{text} round-trips through its text");
 }
 
 #[test]
 fn selectors_resolve_to_the_nodes_they_name() {
-    check_selector("broker-1", &[], &["broker-1"]);
-    check_selector("leader(t/0)", &[], &["broker-2"]);
-    check_selector("leader(t/1)", &[], &[]);
-    check_selector("follower(t/0)", &[], &["broker-1"]);
-    check_selector("all(follower(t/0))", &[], &["broker-3", "broker-1"]);
-    check_selector("other(brokers)", &["broker-2"], &["broker-1", "broker-3"]);
-    check_selector("any(other(brokers))", &["broker-3"], &["broker-2"]);
-    check_selector("minority(zookeepers)", &[], &["zk-4"]);
-    check_selector("majority(zookeepers)", &[], &["zk-2", "zk-3", "zk-4"]);
-    check_selector("minority(brokers)", &[], &["broker-3"]);
-    check_selector("majority(zk-leader)", &[], &[]);
-    check_selector(" controller ", &[], &["broker-3"]);
+    assert_resolves("broker-1", &[], &["broker-1"]);
+    assert_resolves("leader(t/0)", &[], &["broker-2"]);
+    assert_resolves("leader(t/1)", &[], &[]);
+    assert_resolves("follower(t/0)", &[], &["broker-1"]);
+    assert_resolves("all(follower(t/0))", &[], &["broker-3", "broker-1"]);
+    assert_resolves("other(brokers)", &["broker-2"], &["broker-1", "broker-3"]);
+    assert_resolves("any(other(brokers))", &["broker-3"], &["broker-2"]);
+    assert_resolves("minority(zookeepers)", &[], &["zk-4"]);
+    assert_resolves("majority(zookeepers)", &[], &["zk-2", "zk-3", "zk-4"]);
+    assert_resolves("minority(brokers)", &[], &["broker-3"]);
+    assert_resolves("majority(zk-leader)", &[], &[]);
+    assert_resolves(" controller ", &[], &["broker-3"]);
     let both = Selector::List(vec![Selector::Controller, Selector::Group("brokers".into())]);
     let found = both.resolve(&View, &mut |_: usize| 0, &[]);
     assert_eq!(found, names(&["broker-3", "broker-1", "broker-2"]), "a list has no duplicates");
@@ -117,7 +117,7 @@ fn settings_that_are_not_given_have_kafkas_defaults() {
 }
 
 #[test]
-fn every_default_fits_its_own_setting_and_no_name_is_a_prefix_of_another() {
+fn every_default_is_valid_and_no_setting_name_is_a_prefix_of_another() {
     let all: Vec<_> = scenario::settings().collect();
     for setting in &all {
         match setting.default.value() {
@@ -130,7 +130,7 @@ fn every_default_fits_its_own_setting_and_no_name_is_a_prefix_of_another() {
         });
         assert!(clash.is_none(), "{} could not be a dotted key beside {clash:?}", setting.name);
         let same = all.iter().filter(|other| other.scope == setting.scope && other.name == setting.name).count();
-        assert_eq!(same, 1, "{} stands once", setting.name);
+        assert_eq!(same, 1, "{} occurs once", setting.name);
         assert!(setting.meaning.ends_with('.'), "{} is explained", setting.name);
     }
 }
@@ -161,7 +161,7 @@ fn plan(change: impl Fn(String) -> String) -> Plan {
 }
 
 #[test]
-fn a_plan_names_its_nodes() {
+fn a_plan_lists_brokers_then_controllers_then_clients() {
     let plan = plan(|text| text.replace("keys   = 16", "count = 2"));
     let nodes = "broker-1 broker-2 broker-3 controller-1 controller-2 controller-3 order-service-0 order-service-1 mail-service-0";
     assert_eq!(plan.nodes(), names(&nodes.split(' ').collect::<Vec<_>>()));
@@ -171,7 +171,7 @@ fn a_plan_names_its_nodes() {
 
 #[test]
 fn the_schedule_seed_follows_the_seed_unless_it_is_given() {
-    let scenario = Scenario::parse("t.toml", &template("t")).expect("it is good");
+    let scenario = Scenario::parse("t.toml", &template("t")).expect("the scenario is valid");
     let of = |seed, schedule| scenario.resolve(seed, schedule).expect("small seeds").schedule_seed;
     assert_eq!(of(1, None), of(1, None));
     assert_ne!(of(1, None), of(2, None));
@@ -202,7 +202,7 @@ fn a_record_depends_on_seed_client_and_number_only() {
 }
 
 #[test]
-fn idempotence_yields_to_what_conflicts_with_it() {
+fn conflicting_settings_disable_default_idempotence() {
     let idempotent = |config: &str| {
         let plan = plan(|text| text.replace("config = { acks = \"all\" }", &format!("config = {{ {config} }}")));
         plan.producers[0].idempotent()
@@ -213,7 +213,7 @@ fn idempotence_yields_to_what_conflicts_with_it() {
 }
 
 #[test]
-fn every_flaw_of_the_catalogue_is_there() {
+fn flaws_have_all_numbers_unique_names_and_known_oracles() {
     let numbers: BTreeSet<u32> = scenario::FLAWS.iter().map(|flaw| flaw.number).collect();
     assert_eq!(numbers, (0..=77).collect(), "0 is ours, the canary");
     let names: BTreeSet<&str> = scenario::FLAWS.iter().map(|flaw| flaw.name).collect();
@@ -227,7 +227,7 @@ fn every_flaw_of_the_catalogue_is_there() {
 }
 
 #[test]
-fn everything_is_explained() {
+fn every_word_in_the_index_has_an_explanation() {
     let explained = |word: &str| explain(word).unwrap_or_else(|| panic!("{word} is not explained"));
     for line in scenario::explain_index().lines().filter(|line| line.starts_with("  ")) {
         for word in line.trim().split(", ") {
@@ -247,7 +247,7 @@ fn everything_is_explained() {
         ("cluster", "zookeepers = 3"),
         ("topic", "a key of [[producer]]"),
         ("topic", "[[topic]]: a table"),
-        ("gap", "rolling-restart  How long between the return"),
+        ("gap", "rolling-restart  The time from the start of one node"),
         ("controllers", "instead of a ZooKeeper ensemble"),
         ("NOT_ENOUGH_REPLICAS", "smaller than min.insync.replicas"),
         ("conditions", "`and`, `or`, `not` and parentheses"),
@@ -259,7 +259,7 @@ fn everything_is_explained() {
 }
 
 #[test]
-fn every_key_that_is_explained_is_read() {
+fn every_documented_key_is_known_to_the_reader() {
     let fault = "[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     let processor = "[[topic]]\nname = \"invoices\"\n[[processor]]\nname = \"billing\"\ngroup = \"billing\"\nfrom = [\"orders\"]\n\
                      to = \"invoices\"\n";
@@ -278,7 +278,7 @@ fn every_key_that_is_explained_is_read() {
         };
         let path = match key.table {
             "" => key.name.to_owned(),
-            // What is inside others is written as a whole.
+            // Nested tables are set as a whole.
             "cluster.broker" => "cluster.broker".to_owned(),
             "phases.settle" => "phases.settle".to_owned(),
             table => format!("{table}.{element}{}", key.name),
@@ -290,7 +290,7 @@ fn every_key_that_is_explained_is_read() {
         };
         let options = scenario::Options { set: vec![format!("{path}={value}")], ..scenario::Options::default() };
         if let Err(error) = Scenario::parse_with("t", &text, &options) {
-            // Some exclude each other, or name what the template does not have.
+            // Some keys exclude each other, or refer to names that the template lacks.
             let error = error.to_string();
             assert!(
                 !error.contains("unknown key") && !error.contains("is a table") && !error.contains("has no [["),
@@ -301,7 +301,7 @@ fn every_key_that_is_explained_is_read() {
 }
 
 #[test]
-fn every_fault_kind_is_refused_or_built() {
+fn every_fault_kind_parses_with_its_required_parameters() {
     for form in scenario::FAULTS {
         let mut text = template("t");
         text.push_str(&format!("\n[[fault]]\nat = \"1s\"\nkind = \"{}\"\n", form.name));
@@ -343,11 +343,11 @@ fn every_fault_kind_is_refused_or_built() {
 }
 
 #[test]
-fn the_default_oracles_are_those_that_are_built() {
+fn the_default_oracles_are_the_implemented_ones() {
     let judged = |always: &str| plan(|text| text.replace("[\"default\"]", always)).expect.oracles();
-    let built: Vec<&str> =
+    let implemented: Vec<&str> =
         scenario::ORACLES.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug).collect();
-    assert_eq!(judged("[\"default\"]"), built);
+    assert_eq!(judged("[\"default\"]"), implemented);
     assert_eq!(judged("[\"lost-write\", \"log-shape\"]"), ["log-shape", "lost-write"]);
-    assert_eq!(judged("[\"default\", \"-liveness\"]").len(), built.len() - 1);
+    assert_eq!(judged("[\"default\", \"-liveness\"]").len(), implemented.len() - 1);
 }

@@ -1,4 +1,4 @@
-//! The scenarios in `scenarios/` and the template: they parse, resolve, and come back unchanged from their plans.
+//! The scenarios in `scenarios/` and the template parse, resolve and round-trip through their plans.
 
 use std::path::{Path, PathBuf};
 
@@ -36,7 +36,7 @@ fn parse(file: &str, text: &str, options: &Options) -> Scenario {
 }
 
 #[test]
-fn every_shipped_scenario_parses_and_comes_back_from_its_plan() {
+fn every_shipped_scenario_round_trips_through_its_plan() {
     for (file, text) in shipped() {
         let plan = parse(&file, &text, &Options::default()).resolve(7, None).expect("7 is a seed");
         let written = plan.to_toml();
@@ -47,7 +47,7 @@ fn every_shipped_scenario_parses_and_comes_back_from_its_plan() {
 }
 
 #[test]
-fn every_shipped_scenario_is_named_as_its_file_and_draws_no_warning() {
+fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
     for (file, text) in shipped() {
         let scenario = parse(&file, &text, &Options::default());
         let plan = scenario.resolve(0, None).expect("0 is a seed");
@@ -58,7 +58,7 @@ fn every_shipped_scenario_is_named_as_its_file_and_draws_no_warning() {
         }
         let stem = Path::new(&file).file_stem().expect("it has a name").to_string_lossy();
         assert_eq!(plan.name, stem, "{file}");
-        // Of a scenario with variants, only these are run.
+        // A scenario with variants is only run as one of them.
         if scenario.variants.is_empty() {
             let warnings: Vec<String> = plan.warnings().iter().map(ToString::to_string).collect();
             assert_eq!(warnings, [""; 0], "{file}");
@@ -86,7 +86,7 @@ fn every_hazard_and_flaw_has_a_control_run_that_expects_no_violation() {
 }
 
 #[test]
-fn the_template_is_a_scenario_of_the_name_given() {
+fn the_template_is_a_valid_scenario_with_the_given_name() {
     for name in ["mine", "a.b_c-1"] {
         let text = scenario::template(name);
         let plan = parse("new.toml", &text, &Options::default()).resolve(0, None).expect("0 is a seed");

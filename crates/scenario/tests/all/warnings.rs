@@ -1,4 +1,4 @@
-//! What is legal but probably not meant is said before the run, with the line to change.
+//! Legal but probably unintended input gets a warning before the run, with the line to change.
 
 use odradek_scenario::{Plan, Scenario, template};
 
@@ -14,10 +14,10 @@ fn plan_of(text: &str) -> Plan {
     scenario.resolve(1, None).expect("1 is a seed")
 }
 
-/// The only warning after a change, as `LINE: message`.
-fn check_warning(old: &str, new: &str, expected: &str) {
+/// Replaces `old` with `new`, and asserts that `expected` is the only warning.
+fn assert_warning(old: &str, new: &str, expected: &str) {
     let plan = plan(|text| {
-        assert_eq!(text.matches(old).count(), 1, "`{old}` stands once in the template");
+        assert_eq!(text.matches(old).count(), 1, "`{old}` occurs once in the template");
         text.replace(old, new)
     });
     let found: Vec<String> = plan.warnings().iter().map(|warning| warning.message.clone()).collect();
@@ -27,7 +27,7 @@ fn check_warning(old: &str, new: &str, expected: &str) {
 }
 
 #[test]
-fn a_kraft_clusters_timers_are_its_own() {
+fn warnings_for_a_kraft_cluster_use_kraft_timeouts() {
     let warned = |old: &str, new: &str| {
         let warnings = plan_of(&template("t").replace(old, new)).warnings();
         warnings.iter().map(|warning| warning.message.clone()).collect::<Vec<_>>()
@@ -41,41 +41,41 @@ fn a_kraft_clusters_timers_are_its_own() {
 }
 
 #[test]
-fn timers_that_make_a_fault_inert_draw_a_warning() {
+fn short_faults_and_ineffective_settings_get_a_warning() {
     let cut = |lasts: &str| {
         format!("kind = \"partition\"\nfrom = \"controller\"\nto = \"other(brokers)\"\nfor = \"{lasts}\"")
     };
-    check_warning(
+    assert_warning(
         "kind = \"isolate\"\nnode = \"controller\"\nfor  = \"20s\"",
         &cut("8s"),
         "partition lasts 8s, replica.lag.time.max.ms is 10s: the ISR will not shrink",
     );
-    check_warning(
+    assert_warning(
         "down = \"20s\"",
         "down = \"5s\"",
         "crash lasts 5s, zookeeper.session.timeout.ms is 6s: the broker's registration does not expire meanwhile",
     );
-    check_warning(
+    assert_warning(
         "for  = \"20s\"",
         "for  = \"5s\"",
         "isolate lasts 5s, zookeeper.session.timeout.ms is 6s: no leader will change",
     );
-    check_warning(
+    assert_warning(
         "at   = \"5s\"",
         "at   = \"58s\"",
         "crash lasts until settle, 2s, zookeeper.session.timeout.ms is 6s: the broker's registration does not expire meanwhile",
     );
-    check_warning("zookeepers = 3  ", "zookeepers = 4  ", "4 zookeepers tolerate no more failures than 3");
-    check_warning("\"6s\" }", "\"5s\" }", "zookeeper.session.timeout.ms is 5s, but the ensemble makes it 6s");
-    check_warning(
+    assert_warning("zookeepers = 3  ", "zookeepers = 4  ", "4 zookeepers tolerate no more failures than 3");
+    assert_warning("\"6s\" }", "\"5s\" }", "zookeeper.session.timeout.ms is 5s, but the ensemble clamps it to 6s");
+    assert_warning(
         "min.insync.replicas = 2",
         "min.insync.replicas = 4",
         "min.insync.replicas 4 is above replication 3: brokers of Kafka 3.6 refuse every write with acks=all",
     );
-    check_warning(
+    assert_warning(
         "acks = \"all\"",
         "acks = 1",
-        "min.insync.replicas of `orders` does not bind `order-service`, which has acks=1",
+        "min.insync.replicas of `orders` does not apply to `order-service`, which has acks=1",
     );
 }
 
@@ -104,9 +104,9 @@ chaos = "150s"
 "#;
 
 /// The warnings of the group's scenario after these changes, as `LINE: message [help]`.
-fn of_group(changes: &[(&str, &str)]) -> Vec<String> {
+fn group_warnings(changes: &[(&str, &str)]) -> Vec<String> {
     let text = changes.iter().fold(GROUP.to_owned(), |text, (old, new)| {
-        assert_eq!(text.matches(old).count(), 1, "`{old}` stands once");
+        assert_eq!(text.matches(old).count(), 1, "`{old}` occurs once");
         text.replace(old, new)
     });
     let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
@@ -119,69 +119,73 @@ fn of_group(changes: &[(&str, &str)]) -> Vec<String> {
 }
 
 #[test]
-fn a_group_that_cannot_work_is_named_with_the_line_to_change() {
-    assert_eq!(of_group(&[]), [""; 0]);
-    let found = of_group(&[("offsets.topic.replication.factor = 1, ", "")]);
+fn a_group_that_cannot_work_gets_a_warning_at_the_line_to_change() {
+    assert_eq!(group_warnings(&[]), [""; 0]);
+    let found = group_warnings(&[("offsets.topic.replication.factor = 1, ", "")]);
     let expected = "7: offsets.topic.replication.factor is 3 by default, and there is 1 broker: `__consumer_offsets` cannot be \
-                    created, so no consumer group gets anything [write offsets.topic.replication.factor = 1 in this `config`]";
+                    created, so no consumer group can consume [write offsets.topic.replication.factor = 1 in this `config`]";
     assert_eq!(found, [expected]);
-    let found = of_group(&[("session.timeout.ms = \"10s\"", "session.timeout.ms = \"5s\"")]);
-    let expected = "20: session.timeout.ms of `worker` is 5s, and brokers take 6s to 1800s: they refuse it as a member [raise it, or \
+    let found = group_warnings(&[("session.timeout.ms = \"10s\"", "session.timeout.ms = \"5s\"")]);
+    let expected = "20: session.timeout.ms of `worker` is 5s, and brokers accept 6s to 1800s: the consumer cannot join its group [raise it, or \
                     set group.min.session.timeout.ms = \"5s\" in the `config` of [cluster]]";
     assert_eq!(found, [expected]);
     let named = ("session.timeout.ms", "group.instance.id = \"w\", session.timeout.ms");
-    let found = of_group(&[named, ("group = \"workers\"", "group = \"workers\"\ncount = 2")]);
+    let found = group_warnings(&[named, ("group = \"workers\"", "group = \"workers\"\ncount = 2")]);
     let expected = "21: 2 nodes of `worker` have the same group.instance.id: each that joins fences the one before [write \
                     group.instance.id = \"w-{node}\"]";
     assert_eq!(found, [expected]);
-    let found = of_group(&[("group = \"workers\"", "group = \"workers\"\nprocess = \"1s\"")]);
+    let found = group_warnings(&[("group = \"workers\"", "group = \"workers\"\nprocess = \"1s\"")]);
     let expected = "21: a full poll of 500 records takes `worker` 500s, and max.poll.interval.ms is 300s: the group gives its \
                     partitions away while it works [write max.poll.records = 300 or less, or raise max.poll.interval.ms]";
     assert_eq!(found, [expected]);
 }
 
 #[test]
-fn a_topic_that_its_reader_creates_before_the_fault_does_is_named() {
+fn auto_creation_before_a_create_topic_fault_gets_a_warning() {
     let fault = "at = \"1s\"\nkind = \"create-topic\"\ntopic = \"events\"";
     let fault = ("chaos = \"150s\"", format!("chaos = \"150s\"\n[[fault]]\n{fault}"));
     let expected = "25: `worker` subscribes to `events`, and so creates it earlier, without its settings [write \
                     auto.create.topics.enable = false in the `config` of [cluster]]";
-    assert_eq!(of_group(&[(fault.0, &fault.1)]), [expected]);
+    assert_eq!(group_warnings(&[(fault.0, &fault.1)]), [expected]);
     let off = (
         "offsets.topic.replication.factor = 1",
         "auto.create.topics.enable = false, offsets.topic.replication.factor = 1",
     );
-    assert_eq!(of_group(&[(fault.0, &fault.1), off]), [""; 0]);
+    assert_eq!(group_warnings(&[(fault.0, &fault.1), off]), [""; 0]);
 }
 
 #[test]
-fn a_record_that_no_one_takes_is_named() {
-    let found = of_group(&[("value = \"100B\"", "value = \"2MiB\"")]);
+fn an_oversized_record_gets_a_warning() {
+    let found = group_warnings(&[("value = \"100B\"", "value = \"2MiB\"")]);
     assert_eq!(found, ["15: max.request.size is 1MiB: every record of `app` fails, since its value has 2MiB"]);
 }
 
 #[test]
-fn a_reader_that_is_away_for_longer_than_something_is_kept_is_named() {
-    let away = |down: &str| {
+fn a_consumer_outage_longer_than_retention_gets_a_warning() {
+    let outage = |down: &str| {
         let fault = format!("at = \"1s\"\nkind = \"kill-client\"\nnode = \"worker\"\ndown = \"{down}\"");
         format!("chaos = \"150s\"\n[[fault]]\n{fault}")
     };
-    let found = of_group(&[("chaos = \"150s\"", &away("80s"))]);
+    let found = group_warnings(&[("chaos = \"150s\"", &outage("80s"))]);
     let expected = "10: `events` keeps records for 20s, and kill-client-1 keeps `worker` away for 80s: it never gets what is deleted \
                     meanwhile [keep them for longer than 80s]";
     assert_eq!(found, [expected]);
-    assert_eq!(of_group(&[("chaos = \"150s\"", &away("25s"))]), [""; 0], "the segment is not deleted that soon");
+    assert_eq!(
+        group_warnings(&[("chaos = \"150s\"", &outage("25s"))]),
+        [""; 0],
+        "the segment is not deleted that soon"
+    );
     let short = "offsets.retention.minutes = 1, offsets.retention.check.interval.ms = \"5s\", offsets.topic";
     let kept = ("retention.ms = \"20s\"", "retention.ms = \"1h\"");
-    let found = of_group(&[("chaos = \"150s\"", &away("80s")), ("offsets.topic", short), kept]);
+    let found = group_warnings(&[("chaos = \"150s\"", &outage("80s")), ("offsets.topic", short), kept]);
     let expected = "7: offsets of an empty group are kept for 60s, and kill-client-1 keeps all of `workers` away for 80s: it reads \
                     everything again (auto.offset.reset=earliest) [keep them for longer than 80s]";
     assert_eq!(found, [expected]);
 }
 
 #[test]
-fn a_rolling_restart_that_chaos_cuts_short_is_named() {
+fn a_rolling_restart_that_outlasts_chaos_gets_a_warning() {
     let fault = "at = \"120s\"\nkind = \"rolling-restart\"\nnodes = \"brokers\"\ndown = \"40s\"";
-    let found = of_group(&[("chaos = \"150s\"", &format!("chaos = \"150s\"\n[[fault]]\n{fault}"))]);
+    let found = group_warnings(&[("chaos = \"150s\"", &format!("chaos = \"150s\"\n[[fault]]\n{fault}"))]);
     assert_eq!(found, ["25: rolling-restart takes 45s in all, and settle begins after 30s: not every node restarts"]);
 }

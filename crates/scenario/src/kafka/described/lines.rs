@@ -3,7 +3,8 @@
 
 use sorted::Map;
 
-/// The labels of `kafka-topics --describe`, in lower case. "Adding Replicas" and "Removing Replicas" go by their first word.
+/// The labels of `kafka-topics --describe`, in lower case. "Adding Replicas" and "Removing Replicas" are listed by
+/// their first word.
 const LABELS: [&str; 17] = [
     "topic",
     "topicid",
@@ -27,13 +28,13 @@ const LABELS: [&str; 17] = [
 /// The summary of a topic, one of its partitions, or some of its settings.
 #[derive(PartialEq, Eq, Debug)]
 pub(super) struct Record {
-    /// The line on which it begins, from 1.
+    /// The line on which the record begins, from 1.
     pub(super) line: usize,
     /// The values by their labels in lower case.
     pub(super) fields: Map<String, String>,
 }
 
-/// The records of a text, and the numbers of the lines that are not understood.
+/// Returns the records of a text, and the numbers of the lines that could not be parsed.
 pub(super) fn records(text: &str) -> (Vec<Record>, Vec<usize>) {
     let (mut records, mut skipped): (Vec<Record>, Vec<usize>) = (Vec::new(), Vec::new());
     let mut table = Table::None;
@@ -78,7 +79,7 @@ fn record_start(line: &str) -> Option<usize> {
     lower.match_indices("topic:").map(|(start, _)| start).find(is_word)
 }
 
-/// Whether a line can be the rest of the one before: it has at most one word before its first label, or settings alone.
+/// Whether a line can continue the previous one: it has at most one word before its first label, or only settings.
 fn continues(line: &str) -> bool {
     let words: Vec<&str> =
         line.split_whitespace().take_while(|word| !word.contains(':') && !is_first_word(word)).collect();
@@ -97,13 +98,13 @@ fn starts_with_label(line: &str) -> bool {
         || word.split_once(':').is_some_and(|(label, _)| LABELS.contains(&label.to_ascii_lowercase().as_str()))
 }
 
-/// Whether a label of two words begins with this one.
+/// Whether `word` begins a two-word label.
 fn is_first_word(word: &str) -> bool {
     word.eq_ignore_ascii_case("adding") || word.eq_ignore_ascii_case("removing")
 }
 
-/// The text behind each label, such as `Partition: 0`. Tabs between them may have become spaces on their way, and before Kafka 2.4 there
-/// was no space after the colon.
+/// The value after each label, as in `Partition: 0`. Tabs between fields may have been replaced by spaces, and before
+/// Kafka 2.4 there was no space after the colon.
 fn fields(line: &str) -> Map<String, String> {
     let is_label = |label: &str| {
         let is_new =
@@ -123,7 +124,7 @@ fn fields(line: &str) -> Map<String, String> {
             label = name.to_ascii_lowercase();
         }
         let value = fields.entry(label.clone()).or_default();
-        // Two ids with a space between must not become one.
+        // Keep the space, so that two ids do not merge into one.
         value.push_str(if value.is_empty() || label == "configs" { "" } else { " " });
         value.push_str(labelled.map_or(word, |(_, rest)| rest));
     }
@@ -133,7 +134,7 @@ fn fields(line: &str) -> Map<String, String> {
 /// The table that the next row belongs to.
 enum Table {
     None,
-    /// With the labels of its columns.
+    /// A table of partitions, with the labels of its columns.
     Partitions(Vec<String>),
     Settings,
 }
@@ -145,7 +146,7 @@ enum Row {
 }
 
 impl Table {
-    /// Reads a row. `topic` is the one that was named last.
+    /// Parses a row. `topic` is the most recently named topic.
     fn row(&mut self, line: &str, topic: Option<String>) -> Row {
         let cells: Vec<&str> = line.strip_prefix('|').unwrap_or(line).split('|').map(str::trim).collect();
         let labels: Vec<String> = cells.iter().map(|cell| cell.to_ascii_lowercase()).collect();

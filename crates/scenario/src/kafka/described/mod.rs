@@ -1,4 +1,4 @@
-//! A scenario for a cluster that exists: its topics, as `kafka-topics --describe` prints them.
+//! Generates a scenario for an existing cluster from the output of `kafka-topics --describe`.
 
 mod lines;
 mod topics;
@@ -6,39 +6,39 @@ mod topics;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use self::topics::{Topic, nothing, read};
+use self::topics::{Topic, no_topics, read};
 use crate::model::is_internal;
 use crate::settings::Scope;
 use crate::write::{settings, text};
 use crate::{Config, OFFSETS_TOPIC, Problem, Scenario, Value, limits};
 
-/// Topics that get a producer and a consumer; the others are only there.
-const SERVED: usize = 8;
-/// The longest topic's name that its services are called by.
-const LONGEST: usize = 90;
+/// The maximum number of topics that get a producer and a consumer. The others stay idle.
+const MAX_SERVED_TOPICS: usize = 8;
+/// The longest topic name from which service names are derived.
+const MAX_STEM_LENGTH: usize = 90;
 
 /// A scenario with the topics that `kafka-topics --describe` printed, a service for some of them, and random faults.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DescribedCluster {
     /// The text of the scenario.
     pub scenario: String,
-    /// What the description lacks, and what was not taken from it. The scenario repeats these as comments.
+    /// Warnings about missing or ignored parts of the description. The scenario repeats them as comments.
     pub warnings: Vec<String>,
 }
 
 impl DescribedCluster {
-    /// Reads a description, for a scenario called `name`.
+    /// Parses a description and generates a scenario called `name`.
     ///
     /// # Errors
-    /// If there is no topic in `described`, a field cannot be read, a topic has a setting that Kafka would refuse, or the cluster is
-    /// beyond the limits of a scenario.
+    /// If `described` has no topic, a field cannot be parsed, a topic has a setting that Kafka would reject, or the
+    /// cluster exceeds the limits of a scenario.
     pub fn read(name: &str, described: &str) -> Result<DescribedCluster, Problem> {
         let mut warnings = Vec::new();
         let topics = read(described, &mut warnings)?;
         let scenario = write(name, &topics, &warnings)?;
         if let Err(error) = Scenario::parse(name, &scenario) {
             let first = &error.diagnostics[0];
-            let message = format!("this gives no valid scenario: {}", first.message);
+            let message = format!("the generated scenario is invalid: {}", first.message);
             return Err(Problem {
                 message,
                 help: (!first.source.is_empty()).then(|| format!("the line would be: {}", first.source)),
@@ -56,21 +56,21 @@ pub fn scenario_of(name: &str, described: &str) -> Result<String, Problem> {
     DescribedCluster::read(name, described).map(|cluster| cluster.scenario)
 }
 
-/// The replicas of each partition, by the scenario's ids in `places`; none if no partition is listed. Partitions that are not listed
-/// take the brokers in turn.
-fn assignment(topic: &Topic, places: &BTreeMap<u32, usize>) -> Option<Vec<Vec<usize>>> {
+/// The replicas of each partition, mapped through `scenario_ids`; `None` if no partition is listed. Unlisted partitions
+/// are assigned round-robin.
+fn assignment(topic: &Topic, scenario_ids: &BTreeMap<u32, usize>) -> Option<Vec<Vec<usize>>> {
     let replicas = |partition: u32| match topic.replicas.get(&partition) {
-        Some(ids) => ids.iter().map(|id| places[id]).collect(),
-        None => (0..topic.replication).map(|replica| (partition as usize + replica) % places.len() + 1).collect(),
+        Some(ids) => ids.iter().map(|id| scenario_ids[id]).collect(),
+        None => (0..topic.replication).map(|replica| (partition as usize + replica) % scenario_ids.len() + 1).collect(),
     };
     (!topic.replicas.is_empty()).then(|| (0..topic.partitions).map(replicas).collect())
 }
 
 fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> Result<String, Problem> {
     let brokers: BTreeSet<u32> = topics.values().flat_map(|topic| topic.replicas.values().flatten().copied()).collect();
-    let places: BTreeMap<u32, usize> = brokers.iter().copied().zip(1..).collect();
-    let most_replicas = topics.values().map(|topic| topic.replication).max().unwrap_or(1);
-    let count = brokers.len().max(most_replicas);
+    let scenario_ids: BTreeMap<u32, usize> = brokers.iter().copied().zip(1..).collect();
+    let max_replicas = topics.values().map(|topic| topic.replication).max().unwrap_or(1);
+    let count = brokers.len().max(max_replicas);
     if count > limits::NODES as usize {
         return Err(Problem::new(format!("the cluster has {count} brokers, and the limit is {}", limits::NODES)));
     }
@@ -80,7 +80,7 @@ fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> R
     }
     let own = || topics.iter().filter(|(name, _)| !is_internal(name));
     if own().next().is_none() {
-        return Err(nothing());
+        return Err(no_topics());
     }
 
     let mut out = String::from(HEAD);
@@ -92,9 +92,9 @@ fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> R
     }
     let _ = write!(out, "schema = 1\nname   = {}\n{INTENT}\n\n[cluster]\n", text(name));
     let _ = write!(out, "brokers     = {count}");
-    // Brokers are numbered from 1 here.
-    if places.iter().any(|(id, place)| usize::try_from(*id) != Ok(*place)) {
-        let named: Vec<String> = places.iter().map(|(id, place)| format!("broker-{place} is {id}")).collect();
+    // Scenarios number brokers from 1, so list the mapping if the ids differ.
+    if scenario_ids.iter().any(|(id, number)| usize::try_from(*id) != Ok(*number)) {
+        let named: Vec<String> = scenario_ids.iter().map(|(id, number)| format!("broker-{number} is {id}")).collect();
         let _ = write!(out, "    # {}", named.join(", "));
     }
     let _ = writeln!(out, "\ncontrollers = 3    # or zookeepers = 3");
@@ -102,7 +102,7 @@ fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> R
         let _ = writeln!(out, "config      = {}", settings(&config));
     }
     for (name, topic) in own().chain(topics.iter().filter(|(name, _)| is_internal(name))) {
-        let assignment = assignment(topic, &places);
+        let assignment = assignment(topic, &scenario_ids);
         let fewest = assignment.iter().flatten().map(Vec::len).min().unwrap_or(topic.replication);
         let _ = write!(out, "\n[[topic]]\nname        = {}\n", text(name));
         let _ = write!(out, "partitions  = {}\nreplication = {fewest}\n", topic.partitions);
@@ -113,18 +113,18 @@ fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> R
             let _ = writeln!(out, "config      = {}", settings(&topic.config));
         }
     }
-    // Those that tools keep for themselves come last.
+    // The topics of tools, such as Kafka Connect, come last.
     let mut served: Vec<&String> = own().map(|(name, _)| name).collect();
     served.sort_by_key(|name| name.starts_with('_') || name.starts_with("connect-"));
-    let idle = served.len().saturating_sub(SERVED);
+    let idle = served.len().saturating_sub(MAX_SERVED_TOPICS);
     if idle > 0 {
         let _ =
             write!(out, "\n# No one uses {idle} of these topics: services for those that matter to you belong here.\n");
     }
-    for (place, name) in (1..).zip(served.into_iter().take(SERVED)) {
+    for (number, name) in (1..).zip(served.into_iter().take(MAX_SERVED_TOPICS)) {
         let topic = text(name);
-        // Kafka allows longer names than a service may have.
-        let stem = if name.len() <= LONGEST { name.clone() } else { format!("topic{place}") };
+        // Kafka allows longer topic names than a service may have.
+        let stem = if name.len() <= MAX_STEM_LENGTH { name.clone() } else { format!("topic{number}") };
         let _ = write!(out, "\n[[producer]]\nname   = \"{stem}-writer\"\ntopic  = {topic}\n{PRODUCER}");
         let _ = write!(
             out,
@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_topic_on_the_move_is_where_it_was() {
+    fn a_partition_under_reassignment_keeps_its_original_replicas() {
         let moving = "Topic: a PartitionCount: 2 ReplicationFactor: 2\n Topic: a Partition: 0 Replicas: 1,2\n\
                       Topic: a Partition: 1 Replicas: 3,2,1 Isr: 2,1 Adding Replicas: 3 Removing Replicas: 1\n";
         let text = scenario_of("a", moving).expect("a topic");
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_topics_of_someones_own_is_refused() {
+    fn a_description_without_user_topics_is_rejected() {
         assert!(scenario_of("a", "").is_err());
         assert!(scenario_of("a", "Topic: __consumer_offsets\tPartitionCount: 1\tReplicationFactor: 1").is_err());
     }

@@ -12,7 +12,7 @@ use crate::{Config, Problem, Value, limits};
 /// A topic as it was described.
 pub(super) struct Topic {
     pub(super) partitions: u32,
-    /// As the summary states it, or else the most replicas of a partition.
+    /// The replication factor of the summary line, or the largest replica count if partitions are listed.
     pub(super) replication: usize,
     /// The brokers of the partitions that are listed.
     pub(super) replicas: BTreeMap<u32, Vec<u32>>,
@@ -22,18 +22,18 @@ pub(super) struct Topic {
     keeps_everything: bool,
 }
 
-/// Why a text without topics is refused.
-pub(super) fn nothing() -> Problem {
+/// The error for a description without topics.
+pub(super) fn no_topics() -> Problem {
     Problem::with_help(
         "there are no topics in it",
         "it takes what `kafka-topics --describe --bootstrap-server HOST:9092` prints",
     )
 }
 
-/// The topics by name. Adds to `warnings` what the description lacks, and what is not taken from it.
+/// Returns the topics by name. Adds warnings about missing or ignored parts of the description.
 ///
 /// # Errors
-/// If there are none, a field cannot be read, or a topic has a setting that Kafka would refuse.
+/// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject.
 pub(super) fn read(described: &str, warnings: &mut Vec<String>) -> Result<BTreeMap<String, Topic>, Problem> {
     let (records, skipped) = records(described);
     if let Some(first) = skipped.first() {
@@ -61,7 +61,7 @@ pub(super) fn read(described: &str, warnings: &mut Vec<String>) -> Result<BTreeM
         topic.finish(name, warnings);
     }
     topics.retain(|_, topic| topic.partitions > 0 && topic.replication > 0);
-    if topics.is_empty() { Err(nothing()) } else { Ok(topics) }
+    if topics.is_empty() { Err(no_topics()) } else { Ok(topics) }
 }
 
 impl Topic {
@@ -75,7 +75,7 @@ impl Topic {
             self.add_settings(name, given, warnings)?;
         }
         if let Some(partition) = number(record, "partition")? {
-            // While replicas move, those that are new are among them.
+            // During a reassignment `Replicas` includes the adding replicas.
             let new = numbers(record, "adding")?;
             let replicas: Vec<u32> = numbers(record, "replicas")?.into_iter().filter(|id| !new.contains(id)).collect();
             if replicas.is_empty() {
@@ -86,15 +86,15 @@ impl Topic {
                 return Err(Problem::new(format!("partition {partition} was described before, with other replicas")));
             }
         }
-        let most = if is_internal(name) { limits::INTERNAL_PARTITIONS } else { limits::PARTITIONS };
-        if self.partitions > most {
-            let message = format!("the topic has {} partitions, and the limit is {most}", self.partitions);
+        let max = if is_internal(name) { limits::INTERNAL_PARTITIONS } else { limits::PARTITIONS };
+        if self.partitions > max {
+            let message = format!("the topic has {} partitions, and the limit is {max}", self.partitions);
             return Err(Problem::with_help(message, "remove its lines from the description"));
         }
         Ok(())
     }
 
-    /// Reads `a=1,b=2`. A value may hold commas itself.
+    /// Parses `a=1,b=2`. A value can contain commas.
     fn add_settings(&mut self, topic: &str, given: &str, warnings: &mut Vec<String>) -> Result<(), Problem> {
         let mut pairs: Vec<(&str, String)> = Vec::new();
         for part in given.split(',').filter(|part| !part.is_empty()) {
@@ -126,8 +126,8 @@ impl Topic {
             self.config.set("retention.bytes", Value::Integer(-1));
         }
         let (name, listed, partitions) = (name.escape_debug(), self.replicas.len(), self.partitions);
-        let most_replicas = self.replicas.values().map(Vec::len).max();
-        self.replication = most_replicas.unwrap_or(self.replication);
+        let max_replicas = self.replicas.values().map(Vec::len).max();
+        self.replication = max_replicas.unwrap_or(self.replication);
         if partitions == 0 || self.replication == 0 {
             warnings.push(format!("`{name}` is left out: its partitions and replicas are not described"));
         } else if !self.has_summary {
@@ -146,7 +146,7 @@ impl Topic {
 
 const POLICY: &str = "cleanup.policy";
 
-/// The numbers of a field, such as `1,2,3` or `[1 2 3]`; none if the record lacks the field.
+/// The numbers in a field, such as `1,2,3` or `[1 2 3]`; empty if the record lacks the field.
 fn numbers(record: &Record, label: &str) -> Result<Vec<u32>, Problem> {
     let text = record.fields.get(label).map_or("", String::as_str);
     let parts = text.split([',', ' ', '[', ']']).filter(|part| !part.is_empty());
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_setting_may_hold_commas_and_a_harmless_one_is_left_out() {
+    fn values_may_contain_commas_and_harmless_settings_are_dropped() {
         let read = settings("remote.storage.enable=false,cleanup.policy=delete,compact,retention.ms=5");
         assert_eq!(read, Ok(("{ cleanup.policy = \"compact,delete\", retention.ms = 5 }".into(), vec![])));
         assert!(settings("retention.ms=soon").expect_err("a refusal").message.starts_with("line 1: `retention.ms`"));

@@ -1,26 +1,33 @@
-//! Compares a file with the scenario that it was applied to: some of Kafka's settings stand for things that the scenario decides.
+//! Compares a properties file with its scenario, for the Kafka settings whose equivalent is a key of the scenario.
 
 use super::{AUTO_COMMIT, GROUP_ID, Properties, TRANSACTIONAL_ID};
 use crate::{Commit, Consumer, Diagnostic, OFFSETS_TOPIC, Problem, Producer, Scenario, TRANSACTIONS_TOPIC};
 
 impl Properties {
-    /// Warnings about what the file says and the scenario does not do. `path` is where its settings went; `file` is only named.
+    /// Warnings about settings of the file that the scenario contradicts. `path` is the file's destination; `file` is
+    /// used only in the messages.
     pub fn conflicts(&self, file: &str, path: &str, scenario: &Scenario) -> Vec<Diagnostic> {
         let plan = &scenario.draft;
         let found = match path.split_once('.') {
-            None => self.of_cluster(scenario),
-            Some(("producer", name)) => {
-                plan.producers.iter().filter(|it| it.name == name).filter_map(|it| self.of_producer(path, it)).collect()
-            }
-            Some(("consumer", name)) => {
-                plan.consumers.iter().filter(|it| it.name == name).filter_map(|it| self.of_consumer(path, it)).collect()
-            }
+            None => self.cluster_conflicts(scenario),
+            Some(("producer", name)) => plan
+                .producers
+                .iter()
+                .filter(|it| it.name == name)
+                .filter_map(|it| self.producer_conflict(path, it))
+                .collect(),
+            Some(("consumer", name)) => plan
+                .consumers
+                .iter()
+                .filter(|it| it.name == name)
+                .filter_map(|it| self.consumer_conflict(path, it))
+                .collect(),
             Some(_) => Vec::new(),
         };
         found.iter().map(|(line, problem)| super::diagnostic(file, *line, problem)).collect()
     }
 
-    fn of_cluster(&self, scenario: &Scenario) -> Vec<(usize, Problem)> {
+    fn cluster_conflicts(&self, scenario: &Scenario) -> Vec<(usize, Problem)> {
         let (plan, mut found) = (&scenario.draft, Vec::new());
         let cluster = &plan.cluster;
         if let Some(topology) = self.topology
@@ -53,14 +60,14 @@ impl Properties {
         found
     }
 
-    fn of_producer(&self, path: &str, producer: &Producer) -> Option<(usize, Problem)> {
+    fn producer_conflict(&self, path: &str, producer: &Producer) -> Option<(usize, Problem)> {
         let id = self.setting(TRANSACTIONAL_ID).filter(|id| !id.value.is_empty() && producer.transactions.is_none())?;
         let message =
             format!("{TRANSACTIONAL_ID} is not applied: `{}` uses no transactions in the scenario", producer.name);
         Some((id.line, Problem::with_help(message, format!("add --set {path}.transaction=10 for 10 records in each"))))
     }
 
-    fn of_consumer(&self, path: &str, consumer: &Consumer) -> Option<(usize, Problem)> {
+    fn consumer_conflict(&self, path: &str, consumer: &Consumer) -> Option<(usize, Problem)> {
         let (name, commits) = (&consumer.name, format!("add --set {path}.commit="));
         if let Some(id) = self.setting(GROUP_ID).filter(|id| !id.value.is_empty() && consumer.group.is_none()) {
             let message = format!("{GROUP_ID} is not applied: `{name}` has no group in the scenario");

@@ -3,10 +3,10 @@
 use super::format::Property;
 use crate::Problem;
 
-/// Checks that the lines on which `properties` begin do not show another format.
+/// Checks the first line of each property for signs of another format.
 ///
 /// # Errors
-/// The first line that does, from 1.
+/// The first line with such a sign, from 1.
 pub(super) fn check(lines: &[&str], properties: &[Property]) -> Result<(), (usize, Problem)> {
     let indent = |line: &str| line.len() - line.trim_start().len();
     let mut sections = 0;

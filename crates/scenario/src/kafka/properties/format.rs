@@ -1,4 +1,4 @@
-//! Java's properties format, after `java.util.Properties.load`.
+//! Parses Java's properties format, following `java.util.Properties.load`.
 
 use std::iter::Peekable;
 use std::str::Chars;
@@ -6,18 +6,17 @@ use std::str::Chars;
 /// A line such as `num.partitions=6`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Property {
-    /// Where it begins, from 1.
+    /// The line on which the property begins, from 1.
     pub line: usize,
-    /// Its name.
     pub name: String,
-    /// Its value, as it is in the file: Kafka trims what it reads.
+    /// The untrimmed value. Kafka trims it later.
     pub value: String,
 }
 
-/// All properties of a file in order, also those that a later one replaces.
+/// Parses all properties in file order, including those that a later one overrides.
 ///
 /// # Errors
-/// The line of an escape that is none.
+/// The line of an invalid escape sequence.
 pub fn parse(text: &str) -> Result<Vec<Property>, usize> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut properties = Vec::new();
@@ -53,9 +52,10 @@ fn is_separator(c: char) -> bool {
     matches!(c, '=' | ':')
 }
 
-/// The text before the first character that `ends` it, unless that is escaped. None at an escape that is none.
+/// Unescapes the text up to the first unescaped character for which `ends` is true. Returns `None` at an invalid escape
+/// sequence.
 fn unescaped(rest: &mut Peekable<Chars<'_>>, ends: impl Fn(char) -> bool) -> Option<String> {
-    // Java's characters are units of UTF-16: an escaped emoji has two.
+    // Java's characters are UTF-16 code units, so an escaped emoji has two.
     let mut units = Vec::new();
     let push = |units: &mut Vec<u16>, c: char| units.extend(c.encode_utf16(&mut [0; 2]).iter());
     while let Some(c) = rest.next_if(|c| !ends(*c)) {
@@ -103,19 +103,19 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_a_line_may_be_windows_own() {
+    fn crlf_line_endings_parse_like_lf() {
         assert_eq!(pairs("a=1,\\\r\n  2\r\nb\r\n"), pairs("a=1,\\\n  2\nb\n"));
     }
 
     #[test]
-    fn an_escape_that_is_none_is_refused_with_its_line() {
+    fn an_invalid_escape_is_rejected_with_its_line() {
         assert_eq!(parse("a=1\nb=\\u12"), Err(2));
         assert_eq!(parse("a\\u00gg=1"), Err(1));
     }
 
     proptest! {
         #[test]
-        fn any_text_can_be_read(text in "[ab =:#!\\\\u0\\n\\t]{0,40}") {
+        fn any_text_gives_ordered_properties_or_a_valid_error_line(text in "[ab =:#!\\\\u0\\n\\t]{0,40}") {
             let lines = text.split('\n').count();
             match parse(&text) {
                 Ok(properties) => prop_assert!(properties.windows(2).all(|two| two[0].line < two[1].line)),

@@ -5,11 +5,11 @@
 use crate::settings::{Scope, find};
 
 /// Addresses, security, metrics and socket buffers.
-const OF_ALL_PROCESSES: &str = "
+const COMMON_SETTINGS: &str = "
     ssl.* sasl.* security.* config.providers* metric.reporters metrics.* auto.include.jmx.reporter
     socket.send.buffer.bytes socket.receive.buffer.bytes";
 
-const OF_BROKERS: &str = "
+const BROKER_SETTINGS: &str = "
     broker.id node.id broker.id.generation.enable reserved.broker.max.id cluster.id
     listeners advertised.* listener.* *.listener.name controller.listener.names early.start.listeners host.name port
     authorizer.class.name super.users allow.everyone.if.no.acl.found principal.builder.class delegation.token.* password.encoder.*
@@ -26,11 +26,11 @@ const OF_BROKERS: &str = "
     zookeeper.metadata.migration.enable=false transaction.state.log.segment.bytes=104857600
     transaction.state.log.load.buffer.size=5242880 log.message.format.version=3.0-IV1";
 
-const OF_ZOOKEEPER: &str = "
+const ZOOKEEPER_SETTINGS: &str = "
     dataDir dataLogDir clientPort clientPortAddress secureClientPort maxClientCnxns=0 maxClientCnxns=60 admin.* 4lw.commands.whitelist
     autopurge.* metricsProvider.* authProvider.* serverCnxnFactory quorumListenOnAllIPs standaloneEnabled reconfigEnabled";
 
-const OF_TOPICS: &str = "
+const TOPIC_SETTINGS: &str = "
     preallocate message.downconversion.enable compression.gzip.level compression.lz4.level compression.zstd.level
     leader.replication.throttled.replicas= follower.replication.throttled.replicas= segment.jitter.ms=0
     remote.storage.enable=false remote.log.copy.disable=false remote.log.delete.on.disable=false
@@ -38,8 +38,8 @@ const OF_TOPICS: &str = "
     message.timestamp.difference.max.ms=9223372036854775807 message.timestamp.before.max.ms=9223372036854775807
     message.timestamp.after.max.ms=9223372036854775807 message.timestamp.after.max.ms=3600000";
 
-/// Of Java's clients, of librdkafka, and of common serializers.
-const OF_CLIENTS: &str = "
+/// Settings of Java's clients, of librdkafka and of common serializers.
+const CLIENT_SETTINGS: &str = "
     bootstrap.servers client.id client.dns.lookup send.buffer.bytes receive.buffer.bytes enable.metrics.push
     connections.max.idle.ms=540000 socket.connection.setup.timeout.max.ms=30000
     metadata.broker.list debug log_level log.queue log.thread.name log.connection.close statistics.interval.ms client.software.*
@@ -47,35 +47,35 @@ const OF_CLIENTS: &str = "
     broker.version.fallback enable.ssl.certificate.verification https.ca.*
     schema.registry.* basic.auth.* bearer.auth.* auto.register.schemas use.latest.version *.subject.name.strategy spring.json.*";
 
-const OF_PRODUCERS: &str = "
+const PRODUCER_SETTINGS: &str = "
     key.serializer* value.serializer* client.rack compression.level compression.gzip.level compression.lz4.level compression.zstd.level
     delivery.report.only.error partitioner.class=org.apache.kafka.clients.producer.internals.DefaultPartitioner
     partitioner.ignore.keys=false enable.gapless.guarantee=false";
 
-const OF_CONSUMERS: &str = "
+const CONSUMER_SETTINGS: &str = "
     key.deserializer* value.deserializer* spring.deserializer.* specific.avro.reader enable.partition.eof
     exclude.internal.topics=true enable.auto.offset.store=true";
 
 /// Whether leaving this setting out of a simulation is known to change no result.
 pub(crate) fn is_harmless(scope: Scope, name: &str, value: &str) -> bool {
-    // A simulation behaves as Kafka does with the default of a setting that it does not support.
+    // For an unsupported setting, the simulation behaves as Kafka does with the default.
     if find(scope, name).is_some_and(|setting| setting.default.value().to_string().eq_ignore_ascii_case(value)) {
         return true;
     }
     let lists: &[&str] = match scope {
-        Scope::Cluster => &[OF_ALL_PROCESSES, OF_BROKERS, OF_ZOOKEEPER],
-        Scope::Broker => &[OF_ALL_PROCESSES, OF_BROKERS],
-        Scope::ZooKeeper => &[OF_ALL_PROCESSES, OF_ZOOKEEPER],
-        Scope::Topic => &[OF_TOPICS],
-        Scope::Producer => &[OF_ALL_PROCESSES, OF_CLIENTS, OF_PRODUCERS],
-        Scope::Consumer => &[OF_ALL_PROCESSES, OF_CLIENTS, OF_CONSUMERS],
+        Scope::Cluster => &[COMMON_SETTINGS, BROKER_SETTINGS, ZOOKEEPER_SETTINGS],
+        Scope::Broker => &[COMMON_SETTINGS, BROKER_SETTINGS],
+        Scope::ZooKeeper => &[COMMON_SETTINGS, ZOOKEEPER_SETTINGS],
+        Scope::Topic => &[TOPIC_SETTINGS],
+        Scope::Producer => &[COMMON_SETTINGS, CLIENT_SETTINGS, PRODUCER_SETTINGS],
+        Scope::Consumer => &[COMMON_SETTINGS, CLIENT_SETTINGS, CONSUMER_SETTINGS],
     };
     // `log.dir` takes a list too, and several directories are several disks.
     let is_one_directory = scope.accepts(Scope::Broker) && name == "log.dir" && !value.contains(',');
     is_one_directory || lists.iter().any(|list| is_listed(list, name, value))
 }
 
-/// Whether a list of entries, as above, has this setting.
+/// Whether any entry of `list` matches this setting. The module header describes the entries.
 pub(super) fn is_listed(list: &str, name: &str, value: &str) -> bool {
     list.split_whitespace().any(|entry| {
         match (entry.split_once('='), entry.strip_suffix('*'), entry.strip_prefix('*')) {

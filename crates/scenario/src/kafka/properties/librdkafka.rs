@@ -4,7 +4,7 @@ use super::format::Property;
 use super::harmless::is_listed;
 use crate::settings::{Scope, find};
 
-/// Names of librdkafka (CONFIGURATION.md, 2.x) and Java's for them.
+/// Each name in librdkafka (CONFIGURATION.md, 2.x) with its Java equivalent.
 const NAMES: [(&str, &str); 12] = [
     ("socket.timeout.ms", "request.timeout.ms"),
     ("topic.metadata.refresh.interval.ms", "metadata.max.age.ms"),
@@ -15,13 +15,13 @@ const NAMES: [(&str, &str); 12] = [
     (BUFFER_KIB, "buffer.memory"),
     ("compression.codec", "compression.type"),
     ("max.in.flight", "max.in.flight.requests.per.connection"),
-    (ALSO_OF_BROKERS, "max.request.size"),
+    (SHARED_WITH_BROKERS, "max.request.size"),
     ("fetch.wait.max.ms", "fetch.max.wait.ms"),
     ("fetch.message.max.bytes", "max.partition.fetch.bytes"),
 ];
 const BUFFER_KIB: &str = "queue.buffering.max.kbytes";
 /// Brokers have this name too, so it often appears in the files of Java's clients, which ignore it.
-const ALSO_OF_BROKERS: &str = "message.max.bytes";
+const SHARED_WITH_BROKERS: &str = "message.max.bytes";
 
 /// Further names that only librdkafka has.
 const ONLY_LIBRDKAFKA: &str = "
@@ -33,24 +33,24 @@ const ONLY_JAVA: &str = "
     *serializer sasl.jaas.config ssl.truststore.* interceptor.classes partitioner.class buffer.memory max.block.ms max.request.size
     fetch.max.wait.ms default.api.timeout.ms";
 
-/// Milliseconds that stand for librdkafka's "no limit".
+/// The value in milliseconds that represents librdkafka's "no limit".
 const UNLIMITED_MS: i32 = i32::MAX;
 
 /// Whether a client's file has a name that only librdkafka knows, and none that only Java's clients know.
-pub(super) fn is_its_file(properties: &[Property]) -> bool {
+pub(super) fn is_librdkafka_file(properties: &[Property]) -> bool {
     let has = |list| properties.iter().any(|property| is_listed(list, &property.name, ""));
     let has_alias =
-        properties.iter().any(|it| it.name != ALSO_OF_BROKERS && NAMES.iter().any(|(name, _)| *name == it.name));
+        properties.iter().any(|it| it.name != SHARED_WITH_BROKERS && NAMES.iter().any(|(name, _)| *name == it.name));
     (has_alias || has(ONLY_LIBRDKAFKA)) && !has(ONLY_JAVA)
 }
 
-/// Java's name for a setting of librdkafka's producer or consumer, if it has another.
+/// Java's name for a setting of librdkafka's producer or consumer, if it differs.
 pub(super) fn java_name(scope: Scope, name: &str) -> Option<&'static str> {
     let (_, java) = NAMES.into_iter().find(|(own, _)| *own == name)?;
     (matches!(scope, Scope::Producer | Scope::Consumer) && find(scope, java).is_some()).then_some(java)
 }
 
-/// A setting of librdkafka under Java's name and in Java's unit; none if Java's setting cannot hold the value.
+/// Converts a librdkafka setting to Java's name and unit. Returns `None` if the value overflows Java's setting.
 pub(super) fn translate(scope: Scope, property: &Property) -> Option<Property> {
     let name = java_name(scope, &property.name).unwrap_or(&property.name);
     let value = match (name, property.value.as_str()) {
@@ -64,8 +64,8 @@ pub(super) fn translate(scope: Scope, property: &Property) -> Option<Property> {
     Some(Property { line: property.line, name: name.to_owned(), value })
 }
 
-/// Java's spelling of a client's value; none for a value that librdkafka has and a simulation lacks. No spelling here is valid in
-/// Java, so this applies to the file of any client.
+/// Java's spelling of a client's value; `None` for a librdkafka value that is not simulated. None of the translated
+/// spellings is valid in Java, so this is safe for any client's file.
 pub(super) fn java_value<'a>(name: &str, value: &'a str) -> Option<&'a str> {
     const SWITCHES: [&str; 4] = ["enable.idempotence", "enable.auto.commit", "allow.auto.create.topics", "check.crcs"];
     Some(match (name, value.to_ascii_lowercase().as_str()) {

@@ -1,4 +1,4 @@
-//! Settings from files of Kafka's own, such as the `server.properties` that a cluster runs with.
+//! Imports settings from Kafka's properties files, such as a cluster's `server.properties`.
 
 mod conflicts;
 mod foreign;
@@ -20,12 +20,12 @@ use crate::settings::{Scope, find};
 use crate::write::text;
 use crate::{Diagnostic, Problem, ScenarioError, Value, limits};
 
-/// Where a file's settings go.
+/// The part of a scenario to which a file's settings apply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Destination<'a> {
-    /// The path of what they belong to, such as `producer.orders`.
+    /// The path of the table, such as `producer.orders`.
     pub path: &'a str,
-    /// Whose settings those are.
+    /// The scope of that table's settings.
     pub scope: Scope,
 }
 
@@ -33,7 +33,7 @@ impl<'a> Destination<'a> {
     /// The brokers and the ensemble.
     pub const CLUSTER: Destination<'static> = Destination { path: "cluster", scope: Scope::Cluster };
 
-    /// Takes `[PATH=]FILE` apart. Without the path of a topic or a client the settings are the cluster's.
+    /// Splits `[PATH=]FILE`. Without the path of a topic or a client, the settings apply to the cluster.
     pub fn split(argument: &'a str) -> (Destination<'a>, &'a str) {
         let tables = [("topic.", Scope::Topic), ("producer.", Scope::Producer), ("consumer.", Scope::Consumer)];
         let own = argument.split_once('=').and_then(|(path, file)| {
@@ -44,38 +44,40 @@ impl<'a> Destination<'a> {
     }
 }
 
-/// Settings of clients that stand for keys of a scenario.
+/// Client settings that correspond to keys of a scenario.
 const GROUP_ID: &str = "group.id";
 const AUTO_COMMIT: &str = "enable.auto.commit";
 const TRANSACTIONAL_ID: &str = "transactional.id";
 
-/// A file gets at most so many warnings, and then one with the number of the others.
-const MOST_WARNINGS: usize = 20;
+/// The maximum number of warnings per file. One further warning counts the rest.
+const MAX_WARNINGS: usize = 20;
 
-/// The settings of a file of Kafka's.
+/// The parsed settings of a properties file.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Properties {
-    /// All of them, as they are in the file.
+    /// All settings, as written in the file.
     pub given: Vec<(String, String)>,
-    /// Those that a simulation works by, under the names of Java's clients.
+    /// The settings that the simulation applies, under the names of Java's clients.
     pub simulated: Vec<(String, Value)>,
-    /// The names of those that are not simulated and are known to change no result. [`Properties::warnings`] has the others.
+    /// The names of settings that are not simulated and are known not to affect a result. [`Properties::warnings`]
+    /// reports the others.
     pub not_simulated: Vec<String>,
-    /// The nodes that keep the metadata, if the file describes them. A scenario keeps its own: see [`Properties::conflicts`].
+    /// The metadata nodes, if the file describes them. They do not change the scenario: see [`Properties::conflicts`].
     pub topology: Option<Topology>,
     /// Whether the file is for librdkafka, whose defaults then apply.
     pub is_librdkafka: bool,
-    /// The settings that were understood, under Java's names and with their lines.
+    /// The recognised settings, under Java's names and with their lines.
     understood: Vec<Property>,
     /// The lines that are not applied and may change a result.
     unapplied: Vec<(Property, Problem)>,
 }
 
 impl Properties {
-    /// Reads a file's text. A client's file may use the names of Java's clients, of librdkafka or of Spring Boot.
+    /// Parses a file's text. A client's file may use the names of Java's clients, of librdkafka or of Spring Boot.
     ///
     /// # Errors
-    /// If Kafka would refuse a line of it, it has another format, or it is not for `scope`: with that line's number, from 1.
+    /// If Kafka would reject a line, the file has another format, or it is not for `scope`. Includes the line number,
+    /// from 1.
     pub fn parse(text: &str, scope: Scope) -> Result<Properties, (usize, Problem)> {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let lines: Vec<&str> = text.split('\n').collect();
@@ -98,7 +100,7 @@ impl Properties {
         Ok(read)
     }
 
-    /// The settings under Java's names; where two have the same name, the later counts.
+    /// Translates the settings to Java's names. Of two with the same name, the later one wins.
     fn translate(&mut self, scope: Scope, properties: Vec<Property>) -> Result<Vec<Property>, (usize, Problem)> {
         let spring_line = spring::first_line(&properties);
         if !matches!(scope, Scope::Producer | Scope::Consumer) {
@@ -107,13 +109,13 @@ impl Properties {
                 return Err((line, Problem::with_help("this file has the settings of Spring's clients", help)));
             }
             if scope == Scope::Cluster {
-                unknown::check_is_of_cluster(&properties)?;
+                unknown::check_is_cluster_file(&properties)?;
                 self.topology = Topology::of(&properties);
             }
             return Ok(properties);
         }
         let mut translated = Vec::new();
-        self.is_librdkafka = spring_line.is_none() && librdkafka::is_its_file(&properties);
+        self.is_librdkafka = spring_line.is_none() && librdkafka::is_librdkafka_file(&properties);
         if spring_line.is_some() {
             spring::check_profiles(&properties)?;
         }
@@ -149,7 +151,7 @@ impl Properties {
         let setting = find(scope, name);
         let value =
             setting.map_or(Ok(None), |setting| setting.read(text)).map_err(|problem| (property.line, problem))?;
-        // `changes` and `conflicts` deal with the settings that stand for keys of a scenario.
+        // `changes` and `conflicts` handle the settings that correspond to keys of a scenario.
         let is_key = match scope {
             Scope::Producer => name == TRANSACTIONAL_ID,
             Scope::Consumer => name == GROUP_ID || name == AUTO_COMMIT,
@@ -178,7 +180,7 @@ impl Properties {
         self.unapplied.push((property, Problem::with_help(message, "this value is not simulated")));
     }
 
-    /// Warns once about the lines of a secret that stand for themselves.
+    /// Warns once about continuation lines of a secret that parse as separate settings.
     fn add_stray_line(&mut self, property: Property) {
         let message = "this line continues a secret value, and Kafka reads it as a setting of its own";
         if self.unapplied.last().is_none_or(|(_, problem)| problem.message != message) {
@@ -197,7 +199,7 @@ impl Properties {
         self.setting(AUTO_COMMIT).is_some_and(|switch| switch.value.eq_ignore_ascii_case("true"))
     }
 
-    /// Warnings about the lines that are not applied and may change a result. `file` is only named.
+    /// Warnings about the lines that are not applied and may change a result. `file` is used only in the messages.
     pub fn warnings(&self, file: &str) -> Vec<Diagnostic> {
         self.warnings_except(file, |_| false)
     }
@@ -209,14 +211,14 @@ impl Properties {
         if self.given.is_empty() {
             warnings.push(Diagnostic::of_file(file, "there are no settings in it", None));
         }
-        if warnings.len() > MOST_WARNINGS {
-            let more = warnings.drain(MOST_WARNINGS..).count();
+        if warnings.len() > MAX_WARNINGS {
+            let more = warnings.drain(MAX_WARNINGS..).count();
             warnings.push(Diagnostic::of_file(file, format!("{more} more lines are not applied"), None));
         }
         warnings
     }
 
-    /// What they change in a scenario, as [`Options::set`](crate::Options::set) takes it.
+    /// The overrides for a scenario, in the format of [`Options::set`](crate::Options::set).
     pub fn changes(&self, path: &str) -> impl Iterator<Item = String> {
         self.named_changes(path).map(|(_, change)| change)
     }
@@ -235,7 +237,7 @@ impl Properties {
         library.into_iter().chain(commit).chain(settings)
     }
 
-    /// Makes the errors that [`Properties::changes`] caused in a scenario name the file, the line and the setting.
+    /// Rewrites errors caused by [`Properties::changes`] so that they cite the file, the line and the setting.
     pub fn cite(&self, file: &str, path: &str, error: &mut ScenarioError) {
         for (name, change) in self.named_changes(path) {
             let flag = format!("--set {}", hide_secrets(&change));
@@ -245,7 +247,7 @@ impl Properties {
     }
 }
 
-/// The lines that count, with their values trimmed as Kafka trims them.
+/// The settings that take effect, with their values trimmed as Kafka trims them.
 fn effective_lines(text: &str, lines: &[&str]) -> Result<Vec<Property>, (usize, Problem)> {
     let no_escape = |line| (line, Problem::new("`\\u` takes four hexadecimal digits"));
     let all = format::parse(text).map_err(no_escape)?;
@@ -257,7 +259,7 @@ fn effective_lines(text: &str, lines: &[&str]) -> Result<Vec<Property>, (usize, 
     Ok(last_of_each_name(trimmed.collect()))
 }
 
-/// As in Kafka, the last line of a name counts.
+/// Removes duplicates. As in Kafka, the last line with a name wins.
 fn last_of_each_name(mut properties: Vec<Property>) -> Vec<Property> {
     let last: BTreeMap<String, usize> = properties.iter().map(|it| (it.name.clone(), it.line)).collect();
     properties.retain(|property| last[&property.name] == property.line);

@@ -36,12 +36,12 @@ const TYPED: [(&str, &str); 22] = [
 /// Keys below `spring.kafka`, or below one of its clients, that change no result.
 const HARMLESS: &str =
     "bootstrapservers clientid ssl.* security.* jaas.* admin.* template.defaulttopic *.observationenabled";
-/// Keys of an application that do not concern Kafka, unless they name it.
-const OF_APPLICATIONS: &str = "spring.* server.* logging.* management.* info.* springdoc.* debug";
+/// Application keys that do not concern Kafka, unless their name mentions it.
+const APPLICATION_KEYS: &str = "spring.* server.* logging.* management.* info.* springdoc.* debug";
 
 /// The meaning of a key for one client.
 pub(super) enum Translation {
-    /// A setting of Kafka's. Of two with one name, Spring uses the one with the higher precedence.
+    /// A Kafka setting. Of two with the same name, Spring uses the one with the higher precedence.
     Setting { property: Property, precedence: u8 },
     /// A key that changes no result, or that concerns the application's other client.
     Harmless,
@@ -49,7 +49,7 @@ pub(super) enum Translation {
     Unknown,
 }
 
-/// The line of the first key that shows a file to be Spring's.
+/// The line of the first `spring.kafka.*` key.
 pub(super) fn first_line(properties: &[Property]) -> Option<usize> {
     properties.iter().find(|property| property.name.starts_with(PREFIX)).map(|property| property.line)
 }
@@ -67,7 +67,7 @@ pub(super) fn translate(scope: Scope, property: &Property) -> Translation {
     let harmless_if = |is_harmless| if is_harmless { Translation::Harmless } else { Translation::Unknown };
     let Some(key) = property.name.strip_prefix(PREFIX) else {
         let names_kafka = ["kafka", "cloud.stream"].iter().any(|word| property.name.contains(word));
-        return harmless_if(!names_kafka && is_listed(OF_APPLICATIONS, &property.name, ""));
+        return harmless_if(!names_kafka && is_listed(APPLICATION_KEYS, &property.name, ""));
     };
     let setting = |name: &str, value: String, precedence| Translation::Setting {
         property: Property { line: property.line, name: name.to_owned(), value },
@@ -87,7 +87,7 @@ pub(super) fn translate(scope: Scope, property: &Property) -> Translation {
     harmless_if(is_listed(HARMLESS, &relaxed, "") || is_listed(of_other_client, key, ""))
 }
 
-/// A value with one of Spring's units or spellings, as Kafka writes it; none if it has neither.
+/// Converts a value from Spring's units or spelling to Kafka's; `None` if it uses neither.
 fn typed_value(scope: Scope, name: &str, value: &str) -> Option<String> {
     let upper = value.to_ascii_uppercase();
     match find(scope, name)?.kind {

@@ -1,4 +1,4 @@
-//! The nodes that keep the metadata, as a server.properties or a zoo.cfg describes them.
+//! Infers the metadata nodes from a server.properties or a zoo.cfg.
 
 use super::format::Property;
 use crate::Cluster;
@@ -6,20 +6,20 @@ use crate::Cluster;
 /// The ZooKeeper ensemble or the KRaft quorum that a file describes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Topology {
-    /// The line that shows it, from 1.
+    /// The line from which the topology was inferred, from 1.
     pub line: usize,
     /// Whether there are KRaft controllers instead of a ZooKeeper ensemble.
     pub is_kraft: bool,
     /// The number of voters or members, if the file lists them.
     pub count: Option<u32>,
-    /// Whether the file's node is both a broker and a controller; none if the file does not show it.
+    /// Whether the file's node is both a broker and a controller; `None` if the file does not show it.
     pub combined: Option<bool>,
 }
 
 const ROLES: &str = "process.roles";
 const VOTERS: &str = "controller.quorum.voters";
 const CONNECT: &str = "zookeeper.connect";
-/// A dynamic quorum (KIP-853) has this in place of the voters. It need not name them all.
+/// A dynamic quorum (KIP-853) sets this instead of the voters. The list may be incomplete.
 const BOOTSTRAP: &str = "controller.quorum.bootstrap.servers";
 
 /// Whether a setting describes the topology.
@@ -58,12 +58,12 @@ impl Topology {
         }
     }
 
-    /// The key of `[cluster]`, and the option of `serve`, that gives a cluster such nodes.
+    /// The key of `[cluster]`, and the option of `serve`, that configures this kind of metadata nodes.
     pub fn key(&self) -> &'static str {
         if self.is_kraft { "controllers" } else { "zookeepers" }
     }
 
-    /// How a cluster with so many ZooKeeper members or controllers differs from this; none if it does not.
+    /// Describes how a cluster with these nodes differs from this topology; `None` if it matches.
     pub fn difference(&self, zookeepers: u32, controllers: u32, combined: bool) -> Option<String> {
         let actual = Topology {
             line: self.line,
@@ -79,7 +79,7 @@ impl Topology {
         })
     }
 
-    /// The value for [`Topology::key`] that comes nearest to this in a scenario with so many brokers.
+    /// The value for [`Topology::key`] that best approximates this topology with `brokers` brokers.
     pub(super) fn value(&self, brokers: u32) -> String {
         let count = self.count.unwrap_or(3);
         let fits =

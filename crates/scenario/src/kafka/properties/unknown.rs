@@ -1,4 +1,4 @@
-//! Explains names that the destination of a file does not have.
+//! Explains the names in a properties file that are unknown in its scope.
 
 use strsim::damerau_levenshtein;
 
@@ -8,7 +8,7 @@ use super::{GROUP_ID, librdkafka, topology};
 use crate::Problem;
 use crate::settings::{BROKER_DEFAULT_OF, Scope, all, find};
 
-/// The scopes that a file needs a path for.
+/// The scopes whose files must be passed with a path.
 const WITH_PATH: [Scope; 3] = [Scope::Producer, Scope::Consumer, Scope::Topic];
 
 /// Whether Kafka or librdkafka has this setting in `scope`, as far as is known here.
@@ -20,11 +20,12 @@ pub(super) fn has(scope: Scope, Property { name, value, .. }: &Property) -> bool
         || (scope == Scope::Cluster && topology::describes(name))
 }
 
-/// Checks that a file without a path is not that of a client or a topic, of which brokers would take the names that they share.
+/// Checks that a file without a path is not a client's or a topic's. Brokers would otherwise apply the names that both
+/// have.
 ///
 /// # Errors
 /// If it has settings of such a scope that brokers lack, and none that only brokers have.
-pub(super) fn check_is_of_cluster(properties: &[Property]) -> Result<(), (usize, Problem)> {
+pub(super) fn check_is_cluster_file(properties: &[Property]) -> Result<(), (usize, Problem)> {
     let only = |scope, other| properties.iter().filter(move |it| has(scope, it) && !has(other, it));
     let candidates = WITH_PATH.into_iter().rev().filter(|scope| only(Scope::Cluster, *scope).next().is_none());
     let Some(scope) = candidates.max_by_key(|scope| only(*scope, Scope::Cluster).count()) else { return Ok(()) };
@@ -43,13 +44,13 @@ pub(super) fn check_is_of_cluster(properties: &[Property]) -> Result<(), (usize,
 /// The warning for a line that is not applied. It quotes no value, and no name that could be a part of a secret.
 pub(super) fn warning(scope: Scope, property: &Property) -> Problem {
     let name = property.name.as_str();
-    let help = advice(scope, property);
+    let help = help_for(scope, property);
     let subject =
         if is_name(property) || help.is_some() { format!("`{}`", name.escape_debug()) } else { "this line".to_owned() };
     Problem { message: format!("{subject} is not applied, and may change the result"), help }
 }
 
-/// Whether a line has the form of a setting of Kafka's, which no line of a key, a password or a JAAS entry has.
+/// Whether a line looks like a Kafka setting. No line of a key, a password or a JAAS entry does.
 pub(super) fn is_name(Property { name, value, .. }: &Property) -> bool {
     name.len() <= 100
         && name.contains('.')
@@ -57,7 +58,7 @@ pub(super) fn is_name(Property { name, value, .. }: &Property) -> bool {
         && name.chars().all(|c| c.is_ascii_alphanumeric() || ".-_[]".contains(c))
 }
 
-fn advice(scope: Scope, property: &Property) -> Option<String> {
+fn help_for(scope: Scope, property: &Property) -> Option<String> {
     let name = property.name.as_str();
     if find(scope, name).is_some() {
         return None;
@@ -79,7 +80,7 @@ fn advice(scope: Scope, property: &Property) -> Option<String> {
     Some(format!("it is a setting of a {owner}, and Kafka ignores it here"))
 }
 
-/// The setting that a name is probably meant to be, also if it is written as an environment variable.
+/// The setting that `name` most likely misspells, also in the form of an environment variable.
 fn misspelt(scope: Scope, name: &str) -> Option<&'static str> {
     let dotted = name.to_ascii_lowercase().replace(['_', '-'], ".");
     let name = ["kafka.cfg.", "kafka."].iter().find_map(|prefix| dotted.strip_prefix(prefix)).unwrap_or(&dotted);

@@ -4,22 +4,22 @@ use crate::model::is_idempotent;
 use crate::read::Reader;
 use crate::{Config, Problem, Value};
 
-/// Clients of a KRaft cluster are as new as it is: since version 4.0 they ask the bootstrap servers again when no known broker answers.
-pub(crate) fn of_its_time(reader: &Reader, config: &mut Config) {
+/// Gives the clients of a KRaft cluster the default of Kafka 4.0: rebootstrap when no known broker responds.
+pub(crate) fn apply_version_defaults(reader: &Reader, config: &mut Config) {
     const RECOVERY: &str = "metadata.recovery.strategy";
     if reader.names.controllers > 0 && !config.gives(RECOVERY) {
         config.set(RECOVERY, Value::Text("rebootstrap".into()));
     }
 }
 
-/// Producer settings that exclude each other, as Kafka's own client has it (KIP-91, KIP-679).
+/// Finds the combinations of producer settings that Kafka's Java client rejects (KIP-91, KIP-679).
 pub(crate) fn conflicts(config: &Config) -> Vec<(&'static str, Problem)> {
     let mut found = Vec::new();
-    let least = config.duration("request.timeout.ms").plus(config.duration("linger.ms"));
-    // Left out, it is raised instead.
-    if config.gives("delivery.timeout.ms") && config.duration("delivery.timeout.ms") < least {
+    let min = config.duration("request.timeout.ms").plus(config.duration("linger.ms"));
+    // An unset delivery.timeout.ms is raised automatically instead.
+    if config.gives("delivery.timeout.ms") && config.duration("delivery.timeout.ms") < min {
         let message = format!(
-            "delivery.timeout.ms ({}) is below linger.ms + request.timeout.ms ({least})",
+            "delivery.timeout.ms ({}) is below linger.ms + request.timeout.ms ({min})",
             config.duration("delivery.timeout.ms")
         );
         found.push(("delivery.timeout.ms", Problem::new(message)));
@@ -43,7 +43,7 @@ pub(crate) fn conflicts(config: &Config) -> Vec<(&'static str, Problem)> {
     found
 }
 
-/// What a producer's settings contradict if it works in transactions, or if it does not.
+/// Finds producer settings that conflict with using, or not using, transactions.
 pub(crate) fn transaction_conflicts(config: &Config, transactional: bool) -> Vec<(&'static str, Problem)> {
     if transactional && !is_idempotent(config) {
         let problem = Problem::with_help(
@@ -54,12 +54,12 @@ pub(crate) fn transaction_conflicts(config: &Config, transactional: bool) -> Vec
     }
     if !transactional && config.gives("transactional.id") {
         let help = "write exactly_once = true in a [[processor]], or transaction = 10 in a [[producer]]";
-        return vec![("transactional.id", Problem::with_help("this service works in no transactions", help))];
+        return vec![("transactional.id", Problem::with_help("this service does not use transactions", help))];
     }
     Vec::new()
 }
 
-/// What a consumer's settings contradict, as Kafka's own client has it.
+/// Finds consumer settings that conflict with each other or with the scenario's keys.
 pub(crate) fn group_conflicts(config: &Config, in_group: bool) -> Vec<(&'static str, Problem)> {
     let mut found = Vec::new();
     if config.gives("enable.auto.commit") {

@@ -5,7 +5,7 @@ use crate::read::Reader;
 use crate::read::cluster::{flaws, nodes};
 use crate::read::config::config;
 use crate::settings::Scope;
-use crate::table::{Placed, Table};
+use crate::table::{Spanned, Table};
 use crate::{BrokerOverride, Cluster, Config, Duration, Problem};
 
 pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Cluster {
@@ -22,17 +22,18 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
     let Some(mut table) = root.table("cluster", &mut reader.report) else {
         if root.entry("cluster").is_none() {
-            let problem = Problem::new("`[cluster]` is missing: how many brokers and zookeepers there are");
+            let problem =
+                Problem::new("`[cluster]` is missing: it sets the number of brokers, and of zookeepers or controllers");
             reader.report.error(root.span, problem);
         }
         return cluster;
     };
-    table.entry("system"); // `system` has read it
+    table.entry("system"); // already read by `read::cluster::system`
     cluster.brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(cluster.brokers);
     if table.entry("controllers").is_some() {
         if table.entry("zookeepers").is_some() {
             let problem = Problem::new("a cluster has `zookeepers` or `controllers`, not both");
-            reader.report.error(table.key_place("controllers"), problem);
+            reader.report.error(table.key_span("controllers"), problem);
         }
         cluster.combined = table.entry("controllers").is_some_and(|entry| entry.item.text() == Some(Cluster::COMBINED));
         cluster.controllers = match cluster.combined {
@@ -49,10 +50,10 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     cluster.zookeepers = zookeepers.unwrap_or(cluster.zookeepers);
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
     (reader.names.controllers, reader.names.combined) = (cluster.controllers, cluster.combined);
-    reader.remember("cluster.zookeepers", table.place("zookeepers"));
+    reader.record_location("cluster.zookeepers", table.value_span("zookeepers"));
     cluster.config = config(&mut table, "config", Scope::Cluster, &mut reader.report);
-    reader.remember_config("cluster", &table, "config", &cluster.config);
-    if let Some(restart) = table.optional::<Placed<String>>("restart", &mut reader.report) {
+    reader.record_config_locations("cluster", &table, "config", &cluster.config);
+    if let Some(restart) = table.optional::<Spanned<String>>("restart", &mut reader.report) {
         cluster.restart = match restart.value.as_str() {
             "never" => None,
             text => reader.report.check(restart.span, Duration::parse(text)).or(cluster.restart),
@@ -60,7 +61,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     }
     version::resolve(reader, &mut table, &mut cluster, is_plan);
     cluster.flaws = flaws(reader, &mut table, cluster.controllers > 0);
-    reader.remember("cluster.broker", table.key_place("broker"));
+    reader.record_location("cluster.broker", table.key_span("broker"));
     for broker in table.tables("broker", &mut reader.report) {
         broker_override(reader, broker, &mut cluster);
     }
@@ -69,21 +70,21 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
 }
 
 fn broker_override(reader: &mut Reader, mut table: Table<'_>, cluster: &mut Cluster) {
-    let id = table.required::<Placed<u32>>("id", &mut reader.report);
+    let id = table.required::<Spanned<u32>>("id", &mut reader.report);
     let rack = table.optional::<String>("rack", &mut reader.report);
     let config = config(&mut table, "config", Scope::Broker, &mut reader.report);
     table.finish(&mut reader.report);
-    let Some(Placed { value: id, span }) = id else { return };
+    let Some(Spanned { value: id, span }) = id else { return };
     if id == 0 || id > cluster.brokers {
         reader.report.error(span, Problem::new(format!("there is no broker {id}: ids are 1 to {}", cluster.brokers)));
     } else if cluster.overrides.iter().any(|broker| broker.id == id) {
-        reader.report.error(span, Problem::new(format!("broker {id} is described twice")));
+        reader.report.error(span, Problem::new(format!("broker {id} is declared twice")));
     } else if config.gives("log.dirs") {
         let help = "put `log.dirs` into [cluster.config]";
-        reader.report.error(span, Problem::with_help("all brokers have the same number of log directories", help));
+        reader.report.error(span, Problem::with_help("all brokers must have the same number of log directories", help));
     } else if config.gives(ELR) {
         let help = format!("put `{ELR}` into [cluster.config]");
-        reader.report.error(span, Problem::with_help("a feature is the same for the whole cluster", help));
+        reader.report.error(span, Problem::with_help("a feature level applies to the whole cluster", help));
     } else {
         cluster.overrides.push(BrokerOverride { id, rack, config });
     }

@@ -1,26 +1,26 @@
-//! Clients that are not Java's have other defaults: `client = "librdkafka"` gives a service those of the library below most clients in Python, Go,
-//! C#, Node and Rust.
+//! Applies the defaults of a client library. `client = "librdkafka"` selects the library that underlies most clients in
+//! Python, Go, C#, Node and Rust.
 
 use crate::diagnostic::unknown;
 use crate::read::Reader;
 use crate::settings::{Fallback, Scope};
-use crate::table::{Placed, Table};
+use crate::table::{Spanned, Table};
 use crate::{Config, Value};
 
-/// Java's own client, whose defaults all settings have here.
+/// The Java client. The catalogue of settings has its defaults.
 const JAVA: &str = "java";
 const LIBRDKAFKA: &str = "librdkafka";
 
 /// From librdkafka's CONFIGURATION.md (2.x), under Java's names: `request.timeout.ms` is its `socket.timeout.ms`, `delivery.timeout.ms` its
 /// `message.timeout.ms`, `buffer.memory` its `queue.buffering.max.kbytes`.
-const OF_BOTH: &[(&str, Fallback)] = &[
+const COMMON_DEFAULTS: &[(&str, Fallback)] = &[
     ("request.timeout.ms", Fallback::Integer(60_000)),
     ("reconnect.backoff.ms", Fallback::Integer(100)),
     ("reconnect.backoff.max.ms", Fallback::Integer(10_000)),
     ("socket.connection.setup.timeout.ms", Fallback::Integer(30_000)),
     ("metadata.recovery.strategy", Fallback::Text("rebootstrap")),
 ];
-const OF_PRODUCERS: &[(&str, Fallback)] = &[
+const PRODUCER_DEFAULTS: &[(&str, Fallback)] = &[
     ("enable.idempotence", Fallback::Boolean(false)),
     ("max.in.flight.requests.per.connection", Fallback::Integer(1_000_000)),
     ("partitioner", Fallback::Text("consistent_random")),
@@ -30,19 +30,25 @@ const OF_PRODUCERS: &[(&str, Fallback)] = &[
     ("max.request.size", Fallback::Integer(1_000_000)),
     ("buffer.memory", Fallback::Integer(1 << 30)),
 ];
-const OF_CONSUMERS: &[(&str, Fallback)] = &[("partition.assignment.strategy", Fallback::Text("range,roundrobin"))];
+const CONSUMER_DEFAULTS: &[(&str, Fallback)] = &[("partition.assignment.strategy", Fallback::Text("range,roundrobin"))];
 
-/// Reads which library a service uses, and gives its configuration the library's defaults where it says nothing else.
-pub(crate) fn library(reader: &mut Reader, table: &mut Table<'_>, config: &mut Config, transactional: bool) {
-    let Some(Placed { value, span }) = table.optional::<Placed<String>>("client", &mut reader.report) else { return };
+/// Reads `client`, and fills in that library's defaults for unset settings.
+pub(crate) fn apply_library_defaults(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    config: &mut Config,
+    transactional: bool,
+) {
+    let Some(Spanned { value, span }) = table.optional::<Spanned<String>>("client", &mut reader.report) else { return };
     match value.as_str() {
         JAVA => {}
         LIBRDKAFKA => {
             if config.scope() == Scope::Producer {
                 derive_defaults(config, transactional);
             }
-            let own = if config.scope() == Scope::Producer { OF_PRODUCERS } else { OF_CONSUMERS };
-            for (name, default) in OF_BOTH.iter().chain(own).filter(|(name, _)| !config.gives(name)).collect::<Vec<_>>()
+            let own = if config.scope() == Scope::Producer { PRODUCER_DEFAULTS } else { CONSUMER_DEFAULTS };
+            for (name, default) in
+                COMMON_DEFAULTS.iter().chain(own).filter(|(name, _)| !config.gives(name)).collect::<Vec<_>>()
             {
                 config.set(name, default.value());
             }
@@ -66,7 +72,8 @@ fn derive_defaults(config: &mut Config, transactional: bool) {
     }
 }
 
-/// Java's producer refuses a delivery timeout below the request timeout; librdkafka ends the request with its records.
+/// Java's producer rejects a delivery timeout below the request timeout. librdkafka instead times the request out with
+/// its records.
 fn shorten_request_timeout(config: &mut Config) {
     let left = config.integer("delivery.timeout.ms") - config.integer("linger.ms");
     if (1..config.integer("request.timeout.ms")).contains(&left) {

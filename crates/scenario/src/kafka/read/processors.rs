@@ -1,11 +1,11 @@
-//! Reads processors: services that read, make something of it, and write that.
+//! Reads `[[processor]]`: services that consume, transform and produce records.
 
-use super::client_config::{conflicts, group_conflicts, of_its_time, transaction_conflicts};
+use super::client_config::{apply_version_defaults, conflicts, group_conflicts, transaction_conflicts};
 use crate::read::Reader;
 use crate::read::clients::{client, topic, topics};
 use crate::read::config::{self, config};
 use crate::settings::Scope;
-use crate::table::{Placed, Table};
+use crate::table::{Spanned, Table};
 use crate::{Commit, Config, Consumer, Duration, Output, Problem, Value};
 
 pub(crate) fn processors(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
@@ -18,11 +18,14 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     reader.names.groups.extend(group.clone());
     reader.names.members.insert(name.clone());
     let topics = topics(reader, &mut table, "from");
-    let to = table.required::<Placed<String>>("to", &mut reader.report);
+    let to = table.required::<Spanned<String>>("to", &mut reader.report);
     if let Some(to) = &to {
         topic(reader, to);
         if topics.contains(&to.value) {
-            let problem = Problem::with_help("it would read what it writes, for ever", "write to another topic");
+            let problem = Problem::with_help(
+                "the processor would read its own output in an endless loop",
+                "write to another topic",
+            );
             reader.report.error(to.span, problem);
         }
     }
@@ -39,7 +42,7 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
         topics,
         pattern: None,
         process,
-        // With `exactly_once`, in one step with what it writes.
+        // With `exactly_once`, the offsets are committed in the transaction of the output.
         commit: Commit::AfterProcessing,
         restart: Some(restart),
         output: Some(Output { to: to?.value, exactly_once, config: output }),
@@ -47,26 +50,26 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     })
 }
 
-/// Its consumer's settings.
+/// Reads the settings of the processor's consumer.
 fn input(reader: &mut Reader, table: &mut Table<'_>, name: &str, exactly_once: bool) -> Config {
     let mut config = config(table, "consumer", Scope::Consumer, &mut reader.report);
     if exactly_once && !config.gives("isolation.level") {
         config.set("isolation.level", Value::Text("read_committed".into()));
     }
-    of_its_time(reader, &mut config);
-    reader.remember_config(&format!("consumer.{name}"), table, "consumer", &config);
+    apply_version_defaults(reader, &mut config);
+    reader.record_config_locations(&format!("consumer.{name}"), table, "consumer", &config);
     for (setting, problem) in group_conflicts(&config, true) {
-        reader.report.error(config::place(table, "consumer", setting), problem);
+        reader.report.error(config::setting_span(table, "consumer", setting), problem);
     }
     config
 }
 
-/// Its producer's settings.
+/// Reads the settings of the processor's producer.
 fn output(reader: &mut Reader, table: &mut Table<'_>, exactly_once: bool) -> Config {
     let mut config = config(table, "producer", Scope::Producer, &mut reader.report);
-    of_its_time(reader, &mut config);
+    apply_version_defaults(reader, &mut config);
     for (setting, problem) in conflicts(&config).into_iter().chain(transaction_conflicts(&config, exactly_once)) {
-        reader.report.error(config::place(table, "producer", setting), problem);
+        reader.report.error(config::setting_span(table, "producer", setting), problem);
     }
     config
 }

@@ -6,19 +6,19 @@ use crate::read::Reader;
 use crate::read::clients::is_word;
 use crate::read::config::config;
 use crate::settings::Scope;
-use crate::table::{Placed, Table};
+use crate::table::{Spanned, Table};
 use crate::{Cluster, Problem, TRANSACTIONS_TOPIC, Topic, limits};
 
 pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluster) -> Vec<Topic> {
     let mut topics: Vec<Topic> = Vec::new();
     for mut table in root.tables("topic", &mut reader.report) {
-        let name = table.required::<Placed<String>>("name", &mut reader.report);
+        let name = table.required::<Spanned<String>>("name", &mut reader.report);
         let read = topic(reader, &mut table, cluster, name.as_ref().map_or("", |name| &name.value));
         if let Some(name) = name {
             if !is_word(&name.value) || name.value.len() > limits::TOPIC_NAME_LENGTH {
-                let most = limits::TOPIC_NAME_LENGTH;
+                let max = limits::TOPIC_NAME_LENGTH;
                 let problem =
-                    Problem::new(format!("a topic's name has letters, digits, `.`, `_` and `-`, at most {most}"));
+                    Problem::new(format!("a topic's name has letters, digits, `.`, `_` and `-`, at most {max}"));
                 reader.report.error(name.span, problem);
             }
             if reader.names.topics.insert(name.value.clone(), read.partitions).is_some() {
@@ -36,33 +36,36 @@ fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Cluster, name: &s
     let default = |setting: &str| u32::try_from(cluster.config.integer(setting)).unwrap_or(u32::MAX);
     let given = table.optional::<u32>("partitions", report);
     let partitions = given.unwrap_or_else(|| default("num.partitions"));
-    let most = if crate::model::is_internal(name) { limits::INTERNAL_PARTITIONS } else { limits::PARTITIONS };
-    if !(1..=most).contains(&partitions) {
+    let max = if crate::model::is_internal(name) { limits::INTERNAL_PARTITIONS } else { limits::PARTITIONS };
+    if !(1..=max).contains(&partitions) {
         let origin =
             if given.is_some() { String::new() } else { format!(", and num.partitions makes it {partitions}") };
-        report.error(table.place("partitions"), Problem::new(format!("`partitions` is from 1 to {most}{origin}")));
+        report.error(table.value_span("partitions"), Problem::new(format!("`partitions` is from 1 to {max}{origin}")));
     }
     // The error is reported; a valid number avoids further errors about each selector.
-    let partitions = partitions.clamp(1, most);
+    let partitions = partitions.clamp(1, max);
     let replication =
         table.optional::<u32>("replication", report).unwrap_or_else(|| default("default.replication.factor"));
-    let place = table.place("replication");
+    let span = table.value_span("replication");
     if replication == 0 {
-        report.error(place, Problem::new("`replication` is at least 1"));
+        report.error(span, Problem::new("`replication` is at least 1"));
     }
     if replication > cluster.brokers {
         let message = format!("replication {replication} is above the number of brokers, {}", cluster.brokers);
-        report.error(place, Problem::with_help(message, "every replica needs a broker of its own"));
+        report.error(span, Problem::with_help(message, "every replica needs a broker of its own"));
     }
     let assignment = table.optional::<Vec<Vec<u32>>>("assignment", report);
     if let Some(assignment) = &assignment {
-        report.check(table.place("assignment"), check_assignment(assignment, partitions, replication, cluster.brokers));
+        report.check(
+            table.value_span("assignment"),
+            check_assignment(assignment, partitions, replication, cluster.brokers),
+        );
     }
     let mut config = config(table, "config", Scope::Topic, report);
     if name == TRANSACTIONS_TOPIC && !config.gives("min.insync.replicas") {
         config.set("min.insync.replicas", cluster.config.value("transaction.state.log.min.isr"));
     }
-    reader.remember_config(&format!("topic.{name}"), table, "config", &config);
+    reader.record_config_locations(&format!("topic.{name}"), table, "config", &config);
     Topic { name: String::new(), partitions, replication, assignment, config }
 }
 

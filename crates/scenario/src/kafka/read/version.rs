@@ -1,4 +1,4 @@
-//! The version of Kafka that a cluster behaves like, and the features that depend on it.
+//! Resolves the Kafka version that a cluster behaves like, and the features that depend on it.
 
 use crate::read::Reader;
 use crate::table::Table;
@@ -6,7 +6,7 @@ use crate::{Cluster, Problem, Value};
 
 /// The version of Kafka that brokers behave like.
 const VERSION: &str = "inter.broker.protocol.version";
-/// The level of the feature of KIP-966.
+/// The feature level of eligible leader replicas (KIP-966).
 pub(super) const ELR: &str = "eligible.leader.replicas.version";
 
 /// Fills in the defaults that depend on the kind of cluster, and checks the feature against the version.
@@ -14,10 +14,11 @@ pub(super) fn resolve(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut 
     let is_kraft = cluster.controllers > 0;
     if !cluster.config.gives(VERSION) {
         if is_kraft {
-            // KRaft is the only mode since version 4: the newest version that is modelled.
+            // KRaft is the only mode since Kafka 4, so default to the newest modelled version.
             cluster.config.set(VERSION, Value::Text("4.1".into()));
         } else if table.entry("flaws").is_some() {
-            // Nearly all flaws were found in brokers of that time, and show in what those did. The control run is of the same version.
+            // Nearly all flaws were found in brokers of this version and depend on its behaviour. The control run uses
+            // it too.
             cluster.config.set(VERSION, Value::Text("2.6".into()));
         }
     }
@@ -29,6 +30,6 @@ pub(super) fn resolve(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut 
     if !is_supported && cluster.config.value(ELR) == Value::Integer(1) {
         let message = "eligible leader replicas need a cluster with controllers, of Kafka 4.0 or later";
         let help = format!("leave out `{ELR}`, or write `controllers = 3` and leave out `{VERSION}`");
-        reader.report.error(table.place("config"), Problem::with_help(message, help));
+        reader.report.error(table.value_span("config"), Problem::with_help(message, help));
     }
 }

@@ -1,24 +1,24 @@
-//! Settings that the cluster cannot meet, and runs that need much memory.
+//! Warns about settings that the cluster cannot satisfy, and about runs that need a lot of memory.
 
-use super::{Found, cluster_setting};
+use super::{Warnings, cluster_setting};
 use crate::kafka::volume::{Volume, gibibytes, largest_producer};
 use crate::{Config, Duration, OFFSETS_TOPIC, Plan, Problem, TRANSACTIONS_TOPIC, limits};
 
-pub(super) fn check(plan: &Plan, found: &mut Found<'_>) {
-    racks(plan, found);
-    creation_settings(plan, found);
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    racks(plan, warnings);
+    creation_settings(plan, warnings);
     let transactional = transactional_producers(plan);
     if !transactional.is_empty() {
-        transactions_topic(plan, found);
+        transactions_topic(plan, warnings);
     }
     for (name, path, config) in transactional {
-        transaction_timeout(plan, name, &path, config, found);
+        transaction_timeout(plan, name, &path, config, warnings);
     }
-    memory(plan, found);
+    memory(plan, warnings);
 }
 
-/// Brokers place replicas only if all of them have a rack, or none (KIP-36).
-fn racks(plan: &Plan, found: &mut Found<'_>) {
+/// Brokers assign replicas only if either all or none of them have a rack (KIP-36).
+fn racks(plan: &Plan, warnings: &mut Warnings<'_>) {
     let cluster = &plan.cluster;
     let without = (1..=cluster.brokers).filter(|id| cluster.rack(*id).is_none());
     let without: Vec<String> = without.map(|id| format!("broker-{id}")).collect();
@@ -29,11 +29,11 @@ fn racks(plan: &Plan, found: &mut Found<'_>) {
         "only some brokers have a rack (broker.rack), so no topic without an `assignment` can be created; there is none for {}",
         without.join(", ")
     );
-    found.add(&["cluster.broker".into()], Problem::with_help(message, "give all brokers a rack, or none"));
+    warnings.add(&["cluster.broker".into()], Problem::with_help(message, "give all brokers a rack, or none"));
 }
 
 /// Settings that brokers read only when they create an internal topic have no effect on one that the scenario declares.
-fn creation_settings(plan: &Plan, found: &mut Found<'_>) {
+fn creation_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
     let config = &plan.cluster.config;
     for topic in &plan.topics {
         let (partitions, replication) = (i64::from(topic.partitions), i64::from(topic.replication));
@@ -55,14 +55,14 @@ fn creation_settings(plan: &Plan, found: &mut Found<'_>) {
             let message =
                 format!("{name} is {setting}, but the scenario's own `{topic}` has {actual}, and that counts");
             let help = "Kafka reads this setting only when it creates the topic; changing it later changes nothing";
-            found.add(&cluster_setting(name), Problem::with_help(message, help));
+            warnings.add(&cluster_setting(name), Problem::with_help(message, help));
         }
     }
 }
 
 const MIN_ISR: &str = "transaction.state.log.min.isr";
 
-/// The name, the path and the settings of each producer that works in transactions, those of processors included.
+/// The name, path and settings of each transactional producer, including those of processors.
 fn transactional_producers(plan: &Plan) -> Vec<(&str, String, &Config)> {
     let producers = plan.producers.iter().filter(|producer| producer.transactions.is_some());
     let producers = producers.map(|it| (it.name.as_str(), format!("producer.{}", it.name), &it.config));
@@ -74,7 +74,7 @@ fn transactional_producers(plan: &Plan) -> Vec<(&str, String, &Config)> {
 }
 
 /// Brokers create `__transaction_state` on demand, and write to it with acks=all.
-fn transactions_topic(plan: &Plan, found: &mut Found<'_>) {
+fn transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
     const FACTOR: &str = "transaction.state.log.replication.factor";
     // The check of min.insync.replicas covers a topic that the scenario declares.
     if plan.topics.iter().any(|topic| topic.name == TRANSACTIONS_TOPIC) {
@@ -86,26 +86,28 @@ fn transactions_topic(plan: &Plan, found: &mut Found<'_>) {
         format!("{name} is {}{}", config.integer(name), if config.gives(name) { "" } else { " by default" })
     };
     if factor > brokers {
-        let there = if brokers == 1 { "there is 1 broker".to_owned() } else { format!("there are {brokers} brokers") };
+        let broker_count =
+            if brokers == 1 { "there is 1 broker".to_owned() } else { format!("there are {brokers} brokers") };
         let message = format!(
-            "{}, and {there}: `{TRANSACTIONS_TOPIC}` cannot be created, so no transaction begins",
+            "{}, and {broker_count}: `{TRANSACTIONS_TOPIC}` cannot be created, so no transaction begins",
             stated(FACTOR)
         );
         let also = if min_isr > brokers { format!(" and {MIN_ISR} = {brokers}") } else { String::new() };
         let help = format!("write {FACTOR} = {brokers}{also} in the `config` of [cluster]");
-        found.add(&cluster_setting(FACTOR), Problem::with_help(message, help));
+        warnings.add(&cluster_setting(FACTOR), Problem::with_help(message, help));
     } else if min_isr > factor {
         let message = format!(
             "{}, and `{TRANSACTIONS_TOPIC}` has replication {factor}: before Kafka 3.7 no transaction begins, and later versions take it as {factor}",
             stated(MIN_ISR)
         );
-        let help = format!("write {MIN_ISR} = {} in the `config` of [cluster]", super::topics::usual(factor));
-        found.add(&cluster_setting(MIN_ISR), Problem::with_help(message, help));
+        let help =
+            format!("write {MIN_ISR} = {} in the `config` of [cluster]", super::topics::recommended_min_insync(factor));
+        warnings.add(&cluster_setting(MIN_ISR), Problem::with_help(message, help));
     }
 }
 
 /// The coordinator refuses InitProducerId with a timeout above its limit.
-fn transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Config, found: &mut Found<'_>) {
+fn transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Config, warnings: &mut Warnings<'_>) {
     let timeout = config.duration("transaction.timeout.ms");
     let limits =
         (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).duration("transaction.max.timeout.ms"));
@@ -116,12 +118,12 @@ fn transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Config, fou
              with INVALID_TRANSACTION_TIMEOUT"
         );
         let help = format!("lower it, or set transaction.max.timeout.ms = \"{timeout}\" in the `config` of [cluster]");
-        found.add(&[path.to_owned()], Problem::with_help(message, help));
+        warnings.add(&[path.to_owned()], Problem::with_help(message, help));
     }
 }
 
 /// Simulated disks and the trace are kept in memory.
-fn memory(plan: &Plan, found: &mut Found<'_>) {
+fn memory(plan: &Plan, warnings: &mut Warnings<'_>) {
     let volume = Volume::of(plan);
     let is_large = volume.memory(true) > u128::from(limits::MEMORY_WARNING_BYTES);
     let Some(index) = largest_producer(plan).filter(|_| is_large) else { return };
@@ -133,5 +135,5 @@ fn memory(plan: &Plan, found: &mut Found<'_>) {
         gibibytes(volume.memory(false)),
     );
     let help = "lower `rate` or `value`, or shorten [phases]; a run that gets too little memory is aborted";
-    found.add(&[format!("producer.{}.rate", plan.producers[index].name)], Problem::with_help(message, help));
+    warnings.add(&[format!("producer.{}.rate", plan.producers[index].name)], Problem::with_help(message, help));
 }

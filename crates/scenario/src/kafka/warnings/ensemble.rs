@@ -1,28 +1,29 @@
 //! Warns about the size of the ZooKeeper ensemble or KRaft quorum, and about session timeouts that ZooKeeper clamps.
 
-use super::{Found, cluster_setting};
-use crate::{Duration, Keepers, Plan, Problem};
+use super::{Warnings, cluster_setting};
+use crate::{Duration, MetadataNodes, Plan, Problem};
 
-/// ZooKeeper clamps sessions to 2 to 20 ticks, and an even ensemble tolerates no more than one member fewer.
-pub(super) fn check(plan: &Plan, found: &mut Found<'_>) {
-    let Keepers { group, count: members, .. } = plan.cluster.keepers();
+/// An ensemble of even size tolerates no more failures than the next smaller one. ZooKeeper clamps session timeouts to
+/// between 2 and 20 ticks by default.
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    let MetadataNodes { group, count: members, .. } = plan.cluster.metadata_nodes();
     if members.is_multiple_of(2) {
         let message = format!("{members} {group} tolerate no more failures than {}", members - 1);
-        found.add(&["cluster.zookeepers".into(), "cluster.controllers".into()], Problem::new(message));
+        warnings.add(&["cluster.zookeepers".into(), "cluster.controllers".into()], Problem::new(message));
     }
     if plan.cluster.controllers > 0 {
         return;
     }
-    let (asked, granted) = sessions(plan);
-    if asked != granted {
-        let message = format!("zookeeper.session.timeout.ms is {asked}, but the ensemble makes it {granted}");
+    let (requested, granted) = session_timeouts(plan);
+    if requested != granted {
+        let message = format!("zookeeper.session.timeout.ms is {requested}, but the ensemble clamps it to {granted}");
         let help = format!("tickTime is {}: sessions are 2 to 20 ticks", plan.cluster.config.duration("tickTime"));
-        found.add(&cluster_setting("zookeeper.session.timeout.ms"), Problem::with_help(message, help));
+        warnings.add(&cluster_setting("zookeeper.session.timeout.ms"), Problem::with_help(message, help));
     }
 }
 
-/// The session timeout that brokers ask for, and the one that the ensemble grants.
-pub(super) fn sessions(plan: &Plan) -> (Duration, Duration) {
+/// The session timeout that brokers request, and the one that the ensemble grants.
+pub(super) fn session_timeouts(plan: &Plan) -> (Duration, Duration) {
     let config = &plan.cluster.config;
     if plan.cluster.controllers > 0 {
         let session = config.duration("broker.session.timeout.ms");
@@ -33,7 +34,7 @@ pub(super) fn sessions(plan: &Plan) -> (Duration, Duration) {
         -1 => ticks(default),
         _ => config.duration(name),
     };
-    let (least, most) = (bound("minSessionTimeout", 2), bound("maxSessionTimeout", 20));
-    let asked = config.duration("zookeeper.session.timeout.ms");
-    (asked, asked.min(most).max(least))
+    let (min, max) = (bound("minSessionTimeout", 2), bound("maxSessionTimeout", 20));
+    let requested = config.duration("zookeeper.session.timeout.ms");
+    (requested, requested.min(max).max(min))
 }

@@ -1,14 +1,14 @@
-//! Faults whose timers make them inert.
+//! Warns about faults that cannot have their intended effect.
 
-use super::ensemble::sessions;
+use super::ensemble::session_timeouts;
 use crate::{Consumer, Duration, Fault, FaultKind, Plan, Problem, Selector, Trigger};
 
-/// Whom a selector may mean.
+/// The kinds of node that a selector can resolve to.
 #[derive(Clone, Copy, Default, PartialEq)]
 struct Roles {
     brokers: bool,
     /// The ensemble or the controllers.
-    keepers: bool,
+    metadata_nodes: bool,
 }
 
 fn roles(plan: &Plan, selector: &Selector) -> Roles {
@@ -16,78 +16,81 @@ fn roles(plan: &Plan, selector: &Selector) -> Roles {
     selector.walk(&mut |part| match part {
         Selector::Node(name) => {
             roles.brokers |= name.starts_with("broker-");
-            roles.keepers |= name.starts_with("zk-") || name.starts_with("controller-");
+            roles.metadata_nodes |= name.starts_with("zk-") || name.starts_with("controller-");
         }
         Selector::Group(name) => {
             roles.brokers |= name == "brokers";
-            roles.keepers |= matches!(name.as_str(), "zookeepers" | "controllers");
+            roles.metadata_nodes |= matches!(name.as_str(), "zookeepers" | "controllers");
         }
-        Selector::Controller if plan.cluster.controllers > 0 => roles.keepers = true,
+        Selector::Controller if plan.cluster.controllers > 0 => roles.metadata_nodes = true,
         Selector::Leader(..)
         | Selector::Follower(..)
         | Selector::Controller
         | Selector::GroupCoordinator(_)
         | Selector::TransactionCoordinator(_) => roles.brokers = true,
-        Selector::ZkLeader | Selector::QuorumLeader => roles.keepers = true,
+        Selector::ZkLeader | Selector::QuorumLeader => roles.metadata_nodes = true,
         _ => {}
     });
     roles
 }
 
-/// Why a fault cannot find the log directory that it is to harm.
+/// Warns if a `log-dir-error` names a directory that brokers do not have.
 pub(super) fn lacks_directory(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::LogDirError { log_dir, .. } = fault.kind else { return None };
-    let there_are = plan.cluster.log_dirs();
+    let available = plan.cluster.log_dirs();
     let help = "give brokers more, such as `log.dirs = \"/disk-1,/disk-2\"` in [cluster.config]";
-    let message = format!("log-dir-error harms directory {log_dir}, and `log.dirs` names {there_are}: it hits nothing");
-    (log_dir > there_are).then(|| Problem::with_help(message, help))
+    let message =
+        format!("log-dir-error targets directory {log_dir}, and `log.dirs` names {available}: it hits nothing");
+    (log_dir > available).then(|| Problem::with_help(message, help))
 }
 
-/// A simulated clock drifts by at most half.
+/// Warns about a drift above 50%, the maximum of a simulated clock.
 pub(super) fn drifts_too_much(_: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::Clock { drift, .. } = fault.kind else { return None };
     (drift.0 > 500_000)
         .then(|| Problem::with_help(format!("a drift of {drift} is applied as 50%"), "use `jump` for more"))
 }
 
-/// Why a fault is too short for anything to react to it.
-pub(super) fn inert(plan: &Plan, fault: &Fault) -> Option<String> {
+/// Warns if a fault ends before any timeout reacts to it, or if settle cuts a rolling restart short.
+pub(super) fn too_short(plan: &Plan, fault: &Fault) -> Option<String> {
     if let (FaultKind::RollingRestart { nodes, down, gap, .. }, Trigger::At(at)) = (&fault.kind, &fault.trigger) {
-        let count = super::outages::certain(plan, nodes).len() as u64;
-        let least = Duration::from_nanos(down.nanos().saturating_add(gap.nanos()).saturating_mul(count));
+        let count = super::outages::static_nodes(plan, nodes).len() as u64;
+        let min = Duration::from_nanos(down.nanos().saturating_add(gap.nanos()).saturating_mul(count));
         let left = Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()));
-        return (least > left.plus(*gap)).then(|| {
-            format!("rolling-restart takes {least} in all, and settle begins after {left}: not every node restarts")
+        return (min > left.plus(*gap)).then(|| {
+            format!("rolling-restart takes {min} in all, and settle begins after {left}: not every node restarts")
         });
     }
     let (lasts, until_settle) = duration(plan, fault)?;
-    let (_, session) = sessions(plan);
+    let (_, session) = session_timeouts(plan);
     let session_timeout =
         if plan.cluster.controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
     let lag = plan.cluster.config.duration("replica.lag.time.max.ms");
     let name = fault.kind.name();
-    let how = if until_settle { "lasts until settle," } else { "lasts" };
-    let says = |timer: &str, value: Duration, so: &str| Some(format!("{name} {how} {lasts}, {timer} is {value}: {so}"));
+    let verb = if until_settle { "lasts until settle," } else { "lasts" };
+    let warning = |timer: &str, value: Duration, consequence: &str| {
+        Some(format!("{name} {verb} {lasts}, {timer} is {value}: {consequence}"))
+    };
     match &fault.kind {
-        // A power loss is never too short: what was not synced is gone.
+        // A power loss is never too short, because unsynced data is lost at once.
         FaultKind::Crash { node, .. } if roles(plan, node).brokers => match lasts < session {
-            true => says(session_timeout, session, "the broker's registration does not expire meanwhile"),
+            true => warning(session_timeout, session, "the broker's registration does not expire meanwhile"),
             false => None,
         },
         FaultKind::Pause { node, .. } | FaultKind::Isolate { node, .. } if roles(plan, node).brokers => {
             match lasts < session && lasts < lag {
-                true => says(session_timeout, session, "no leader will change"),
+                true => warning(session_timeout, session, "no leader will change"),
                 false => None,
             }
         }
         FaultKind::Partition { from, to, .. } => {
             let (from, to) = (roles(plan, from), roles(plan, to));
             if from.brokers && to.brokers && lasts < lag {
-                return says("replica.lag.time.max.ms", lag, "the ISR will not shrink");
+                return warning("replica.lag.time.max.ms", lag, "the ISR will not shrink");
             }
-            let ensemble = (from.brokers && to.keepers) || (from.keepers && to.brokers);
+            let ensemble = (from.brokers && to.metadata_nodes) || (from.metadata_nodes && to.brokers);
             match ensemble && !(from.brokers && to.brokers) && lasts < session {
-                true => says(session_timeout, session, "no session will expire"),
+                true => warning(session_timeout, session, "no session will expire"),
                 false => None,
             }
         }
@@ -95,7 +98,7 @@ pub(super) fn inert(plan: &Plan, fault: &Fault) -> Option<String> {
     }
 }
 
-/// Who creates the topic of a `create-topic` fault before the fault does: a consumer that subscribes to it by name.
+/// Warns if a consumer's subscription auto-creates the topic of a `create-topic` fault before the fault fires.
 pub(super) fn created_before(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::CreateTopic { topic } = &fault.kind else { return None };
     let creates = |reader: &&Consumer| {
@@ -109,7 +112,7 @@ pub(super) fn created_before(plan: &Plan, fault: &Fault) -> Option<Problem> {
     })
 }
 
-/// A topic cannot get fewer partitions, nor as many as it has.
+/// Warns if `add-partitions` does not increase the number of partitions.
 pub(super) fn adds_none(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::AddPartitions { topic, partitions } = &fault.kind else { return None };
     let count = plan.topics.iter().find(|known| known.name == *topic)?.partitions;
@@ -119,7 +122,7 @@ pub(super) fn adds_none(plan: &Plan, fault: &Fault) -> Option<Problem> {
     })
 }
 
-/// How long a fault lasts at most, and whether it is settle that ends it; `None` if that is not known beforehand.
+/// The fault's maximum duration, and whether settle ends it. `None` if the duration is not known before the run.
 pub(super) fn duration(plan: &Plan, fault: &Fault) -> Option<(Duration, bool)> {
     let left = match fault.trigger {
         Trigger::At(at) => Some(Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()))),

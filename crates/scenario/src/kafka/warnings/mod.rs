@@ -8,33 +8,33 @@ mod outages;
 mod topics;
 mod unapplied;
 
-use crate::warnings::Found;
+use crate::warnings::Warnings;
 use crate::{Fault, Plan, Problem};
 
 /// Adds the warnings about the settings of the cluster, its topics and its clients.
-pub(crate) fn check_settings(plan: &Plan, found: &mut Found<'_>) {
-    unapplied::check(plan, found);
-    capacity::check(plan, found);
-    ensemble::check(plan, found);
-    topics::check_min_insync(plan, found);
-    topics::check_record_sizes(plan, found);
-    groups::check(plan, found);
+pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
+    unapplied::check(plan, warnings);
+    capacity::check(plan, warnings);
+    ensemble::check(plan, warnings);
+    topics::check_min_insync(plan, warnings);
+    topics::check_record_sizes(plan, warnings);
+    groups::check(plan, warnings);
 }
 
 /// Adds the warnings about faults.
-pub(crate) fn check_faults(plan: &Plan, found: &mut Found<'_>) {
-    // A fault that may be left out may be inert as well: drawn ones often are.
+pub(crate) fn check_faults(plan: &Plan, warnings: &mut Warnings<'_>) {
+    // An optional fault is allowed to have no effect, as drawn faults often do.
     for fault in plan.faults.iter().filter(|fault| !fault.optional) {
-        if let Some(message) = faults::inert(plan, fault) {
-            found.add(&[format!("fault.{}", fault.id)], Problem::new(message));
+        if let Some(message) = faults::too_short(plan, fault) {
+            warnings.add(&[format!("fault.{}", fault.id)], Problem::new(message));
         }
         if let Some(problem) = problem(plan, fault) {
-            found.add(&[format!("fault.{}", fault.id)], problem);
+            warnings.add(&[format!("fault.{}", fault.id)], problem);
         }
     }
-    // A scenario that is written to show a violation means what provokes it.
+    // A scenario that expects a violation provokes it on purpose.
     if plan.expect.violation.is_empty() {
-        outages::check(plan, found);
+        outages::check(plan, warnings);
     }
 }
 
@@ -43,7 +43,7 @@ fn problem(plan: &Plan, fault: &Fault) -> Option<Problem> {
     problems.iter().find_map(|problem| problem(plan, fault))
 }
 
-/// Where a setting of the cluster stands, or would stand.
+/// The paths at which to report a cluster setting, most specific first.
 fn cluster_setting(name: &str) -> Vec<String> {
     vec![format!("cluster.config.{name}"), "cluster.config".into(), "cluster".into()]
 }

@@ -1,50 +1,57 @@
-//! Readers that are away for longer than something is kept for them.
+//! Warns about consumers whose outage outlasts the retention of records or offsets.
 
 use std::collections::BTreeSet;
 
-use super::{Found, cluster_setting, faults};
+use super::{Warnings, cluster_setting, faults};
 use crate::{Config, Consumer, Direction, Duration, Fault, FaultKind, Plan, Problem, Selector, Topic};
 
-pub(super) fn check(plan: &Plan, found: &mut Found<'_>) {
-    // Listing a consumer's nodes looks at every fault, so it is done once.
-    let readers: Vec<_> = plan.consumers.iter().map(|reader| (reader, substitutes(plan, reader))).collect();
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
+    // Listing a consumer's nodes scans every fault, so do it once.
+    let readers: Vec<_> = plan.consumers.iter().map(|reader| (reader, group_nodes(plan, reader))).collect();
     for fault in plan.faults.iter().filter(|fault| !fault.optional) {
         let (Some(nodes), Some((lasts, _))) = (unreachable(plan, fault), faults::duration(plan, fault)) else {
             continue;
         };
-        for (reader, _) in readers.iter().filter(|(reader, own)| all_away(reader, own, &nodes)) {
+        for (reader, _) in readers.iter().filter(|(reader, own)| stops_consuming(reader, own, &nodes)) {
             for topic in plan.topics.iter().filter(|topic| reader.topics.contains(&topic.name)) {
-                records(plan, topic, (fault, lasts), reader, found);
+                check_retention(plan, topic, (fault, lasts), reader, warnings);
             }
-            offsets(plan, (fault, lasts), reader, found);
+            check_offset_retention(plan, (fault, lasts), reader, warnings);
         }
     }
 }
 
-/// Records that are surely deleted before the reader is back: their segment was closed, they were old enough, and brokers looked.
-fn records(plan: &Plan, topic: &Topic, (fault, lasts): (&Fault, Duration), reader: &Consumer, found: &mut Found<'_>) {
+/// Warns if records are certain to be deleted during the outage: it outlasts a segment roll, the retention time and a
+/// retention check.
+fn check_retention(
+    plan: &Plan,
+    topic: &Topic,
+    (fault, lasts): (&Fault, Duration),
+    reader: &Consumer,
+    warnings: &mut Warnings<'_>,
+) {
     let config = topic.effective_config(&plan.cluster);
     let Some(kept) = retention(&config, plan) else { return };
-    let closed = config.duration("segment.ms");
-    let looked = plan.cluster.config.duration("log.retention.check.interval.ms");
-    if kept.plus(closed).plus(looked) > lasts {
+    let roll_time = config.duration("segment.ms");
+    let check_interval = plan.cluster.config.duration("log.retention.check.interval.ms");
+    if kept.plus(roll_time).plus(check_interval) > lasts {
         return;
     }
     let (topic, id, reader) = (&topic.name, &fault.id, &reader.name);
     let message = format!(
         "`{topic}` keeps records for {kept}, and {id} keeps `{reader}` away for {lasts}: it never gets what is deleted meanwhile"
     );
-    let places = [
+    let paths = [
         format!("topic.{topic}.config.retention.ms"),
         "cluster.config.log.retention.ms".into(),
         "cluster.config.log.retention.minutes".into(),
         "cluster.config.log.retention.hours".into(),
         format!("fault.{id}"),
     ];
-    found.add(&places, Problem::with_help(message, format!("keep them for longer than {lasts}")));
+    warnings.add(&paths, Problem::with_help(message, format!("keep them for longer than {lasts}")));
 }
 
-/// How long a topic's records are kept; `None` if for ever.
+/// The topic's retention time; `None` if records are not deleted by age.
 fn retention(config: &Config, plan: &Plan) -> Option<Duration> {
     let deletes = config.text("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
     let cluster = &plan.cluster.config;
@@ -58,8 +65,13 @@ fn retention(config: &Config, plan: &Plan) -> Option<Duration> {
     u64::try_from(millis).ok().filter(|_| deletes).map(Duration::from_millis)
 }
 
-/// Offsets that a group loses: it is empty once its members' sessions are over.
-fn offsets(plan: &Plan, (fault, lasts): (&Fault, Duration), reader: &Consumer, found: &mut Found<'_>) {
+/// Warns if a group's offsets expire during the outage. The group is empty once its members' sessions expire.
+fn check_offset_retention(
+    plan: &Plan,
+    (fault, lasts): (&Fault, Duration),
+    reader: &Consumer,
+    warnings: &mut Warnings<'_>,
+) {
     let Some(group) = &reader.group else { return };
     let config = &plan.cluster.config;
     let kept = Duration::from_secs(u64::try_from(config.integer("offsets.retention.minutes")).unwrap_or(0) * 60);
@@ -70,33 +82,33 @@ fn offsets(plan: &Plan, (fault, lasts): (&Fault, Duration), reader: &Consumer, f
     let reset = reader.config.text("auto.offset.reset").unwrap_or_default();
     let begins = match reset.as_str() {
         "earliest" => "it reads everything again (auto.offset.reset=earliest)",
-        "latest" => "it never gets what came meanwhile (auto.offset.reset=latest)",
-        _ => "it cannot go on (auto.offset.reset=none)",
+        "latest" => "it skips the records written meanwhile (auto.offset.reset=latest)",
+        _ => "it cannot continue (auto.offset.reset=none)",
     };
     let message = format!(
         "offsets of an empty group are kept for {kept}, and {} keeps all of `{group}` away for {lasts}: {begins}",
         fault.id
     );
     let help = format!("keep them for longer than {lasts}");
-    found.add(&cluster_setting("offsets.retention.minutes"), Problem::with_help(message, help));
+    warnings.add(&cluster_setting("offsets.retention.minutes"), Problem::with_help(message, help));
 }
 
-/// Whether no one reads in a consumer's place: all members of its group are away, or a node that reads by itself.
-fn all_away(reader: &Consumer, nodes: &[String], away: &BTreeSet<String>) -> bool {
+/// Whether the outage stops consumption: all members of the group are down, or any node of a consumer without a group.
+fn stops_consuming(reader: &Consumer, nodes: &[String], down: &BTreeSet<String>) -> bool {
     match &reader.group {
-        None => nodes.iter().any(|node| away.contains(node)),
-        Some(_) => nodes.iter().all(|node| away.contains(node)),
+        None => nodes.iter().any(|node| down.contains(node)),
+        Some(_) => nodes.iter().all(|node| down.contains(node)),
     }
 }
 
 /// A consumer's nodes, with the other members of its group.
-fn substitutes(plan: &Plan, reader: &Consumer) -> Vec<String> {
+fn group_nodes(plan: &Plan, reader: &Consumer) -> Vec<String> {
     let shares =
         |other: &&Consumer| other.name == reader.name || (reader.group.is_some() && other.group == reader.group);
     plan.consumers.iter().filter(shares).flat_map(|consumer| plan.group(&consumer.name).unwrap_or_default()).collect()
 }
 
-/// The nodes that a fault surely keeps from reading.
+/// The nodes that a fault is certain to keep from reading.
 fn unreachable(plan: &Plan, fault: &Fault) -> Option<BTreeSet<String>> {
     match &fault.kind {
         FaultKind::KillClient { node, .. }
@@ -106,9 +118,9 @@ fn unreachable(plan: &Plan, fault: &Fault) -> Option<BTreeSet<String>> {
         | FaultKind::ReplaceDisk { node, .. }
         | FaultKind::NewAddress { node, .. }
         | FaultKind::Pause { node, .. }
-        | FaultKind::Isolate { node, except: None, .. } => Some(certain(plan, node)),
+        | FaultKind::Isolate { node, except: None, .. } => Some(static_nodes(plan, node)),
         FaultKind::Partition { from, to, direction: Direction::Both, .. } => {
-            let (from, to) = (certain(plan, from), certain(plan, to));
+            let (from, to) = (static_nodes(plan, from), static_nodes(plan, to));
             let brokers = plan.group("brokers").unwrap_or_default();
             let has_all = |side: &BTreeSet<String>| brokers.iter().all(|broker| side.contains(broker));
             if has_all(&to) { Some(from) } else { has_all(&from).then_some(to) }
@@ -117,13 +129,13 @@ fn unreachable(plan: &Plan, fault: &Fault) -> Option<BTreeSet<String>> {
     }
 }
 
-/// The nodes that a selector means whatever the cluster's state is.
-pub(super) fn certain(plan: &Plan, selector: &Selector) -> BTreeSet<String> {
+/// The nodes that a selector resolves to in every state of the cluster.
+pub(super) fn static_nodes(plan: &Plan, selector: &Selector) -> BTreeSet<String> {
     match selector {
         Selector::Node(name) => BTreeSet::from([name.clone()]),
         Selector::Group(name) => plan.group(name).unwrap_or_default().into_iter().collect(),
-        Selector::All(inner) => certain(plan, inner),
-        Selector::List(parts) => parts.iter().flat_map(|part| certain(plan, part)).collect(),
+        Selector::All(inner) => static_nodes(plan, inner),
+        Selector::List(parts) => parts.iter().flat_map(|part| static_nodes(plan, part)).collect(),
         _ => BTreeSet::new(),
     }
 }

@@ -1,20 +1,20 @@
 //! Warns about topic settings that conflict with the replication factor or with a producer.
 
-use super::Found;
+use super::Warnings;
 use crate::{Payload, Plan, Problem, Size, Topic};
 
-pub(super) fn check_min_insync(plan: &Plan, found: &mut Found<'_>) {
+pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
     for topic in &plan.topics {
-        let least = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
+        let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
         let replicas = i64::from(topic.replication);
         let writers =
             || plan.producers.iter().filter(|producer| producer.direct.is_none() && producer.topic == topic.name);
         let acks_of = |producer: &crate::Producer| producer.config.text("acks").unwrap_or_default();
-        if least > replicas {
+        if min > replicas {
             let version = plan.cluster.config.text("inter.broker.protocol.version").unwrap_or_default();
-            let message = format!("min.insync.replicas {least} is above replication {replicas}: ");
+            let message = format!("min.insync.replicas {min} is above replication {replicas}: ");
             let message = match replicas {
-                // KAFKA-15583: only then is it no more than there are replicas.
+                // Only since Kafka 3.7 is the setting capped at the number of replicas (KAFKA-15583).
                 _ if !plan.cluster.is_at_least(3, 7) => {
                     message + &format!("brokers of Kafka {version} refuse every write with acks=all")
                 }
@@ -24,18 +24,26 @@ pub(super) fn check_min_insync(plan: &Plan, found: &mut Found<'_>) {
                     message + &format!("brokers take it as {replicas}, {meaning}")
                 }
             };
-            found.add(&min_insync(topic), Problem::with_help(message, format!("{} is usual", usual(replicas))));
-        } else if least == replicas && replicas > 2 && writers().any(|producer| acks_of(producer) == "all") {
-            let message = format!(
-                "min.insync.replicas {least} is as high as replication: writes with acks=all fail while any replica is not in sync"
+            warnings.add(
+                &min_insync(topic),
+                Problem::with_help(message, format!("{} is usual", recommended_min_insync(replicas))),
             );
-            found.add(&min_insync(topic), Problem::with_help(message, format!("{} is usual", usual(replicas))));
+        } else if min == replicas && replicas > 2 && writers().any(|producer| acks_of(producer) == "all") {
+            let message = format!(
+                "min.insync.replicas {min} is as high as replication: writes with acks=all fail while any replica is not in sync"
+            );
+            warnings.add(
+                &min_insync(topic),
+                Problem::with_help(message, format!("{} is usual", recommended_min_insync(replicas))),
+            );
         }
-        for producer in writers().filter(|producer| least > 1 && acks_of(producer) != "all") {
+        for producer in writers().filter(|producer| min > 1 && acks_of(producer) != "all") {
             let (topic, acks) = (&topic.name, acks_of(producer));
-            let message =
-                format!("min.insync.replicas of `{topic}` does not bind `{}`, which has acks={acks}", producer.name);
-            found.add(&[format!("producer.{}", producer.name)], Problem::new(message));
+            let message = format!(
+                "min.insync.replicas of `{topic}` does not apply to `{}`, which has acks={acks}",
+                producer.name
+            );
+            warnings.add(&[format!("producer.{}", producer.name)], Problem::new(message));
         }
     }
 }
@@ -45,13 +53,13 @@ fn min_insync(topic: &Topic) -> [String; 3] {
     [format!("{own}.config.min.insync.replicas"), "cluster.config.min.insync.replicas".into(), own]
 }
 
-/// What lets one replica be away.
-pub(super) fn usual(replicas: i64) -> i64 {
+/// The `min.insync.replicas` that tolerates the loss of one replica.
+pub(super) fn recommended_min_insync(replicas: i64) -> i64 {
     (replicas - 1).max(1)
 }
 
-/// Records that are larger than a producer or its topic takes.
-pub(super) fn check_record_sizes(plan: &Plan, found: &mut Found<'_>) {
+/// Warns about records or batches that exceed a limit of their producer or topic.
+pub(super) fn check_record_sizes(plan: &Plan, warnings: &mut Warnings<'_>) {
     for producer in plan.producers.iter().filter(|producer| producer.direct.is_none()) {
         let Payload::Bytes(size) = producer.payload else { continue };
         let Some(topic) = plan.topics.iter().find(|topic| topic.name == producer.topic) else { continue };
@@ -63,9 +71,9 @@ pub(super) fn check_record_sizes(plan: &Plan, found: &mut Found<'_>) {
         if let Some((name, limit)) = limits.into_iter().find(|(_, limit)| size.0 > limit.0) {
             let message =
                 format!("{name} is {limit}: every record of `{}` fails, since its value has {size}", producer.name);
-            found.add(&[format!("producer.{}.value", producer.name)], Problem::new(message));
+            warnings.add(&[format!("producer.{}.value", producer.name)], Problem::new(message));
         }
-        // A plan has only the defaults of a client library, and this partitioner is librdkafka's.
+        // A plan records only the defaults of the client library, so recognise librdkafka by its partitioner.
         let is_librdkafka = producer.config.text("partitioner").as_deref() == Some("consistent_random");
         let (batch, (_, limit)) = (producer.config.integer("batch.size"), limits[1]);
         if is_librdkafka && batch > limit.0 as i64 {
@@ -73,7 +81,7 @@ pub(super) fn check_record_sizes(plan: &Plan, found: &mut Found<'_>) {
                 "batch.size {batch} is above max.message.bytes {limit}: this run splits a batch that is too large, and librdkafka fails it"
             );
             let help = "set the producer's batch.size to max.message.bytes or less";
-            found.add(&[format!("producer.{}", producer.name)], Problem::with_help(message, help));
+            warnings.add(&[format!("producer.{}", producer.name)], Problem::with_help(message, help));
         }
     }
 }

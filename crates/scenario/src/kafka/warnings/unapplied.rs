@@ -1,6 +1,7 @@
-//! Settings that a scenario may give, but that change nothing in its run. `tests/keys` checks that every other setting has an effect.
+//! Warns about settings that are accepted but have no effect on the run. `tests/keys` checks that every other setting
+//! has one.
 
-use super::Found;
+use super::Warnings;
 use crate::settings::Scope;
 use crate::{Config, FaultKind, Plan, Problem};
 
@@ -23,13 +24,13 @@ const NEVER_APPLIED: [(&str, &str); 3] = [
     ("offset.metadata.max.bytes", "for a scenario's own consumers: they commit no metadata"),
 ];
 
-/// Warns of each such setting of the cluster, of a broker, of a topic or of a `set-config` fault.
-pub(super) fn check(plan: &Plan, found: &mut Found<'_>) {
+/// Checks the settings of the cluster, of each broker and topic, and of `set-config` faults.
+pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let mut check = |owner: String, config: &Config| {
         for (name, _) in config.given() {
             if let Some(reason) = reason(name, plan.cluster.controllers > 0) {
                 let paths = [format!("{owner}.config.{name}")];
-                found.add(&paths, Problem::new(format!("`{name}` changes nothing {reason}")));
+                warnings.add(&paths, Problem::new(format!("`{name}` changes nothing {reason}")));
             }
         }
     };
@@ -47,7 +48,7 @@ pub(super) fn check(plan: &Plan, found: &mut Found<'_>) {
     }
 }
 
-/// Why a setting changes nothing; none if it is applied.
+/// The reason why a setting has no effect; `None` if it is applied.
 fn reason(name: &str, is_kraft: bool) -> Option<&'static str> {
     let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
     if is_kraft && (is_among(&ZOOKEEPER_ONLY) || crate::setting(Scope::ZooKeeper, name).is_some()) {

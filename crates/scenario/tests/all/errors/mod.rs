@@ -1,4 +1,4 @@
-//! Every class of error: its place, its words, its advice.
+//! The location, message and help of every class of error.
 
 mod conflicts;
 mod names;
@@ -58,21 +58,21 @@ fn errors(text: &str) -> ScenarioError {
     }
 }
 
-/// Replaces `old` in the good scenario by `new`; the only error must read `LINE:COLUMN: message [help]`.
-fn check(old: &str, new: &str, expected: &str) {
-    assert_eq!(GOOD.matches(old).count(), 1, "`{old}` stands once in the good scenario");
+/// Replaces `old` with `new` in [`GOOD`], and asserts the only error, formatted as `LINE:COLUMN: message [help]`.
+fn assert_error(old: &str, new: &str, expected: &str) {
+    assert_eq!(GOOD.matches(old).count(), 1, "`{old}` occurs once in the good scenario");
     let text = GOOD.replace(old, new);
     let found: Vec<String> = errors(&text).diagnostics.iter().map(brief).collect();
     assert_eq!(found, [expected], "after `{old}` became `{new}`");
 }
 
 fn brief(diagnostic: &odradek_scenario::Diagnostic) -> String {
-    let place = match diagnostic.line {
+    let location = match diagnostic.line {
         0 => diagnostic.file.clone(),
         line => format!("{line}:{}", diagnostic.column),
     };
     match &diagnostic.suggestion {
-        Some(help) => format!("{place}: {} [{help}]", diagnostic.message),
-        None => format!("{place}: {}", diagnostic.message),
+        Some(help) => format!("{location}: {} [{help}]", diagnostic.message),
+        None => format!("{location}: {}", diagnostic.message),
     }
 }

@@ -2,11 +2,11 @@
 
 use odradek_scenario::Scenario;
 
-use super::{GOOD, check, errors};
+use super::{GOOD, assert_error, errors};
 
 #[test]
 fn a_core_without_a_quorum_and_unknown_marks_are_refused() {
-    for (old, new, words) in [
+    for (old, new, expected) in [
         ("settle = \"30s\"", "settle = { for = \"30s\", core = [\"zk-1\", \"broker-1\"] }", "a quorum is 2"),
         ("settle = \"30s\"", "settle = { for = \"30s\", core = [\"zk-1\", \"zk-2\", \"zk-9\"] }", "zk-9"),
         ("settle = \"30s\"", "settle = { core = \"random\" }", "for"),
@@ -14,138 +14,158 @@ fn a_core_without_a_quorum_and_unknown_marks_are_refused() {
     ] {
         assert_eq!(GOOD.matches(old).count(), 1);
         let error = errors(&GOOD.replace(old, new)).to_string();
-        assert!(error.contains(words), "{error}");
+        assert!(error.contains(expected), "{error}");
     }
 }
 
 #[test]
-fn a_reference_to_nothing_is_an_error() {
-    check("leader(orders/0)", "leader(order/0)", "37:8: unknown topic `order` [did you mean `orders`?]");
-    check("leader(orders/0)", "leader(orders/3)", "37:8: topic `orders` has no partition 3: it has 3, numbered from 0");
-    check(
+fn a_reference_to_an_undeclared_name_is_an_error() {
+    assert_error("leader(orders/0)", "leader(order/0)", "37:8: unknown topic `order` [did you mean `orders`?]");
+    assert_error(
+        "leader(orders/0)",
+        "leader(orders/3)",
+        "37:8: topic `orders` has no partition 3: it has 3, numbered from 0",
+    );
+    assert_error(
         "leader(orders/0)",
         "leader(orders)",
         "37:8: `orders` is not a partition [write TOPIC/PARTITION, such as `orders/0`]",
     );
-    check("leader(orders/0)", "broker-4", "37:8: unknown node `broker-4` [there are `broker-1` to `broker-3`]");
-    check("leader(orders/0)", "broker-0", "37:8: unknown node `broker-0` [there are `broker-1` to `broker-3`]");
-    check(
+    assert_error("leader(orders/0)", "broker-4", "37:8: unknown node `broker-4` [there are `broker-1` to `broker-3`]");
+    assert_error("leader(orders/0)", "broker-0", "37:8: unknown node `broker-0` [there are `broker-1` to `broker-3`]");
+    assert_error(
         "leader(orders/0)",
         "order-service-1",
         "37:8: unknown node `order-service-1` [there is only `order-service-0`]",
     );
-    check(
+    assert_error(
         "leader(orders/0)",
         "mail-servce",
         "37:8: unknown node or selector `mail-servce` [did you mean `mail-service`?]",
     );
-    check("leader(orders/0)", "lead(orders/0)", "37:8: unknown selector `lead` [did you mean `leader`?]");
-    check("other(brokers)", "other(brokers", "38:6: a `)` is missing in `other(brokers`");
-    check("topic = \"orders\"", "topic = \"order\"", "18:9: unknown topic `order` [did you mean `orders`?]");
-    check("isr(orders/*)", "isr(order/*)", "42:24: unknown topic `order` [did you mean `orders`?]");
-    check(
+    assert_error("leader(orders/0)", "lead(orders/0)", "37:8: unknown selector `lead` [did you mean `leader`?]");
+    assert_error("other(brokers)", "other(brokers", "38:6: a `)` is missing in `other(brokers`");
+    assert_error("topic = \"orders\"", "topic = \"order\"", "18:9: unknown topic `order` [did you mean `orders`?]");
+    assert_error("isr(orders/*)", "isr(order/*)", "42:24: unknown topic `order` [did you mean `orders`?]");
+    assert_error(
         "leader(orders/0)",
         "other(brokers)",
-        "37:8: `other` in `from` has no one to leave out: it means all except those of `from`",
+        "37:8: `other` in `from` has no nodes to exclude: it selects all nodes except those of `from`",
     );
 }
 
 #[test]
-fn a_condition_is_checked() {
-    check("isr(orders/*) == 3", "irs(orders/*) == 3", "42:24: unknown function `irs` [did you mean `isr`?]");
-    check(
+fn an_invalid_condition_is_an_error() {
+    assert_error("isr(orders/*) == 3", "irs(orders/*) == 3", "42:24: unknown function `irs` [did you mean `isr`?]");
+    assert_error(
         "isr(orders/*) == 3",
         "isr(orders/*)",
         "42:24: a comparison is missing after `isr(orders/*)` [write for example `isr(orders/0) == 1`]",
     );
-    check(
+    assert_error(
         "isr(orders/*) == 3",
         "isr(orders/*) == many",
         "42:24: `many` is not a whole number, which `isr` is compared with [write for example `isr(orders/0) == 1`]",
     );
-    check(
+    assert_error(
         "isr(orders/*) == 3",
         "blocked(orders) < 3",
         "42:24: `3` has no unit [a duration takes ns, us, ms, s, m, h or d]",
     );
-    check("isr(orders/*) == 3", "done(cutt)", "42:24: unknown fault id `cutt` [did you mean `cut`?]");
-    check(
+    assert_error("isr(orders/*) == 3", "done(cutt)", "42:24: unknown fault id `cutt` [did you mean `cut`?]");
+    assert_error(
         "isr(orders/*) == 3",
         "lag(mail-servic) == 0",
         "42:24: unknown consumer group, or consumer without a group, `mail-servic` [did you mean `mail-service`?]",
     );
-    check("isr(orders/*) == 3", "sessions(orders) == 0", "42:24: `sessions` takes no argument");
-    check(
+    assert_error("isr(orders/*) == 3", "sessions(orders) == 0", "42:24: `sessions` takes no argument");
+    assert_error(
         "isr(orders/*) == 3",
         "isr(orders/*) == 3 and lag(mail) == 0",
         "42:24: unknown consumer group, or consumer without a group, `mail` [did you mean `mail-service`?]",
     );
-    check(
+    assert_error(
         "isr(orders/*) == 3",
         "refused(orders, NOT_ENOUGH_REPLICA) == 0",
-        "42:24: unknown error of a write `NOT_ENOUGH_REPLICA` [did you mean `NOT_ENOUGH_REPLICAS`?]",
+        "42:24: unknown write error `NOT_ENOUGH_REPLICA` [did you mean `NOT_ENOUGH_REPLICAS`?]",
     );
-    check("within = \"20s\"", "within = \"31s\"", "42:55: settle lasts only 30s, so this cannot be judged within 31s");
+    assert_error(
+        "within = \"20s\"",
+        "within = \"31s\"",
+        "42:55: settle lasts only 30s, so this cannot be judged within 31s",
+    );
 }
 
 #[test]
 fn an_unknown_name_in_a_catalogue_is_an_error() {
-    check(
+    assert_error(
         "zookeepers = 3",
         "zookeepers = 3\nflaws = [\"hw-truncation-los\"]",
         "8:10: unknown flaw `hw-truncation-los` [did you mean `hw-truncation-loss`?]",
     );
-    check(
+    assert_error(
         "zookeepers = 3",
         "zookeepers = 3\nflaws = [\"torn-hw-read\"]",
         "8:10: flaw `torn-hw-read` is in the catalogue but not supported yet [`odradek flaws` lists those that are]",
     );
-    check(
+    assert_error(
         "kind = \"partition\"",
         "kind = \"partitio\"",
         "36:8: unknown fault kind `partitio` [did you mean `partition`?]",
     );
-    check(
+    assert_error(
         "[\"default\"]",
         "[\"default\", \"-hi-watermark\"]",
         "41:22: unknown oracle `hi-watermark` [did you mean `high-watermark`?]",
     );
-    check("[\"default\"]", "[\"O5\"]", "41:11: unknown oracle `O5` [oracles go by their slug: `high-watermark`]");
-    check("[\"default\"]", "[\"int-poll-skip\"]", "41:11: oracle `int-poll-skip` is not supported yet");
-    check("acks = \"all\"", "ack = \"all\"", "21:12: unknown producer setting `ack` [did you mean `acks`?]");
-    check(
+    assert_error("[\"default\"]", "[\"O5\"]", "41:11: unknown oracle `O5` [use the oracle's name: `high-watermark`]");
+    assert_error("[\"default\"]", "[\"int-poll-skip\"]", "41:11: oracle `int-poll-skip` is not supported yet");
+    assert_error("acks = \"all\"", "ack = \"all\"", "21:12: unknown producer setting `ack` [did you mean `acks`?]");
+    assert_error(
         "replica.lag.time.max.ms",
         "replica.lag.tim.max.ms",
         "8:12: unknown cluster setting `replica.lag.tim.max.ms` [did you mean `replica.lag.time.max.ms`?]",
     );
-    check(
+    assert_error(
         "acks = \"all\"",
         "min.insync.replicas = 2",
         "21:12: unknown producer setting `min.insync.replicas` [it belongs in the `config` of [cluster] or [[topic]]]",
     );
-    check("acks = \"all\"", "acks = \"al\"", "21:19: unknown value `al` [did you mean `all`?]");
+    assert_error("acks = \"all\"", "acks = \"al\"", "21:19: unknown value `al` [did you mean `all`?]");
 }
 
 #[test]
-fn names_are_unique_and_say_what_they_are() {
-    check("name = \"mail-service\"", "name = \"order-service\"", "24:8: client `order-service` is declared twice");
-    check("name = \"mail-service\"", "name = \"brokers\"", "24:8: `brokers` already means something else in selectors");
-    check(
+fn duplicate_reserved_and_malformed_names_are_errors() {
+    assert_error(
+        "name = \"mail-service\"",
+        "name = \"order-service\"",
+        "24:8: client `order-service` is declared twice",
+    );
+    assert_error(
+        "name = \"mail-service\"",
+        "name = \"brokers\"",
+        "24:8: `brokers` already means something else in selectors",
+    );
+    assert_error(
         "name = \"mail-service\"",
         "name = \"mail-1\"",
         "24:8: `mail-1` looks like the name of a node [a client's nodes are numbered anyway: NAME-0, NAME-1, ...]",
     );
-    check(
+    assert_error(
         "name = \"good\"",
         "name = \"../good\"",
         "2:8: `../good` is not a name: letters, digits, `.`, `_` and `-`, at most 100",
     );
-    check(
+    assert_error(
         "[expect]",
         "[[fault]]\nid = \"cut\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n[expect]",
         "41:6: fault id `cut` is used twice",
     );
-    check("[[producer]]", "[[topic]]\nname = \"orders\"\n[[producer]]", "17:8: topic `orders` is declared twice");
+    assert_error(
+        "[[producer]]",
+        "[[topic]]\nname = \"orders\"\n[[producer]]",
+        "17:8: topic `orders` is declared twice",
+    );
     let text = GOOD.replace("id = \"cut\"", "id = \"crash-1\"")
         + "[[fault]]\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     assert!(errors(&text).to_string().contains("fault id `crash-1` is used twice"), "a default id counts too");
@@ -153,12 +173,12 @@ fn names_are_unique_and_say_what_they_are() {
 
 #[test]
 fn only_anomalies_and_oracles_can_be_allowed() {
-    check(
+    assert_error(
         "[\"default\"]",
         "[\"default\"]\nallow = [\"redelivry\"]",
         "42:10: unknown anomaly `redelivry` [did you mean `redelivery`?]",
     );
-    check(
+    assert_error(
         "[\"default\"]",
         "[\"default\"]\nallow = [\"los-write/acked-one\"]",
         "42:10: unknown anomaly `los-write/acked-one`",
@@ -168,34 +188,38 @@ fn only_anomalies_and_oracles_can_be_allowed() {
 }
 
 #[test]
-fn a_typing_error_in_a_text_is_found() {
-    check(
+fn unknown_placeholders_and_oversized_values_are_errors() {
+    assert_error(
         "value = \"100B\"",
         "template = \"{n} of {kye}\"",
-        "20:12: unknown placeholder `{kye}` [known are n, k, key, client]",
+        "20:12: unknown placeholder `{kye}` [expected one of: n, k, key, client]",
     );
-    check(
+    assert_error(
         "value = \"100B\"",
         "fields = { to = \"{clint}\" }",
-        "20:17: unknown placeholder `{clint}` [known are n, k, key, client]",
+        "20:17: unknown placeholder `{clint}` [expected one of: n, k, key, client]",
     );
-    check("value = \"100B\"", "value = \"17MiB\"", "20:9: a value is at most 16MiB");
-    check("config = { acks", "key = \"m{n}\"\nconfig = { acks", "21:7: unknown placeholder `{n}` [there is only `k`]");
+    assert_error("value = \"100B\"", "value = \"17MiB\"", "20:9: a value is at most 16MiB");
+    assert_error(
+        "config = { acks",
+        "key = \"m{n}\"\nconfig = { acks",
+        "21:7: unknown placeholder `{n}` [there is only `k`]",
+    );
 }
 
 #[test]
-fn what_is_not_built_is_refused_by_name() {
-    check(
+fn unsupported_features_are_rejected_by_name() {
+    assert_error(
         "[expect]",
         "[chaos]\nweights = { create-topic = 1 }\n[expect]",
         "41:13: drawing `create-topic` is not supported yet",
     );
-    check(
+    assert_error(
         "[expect]",
         "[[reseed]]\nseed = 3\n[expect]",
         "40:1: `at` is missing in [[reseed]] (a duration with a unit (ns, us, ms, s, m, h or d))",
     );
-    check(
+    assert_error(
         "topics = [\"orders\"]",
         "topics = [\"orders\"]\nconfig = { group.protocol = \"consumer\" }",
         "26:12: consumer setting `group.protocol` is not supported yet",

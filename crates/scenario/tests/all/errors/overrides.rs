@@ -2,7 +2,7 @@
 
 use odradek_scenario::{self as scenario, Options, Plan, Scenario, Scope};
 
-use super::{GOOD, brief, check, errors};
+use super::{GOOD, assert_error, brief, errors};
 
 /// The scenario with `--set` flags, or the only error.
 fn set(flags: &[&str]) -> Result<Plan, String> {
@@ -71,31 +71,31 @@ fn an_error_in_a_set_flag_cites_the_flag() {
 }
 
 #[test]
-fn a_control_that_does_not_fit_is_an_error_even_when_it_is_not_used() {
+fn an_invalid_control_is_an_error_even_when_it_is_unused() {
     let text = format!("{GOOD}[control]\nset = {{ \"topic.orders.partitons\" = 1 }}\n");
     let found: Vec<String> = errors(&text).diagnostics.iter().map(brief).collect();
     assert_eq!(found.len(), 1, "{found:?}");
     assert!(found[0].contains("unknown key `partitons` in [[topic]]"), "{found:?}");
-    assert!(found[0].starts_with("44:"), "it stands in [control]: {found:?}");
+    assert!(found[0].starts_with("44:"), "the error is in [control]: {found:?}");
 }
 
-/// The good scenario with these variants; the only error must read so.
-fn check_variants(variants: &str, expected: &str) {
-    check("[expect]", &format!("{variants}\n[expect]"), expected);
+/// Adds these variants to [`GOOD`], and asserts the only error.
+fn assert_variant_error(variants: &str, expected: &str) {
+    assert_error("[expect]", &format!("{variants}\n[expect]"), expected);
 }
 
 #[test]
 fn every_variant_must_be_valid_before_any_is_run() {
-    check_variants(
+    assert_variant_error(
         "[[variant]]\nname = \"b\"\nset = { \"topic.orders.partitoins\" = 1 }",
         "42:37: unknown key `partitoins` in [[topic]] [did you mean `partitions`?]",
     );
-    check_variants("[[variant]]\nname = \"7\"", "41:8: variant `7` reads like a seed: give it a letter");
-    check_variants("[[variant]]\nname = \"b\"\n[[variant]]\nname = \"b\"", "43:8: variant `b` is declared twice");
+    assert_variant_error("[[variant]]\nname = \"7\"", "41:8: variant `7` looks like a seed: add a letter to its name");
+    assert_variant_error("[[variant]]\nname = \"b\"\n[[variant]]\nname = \"b\"", "43:8: variant `b` is declared twice");
 }
 
 #[test]
-fn a_variant_that_is_not_there_is_told_by_its_flag() {
+fn an_unknown_variant_is_an_error_that_cites_the_flag() {
     let wanted = |name: &str, text: &str| {
         let options = Options { variant: Some(name.into()), ..Options::default() };
         Scenario::parse_with("f.toml", text, &options).expect_err("there is none").to_string()
@@ -106,7 +106,7 @@ fn a_variant_that_is_not_there_is_told_by_its_flag() {
 }
 
 #[test]
-fn a_variant_changes_settings_and_expectations_and_set_has_the_last_word() {
+fn a_variant_overrides_control_and_chaos_and_set_overrides_the_variant() {
     let text = GOOD.replace(
         "[expect]",
         "[control]\nset = { topic.orders.partitions = 4, cluster.brokers = 4 }\n[chaos]\nvary = { \"topic.orders.config.min.insync.replicas\" = \"3..3\" }\n\

@@ -2,40 +2,48 @@
 
 use odradek_scenario::Scenario;
 
-use super::{GOOD, check, errors};
+use super::{GOOD, assert_error, errors};
 
 #[test]
-fn the_good_scenario_is_good() {
+fn the_base_scenario_parses() {
     Scenario::parse("f.toml", GOOD).unwrap_or_else(|error| panic!("{error}"));
 }
 
 #[test]
 fn an_unknown_key_is_an_error_with_a_suggestion() {
-    check(
+    assert_error(
         "replication = 3\n",
         "replicaton = 3\nreplication = 3\n",
         "13:1: unknown key `replicaton` in [[topic]] [did you mean `replication`?]",
     );
-    check("partitions = 3", "partition = 3", "12:1: unknown key `partition` in [[topic]] [did you mean `partitions`?]");
-    check(
+    assert_error(
+        "partitions = 3",
+        "partition = 3",
+        "12:1: unknown key `partition` in [[topic]] [did you mean `partitions`?]",
+    );
+    assert_error(
         "zookeepers = 3",
         "zookeepers = 3\nzookeper = 3",
         "8:1: unknown key `zookeper` in [cluster] [did you mean `zookeepers`?]",
     );
-    check("[expect]", "[expects]", "40:2: unknown key `expects` in the scenario [did you mean `expect`?]");
-    check("id = \"cut\"", "idd = \"cut\"", "33:1: unknown key `idd` in [[fault]] [did you mean `id`?]");
+    assert_error("[expect]", "[expects]", "40:2: unknown key `expects` in the scenario [did you mean `expect`?]");
+    assert_error("id = \"cut\"", "idd = \"cut\"", "33:1: unknown key `idd` in [[fault]] [did you mean `id`?]");
 }
 
 #[test]
-fn a_missing_key_is_named() {
-    check("rate = \"20/s\"\n", "", "16:1: `rate` is missing in [[producer]] (a rate with a unit (/s, /m or /h))");
-    check("schema = 1\n", "", "1:1: `schema` is missing in the scenario (a whole number)");
-    check(
+fn a_missing_key_is_reported_by_name() {
+    assert_error(
+        "rate = \"20/s\"\n",
+        "",
+        "16:1: `rate` is missing in [[producer]] (a rate with a unit (/s, /m or /h))",
+    );
+    assert_error("schema = 1\n", "", "1:1: `schema` is missing in the scenario (a whole number)");
+    assert_error(
         "from = \"leader(orders/0)\"\n",
         "",
-        "32:1: `from` is missing: partition needs a selector, or a list of them [One side.]",
+        "32:1: `from` is missing: partition needs a selector, or a list of them [The nodes on one side.]",
     );
-    check(
+    assert_error(
         "at = \"5s\"\n",
         "",
         "32:1: `at` or `when` is missing [at = \"5s\" (from the start of chaos), or when = \"isr(orders/0) == 1\"]",
@@ -44,66 +52,70 @@ fn a_missing_key_is_named() {
 
 #[test]
 fn a_wrong_type_says_what_is_expected() {
-    check("brokers = 3", "brokers = \"3\"", "6:11: this is a whole number, not a text");
-    check("brokers = 3", "brokers = -3", "6:11: this number cannot be negative");
-    check("topics = [\"orders\"]", "topics = \"orders\"", "25:10: this is a list in brackets, not a text");
-    check("[phases]", "[[phases]]", "27:1: [phases] is a table, not a list");
-    check(
+    assert_error("brokers = 3", "brokers = \"3\"", "6:11: this is a whole number, not a text");
+    assert_error("brokers = 3", "brokers = -3", "6:11: this number cannot be negative");
+    assert_error("topics = [\"orders\"]", "topics = \"orders\"", "25:10: this is a list in brackets, not a text");
+    assert_error("[phases]", "[[phases]]", "27:1: [phases] is a table, not a list");
+    assert_error(
         "min.insync.replicas = 2",
         "min.insync.replicas = \"2\"",
         "14:34: `min.insync.replicas` takes a whole number, not a text",
     );
-    check("acks = \"all\"", "acks = true", "21:19: `acks` takes one of all, 1, 0, not true or false");
+    assert_error("acks = \"all\"", "acks = true", "21:19: `acks` takes one of all, 1, 0, not true or false");
 }
 
 #[test]
 fn a_missing_unit_says_which_units_there_are() {
-    check("for = \"20s\"", "for = \"20\"", "35:7: `20` has no unit [a duration takes ns, us, ms, s, m, h or d]");
-    check(
+    assert_error("for = \"20s\"", "for = \"20\"", "35:7: `20` has no unit [a duration takes ns, us, ms, s, m, h or d]");
+    assert_error(
         "for = \"20s\"",
         "for = 20",
         "35:7: this is a duration with a unit (ns, us, ms, s, m, h or d), not a whole number [write for example \"10s\"]",
     );
-    check("\"20/s\"", "\"20\"", "19:8: `20` has no unit [a rate takes /s, /m or /h]");
-    check("\"100B\"", "\"100\"", "20:9: `100` has no unit [a size takes B, kB, KiB, MB, MiB, GB or GiB]");
-    check("\"100B\"", "\"100kg\"", "20:9: `kg` is not a unit of a size [a size takes B, kB, KiB, MB, MiB, GB or GiB]");
-    check("\"10s\" }", "\"10\" }", "8:38: `10` has no unit [a duration takes ns, us, ms, s, m, h or d]");
-    check("\"10s\" }", "\"10us\" }", "8:38: `10us` is finer than a millisecond");
+    assert_error("\"20/s\"", "\"20\"", "19:8: `20` has no unit [a rate takes /s, /m or /h]");
+    assert_error("\"100B\"", "\"100\"", "20:9: `100` has no unit [a size takes B, kB, KiB, MB, MiB, GB or GiB]");
+    assert_error(
+        "\"100B\"",
+        "\"100kg\"",
+        "20:9: `kg` is not a unit of a size [a size takes B, kB, KiB, MB, MiB, GB or GiB]",
+    );
+    assert_error("\"10s\" }", "\"10\" }", "8:38: `10` has no unit [a duration takes ns, us, ms, s, m, h or d]");
+    assert_error("\"10s\" }", "\"10us\" }", "8:38: `10us` is finer than a millisecond");
 }
 
 #[test]
-fn what_stands_in_the_wrong_table_is_told_its_place() {
-    check(
+fn a_misplaced_key_gets_help_that_names_the_right_table() {
+    assert_error(
         "{ min.insync.replicas = 2 }",
         "{ log.retention.ms = 2 }",
-        "14:12: unknown topic setting `log.retention.ms` [that is the brokers' name for it: a topic's is `retention.ms`]",
+        "14:12: unknown topic setting `log.retention.ms` [that is the broker setting; the topic setting is `retention.ms`]",
     );
-    check(
+    assert_error(
         "{ replica.lag.time.max.ms = \"10s\" }",
         "{ retention.ms = 2 }",
         "8:12: unknown cluster setting `retention.ms` [brokers call it `log.retention.ms`; `retention.ms` belongs in the `config` of [[topic]]]",
     );
-    check(
+    assert_error(
         "{ replica.lag.time.max.ms = \"10s\" }",
         "{ acks = \"all\" }",
         "8:12: unknown cluster setting `acks` [it belongs in the `config` of [[producer]]]",
     );
-    check(
+    assert_error(
         "replication = 3",
         "replication = 3\nmin.insync.replicas = 2",
         "14:1: unknown key `min` in [[topic]] [it is a setting: write it in the table's `config`, as in config = { min.insync.replicas = ... }]",
     );
-    check(
+    assert_error(
         "rate = \"20/s\"",
         "rate = \"20/s\"\nreplica.lag.time.max.ms = 2",
         "20:1: unknown key `replica` in [[producer]] [it belongs in the `config` of [cluster]]",
     );
-    check(
+    assert_error(
         "{ min.insync.replicas = 2 }",
         "{ partitions = 2 }",
-        "14:12: unknown topic setting `partitions` [it is no setting of Kafka: write `partitions` beside `config`, not in it]",
+        "14:12: unknown topic setting `partitions` [it is not a Kafka setting: write `partitions` beside `config`, not in it]",
     );
-    check(
+    assert_error(
         "zookeepers = 3",
         "zookeepers = 3\nrack = \"b\"",
         "8:1: unknown key `rack` in [cluster] [`rack` belongs in [[cluster.broker]]]",
@@ -112,7 +124,11 @@ fn what_stands_in_the_wrong_table_is_told_its_place() {
 
 #[test]
 fn another_schema_version_is_the_only_error_reported() {
-    check("schema = 1", "schema = 2\nnew_in_2 = true", "1:10: this file has schema 2, and this build reads schema 1");
+    assert_error(
+        "schema = 1",
+        "schema = 2\nnew_in_2 = true",
+        "1:10: this file has schema 2, and this build reads schema 1",
+    );
 }
 
 #[test]
@@ -127,7 +143,7 @@ fn all_errors_are_reported_at_once_in_the_order_of_the_file() {
 }
 
 #[test]
-fn a_syntax_error_has_its_place() {
+fn each_syntax_error_is_reported_with_its_line() {
     let error = errors("schema = 1\nname = \"unclosed\nintent = 3 4\n");
     let lines: Vec<usize> = error.diagnostics.iter().map(|diagnostic| diagnostic.line).collect();
     assert_eq!(lines, [2, 3], "{error}");

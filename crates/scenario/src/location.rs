@@ -6,8 +6,8 @@ use std::sync::{Arc, OnceLock};
 use crate::secrets::{continuations, hide_secrets, secret_start};
 use crate::{Diagnostic, Problem};
 
-/// A line of more bytes is not quoted.
-const LONGEST_QUOTE: usize = 1_000;
+/// Longer lines are not quoted in diagnostics.
+const MAX_QUOTED_LINE_BYTES: usize = 1_000;
 
 /// The text of a file. Its lines are indexed when the first diagnostic needs them.
 #[derive(Debug)]
@@ -35,7 +35,7 @@ impl SourceText {
         })
     }
 
-    /// The start of the character that holds this byte.
+    /// Rounds a byte index down to a character boundary.
     fn floor(&self, index: usize) -> usize {
         (0..=index.min(self.text.len())).rfind(|index| self.text.is_char_boundary(*index)).unwrap_or(0)
     }
@@ -43,27 +43,27 @@ impl SourceText {
 
 /// A range of bytes in a file.
 #[derive(Clone)]
-pub(crate) struct Place {
+pub(crate) struct Location {
     pub(crate) source: Arc<SourceText>,
     pub(crate) bytes: Range<usize>,
 }
 
-/// Leaves out the text, which all places of a file share.
-impl std::fmt::Debug for Place {
+/// Omits the text, which all locations in a file share.
+impl std::fmt::Debug for Location {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.bytes.fmt(f)
     }
 }
 
-/// A diagnostic at a place. It quotes the line, unless the place is in a secret or behind one.
-pub(crate) fn locate(file: &str, Place { source, bytes }: Place, problem: Problem) -> Diagnostic {
+/// Builds a diagnostic at a location. Quotes the line, unless the location is inside or after a secret.
+pub(crate) fn locate(file: &str, Location { source, bytes }: Location, problem: Problem) -> Diagnostic {
     let (text, lines) = (&source.text, source.lines());
     let start = source.floor(bytes.start);
     let index = lines.starts.partition_point(|line_start| *line_start <= start) - 1;
     let line_start = lines.starts[index];
     let line_end = lines.starts.get(index + 1).map_or(text.len(), |next| next - 1);
     let line = text[line_start..line_end].trim_end_matches('\r');
-    let is_quoted = line.len() <= LONGEST_QUOTE
+    let is_quoted = line.len() <= MAX_QUOTED_LINE_BYTES
         && !lines.continues_secret[index]
         && secret_start(line).is_none_or(|secret| start - line_start < secret);
     Diagnostic {
