@@ -6,6 +6,7 @@ use sorted::Map;
 use state::Obstacle;
 use trace::{Name, Partition};
 
+use crate::kafka::obstacle::{partition_obstacle, with_setting};
 use crate::view::View;
 
 /// What keeps the subjects of a condition from working, if anything; or else a fault that lasts.
@@ -27,7 +28,7 @@ fn decisive<'c>(condition: &'c Condition, view: &View<'_>) -> Vec<&'c Comparison
 fn subject(part: &Comparison, target: &Target, view: &View<'_>) -> Option<Obstacle> {
     match (target, part.function.argument) {
         (Target::Error(of, _), _) => subject(part, of, view),
-        (Target::Partition(topic, index), _) => partition(Partition::new(topic, *index as i32), view),
+        (Target::Partition(topic, index), _) => partition_obstacle(Partition::new(topic, *index as i32), view),
         (Target::EveryPartition(topic), _) => topic_of(topic, part, view),
         (Target::Name(name), Argument::Fault) => {
             let fault = view.state.faults.get(&Name::new(name))?;
@@ -87,7 +88,7 @@ pub fn explain(findings: &mut Vec<Finding>, known: usize, view: &View<'_>) {
         }
         let found = match finding.signature.as_str() {
             "liveness/lag" => reader(&finding.summary, view).and_then(|reader| stuck(reader, at, view)),
-            _ => partition(at, view),
+            _ => partition_obstacle(at, view),
         };
         if let Some(obstacle) = found {
             finding.summary = format!("{}: {}", finding.summary, obstacle.words);
@@ -112,33 +113,6 @@ fn stuck(reader: &str, at: Partition, view: &View<'_>) -> Option<Obstacle> {
     found.map(|obstacle| with_setting(obstacle, view))
 }
 
-/// The brokers' internal topics, each with the setting for its replication factor.
-const INTERNAL_TOPICS: [(&str, &str); 2] = [
-    (scenario::OFFSETS_TOPIC, "offsets.topic.replication.factor"),
-    ("__transaction_state", "transaction.state.log.replication.factor"),
-];
-
-/// Adds the setting that keeps the brokers from creating an internal topic, where it is that.
-fn with_setting(obstacle: Obstacle, view: &View<'_>) -> Obstacle {
-    let Some((topic, setting)) = INTERNAL_TOPICS.iter().find(|(topic, _)| obstacle.words.contains(topic)) else {
-        return obstacle;
-    };
-    let (replicas, brokers) = (view.plan.cluster.broker_config(1).integer(setting), view.plan.cluster.brokers);
-    let exists = view.state.partitions.keys().any(|partition| partition.topic.as_str() == *topic);
-    if exists || obstacle.words.contains(setting) || replicas <= i64::from(brokers) {
-        return obstacle;
-    }
-    Obstacle { words: format!("{} ({setting}={replicas}, brokers: {brokers})", obstacle.words), ..obstacle }
-}
-
-fn partition(partition: Partition, view: &View<'_>) -> Option<Obstacle> {
-    let topic = view.plan.topics.iter().find(|topic| topic.name == partition.topic.as_str());
-    let config = topic.map(|topic| topic.effective_config(&view.plan.cluster));
-    let min_insync = config.map_or(1, |config| config.integer("min.insync.replicas"));
-    let found = view.state.obstacle_of_partition(partition, min_insync.max(1) as usize);
-    found.map(|obstacle| with_setting(obstacle, view))
-}
-
 /// Of a topic's partitions, the one that has waited longest where the condition is about time; else the first in trouble.
 fn topic_of(topic: &str, part: &Comparison, view: &View<'_>) -> Option<Obstacle> {
     let mut indexes: Vec<u32> = (0..view.partitions(topic)?).collect();
@@ -146,7 +120,7 @@ fn topic_of(topic: &str, part: &Comparison, view: &View<'_>) -> Option<Obstacle>
         let waited = |index: &u32| view.value(part.function, &Target::Partition(topic.to_owned(), *index));
         indexes.sort_by_key(|index| std::cmp::Reverse(waited(index)));
     }
-    indexes.into_iter().find_map(|index| partition(Partition::new(topic, index as i32), view))
+    indexes.into_iter().find_map(|index| partition_obstacle(Partition::new(topic, index as i32), view))
 }
 
 /// Why a group, a consumer or a producer does not get on.
@@ -163,7 +137,7 @@ fn service(name: &str, view: &View<'_>) -> Option<Obstacle> {
     let mut topics = consumers.iter().flat_map(|consumer| &consumer.topics).chain(produced);
     let partitions = |topic: &String| {
         let indexes = 0..view.partitions(topic).unwrap_or(0);
-        indexes.into_iter().find_map(|index| partition(Partition::new(topic, index as i32), view))
+        indexes.into_iter().find_map(|index| partition_obstacle(Partition::new(topic, index as i32), view))
     };
     down.or_else(group).or_else(|| topics.find_map(partitions))
 }

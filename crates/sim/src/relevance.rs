@@ -44,7 +44,86 @@ impl Change {
             | K::CommitAcked { .. }
             | K::MetadataAppended { .. }
             | K::MetadataCommitted { .. } => Change::Traffic,
-            _ => Change::Anything,
+            K::PhaseBegan { .. }
+            | K::RunEnded
+            | K::NodeStarted { .. }
+            | K::NodeStopped { .. }
+            | K::NodePaused
+            | K::NodeResumed
+            | K::NodePanicked { .. }
+            | K::UnsyncedLost { .. }
+            | K::FaultBegan { .. }
+            | K::FaultEnded { .. }
+            | K::FaultWithoutEffect { .. }
+            | K::ZabRoleChanged { .. }
+            | K::ZabSynchronized { .. }
+            | K::ZnodeChanged { .. }
+            | K::SessionOpened { .. }
+            | K::SessionEnded { .. }
+            | K::SessionEstablished { .. }
+            | K::SessionLost { .. }
+            | K::WatchFired { .. }
+            | K::QuorumRoleChanged { .. }
+            | K::MetadataSnapshotLoaded { .. }
+            | K::MetadataTruncated { .. }
+            | K::BrokerFenced { .. }
+            | K::BrokerUnfenced { .. }
+            | K::TopicDeleted { .. }
+            | K::ControllerElected { .. }
+            | K::ControllerResigned { .. }
+            | K::BrokerRegistered { .. }
+            | K::PartitionCreated { .. }
+            | K::ReplicasPlaced { .. }
+            | K::LeadershipDecided { .. }
+            | K::ControlApplied { .. }
+            | K::ControlRefused { .. }
+            | K::LogLoaded { .. }
+            | K::EpochsLoaded { .. }
+            | K::LogsClosed
+            | K::BecameLeader { .. }
+            | K::BecameFollower { .. }
+            | K::ReplicaStopped { .. }
+            | K::Deduplicated { .. }
+            | K::Truncated { .. }
+            | K::LogStartMoved { .. }
+            | K::LogCleaned { .. }
+            | K::IsrProposed { .. }
+            | K::IsrChanged { .. }
+            | K::IsrRefused { .. }
+            | K::ProduceRefused { .. }
+            | K::CoordinatorLoaded { .. }
+            | K::CoordinatorUnloaded { .. }
+            | K::GroupStateChanged { .. }
+            | K::MemberJoined { .. }
+            | K::MemberLeft { .. }
+            | K::MemberSynced { .. }
+            | K::MemberAssigned { .. }
+            | K::OffsetCommitRefused { .. }
+            | K::OffsetForgotten { .. }
+            | K::OffsetServed { .. }
+            | K::GroupJoined { .. }
+            | K::PartitionsAssigned { .. }
+            | K::PartitionsRevoked { .. }
+            | K::CommitFailed { .. }
+            | K::ProducerInitialized { .. }
+            | K::ProducerFull { .. }
+            | K::ProducerFreed { .. }
+            | K::RecordFailed { .. }
+            | K::RecordUnknown { .. }
+            | K::PositionReset { .. }
+            | K::RequestTimedOut { .. }
+            | K::Mark { .. }
+            | K::Did { .. }
+            | K::NoteShown { .. }
+            | K::Violation { .. }
+            | K::TransactionStored { .. }
+            | K::TransactionMarked { .. }
+            | K::TransactionBegan { .. }
+            | K::TransactionEnded { .. }
+            | K::TransactionTimedOut { .. }
+            | K::ClientFailed { .. }
+            | K::FetchStopped { .. }
+            | K::FatalError { .. } => Change::Anything,
         }
     }
 

@@ -7,6 +7,7 @@ pub(crate) mod hidden;
 pub(crate) mod marks;
 mod metrics;
 mod nodes;
+pub(crate) mod obstacle;
 mod retention;
 mod scan;
 mod services;
