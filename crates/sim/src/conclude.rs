@@ -1,11 +1,11 @@
-//! Makes the outcome of a finished run: its record and the closing lines of its digest.
+//! Builds the outcome of a finished run: its record and the closing lines of its digest.
 
 use std::collections::BTreeMap;
 
 use oracle::{FateRow, GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
 use scenario::Plan;
 use sorted::Map;
-use state::LISTED;
+use state::MAX_LISTED;
 use trace::Partition;
 
 use crate::faults::Effect;
@@ -13,20 +13,21 @@ use crate::options::RunOptions;
 use crate::outcome::{
     ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records, RunRecord, Verdict, ViolationRecord,
 };
-use crate::phases::Raw;
+use crate::phases::RunData;
 use crate::tables::tables;
 use crate::{fates, service_rows, vacuity, verdict};
 
-/// Version of the record.
+/// The value of [`RunRecord::schema`].
 const RECORD_SCHEMA: u32 = 1;
 
-/// Concludes a run.
-pub(crate) fn conclude(plan: &Plan, options: &RunOptions, raw: Raw) -> Outcome {
-    let summary = raw.judged.tally.summary();
-    let violations = violations(plan, &raw);
-    let vacuities = vacuity::find(plan, &raw, &summary);
-    let (verdict, reason) = verdict::decide(plan, &raw, &violations, &vacuities, &summary);
-    let idle_oracles = raw.judged.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
+/// Decides the verdict and assembles the outcome.
+pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> Outcome {
+    let summary = run_data.results.tally.summary();
+    let violations = violations(plan, &run_data);
+    let vacuities = vacuity::find(plan, &run_data, &summary);
+    let (verdict, reason) = verdict::decide(plan, &run_data, &violations, &vacuities, &summary);
+    let idle_oracles =
+        run_data.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
     let vacuous = vacuities.into_iter().filter_map(|it| it.entry).chain(idle_oracles).collect();
     let record = RunRecord {
         kind: "run".into(),
@@ -37,33 +38,33 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, raw: Raw) -> Outcome {
         schedule_seed: plan.schedule_seed,
         verdict,
         reason,
-        fingerprint: raw.fingerprint.map_or_else(String::new, |fingerprint| format!("{fingerprint:016x}")),
+        fingerprint: run_data.fingerprint.map_or_else(String::new, |fingerprint| format!("{fingerprint:016x}")),
         records: records(&summary.total),
         violations,
         vacuous,
-        excused: raw.judged.excuses.iter().map(|excuse| excuse.proof.clone()).collect(),
-        oracles: raw.judged.reports.iter().map(oracle_record).collect(),
+        excused: run_data.results.excuses.iter().map(|excuse| excuse.proof.clone()).collect(),
+        oracles: run_data.results.reports.iter().map(oracle_record).collect(),
         unavailable_seconds: by_topic(&summary, |row| row.unavailable_ns),
         blocked_seconds: by_topic(&summary, |row| row.longest_ns),
-        fates: fates::records(&raw.judged.fates),
+        fates: fates::records(&run_data.results.fates),
         errors: errors(&summary),
         groups: summary.groups.iter().map(group_record).collect(),
         send_to_poll_ms: percentiles(&summary),
         hops: plan.producers.iter().map(|producer| hops(plan, producer)).max().unwrap_or(0),
-        marks: raw.judged.marks.iter().map(|(mark, count)| ((*mark).to_owned(), *count)).collect(),
-        faults: vacuity::effects(plan, &raw).filter(|(_, effect)| *effect == Effect::Hit).count() as u64,
-        events: raw.event_count,
-        simulated_seconds: raw.simulated_ns as f64 / 1e9,
+        marks: run_data.results.marks.iter().map(|(mark, count)| ((*mark).to_owned(), *count)).collect(),
+        faults: vacuity::effects(plan, &run_data).filter(|(_, effect)| *effect == Effect::Hit).count() as u64,
+        events: run_data.event_count,
+        simulated_seconds: run_data.simulated_ns as f64 / 1e9,
         wall_seconds: 0.0,
         again: options.again.clone(),
     };
-    let closing = closing(plan, &record, &summary, &raw.judged.fates);
-    let mut digest = raw.judged.digest.finish(closing, &raw.judged.state);
+    let closing_lines = closing_lines(plan, &record, &summary, &run_data.results.fates);
+    let mut digest = run_data.results.digest.finish(closing_lines, &run_data.results.state);
     if let Some(variant) = &options.variant {
         digest.title = digest.title.replacen(&plan.name, &format!("{}/{variant}", plan.name), 1);
     }
-    let services = service_rows::rows(plan, &raw.judged.tally, &summary, &raw.judged.fates);
-    Outcome { tables: tables(&record, &summary), services, record, digest, events: raw.events }
+    let services = service_rows::rows(plan, &run_data.results.tally, &summary, &run_data.results.fates);
+    Outcome { tables: tables(&record, &summary), services, record, digest, events: run_data.events }
 }
 
 fn records(counts: &RecordCounts) -> Records {
@@ -88,7 +89,7 @@ fn oracle_record(report: &OracleReport) -> OracleRecord {
     OracleRecord { oracle: report.slug.to_owned(), facts: report.facts, violations: report.violations }
 }
 
-fn violations(plan: &Plan, raw: &Raw) -> Vec<ViolationRecord> {
+fn violations(plan: &Plan, run_data: &RunData) -> Vec<ViolationRecord> {
     let record = |finding: &oracle::Finding| ViolationRecord {
         oracle: finding.oracle.to_owned(),
         expected: plan.expect.violation.iter().any(|expected| expected == finding.oracle),
@@ -97,7 +98,7 @@ fn violations(plan: &Plan, raw: &Raw) -> Vec<ViolationRecord> {
         at: format!("{:.3}s", finding.at as f64 / 1e9),
         summary: finding.summary.clone(),
     };
-    raw.judged.findings.iter().map(record).collect()
+    run_data.results.findings.iter().map(record).collect()
 }
 
 /// See [`RunRecord::hops`].
@@ -142,14 +143,14 @@ fn group_record(row: &GroupRow) -> (String, GroupRecord) {
     (row.group.to_string(), record)
 }
 
-/// Of the topic that took longest.
+/// The send-to-poll latency in milliseconds of the topic with the highest median.
 fn percentiles(summary: &Summary) -> Percentiles {
     let ms = |ns: u64| (ns / 1_000) as f64 / 1e3;
     let slowest = summary.topics.iter().map(|row| row.end_to_end).max_by_key(|latency| latency.p50);
     slowest.map_or_else(Percentiles::default, |it| Percentiles { p50: ms(it.p50), p99: ms(it.p99), max: ms(it.max) })
 }
 
-/// A duration in a coarse bucket, so that it does not change with the schedule.
+/// Rounds a duration to a coarse bucket, so that the digest does not change with the schedule.
 fn bucket(ns: u64) -> &'static str {
     const SECOND: u64 = 1_000_000_000;
     match ns {
@@ -162,22 +163,22 @@ fn bucket(ns: u64) -> &'static str {
     }
 }
 
-/// The longest outage of each partition, or how many had one, if they are too many to list.
+/// Lists the longest outage of each partition, or counts partitions per bucket if there are too many.
 fn outages(blocked: Vec<(Partition, &str)>) -> String {
-    let list = |words: Vec<String>| words.join(", ");
+    let list = |items: Vec<String>| items.join(", ");
     if blocked.is_empty() {
         return "never".to_owned();
     }
-    if blocked.len() <= LISTED {
-        return list(blocked.iter().map(|(partition, lasted)| format!("{partition} {lasted}")).collect());
+    if blocked.len() <= MAX_LISTED {
+        return list(blocked.iter().map(|(partition, duration)| format!("{partition} {duration}")).collect());
     }
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    blocked.iter().for_each(|(_, lasted)| *counts.entry(lasted).or_default() += 1);
-    list(counts.into_iter().map(|(lasted, count)| format!("{count} partitions {lasted}")).collect())
+    blocked.iter().for_each(|(_, duration)| *counts.entry(duration).or_default() += 1);
+    list(counts.into_iter().map(|(duration, count)| format!("{count} partitions {duration}")).collect())
 }
 
-/// The digest's last lines: exact where safety is concerned, coarse where time is.
-fn closing(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[FateRow]) -> Vec<String> {
+/// The digest's last lines. Safety counts are exact, and durations are bucketed.
+fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[FateRow]) -> Vec<String> {
     let mut lines = Vec::new();
     for row in &summary.topics {
         let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
@@ -203,16 +204,16 @@ fn closing(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[FateRow]
         ));
     }
     for row in &summary.groups {
-        let again = if row.reprocessed == 0 { "nothing" } else { "some" };
+        let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
         let unowned = bucket(row.unowned_longest_ns);
         lines.push(format!(
-            "group {:<8} done twice: {again}        a partition without owner: {unowned}",
+            "group {:<8} done twice: {repeated}        a partition without owner: {unowned}",
             row.group.as_str()
         ));
     }
     lines.extend(fates::digest(fates));
     lines.extend(record.excused.iter().map(|excuse| format!("excused  {excuse}")));
-    lines.push(proved(record));
+    lines.push(coverage_line(record));
     lines.push(match record.verdict {
         Verdict::Pass => "PASS".into(),
         Verdict::Fail | Verdict::Error => record.reason.clone(),
@@ -220,7 +221,7 @@ fn closing(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[FateRow]
     lines
 }
 
-fn proved(record: &RunRecord) -> String {
+fn coverage_line(record: &RunRecord) -> String {
     let oracles = record.oracles.len();
     let vacuous: Vec<&str> =
         record.oracles.iter().filter(|oracle| oracle.facts == 0).map(|oracle| oracle.oracle.as_str()).collect();

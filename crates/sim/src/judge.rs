@@ -1,7 +1,6 @@
-//! The judge: takes every event in order and tells oracles, state, digest, notes and triggers.
+//! Feeds every event, in order, to the oracles, the cluster state, the digest, the notes and the triggers.
 //!
-//! It runs beside the cluster and never answers to it. What it finds is recorded as events of the world, so that a trace
-//! holds its own verdict.
+//! The judge only observes the cluster. Its findings are emitted as events, so that a trace contains its own verdict.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -13,50 +12,50 @@ use state::{ClusterState, DigestBuilder};
 use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRanges, Name};
 
-use crate::expectation::{Expectations, forgives};
-use crate::guests::{Fact, Guests, fact};
-use crate::kafka::cause::ClientError;
-use crate::past::Past;
+use crate::expectation::{Expectations, is_excused_by};
+use crate::history::ConditionHistory;
+use crate::kafka::client_errors::ClientError;
 use crate::progress::Progress;
 use crate::reason;
 use crate::relevance::{Change, is_routine};
-use crate::run_state::Run;
+use crate::run_state::RunContext;
 use crate::triggers::Triggers;
+use crate::user_services::{Fact, UserServices, fact_of};
 use crate::view::View;
 
-/// How often time alone may change a condition's truth (`blocked`, `leaderless`), ns.
-const TICK: u64 = 100_000_000;
+/// The interval for re-evaluating conditions that time alone can change (`blocked`, `leaderless`).
+const TICK_NS: u64 = 100_000_000;
 
-/// When events are judged.
+/// Determines when the judge processes events.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Pace {
-    /// As soon as the judge's task runs.
-    AtOnce,
-    /// Many together, while no condition is waited for: a processor that finds the judge's code at hand takes a tenth less time for the run.
-    /// But what the judge finds would be recorded too late, so it is [`Judge::overtaken`] then.
-    Gathered,
+pub enum JudgeMode {
+    /// Process events as soon as the judge's task runs.
+    Immediate,
+    /// Process events in batches while no trigger is armed. Better CPU cache locality makes the run about 10% faster. A
+    /// finding would be recorded too late, so the run must then be repeated; see [`Judge::needs_rerun`].
+    Batched,
 }
 
-/// So many events are gathered.
-const GATHERED: u64 = 32_768;
+/// The number of pending events at which [`JudgeMode::Batched`] processes them.
+const MAX_PENDING_EVENTS: u64 = 32_768;
 
-/// The judge of one run. Cloning shares it.
+/// The judge of one run. Clones share it.
 #[derive(Clone)]
 pub struct Judge(Rc<Inner>);
 
 struct Inner {
     world: World,
     plan: Rc<Plan>,
-    guests: Rc<Guests>,
+    user_services: Rc<UserServices>,
     triggers: Triggers,
     progress: Progress,
-    pace: Pace,
-    /// The last event that a judge at once would have judged by now, where this one waits.
+    mode: JudgeMode,
+    /// In batched mode, the last event that an immediate judge would have processed by now.
     due: Cell<EventId>,
-    overtaken: SetOnce<()>,
+    rerun: SetOnce<()>,
     folds: RefCell<Folds>,
-    /// Room for the events that are judged next, kept since it is needed all the time.
-    room: RefCell<EventRanges>,
+    /// Reused for each batch of events, to avoid allocations.
+    buffer: RefCell<EventRanges>,
 }
 
 struct Folds {
@@ -64,66 +63,66 @@ struct Folds {
     oracles: oracle::Judge,
     digest: DigestBuilder,
     expectations: Expectations,
-    past: Past,
+    history: ConditionHistory,
     findings: Vec<Finding>,
-    /// What guests said that they did.
+    /// The facts that user services reported.
     facts: Vec<Fact>,
-    /// How many of the findings are in the trace.
-    announced: usize,
+    /// The number of findings already emitted as events.
+    emitted: usize,
 }
 
-/// What the judge knows at the end.
-pub struct Judged {
-    /// The last state.
+/// The judge's results at the end of a run.
+pub struct JudgeResults {
+    /// The final cluster state.
     pub state: ClusterState,
-    /// What each oracle saw.
+    /// One report per oracle.
     pub reports: Vec<oracle::OracleReport>,
-    /// What became of every acknowledged record.
+    /// The fates of acknowledged records, by topic and reader.
     pub fates: Vec<oracle::FateRow>,
-    /// What they forgave.
+    /// Exemptions from the liveness check, with their proofs.
     pub excuses: Vec<oracle::Excuse>,
-    /// Records and times.
+    /// Record counts and latencies.
     pub tally: Tally,
-    /// The story so far; the verdict closes it.
+    /// The digest without its closing lines, which need the verdict.
     pub digest: DigestBuilder,
-    /// Violations, of oracles and of the scenario's own conditions.
+    /// Violations of oracles and of the scenario's own conditions.
     pub findings: Vec<Finding>,
-    /// The conditions of `never` that had no value at any time.
+    /// The `never` conditions that had no value at any time.
     pub never_known: Vec<Condition>,
     /// Errors from which clients did not recover.
     pub client_errors: Vec<ClientError>,
-    /// Marks reached.
+    /// The number of times each mark was reached.
     pub marks: sorted::Map<&'static str, u64>,
 }
 
 impl Judge {
-    /// The judge of a run of `plan` in `world`, which tells how far it has come.
-    pub fn new(run: &Run, mut context: Context, title: String, progress: Progress, pace: Pace) -> Judge {
-        let Run { world, plan, guests, .. } = run.clone();
+    /// Creates the judge, which publishes the simulated time that it has reached to `progress`.
+    pub fn new(run: &RunContext, mut context: Context, title: String, progress: Progress, mode: JudgeMode) -> Judge {
+        let RunContext { world, plan, user_services, .. } = run.clone();
         let slugs = plan.expect.oracles();
-        guests.adapt(&mut context, &plan);
+        user_services.relax_context(&mut context, &plan);
         let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
         let folds = Folds {
             state: ClusterState::default(),
             oracles: oracle::Judge::new(context, &slugs),
             digest: DigestBuilder::new(title, notes),
             expectations: Expectations::new(&plan),
-            past: Past::default(),
+            history: ConditionHistory::default(),
             findings: Vec::new(),
             facts: Vec::new(),
-            announced: 0,
+            emitted: 0,
         };
         Judge(Rc::new(Inner {
             world,
             plan,
-            guests,
+            user_services,
             triggers: Triggers::default(),
             progress,
-            pace,
+            mode,
             due: Cell::default(),
-            overtaken: SetOnce::new(),
+            rerun: SetOnce::new(),
             folds: RefCell::new(folds),
-            room: RefCell::default(),
+            buffer: RefCell::default(),
         }))
     }
 
@@ -132,29 +131,29 @@ impl Judge {
         &self.0.triggers
     }
 
-    /// Asks the current state.
-    pub fn view<T>(&self, ask: impl FnOnce(&View<'_>) -> T) -> T {
-        if self.judged() < self.0.due.get() {
-            let mut events = self.0.room.take();
+    /// Calls `query` with the current state.
+    pub fn view<T>(&self, query: impl FnOnce(&View<'_>) -> T) -> T {
+        if self.last_processed() < self.0.due.get() {
+            let mut events = self.0.buffer.take();
             self.0.world.take_ranges_until(self.0.due.get(), &mut events);
-            self.judge(&events);
-            self.0.room.replace(events);
+            self.process(&events);
+            self.0.buffer.replace(events);
         }
         let folds = self.0.folds.borrow();
-        ask(&View { plan: &self.0.plan, state: &folds.state, past: &folds.past, now: self.0.world.now_ns() })
+        query(&View { plan: &self.0.plan, state: &folds.state, history: &folds.history, now: self.0.world.now_ns() })
     }
 
-    /// Judges for ever: woken by events, and by time.
+    /// Starts judging: on new events, and periodically if a condition needs it.
     pub fn start(&self) {
         let judge = self.clone();
-        self.0.world.follow(move || judge.follow());
+        self.0.world.follow(move || judge.on_new_events());
         if self.needs_ticks() {
             let judge = self.clone();
             self.0.world.spawn(async move {
                 loop {
-                    judge.0.world.sleep(TICK).await;
-                    judge.follow();
-                    if !judge.may_sleep() {
+                    judge.0.world.sleep(TICK_NS).await;
+                    judge.on_new_events();
+                    if !judge.can_skip_tick() {
                         judge.catch_up();
                         judge.tick();
                     }
@@ -163,31 +162,30 @@ impl Judge {
         }
     }
 
-    /// Judges what there is. If that can wait, it only notes how far it would have come.
+    /// Processes the new events, or only advances `due` if they can be batched.
     #[inline]
-    fn follow(&self) {
+    fn on_new_events(&self) {
         let last = self.0.world.last_event();
-        if self.gathers() && last.0 - self.judged().0 < GATHERED {
+        if self.can_batch() && last.0 - self.last_processed().0 < MAX_PENDING_EVENTS {
             self.0.due.set(last);
         } else {
             self.catch_up();
         }
     }
 
-    /// The last event that was judged.
-    fn judged(&self) -> EventId {
+    fn last_processed(&self) -> EventId {
         self.0.folds.borrow().state.last
     }
 
-    /// Whether nothing waits for what the judge sees.
-    fn gathers(&self) -> bool {
-        self.0.pace == Pace::Gathered && self.0.triggers.is_empty()
+    /// Whether events may be batched, which requires that no trigger is armed.
+    fn can_batch(&self) -> bool {
+        self.0.mode == JudgeMode::Batched && self.0.triggers.is_empty()
     }
 
-    /// Whether it does not matter either that time passes: what is to come true eventually is looked at from settle on.
-    fn may_sleep(&self) -> bool {
+    /// Whether a tick can be skipped too. `eventually` conditions are evaluated only from settle on.
+    fn can_skip_tick(&self) -> bool {
         let plan = &self.0.plan;
-        self.gathers() && plan.expect.never.is_empty() && self.0.world.now_ns() < plan.phases.settle_starts().nanos()
+        self.can_batch() && plan.expect.never.is_empty() && self.0.world.now_ns() < plan.phases.settle_starts().nanos()
     }
 
     fn needs_ticks(&self) -> bool {
@@ -201,32 +199,32 @@ impl Judge {
         waits || !plan.expect.never.is_empty() || !plan.expect.eventually.is_empty() || !plan.notes.is_empty()
     }
 
-    /// Judges all that was recorded since the last time, what it records itself included.
+    /// Processes all pending events, including those that the judge emits meanwhile.
     #[inline(never)]
     pub fn catch_up(&self) {
-        let mut events = self.0.room.take();
+        let mut events = self.0.buffer.take();
         loop {
             self.0.world.take_ranges(&mut events);
             if events.is_empty() {
                 break;
             }
-            self.judge(&events);
+            self.process(&events);
         }
-        self.0.room.replace(events);
+        self.0.buffer.replace(events);
     }
 
-    fn judge(&self, events: &EventRanges) {
+    fn process(&self, events: &EventRanges) {
         let Some(at) = events.last_at() else { return };
-        self.0.progress.reach(at);
-        if self.0.pace == Pace::AtOnce {
+        self.0.progress.advance_to(at);
+        if self.0.mode == JudgeMode::Immediate {
             for range in events.iter() {
                 range.events().for_each(|event| self.observe(&mut self.0.folds.borrow_mut(), &event));
             }
-            return self.announce();
+            return self.emit_violations();
         }
         let folds = &mut *self.0.folds.borrow_mut();
-        // A condition that is waited for must be looked at after each record.
-        let waits = |folds: &Folds| !self.0.triggers.is_empty() || folds.expectations.follow_traffic();
+        // A pending condition must be evaluated after each record.
+        let waits = |folds: &Folds| !self.0.triggers.is_empty() || folds.expectations.depend_on_traffic();
         let mut is_waiting = waits(folds);
         for range in events.iter() {
             if is_routine(&range.first().kind) && !is_waiting {
@@ -237,26 +235,26 @@ impl Judge {
             }
             folds.oracles.observe_range(range, &mut folds.findings);
         }
-        if folds.findings.len() > folds.announced {
-            // It may have been overtaken before.
-            let _ = self.0.overtaken.set(());
+        if folds.findings.len() > folds.emitted {
+            // An earlier batch may have set it already.
+            let _ = self.0.rerun.set(());
         }
     }
 
-    /// Waits until a judge that gathers events has found something too late.
-    pub async fn overtaken(&self) {
-        self.0.overtaken.wait().await;
+    /// Waits until a finding is made in batched mode, too late to be recorded at its instant.
+    pub async fn wait_for_rerun(&self) {
+        self.0.rerun.wait().await;
     }
 
-    /// Whether [`Judge::overtaken`] has returned, or would.
-    pub fn is_overtaken(&self) -> bool {
-        self.0.overtaken.initialized()
+    /// Whether the run must be repeated with [`JudgeMode::Immediate`].
+    pub fn needs_rerun(&self) -> bool {
+        self.0.rerun.initialized()
     }
 
     fn observe(&self, folds: &mut Folds, event: &Event) {
-        let Folds { state, oracles, digest, expectations, past, findings, facts, .. } = folds;
-        let change = Change::by(&event.kind);
-        facts.extend(fact(event));
+        let Folds { state, oracles, digest, expectations, history, findings, facts, .. } = folds;
+        let change = Change::of(&event.kind);
+        facts.extend(fact_of(event));
         if let EventKind::NodePanicked { message } = &event.kind {
             findings.push(Finding {
                 oracle: "panic",
@@ -273,40 +271,40 @@ impl Judge {
             });
         }
         expectations.observe(event);
-        past.observe(event, state);
+        history.observe(event, state);
         state.apply(event);
-        let known = findings.len();
-        if self.0.pace == Pace::AtOnce {
+        let first_new = findings.len();
+        if self.0.mode == JudgeMode::Immediate {
             oracles.observe(event, findings);
         }
-        if findings.len() > known {
-            reason::explain(findings, known, &View { plan: &self.0.plan, state, past, now: event.at });
+        if findings.len() > first_new {
+            reason::explain(findings, first_new, &View { plan: &self.0.plan, state, history, now: event.at });
         }
         digest.observe(event, state);
         if change != Change::Nothing {
-            let view = View { plan: &self.0.plan, state, past, now: event.at };
-            self.0.triggers.look(&view, event.id, change);
-            for note in expectations.look(&view, event.id, change, findings) {
+            let view = View { plan: &self.0.plan, state, history, now: event.at };
+            self.0.triggers.evaluate(&view, event.id, change);
+            for note in expectations.evaluate(&view, event.id, change, findings) {
                 self.0.world.emit(event.id, EventKind::NoteShown { note });
             }
         }
     }
 
-    /// Time passed.
+    /// Re-evaluates the conditions because time has passed.
     fn tick(&self) {
         let mut folds = self.0.folds.borrow_mut();
-        let Folds { state, expectations, past, findings, .. } = &mut *folds;
-        let view = View { plan: &self.0.plan, state, past, now: self.0.world.now_ns() };
-        self.0.triggers.look(&view, state.last, Change::Anything);
-        for note in expectations.look(&view, state.last, Change::Anything, findings) {
+        let Folds { state, expectations, history, findings, .. } = &mut *folds;
+        let view = View { plan: &self.0.plan, state, history, now: self.0.world.now_ns() };
+        self.0.triggers.evaluate(&view, state.last, Change::Anything);
+        for note in expectations.evaluate(&view, state.last, Change::Anything, findings) {
             self.0.world.emit(state.last, EventKind::NoteShown { note });
         }
     }
 
-    /// Records the violations that are not in the trace yet.
-    fn announce(&self) {
+    /// Emits the violations that are not in the trace yet.
+    fn emit_violations(&self) {
         let mut folds = self.0.folds.borrow_mut();
-        let from = std::mem::replace(&mut folds.announced, usize::MAX);
+        let from = std::mem::replace(&mut folds.emitted, usize::MAX);
         for finding in &folds.findings[from..] {
             let kind = EventKind::Violation {
                 oracle: Name::new(finding.oracle),
@@ -316,33 +314,33 @@ impl Judge {
             };
             self.0.world.emit(finding.event, kind);
         }
-        folds.announced = folds.findings.len();
+        folds.emitted = folds.findings.len();
     }
 
-    /// The end: `end` is what the checks after the run found.
+    /// Runs the final checks. `end` holds the results of the final read and the disk scan.
     pub fn finish(&self, end: &EndOfRun) {
         self.catch_up();
         let mut folds = self.0.folds.borrow_mut();
-        let Folds { state, past, oracles, expectations, findings, facts, .. } = &mut *folds;
-        let known = findings.len();
-        // First of all in the words of the services.
-        findings.extend(self.0.guests.judge(facts, (state.last, state.at)));
+        let Folds { state, history, oracles, expectations, findings, facts, .. } = &mut *folds;
+        let first_new = findings.len();
+        // User checks come first, because they describe a failure in the service's own terms.
+        findings.extend(self.0.user_services.run_checks(facts, (state.last, state.at)));
         oracles.finish(end, findings);
-        let view = View { plan: &self.0.plan, state, past, now: state.at };
-        reason::explain(findings, known, &view);
-        let forgiven = |missed: &Condition| oracles.excuses().any(|it| forgives(it, missed, &self.0.plan));
-        findings.extend(expectations.finish(state.last, state.at, forgiven));
+        let view = View { plan: &self.0.plan, state, history, now: state.at };
+        reason::explain(findings, first_new, &view);
+        let is_excused = |missed: &Condition| oracles.excuses().any(|it| is_excused_by(it, missed, &self.0.plan));
+        findings.extend(expectations.finish(state.last, state.at, is_excused));
         drop(folds);
-        self.announce();
+        self.emit_violations();
         self.catch_up();
     }
 
-    /// What the judge knows; call after [`Judge::finish`].
-    pub fn into_judged(self) -> Judged {
+    /// Returns the results. Call after [`Judge::finish`].
+    pub fn into_results(self) -> JudgeResults {
         let mut folds = self.0.folds.borrow_mut();
-        Judged {
+        JudgeResults {
             never_known: folds.expectations.never_known(),
-            client_errors: folds.past.client_errors.unresolved(&folds.state),
+            client_errors: folds.history.client_errors.unresolved(&folds.state),
             state: std::mem::take(&mut folds.state),
             reports: folds.oracles.report(),
             fates: folds.oracles.fates().to_vec(),
@@ -350,7 +348,7 @@ impl Judge {
             tally: folds.oracles.take_tally(),
             digest: std::mem::replace(&mut folds.digest, DigestBuilder::new(String::new(), Vec::new())),
             findings: std::mem::take(&mut folds.findings),
-            marks: folds.past.marks.counts(),
+            marks: folds.history.marks.counts(),
         }
     }
 }
@@ -360,11 +358,11 @@ fn measures_time(condition: &Condition) -> bool {
     condition.comparisons().iter().any(|comparison| comparison.function.unit == Unit::Duration)
 }
 
-/// The file of a panic that is told as `MESSAGE at FILE:LINE`. Its line would change with every edit, and what is above its crate's folder
-/// with every machine.
+/// Extracts the file from a panic message of the form `MESSAGE at FILE:LINE`. Drops the line, which changes with edits,
+/// and the path above the crate's folder, which differs between machines.
 fn file_of(message: &str) -> &str {
-    let place = message.rsplit_once(" at ").map_or(message, |(_, place)| place);
-    let file = place.rsplit_once(':').map_or(place, |(file, _)| file);
+    let location = message.rsplit_once(" at ").map_or(message, |(_, location)| location);
+    let file = location.rsplit_once(':').map_or(location, |(file, _)| file);
     let folder = file.rfind("/src/").and_then(|end| file[..end].rfind('/'));
     folder.map_or(file, |before| &file[before + 1..])
 }
@@ -374,7 +372,7 @@ mod tests {
     use super::file_of;
 
     #[test]
-    fn a_panic_is_known_by_its_file_on_every_machine_and_after_every_edit() {
+    fn panic_file_omits_the_line_and_the_path_above_the_crate() {
         for (message, file) in [
             ("index out of range at crates/kafka/broker/src/fetcher.rs:381", "broker/src/fetcher.rs"),
             ("stuck at 7 at /registry/src/index-1/tokio-1.4/src/task/mod.rs:9", "tokio-1.4/src/task/mod.rs"),

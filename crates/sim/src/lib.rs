@@ -1,19 +1,19 @@
-//! Runs a plan: builds the world, injects faults, drives services, feeds oracles, judges.
+//! Runs a plan: builds the world, starts the cluster and its services, injects faults and decides the verdict.
 //!
-//! [`run_plan`] is the one entry. A plan decides its run bit for bit; the outcome carries the fingerprint that proves it.
-//! [`run_plan_really`] runs the same code on real sockets and files.
+//! [`run_plan`] is the main entry point. A plan determines its run bit for bit, and the outcome's fingerprint proves
+//! it. [`run_plan_on_sockets`] runs the same code on real sockets and files.
 
 mod assemble;
+mod compat;
 mod conclude;
 mod expectation;
 mod fates;
 mod faults;
-mod guests;
+mod history;
 mod judge;
 mod kafka;
 mod options;
 mod outcome;
-mod past;
 mod phases;
 mod progress;
 mod real;
@@ -22,17 +22,19 @@ mod relevance;
 mod run;
 mod run_state;
 mod service_rows;
-mod stops;
+mod shutdown;
 mod story;
 mod supervisor;
 mod system;
 mod tables;
 mod triggers;
+mod user_services;
 mod vacuity;
 mod verdict;
 mod view;
 
-pub use guests::{Body, Broken, Check, Fact, Guests, Judgement};
+#[allow(deprecated)]
+pub use compat::{Body, Guests, Judgement, Machine, run_plan_really};
 pub use kafka::marks::first_mark;
 pub use kafka::settings;
 pub use options::RunOptions;
@@ -42,8 +44,9 @@ pub use outcome::{
 };
 pub use progress::Progress;
 pub use real::{Skipped, for_kafka, for_real, without_faults};
-pub use run::{RunError, run_plan, run_plan_on, run_plan_really, run_plan_with};
+pub use run::{RunError, run_plan, run_plan_on, run_plan_on_sockets, run_plan_with};
 pub use service_rows::{Activity, ServiceRow};
 pub use story::story;
-pub use system::Machine;
+pub use system::ExternalNodeFn;
 pub use tables::tables;
+pub use user_services::{Broken, Check, CheckFn, Fact, ServiceFn, UserServices};

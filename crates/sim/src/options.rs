@@ -4,15 +4,15 @@ use trace::Mode;
 
 use crate::progress::Progress;
 
-/// How to run a plan. Nothing here changes the fingerprint.
+/// Options for running a plan. None of them changes the fingerprint.
 #[derive(Clone, Debug, Default)]
 pub struct RunOptions {
-    /// How much is kept.
+    /// Selects the events to keep in the outcome.
     pub trace: Mode,
-    /// The variant's name, for the record.
+    /// The variant's name, copied to the run's record.
     pub variant: Option<String>,
-    /// The command that repeats the run, for the record.
+    /// The command that repeats the run, copied to the run's record.
     pub again: String,
-    /// Tells how far the run has come.
+    /// Receives the simulated time that the run has reached.
     pub progress: Progress,
 }

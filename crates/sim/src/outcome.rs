@@ -1,4 +1,4 @@
-//! What a run came to: the verdict, its evidence, its story.
+//! The outcome of a run: its verdict, counts, violations and digest.
 
 use std::collections::BTreeMap;
 
@@ -6,28 +6,28 @@ use serde::{Deserialize, Serialize};
 use state::Digest;
 use trace::Event;
 
-/// The verdict in one word.
+/// The overall result of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// All that was expected came true, and the run proved something.
+    /// Every expectation was met, and the run was not vacuous.
     Pass,
-    /// An expectation failed.
+    /// An expectation failed, or the run was vacuous.
     Fail,
-    /// The run itself broke.
+    /// The run could not be carried out, for example because its topics could not be created.
     Error,
 }
 
-/// Counts of records.
+/// Record counts over all topics.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Records {
-    /// Given to producers.
+    /// Passed to producers.
     pub sent: u64,
-    /// Acknowledged.
+    /// Reported to the sender as acknowledged.
     pub acked: u64,
-    /// Surely not written.
+    /// Failed, and certainly not written.
     pub failed: u64,
-    /// Of unknown outcome.
+    /// Not acknowledged, but possibly written.
     pub unknown: u64,
     /// Distinct records that consumers polled.
     pub delivered: u64,
@@ -35,10 +35,11 @@ pub struct Records {
     pub duplicated: u64,
     /// Acknowledged, not readable at the end, and not removed as the scenario ordered.
     pub lost: u64,
-    /// Stored behind a record of the same producer and partition that was sent later.
+    /// Stored after a record of the same producer and partition that was sent later.
     #[serde(default)]
     pub out_of_order: u64,
-    /// Acknowledged, in a partition that could not be read so far at the end. These count as lost too, except outside a live core.
+    /// Acknowledged, but beyond the point that the final read of the partition reached. These also count as lost,
+    /// except outside a live core.
     #[serde(default)]
     pub unreadable: u64,
     /// Acknowledged, in a transaction that was aborted.
@@ -55,73 +56,73 @@ pub struct Records {
     pub deleted: u64,
 }
 
-/// What became of a topic's acknowledged records for one reader.
+/// The fates of a topic's acknowledged records for one reader.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct FateRecord {
-    /// The topic.
+    /// The topic's name.
     pub topic: String,
-    /// The group, or the consumer without one.
+    /// The consumer group, or the consumer if it has no group.
     pub reader: String,
-    /// Records acknowledged: the sum of all fates.
+    /// The number of acknowledged records, which is the sum over `fates`.
     pub acked: u64,
-    /// How many met each fate.
+    /// The number of records with each fate.
     pub fates: BTreeMap<oracle::Fate, u64>,
-    /// Why, a line each.
+    /// The causes of the fates, one line each.
     pub causes: Vec<String>,
 }
 
-/// Errors that writes to a topic met.
+/// The errors of writes to one topic.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ErrorRecord {
     /// Records that failed or got an unknown outcome, by the error that their producer reports.
     pub failed: BTreeMap<String, u64>,
-    /// How often brokers refused a batch, by error. The producer may have sent it again with success.
+    /// Batches that brokers rejected, by error. A retry may have succeeded.
     pub refused: BTreeMap<String, u64>,
     /// Acknowledged records of aborted transactions, by reason.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub aborted: BTreeMap<String, u64>,
 }
 
-/// What a consumer group went through.
+/// Statistics of one consumer group.
 #[derive(Clone, Copy, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct GroupRecord {
-    /// Generations with members.
+    /// The number of generations that had members.
     pub generations: u64,
-    /// The most members at once.
+    /// The maximum number of simultaneous members.
     pub members: u32,
-    /// How often a record was processed that a member had processed before.
+    /// The number of times that an already processed record was processed again.
     pub reprocessed: u64,
-    /// The longest that a partition had no owner, in seconds, once it had had one.
+    /// The longest time that a previously assigned partition had no owner, in seconds.
     pub unowned_seconds: f64,
-    /// The same over all partitions.
+    /// The time without an owner summed over all partitions, in seconds.
     pub unowned_seconds_total: f64,
 }
 
-/// How long something took.
+/// A latency distribution.
 #[derive(Clone, Copy, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct Percentiles {
-    /// Half took at most this.
+    /// The median.
     pub p50: f64,
-    /// 99 in 100 took at most this.
+    /// The 99th percentile.
     pub p99: f64,
-    /// The longest.
+    /// The maximum.
     pub max: f64,
 }
 
-/// One violation.
+/// A failed check, as stored in the run's record.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ViolationRecord {
     /// The oracle's slug.
     pub oracle: String,
-    /// Whether the scenario expects it.
+    /// Whether the scenario expects a violation of this oracle.
     pub expected: bool,
-    /// Oracle, kind of evidence, place in the protocol.
+    /// The key that groups equal failures: the oracle, the kind of evidence and the protocol step.
     pub signature: String,
-    /// The event that committed it.
+    /// The id of the event at which the violation occurred.
     pub event: u64,
-    /// When, such as `12.482s`.
+    /// The time since the start of the run, such as `12.482s`.
     pub at: String,
-    /// One sentence.
+    /// The violation in one sentence.
     pub summary: String,
 }
 
@@ -132,14 +133,14 @@ impl ViolationRecord {
     }
 }
 
-/// What an oracle saw.
+/// The counts of one oracle.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OracleRecord {
-    /// Its slug.
+    /// The oracle's slug.
     pub oracle: String,
-    /// How many facts it judged.
+    /// The number of checks that the oracle made.
     pub facts: u64,
-    /// How many violations it found.
+    /// The number of violations that the oracle found.
     pub violations: u64,
 }
 
@@ -149,70 +150,72 @@ pub struct RunRecord {
     /// Always `run`.
     #[serde(rename = "type")]
     pub kind: String,
-    /// Version of this record.
+    /// The version of this format.
     pub schema: u32,
     /// The scenario's name.
     pub scenario: String,
-    /// The variant, where one was run.
+    /// The variant's name, if a variant was run.
     pub variant: Option<String>,
-    /// The seed.
+    /// The seed for which the plan was resolved.
     pub seed: u64,
-    /// The schedule seed.
+    /// The seed of task scheduling.
     pub schedule_seed: u64,
-    /// The verdict.
+    /// The overall result.
     pub verdict: Verdict,
-    /// Why, in one sentence.
+    /// The verdict and its reason in one sentence.
     pub reason: String,
     /// The fingerprint, 16 hexadecimal digits; empty on real sockets.
     pub fingerprint: String,
-    /// Counts of records.
+    /// Record counts over all topics.
     pub records: Records,
-    /// Violations.
+    /// All violations, expected or not.
     pub violations: Vec<ViolationRecord>,
-    /// Checks that could not have failed. An entry such as `fault ID: why` fails the run; an oracle's slug says that it saw no fact.
+    /// Checks that could not have failed. An entry such as `fault ID: REASON` fails the run. An oracle's slug means
+    /// that the oracle checked nothing.
     pub vacuous: Vec<String>,
-    /// What could not recover, with the proof: only where `settle` heals a core alone.
+    /// Proofs that partitions could not recover. Present only if `settle` heals just a live core.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub excused: Vec<String>,
-    /// What every oracle saw.
+    /// The counts of each oracle.
     pub oracles: Vec<OracleRecord>,
-    /// Seconds without a successful write in all, by topic: the worst partition's.
+    /// The total time without a successful write, in seconds, for the worst partition of each topic.
     pub unavailable_seconds: BTreeMap<String, f64>,
-    /// The longest time without a successful write, in seconds, by topic: the worst partition's.
+    /// The longest time without a successful write, in seconds, for the worst partition of each topic.
     #[serde(default)]
     pub blocked_seconds: BTreeMap<String, f64>,
-    /// What became of every acknowledged record, by topic and reader.
+    /// The fates of acknowledged records, by topic and reader.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fates: Vec<FateRecord>,
-    /// Errors that writes met, by topic.
+    /// Write errors, by topic.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub errors: BTreeMap<String, ErrorRecord>,
-    /// What consumer groups went through, by name.
+    /// Statistics of consumer groups, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub groups: BTreeMap<String, GroupRecord>,
-    /// From a record's sending to a reader's first poll of it, in milliseconds.
+    /// The latency from sending a record to a reader's first poll of it, in milliseconds.
     #[serde(default)]
     pub send_to_poll_ms: Percentiles,
-    /// Over how many network hops a record goes at least until its reader has it: 1 if the reader is called directly, 2 through a broker
-    /// alone, 3 through one whose followers must have it first.
+    /// The minimum number of network hops from producer to reader: 1 for a direct call, 2 through a broker, 3 if
+    /// followers must replicate the record first.
     #[serde(default)]
     pub hops: u32,
-    /// Marks reached.
+    /// The number of times each mark was reached.
     pub marks: BTreeMap<String, u64>,
-    /// Faults that hit something.
+    /// The number of faults that hit something.
     pub faults: u64,
-    /// Events.
+    /// The number of events, including those that the trace did not keep.
     pub events: u64,
-    /// Simulated time.
+    /// The run's duration on its own clock.
     pub simulated_seconds: f64,
-    /// Wall time.
+    /// The run's wall-clock duration. The caller fills it in.
     pub wall_seconds: f64,
     /// The command that repeats the run.
     pub again: String,
 }
 
 impl RunRecord {
-    /// The verdict for people: [`RunRecord::reason`], except that a run which passes with an expected loss states the loss.
+    /// The verdict for display: [`RunRecord::reason`], except that a run that passes with an expected loss states the
+    /// loss.
     pub fn verdict_line(&self) -> String {
         let Records { acked, lost, .. } = self.records;
         let expected: sorted::Set<&str> = self.violations.iter().map(|it| it.oracle.as_str()).collect();
@@ -223,7 +226,8 @@ impl RunRecord {
         format!("PASS: {lost} of {acked} acknowledged records lost, as the scenario expects ({oracles})")
     }
 
-    /// The signature under which a run that did not pass is filed: its first violation that was not expected. None if it passed.
+    /// The signature by which a failed run is grouped: that of its first unexpected violation, if it has one. `None` if
+    /// the run passed.
     pub fn signature(&self) -> Option<String> {
         if self.verdict == Verdict::Pass {
             return None;
@@ -233,30 +237,30 @@ impl RunRecord {
             Some(violation) => violation.signature.clone(),
             None if self.verdict == Verdict::Error => "broken/setup".into(),
             None if self.reason.contains("expects a violation") => "missing/expected-violation".into(),
-            None => format!("vacuous/{}", self.idle()),
+            None => format!("vacuous/{}", self.first_vacuous_subject()),
         })
     }
 
     /// The first subject in `vacuous`: a fault by its id, `records`, `transactions`, a service or a condition.
-    fn idle(&self) -> &str {
+    fn first_vacuous_subject(&self) -> &str {
         let first = self.vacuous.first().map_or("", String::as_str);
-        let what = first.split(':').next().unwrap_or_default();
-        what.strip_prefix("fault ").unwrap_or(what)
+        let subject = first.split(':').next().unwrap_or_default();
+        subject.strip_prefix("fault ").unwrap_or(subject)
     }
 }
 
-/// All that a run leaves.
+/// Everything that a run produces.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// The record.
+    /// The verdict and the counts, as written to `verdict.json`.
     pub record: RunRecord,
-    /// The story.
+    /// The summary of the run's notable events.
     pub digest: Digest,
-    /// The records from the view of each service.
+    /// Record counts per service and topic.
     pub services: Vec<crate::ServiceRow>,
     /// The detailed tables, as text.
     pub tables: String,
-    /// The events kept.
+    /// The events that the trace mode kept.
     pub events: Vec<Event>,
 }
 
@@ -275,7 +279,7 @@ impl Outcome {
         }
     }
 
-    /// The signatures of the violations that were not expected, sorted: what a replay must show again.
+    /// The signatures of all violations, sorted and deduplicated. A replay must reproduce them.
     pub fn signature(&self) -> Vec<String> {
         let mut signatures: Vec<String> = self.record.violations.iter().map(|it| it.signature.clone()).collect();
         signatures.sort();

@@ -7,52 +7,52 @@ use oracle::{EndOfRun, FreshRead};
 use trace::{Event, EventId, EventKind, Name, Phase};
 
 use crate::faults::{Effect, Injector};
-use crate::judge::{Judge, Judged, Pace};
+use crate::judge::{Judge, JudgeMode, JudgeResults};
 use crate::progress::Progress;
-use crate::run_state::Run;
+use crate::run_state::RunContext;
 use crate::supervisor;
-use crate::system::{Machine, System};
+use crate::system::{ExternalNodeFn, System};
 
-/// What a run leaves before it is judged as a whole.
-pub(crate) struct Raw {
-    pub judged: Judged,
+/// The data collected from a run, before its verdict is decided.
+pub(crate) struct RunData {
+    pub results: JudgeResults,
     pub effects: Vec<Effect>,
-    pub setup_failed: Option<String>,
+    pub setup_error: Option<String>,
     /// The services that are user code.
     pub user_services: Vec<String>,
     pub events: Vec<Event>,
     pub event_count: u64,
-    /// None on real sockets.
+    /// `None` on real sockets.
     pub fingerprint: Option<u64>,
     pub simulated_ns: u64,
 }
 
-/// Runs all phases. With `machine`, external programs replace the cluster's nodes. Returns `None` if the judge needs a rerun.
+/// Runs all phases. With `external`, external programs replace the cluster's nodes. Returns `None` if the judge needs a rerun.
 pub(crate) async fn run_phases(
     system: Rc<dyn System>,
-    run: Run,
-    machine: Option<Machine>,
+    run: RunContext,
+    external: Option<ExternalNodeFn>,
     progress: Progress,
-    pace: Pace,
-) -> Option<Raw> {
-    let judge = Judge::new(&run, system.oracle_context(&run.plan), system.title(&run.plan), progress, pace);
+    mode: JudgeMode,
+) -> Option<RunData> {
+    let judge = Judge::new(&run, system.oracle_context(&run.plan), system.title(&run.plan), progress, mode);
     judge.start();
-    let raw = tokio::select! {
+    let run_data = tokio::select! {
         biased;
-        () = judge.overtaken() => return None,
-        raw = drive(system, run, machine, judge.clone()) => raw,
+        () = judge.wait_for_rerun() => return None,
+        run_data = drive(system, run, external, judge.clone()) => run_data,
     };
-    (!judge.is_overtaken()).then_some(raw)
+    (!judge.needs_rerun()).then_some(run_data)
 }
 
-async fn drive(system: Rc<dyn System>, run: Run, machine: Option<Machine>, judge: Judge) -> Raw {
-    let Run { world, plan, .. } = &run;
-    match machine {
-        Some(machine) => add_machines(&*system, &run, &machine),
+async fn drive(system: Rc<dyn System>, run: RunContext, external: Option<ExternalNodeFn>, judge: Judge) -> RunData {
+    let RunContext { world, plan, .. } = &run;
+    match external {
+        Some(external) => add_external_nodes(&*system, &run, &external),
         None => system.add_nodes(&run),
     }
     system.add_services(&run);
-    supervisor::start(world, plan, &run.ledger);
+    supervisor::start(world, plan, &run.state);
     let injector = Injector::new(&run, system.clone(), judge.clone());
 
     let warmup = begin(world, Phase::Warmup);
@@ -61,16 +61,16 @@ async fn drive(system: Rc<dyn System>, run: Run, machine: Option<Machine>, judge
     world.sleep_until(plan.phases.chaos_starts().nanos()).await;
     injector.start(begin(world, Phase::Chaos));
     for reseed in &plan.reseeds {
-        // A task of its own would change the order of scheduling before the reseed.
+        // Spawning a task for this would change the scheduling order before the reseed.
         world.sleep_until(plan.phases.chaos_starts().plus(reseed.at).nanos()).await;
         world.reseed(reseed.seed);
         if !reseed.faults {
-            injector.rest();
+            injector.stop_injecting();
         }
     }
 
     world.sleep_until(plan.phases.settle_starts().nanos()).await;
-    world.calm();
+    world.disable_buggify();
     injector.settle();
     begin(world, Phase::Settle);
 
@@ -87,22 +87,24 @@ fn begin(world: &World, phase: Phase) -> EventId {
 }
 
 /// Registers the cluster's nodes as external programs, without starting them.
-fn add_machines(system: &dyn System, run: &Run, machine: &Machine) {
+fn add_external_nodes(system: &dyn System, run: &RunContext, external: &ExternalNodeFn) {
     for group in system.node_groups(&run.plan) {
         for name in run.plan.group(group).unwrap_or_default().iter().map(|name| Name::new(name)) {
             // A node with two roles is in two groups.
             if !run.world.nodes().contains(&name) {
-                let (machine, stops) = (machine.clone(), run.stops.clone());
-                run.world.add_node(name, move |host| machine(host, Box::pin(stops.clone().asked(name))));
+                let (external, shutdowns) = (external.clone(), run.shutdowns.clone());
+                run.world
+                    .add_node(name, move |host| external(host, Box::pin(shutdowns.clone().wait_for_request(name))));
             }
         }
     }
 }
 
-fn stop_producers(run: &Run) {
-    run.ledger.stop_producing.set(true);
+fn stop_producers(run: &RunContext) {
+    run.state.stop_producing.set(true);
     // A user's service does not read that flag, and sends until it is killed.
-    for producer in run.plan.producers.iter().filter(|producer| run.guests.services.contains_key(&producer.name)) {
+    for producer in run.plan.producers.iter().filter(|producer| run.user_services.services.contains_key(&producer.name))
+    {
         for node in run.plan.group(&producer.name).unwrap_or_default() {
             run.world.kill(&node, EventId::ROOT);
         }
@@ -110,20 +112,20 @@ fn stop_producers(run: &Run) {
 }
 
 /// Runs the final checks and stops the world.
-fn finish(system: &dyn System, run: Run, judge: Judge, injector: Injector, reads: Vec<FreshRead>) -> Raw {
+fn finish(system: &dyn System, run: RunContext, judge: Judge, injector: Injector, reads: Vec<FreshRead>) -> RunData {
     let last_event = run.world.emit(EventId::ROOT, EventKind::RunEnded);
     judge.catch_up();
     let disks = system.scan_disks(&run);
     let simulated_ns = run.world.now_ns();
     judge.finish(&EndOfRun { now: simulated_ns, disks, reads, last_event });
     let effects = injector.effects();
-    let judged = judge.into_judged();
+    let results = judge.into_results();
     let finished = run.world.finish();
-    Raw {
+    RunData {
         effects,
-        setup_failed: run.ledger.setup_failed.take(),
-        user_services: run.guests.services.keys().cloned().collect(),
-        judged,
+        setup_error: run.state.setup_error.take(),
+        user_services: run.user_services.services.keys().cloned().collect(),
+        results,
         events: finished.events,
         event_count: finished.event_count,
         fingerprint: Some(finished.fingerprint),

@@ -1,11 +1,11 @@
-//! How far a run has come.
+//! Publishes a run's progress to other threads.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// The simulated time that a run has reached. Another thread may look at it; the run itself only writes it, so that watching
-/// does not change a run.
+/// The simulated time that a run has reached. Other threads may read it. The run only writes it, so watching does not
+/// change the run.
 #[derive(Clone, Debug, Default)]
 pub struct Progress(Arc<AtomicU64>);
 
@@ -15,8 +15,8 @@ impl Progress {
         Duration::from_nanos(self.0.load(Ordering::Relaxed))
     }
 
-    /// A run may begin again: what it had reached stays.
-    pub(crate) fn reach(&self, ns: u64) {
+    /// Never moves backwards, not even when the run is repeated.
+    pub(crate) fn advance_to(&self, ns: u64) {
         self.0.fetch_max(ns, Ordering::Relaxed);
     }
 }

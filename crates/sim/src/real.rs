@@ -1,4 +1,4 @@
-//! What of a plan makes sense on real sockets and files.
+//! Removes from a plan the faults that cannot be injected on real sockets and files.
 
 use std::fmt;
 
@@ -7,11 +7,11 @@ use scenario::{Fault, FaultKind, Function, Metrics, Plan, Target, Trigger};
 /// A fault that a real run leaves out.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Skipped {
-    /// The fault.
+    /// The fault's id.
     pub fault: String,
-    /// Its kind.
+    /// The fault's kind, such as `power-loss`.
     pub kind: &'static str,
-    /// Why.
+    /// The reason why the fault cannot be injected.
     pub reason: String,
 }
 
@@ -21,39 +21,40 @@ impl fmt::Display for Skipped {
     }
 }
 
-/// The plan without what only a simulated world can do, and what that is, in the plan's order.
+/// Returns the plan without the faults that need a simulated world, and those faults in plan order.
 ///
-/// Buggify marks and reseeding are left out without a word: they change what is likely, never what happens to the cluster.
+/// Buggify marks and reseeds are removed silently: they change only which behaviour is likely, and inject nothing.
 pub fn for_real(plan: &Plan) -> (Plan, Vec<Skipped>) {
-    without_faults(plan, |fault| impossible(&fault.kind).map(str::to_owned))
+    without_faults(plan, |fault| unsupported_reason(&fault.kind).map(str::to_owned))
 }
 
-/// The plan without what cannot be done to Apache Kafka's own processes, and what that is.
+/// Returns the plan without the faults that cannot be injected into Apache Kafka's own processes, and those faults.
 pub fn for_kafka(plan: &Plan) -> (Plan, Vec<Skipped>) {
-    without_faults(plan, |fault| impossible_for_kafka(&fault.kind).map(str::to_owned))
+    without_faults(plan, |fault| unsupported_reason_for_kafka(&fault.kind).map(str::to_owned))
 }
 
-fn impossible_for_kafka(kind: &FaultKind) -> Option<&'static str> {
+fn unsupported_reason_for_kafka(kind: &FaultKind) -> Option<&'static str> {
     match kind {
         FaultKind::SlowLink { .. } => Some("links between Kafka's processes are cut, not slowed down"),
         FaultKind::ResetConnections { .. } => Some("Kafka's processes keep their connections"),
         // `host::real::ExternalFaults` imitates these.
         FaultKind::PowerLoss { .. } | FaultKind::ReplaceDisk { .. } => None,
-        _ => impossible(kind),
+        _ => unsupported_reason(kind),
     }
 }
 
-/// The plan without buggify marks, reseeding, the faults for which `impossible` gives a reason, and the faults that wait for those.
-pub fn without_faults(plan: &Plan, impossible: impl Fn(&Fault) -> Option<String>) -> (Plan, Vec<Skipped>) {
+/// Removes buggify marks, reseeds, the faults for which `skip_reason` returns a reason, and the faults that wait for
+/// those.
+pub fn without_faults(plan: &Plan, skip_reason: impl Fn(&Fault) -> Option<String>) -> (Plan, Vec<Skipped>) {
     let mut real = plan.clone();
     let mut skipped: Vec<Skipped> = Vec::new();
     real.buggify.clear();
     real.reseeds.clear();
-    // Who waits for a fault that is left out would wait for ever; and so on, until nobody does.
+    // A fault that waits for a skipped one would never fire. Repeat until no more are skipped.
     loop {
         let before = skipped.len();
         real.faults.retain(|fault| {
-            let reason = impossible(fault).or_else(|| waits_in_vain(fault, &skipped));
+            let reason = skip_reason(fault).or_else(|| skipped_dependency_reason(fault, &skipped));
             let Some(reason) = reason else { return true };
             skipped.push(Skipped { fault: fault.id.clone(), kind: fault.kind.name(), reason });
             false
@@ -62,13 +63,13 @@ pub fn without_faults(plan: &Plan, impossible: impl Fn(&Fault) -> Option<String>
             break;
         }
     }
-    let place = |skipped: &Skipped| plan.faults.iter().position(|fault| fault.id == skipped.fault);
-    skipped.sort_by_key(place);
+    let index = |skipped: &Skipped| plan.faults.iter().position(|fault| fault.id == skipped.fault);
+    skipped.sort_by_key(index);
     (real, skipped)
 }
 
-/// Why a real world cannot do it.
-fn impossible(kind: &FaultKind) -> Option<&'static str> {
+/// The reason why a real world cannot inject this kind of fault, if any.
+fn unsupported_reason(kind: &FaultKind) -> Option<&'static str> {
     match kind {
         FaultKind::LossyLink { .. } => Some("the kernel's own TCP repeats what is lost before anyone could see it"),
         FaultKind::Hold { .. } => Some("single frames are held back in simulation only"),
@@ -105,21 +106,23 @@ fn impossible(kind: &FaultKind) -> Option<&'static str> {
     }
 }
 
-fn waits_in_vain(fault: &Fault, skipped: &[Skipped]) -> Option<String> {
+fn skipped_dependency_reason(fault: &Fault, skipped: &[Skipped]) -> Option<String> {
     let Trigger::When { condition, .. } = &fault.trigger else { return None };
-    if condition.holds(&Without(skipped)) != Some(false) {
+    if condition.holds(&SkippedFaults(skipped)) != Some(false) {
         return None;
     }
-    let gone =
-        condition.comparisons().into_iter().find_map(|part| Without(skipped).fault(part.function, &part.target))?;
-    Some(format!("it waits for {gone}, which is left out"))
+    let dependency = condition
+        .comparisons()
+        .into_iter()
+        .find_map(|part| SkippedFaults(skipped).fault(part.function, &part.target))?;
+    Some(format!("it waits for {dependency}, which is left out"))
 }
 
-/// A run of which only this is known: some faults never come.
-struct Without<'s>(&'s [Skipped]);
+/// Metrics that know only that the skipped faults are never `done`.
+struct SkippedFaults<'s>(&'s [Skipped]);
 
-impl<'s> Without<'s> {
-    /// The fault of these that `function` asks for.
+impl<'s> SkippedFaults<'s> {
+    /// The skipped fault that a `done(...)` call refers to, if any.
     fn fault(&self, function: &Function, target: &Target) -> Option<&'s str> {
         let Target::Name(name) = target else { return None };
         if function.name != "done" {
@@ -129,7 +132,7 @@ impl<'s> Without<'s> {
     }
 }
 
-impl Metrics for Without<'_> {
+impl Metrics for SkippedFaults<'_> {
     fn value(&self, function: &Function, target: &Target) -> Option<i64> {
         self.fault(function, target).map(|_| 0)
     }
@@ -171,7 +174,7 @@ mod tests {
     "#;
 
     #[test]
-    fn what_only_a_simulated_world_has_is_left_out_and_who_waits_for_it_too() {
+    fn for_real_skips_simulation_only_faults_and_their_dependents() {
         let faults = r#"
             [[fault]]
             id = "first"

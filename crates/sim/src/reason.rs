@@ -1,4 +1,4 @@
-//! Why something is as it is: the state behind a condition or behind a finding, and the event that brought it about.
+//! Explains a condition's value or a finding by the cluster state behind it and the event that caused that state.
 
 use oracle::Finding;
 use scenario::{Argument, Comparison, Condition, Metrics, Target, Unit};
@@ -9,27 +9,27 @@ use trace::{Name, Partition};
 use crate::kafka::obstacle::{partition_obstacle, with_setting};
 use crate::view::View;
 
-/// What keeps the subjects of a condition from working, if anything; or else a fault that lasts.
-pub fn behind(condition: &Condition, view: &View<'_>) -> Option<Obstacle> {
-    let parts = decisive(condition, view);
-    parts.into_iter().find_map(|part| subject(part, &part.target, view)).or_else(|| lasting(view))
+/// Finds the obstacle that blocks a condition's subjects, or else a fault that is still active.
+pub fn find_obstacle(condition: &Condition, view: &View<'_>) -> Option<Obstacle> {
+    let parts = decisive_comparisons(condition, view);
+    parts.into_iter().find_map(|part| subject_obstacle(part, &part.target, view)).or_else(|| last_active_fault(view))
 }
 
 /// The comparisons that made a condition true, or keep it false.
-fn decisive<'c>(condition: &'c Condition, view: &View<'_>) -> Vec<&'c Comparison> {
+fn decisive_comparisons<'c>(condition: &'c Condition, view: &View<'_>) -> Vec<&'c Comparison> {
     let (now, truths) = (condition.holds(view), condition.truths(view));
     let is_same = |(_, truth): &&(&Comparison, Option<bool>)| *truth == now;
     let parts: Vec<&Comparison> = truths.iter().filter(is_same).map(|(part, _)| *part).collect();
-    // `not` turns truths round.
+    // Under `not`, no comparison may have the same truth value as the whole condition.
     if parts.is_empty() { condition.comparisons() } else { parts }
 }
 
-/// What keeps the subject of a comparison from working, or the fault that it names.
-fn subject(part: &Comparison, target: &Target, view: &View<'_>) -> Option<Obstacle> {
+/// Finds the obstacle that blocks a comparison's subject, or the active fault that it names.
+fn subject_obstacle(part: &Comparison, target: &Target, view: &View<'_>) -> Option<Obstacle> {
     match (target, part.function.argument) {
-        (Target::Error(of, _), _) => subject(part, of, view),
+        (Target::Error(of, _), _) => subject_obstacle(part, of, view),
         (Target::Partition(topic, index), _) => partition_obstacle(Partition::new(topic, *index as i32), view),
-        (Target::EveryPartition(topic), _) => topic_of(topic, part, view),
+        (Target::EveryPartition(topic), _) => topic_obstacle(topic, part, view),
         (Target::Name(name), Argument::Fault) => {
             let fault = view.state.faults.get(&Name::new(name))?;
             let words = format!("fault {name} ({} {}) lasts", fault.kind, fault.target);
@@ -37,20 +37,20 @@ fn subject(part: &Comparison, target: &Target, view: &View<'_>) -> Option<Obstac
         }
         (Target::Name(name), _) => {
             let is_topic = view.plan.topics.iter().any(|topic| topic.name == *name);
-            if is_topic { topic_of(name, part, view) } else { service(name, view) }
+            if is_topic { topic_obstacle(name, part, view) } else { service_obstacle(name, view) }
         }
         (Target::Cluster, _) => view.state.nodes.keys().find_map(|node| view.state.obstacle_of_node(*node)),
     }
 }
 
-/// Whether the event that made a condition true says why: not so for what grows with time or with traffic.
-pub fn is_told_by_events(condition: &Condition) -> bool {
-    const TOLD: [&str; 7] = ["isr", "leader-epoch", "sessions", "members", "generations", "done", "reached"];
-    condition.comparisons().iter().all(|part| TOLD.contains(&part.function.name))
+/// Whether the event that made a condition true also explains it. False for values that grow with time or traffic.
+pub fn is_explained_by_event(condition: &Condition) -> bool {
+    const EVENT_DRIVEN: [&str; 7] = ["isr", "leader-epoch", "sessions", "members", "generations", "done", "reached"];
+    condition.comparisons().iter().all(|part| EVENT_DRIVEN.contains(&part.function.name))
 }
 
-/// The state behind a condition, to go on a sentence about it with: ` (it was 312): broker-1 is down`.
-pub fn words(condition: &Condition, view: &View<'_>) -> String {
+/// Describes the state behind a condition as a suffix for a sentence: ` (it was 312): broker-1 is down`.
+pub fn describe_state(condition: &Condition, view: &View<'_>) -> String {
     let is_one = condition.comparisons().len() == 1;
     let value = |part: &&Comparison| {
         let whole = matches!(part.target, Target::EveryPartition(_));
@@ -62,59 +62,63 @@ pub fn words(condition: &Condition, view: &View<'_>) -> String {
             (_, Unit::Truth) => None,
         }
     };
-    let values: Vec<String> = decisive(condition, view).iter().filter_map(value).collect();
+    let values: Vec<String> = decisive_comparisons(condition, view).iter().filter_map(value).collect();
     let values = if values.is_empty() { String::new() } else { format!(" ({})", values.join(", ")) };
-    let obstacle = behind(condition, view).map_or(String::new(), |obstacle| format!(": {}", obstacle.words));
+    let obstacle = find_obstacle(condition, view).map_or(String::new(), |obstacle| format!(": {}", obstacle.words));
     values + &obstacle
 }
 
-/// The oracle of liveness notices what does not go on when its time is over: adds what is stuck to these findings, and since which event.
-/// Of the brokers' own topics, the first partition stands for all with the same fate.
-pub fn explain(findings: &mut Vec<Finding>, known: usize, view: &View<'_>) {
+/// Adds the obstacle and its event to the liveness findings from index `first_new` on, since that oracle reports only
+/// an expired deadline. Findings of one internal topic with the same signature are merged into the first.
+pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     let mut internal: Map<(Name, String), usize> = Map::new();
-    let mut place = known;
-    while let Some(finding) = findings.get_mut(place) {
+    let mut index = first_new;
+    while let Some(finding) = findings.get_mut(index) {
         let Some(at) = finding.partition.filter(|_| finding.oracle == "liveness") else {
-            place += 1;
+            index += 1;
             continue;
         };
         if state::is_internal(at.topic) {
             let same = internal.entry((at.topic, finding.signature.clone())).or_default();
             *same += 1;
             if *same > 1 {
-                findings.remove(place);
+                findings.remove(index);
                 continue;
             }
         }
         let found = match finding.signature.as_str() {
-            "liveness/lag" => reader(&finding.summary, view).and_then(|reader| stuck(reader, at, view)),
+            "liveness/lag" => {
+                reader_named_in(&finding.summary, view).and_then(|reader| reader_obstacle(reader, at, view))
+            }
             _ => partition_obstacle(at, view),
         };
         if let Some(obstacle) = found {
             finding.summary = format!("{}: {}", finding.summary, obstacle.words);
             finding.event = obstacle.event;
         }
-        place += 1;
+        index += 1;
     }
     for ((topic, signature), count) in internal.into_iter().filter(|(_, count)| *count > 1) {
-        let is_it = |finding: &&mut Finding| {
+        let is_same_group = |finding: &&mut Finding| {
             finding.signature == signature && finding.partition.is_some_and(|at| at.topic == topic)
         };
-        if let Some(first) = findings[known..].iter_mut().find(is_it) {
+        if let Some(first) = findings[first_new..].iter_mut().find(is_same_group) {
             first.summary = format!("{} ({} more partitions of {topic} too)", first.summary, count - 1);
         }
     }
 }
 
-/// Why a group or a consumer does not read a partition.
-fn stuck(reader: &str, at: Partition, view: &View<'_>) -> Option<Obstacle> {
+/// Finds the obstacle that keeps a group or a consumer from reading a partition.
+fn reader_obstacle(reader: &str, at: Partition, view: &View<'_>) -> Option<Obstacle> {
     let is_group = view.plan.consumers.iter().any(|consumer| consumer.group.as_deref() == Some(reader));
-    let found = if is_group { view.state.obstacle_of_reader(Name::new(reader), at) } else { service(reader, view) };
+    let found =
+        if is_group { view.state.obstacle_of_reader(Name::new(reader), at) } else { service_obstacle(reader, view) };
     found.map(|obstacle| with_setting(obstacle, view))
 }
 
-/// Of a topic's partitions, the one that has waited longest where the condition is about time; else the first in trouble.
-fn topic_of(topic: &str, part: &Comparison, view: &View<'_>) -> Option<Obstacle> {
+/// Finds the obstacle of the topic's first blocked partition. For a condition on a duration, partitions are tried
+/// longest wait first.
+fn topic_obstacle(topic: &str, part: &Comparison, view: &View<'_>) -> Option<Obstacle> {
     let mut indexes: Vec<u32> = (0..view.partitions(topic)?).collect();
     if part.function.unit == Unit::Duration {
         let waited = |index: &u32| view.value(part.function, &Target::Partition(topic.to_owned(), *index));
@@ -123,8 +127,8 @@ fn topic_of(topic: &str, part: &Comparison, view: &View<'_>) -> Option<Obstacle>
     indexes.into_iter().find_map(|index| partition_obstacle(Partition::new(topic, index as i32), view))
 }
 
-/// Why a group, a consumer or a producer does not get on.
-fn service(name: &str, view: &View<'_>) -> Option<Obstacle> {
+/// Finds the obstacle that keeps a group, a consumer or a producer from making progress.
+fn service_obstacle(name: &str, view: &View<'_>) -> Option<Obstacle> {
     let plan = view.plan;
     let nodes = plan.group(name).unwrap_or_default();
     let down = nodes.iter().find_map(|node| view.state.obstacle_of_node(Name::new(node)));
@@ -142,17 +146,17 @@ fn service(name: &str, view: &View<'_>) -> Option<Obstacle> {
     down.or_else(group).or_else(|| topics.find_map(partitions))
 }
 
-/// The group, or the consumer without one, of the node that a finding names.
-fn reader<'a>(summary: &str, view: &View<'a>) -> Option<&'a str> {
+/// The group of the consumer node that a finding names, or the consumer if it has no group.
+fn reader_named_in<'a>(summary: &str, view: &View<'a>) -> Option<&'a str> {
     let named = |node: &String| summary.split([' ', ':']).any(|word| word == node);
     let plan = view.plan;
     let consumer = plan.consumers.iter().find(|it| plan.group(&it.name).unwrap_or_default().iter().any(named))?;
     Some(consumer.group.as_deref().unwrap_or(&consumer.name))
 }
 
-/// The last fault that began and lasts.
-fn lasting(view: &View<'_>) -> Option<Obstacle> {
-    let lasting = view.state.faults.iter().filter(|(_, fault)| fault.ended.is_none());
-    let (name, fault) = lasting.max_by_key(|(_, fault)| fault.event)?;
+/// The most recently started fault that is still active.
+fn last_active_fault(view: &View<'_>) -> Option<Obstacle> {
+    let active = view.state.faults.iter().filter(|(_, fault)| fault.ended.is_none());
+    let (name, fault) = active.max_by_key(|(_, fault)| fault.event)?;
     Some(Obstacle { event: fault.event, words: format!("fault {name} ({} {}) lasts", fault.kind, fault.target) })
 }

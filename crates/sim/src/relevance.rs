@@ -1,22 +1,20 @@
-//! Which events may change the truth of which conditions. Most events are traffic, and most conditions ask for something else.
+//! Classifies events by the conditions that they can affect. Most events are traffic, on which most conditions do not
+//! depend.
 
 use scenario::{Condition, Unit};
 use trace::EventKind;
 
-/// What an event may change of what conditions ask for.
+/// The values in conditions that an event can change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Change {
-    /// Nothing.
     Nothing,
-    /// How many records went by, how far readers and replicas are, and how long something lasts.
+    /// Record counts, the positions of readers and replicas, and durations.
     Traffic,
-    /// Anything.
     Anything,
 }
 
 impl Change {
-    /// What an event may change.
-    pub fn by(kind: &EventKind) -> Change {
+    pub fn of(kind: &EventKind) -> Change {
         use EventKind as K;
         match kind {
             K::FrameSent(_)
@@ -127,17 +125,18 @@ impl Change {
         }
     }
 
-    /// Whether a condition must be looked at again that does, or does not, follow traffic.
-    pub fn concerns(self, follows_traffic: bool) -> bool {
+    /// Whether a condition must be re-evaluated after this change.
+    pub fn affects(self, depends_on_traffic: bool) -> bool {
         match self {
             Change::Nothing => false,
-            Change::Traffic => follows_traffic,
+            Change::Traffic => depends_on_traffic,
             Change::Anything => true,
         }
     }
 }
 
-/// Whether the event is an everyday step of a frame or a record: it adds nothing to the run's `Past`, its story or its guests' facts.
+/// Whether the event is a routine step of a frame or a record, which adds nothing to the condition history, the digest
+/// or the facts.
 pub fn is_routine(kind: &EventKind) -> bool {
     use EventKind as K;
     matches!(
@@ -155,12 +154,12 @@ pub fn is_routine(kind: &EventKind) -> bool {
     )
 }
 
-/// Functions whose value neither traffic nor time changes.
-const STEADY: [&str; 10] =
+/// Condition functions whose value neither traffic nor time changes.
+const TRAFFIC_INDEPENDENT: [&str; 10] =
     ["in-sync", "isr", "leader-epoch", "generations", "members", "sessions", "reached", "done", "failed", "refused"];
 
 /// Whether traffic or time alone may change a condition's truth.
-pub fn follows_traffic(condition: &Condition) -> bool {
-    let is_steady = |name| STEADY.contains(&name);
+pub fn depends_on_traffic(condition: &Condition) -> bool {
+    let is_steady = |name| TRAFFIC_INDEPENDENT.contains(&name);
     condition.comparisons().iter().any(|it| it.function.unit == Unit::Duration || !is_steady(it.function.name))
 }

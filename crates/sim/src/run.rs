@@ -1,4 +1,4 @@
-//! The entry points: each makes a world, simulated or real, and runs a plan in it.
+//! The entry points. Each creates a world, simulated or real, and runs a plan in it.
 
 use std::path::Path;
 
@@ -10,61 +10,62 @@ use trace::{Mode, Name};
 use crate::assemble::system_of;
 use crate::conclude::conclude;
 use crate::faults::latency;
-use crate::guests::Guests;
-use crate::judge::Pace;
+use crate::judge::JudgeMode;
 use crate::options::RunOptions;
 use crate::outcome::Outcome;
-use crate::phases::{Raw, run_phases};
+use crate::phases::{RunData, run_phases};
 use crate::real::Skipped;
-use crate::run_state::Run;
-use crate::system::Machine;
+use crate::run_state::RunContext;
+use crate::system::ExternalNodeFn;
+use crate::user_services::UserServices;
 
-/// A run that broke: no verdict about the cluster can be given.
+/// A failure of the runner itself, which leaves no verdict about the cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// The runner itself panicked.
     #[error("the run broke: {0}")]
     Broke(String),
-    /// The plan asks for what only a simulated world can do.
+    /// The plan has a fault that needs a simulated world.
     #[error("not on real sockets: {0}")]
     NotReal(Skipped),
 }
 
-/// Runs a plan.
+/// Runs a plan in a simulated world.
 ///
 /// # Errors
-/// [`RunError`] if the runner itself broke; what the cluster does wrong is a verdict.
+/// [`RunError`] if the runner itself fails. Misbehaviour of the cluster is reported in the verdict.
 pub fn run_plan(plan: &Plan, options: &RunOptions) -> Result<Outcome, RunError> {
-    run_plan_with(plan, options, &Guests::default())
+    run_plan_with(plan, options, &UserServices::default())
 }
 
-/// Runs a plan in which these guests take the place of services.
+/// Runs a plan with user services in place of some of its producers and consumers.
 ///
 /// # Errors
 /// As [`run_plan`].
-pub fn run_plan_with(plan: &Plan, options: &RunOptions, guests: &Guests) -> Result<Outcome, RunError> {
-    let has_guests = !guests.services.is_empty() || !guests.checks.is_empty();
-    let attempt = |pace| {
-        let (owned, progress, guests) = (plan.clone(), options.progress.clone(), guests.clone());
+pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServices) -> Result<Outcome, RunError> {
+    let has_user_code = !user_services.services.is_empty() || !user_services.checks.is_empty();
+    let attempt = |mode| {
+        let (owned, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         let run = move |world: host::sim::World| {
-            let run = Run::new(world.into(), owned, guests);
-            Box::pin(run_phases(system_of(&run.plan), run, None, progress, pace)) as _
+            let run = RunContext::new(world.into(), owned, user_services);
+            Box::pin(run_phases(system_of(&run.plan), run, None, progress, mode)) as _
         };
-        let run_world = if has_guests { host::sim::run } else { host::sim::run_without_guests };
+        let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
         run_world(world_options(plan, options), run).map_err(|panic| RunError::Broke(panic.to_string()))
     };
-    let raw = if !has_guests && may_gather(plan, options) { attempt(Pace::Gathered)? } else { None };
-    let raw = match raw {
-        Some(raw) => raw,
-        None => attempt(Pace::AtOnce)?.expect("a judge at once is never overtaken"),
+    let run_data = if !has_user_code && may_batch(plan, options) { attempt(JudgeMode::Batched)? } else { None };
+    let run_data = match run_data {
+        Some(run_data) => run_data,
+        None => attempt(JudgeMode::Immediate)?.expect("an immediate judge never needs a rerun"),
     };
-    Ok(conclude(plan, options, raw))
+    Ok(conclude(plan, options, run_data))
 }
 
-/// Whether the judge will hardly have to record something in a run whose trace no one reads. If it has to all the same, the run begins again.
-fn may_gather(plan: &Plan, options: &RunOptions) -> bool {
-    let is_sound = plan.cluster.flaws.is_empty() && plan.expect.violation.is_empty();
-    options.trace == Mode::None && is_sound && plan.notes.is_empty()
+/// Whether to try [`JudgeMode::Batched`]: no trace is kept, and the judge is unlikely to emit an event. If it finds a
+/// violation anyway, the run is repeated.
+fn may_batch(plan: &Plan, options: &RunOptions) -> bool {
+    let expects_no_violation = plan.cluster.flaws.is_empty() && plan.expect.violation.is_empty();
+    options.trace == Mode::None && expects_no_violation && plan.notes.is_empty()
 }
 
 fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
@@ -81,50 +82,51 @@ fn world_options(plan: &Plan, options: &RunOptions) -> WorldOptions {
     }
 }
 
-/// Runs a plan on real sockets, on real files below `data`, in real time: with the same nodes, faults, oracles and tables as
-/// [`run_plan`]. The network is the operating system's, which is faster than the plan's; and since nobody can repeat such a run
-/// bit for bit, it has no fingerprint.
+/// Runs a plan on real sockets, on files below `data` and in real time, with the same nodes, faults, oracles and tables
+/// as [`run_plan`]. The operating system's network is faster than the plan's. Such a run is not reproducible, so it has
+/// no fingerprint.
 ///
 /// # Errors
-/// [`RunError`] if the runner itself broke, or the plan holds faults that only a simulated world has; see
-/// [`for_real`](crate::for_real).
-pub fn run_plan_really(plan: &Plan, options: &RunOptions, data: &Path) -> Result<Outcome, RunError> {
+/// [`RunError`] if the runner itself fails, or a fault needs a simulated world; see [`for_real`](crate::for_real).
+pub fn run_plan_on_sockets(plan: &Plan, options: &RunOptions, data: &Path) -> Result<Outcome, RunError> {
     if let Some(skipped) = crate::for_real(plan).1.into_iter().next() {
         return Err(RunError::NotReal(skipped));
     }
-    run_really(plan, options, data, |_| None)
+    run_in_real_world(plan, options, data, |_| None)
 }
 
-/// Runs a plan as [`run_plan_really`] does, except the brokers and those who keep their metadata: `machines` says what runs in their place.
+/// Like [`run_plan_on_sockets`], but the external programs from `make_external` replace the brokers and the metadata nodes.
 ///
 /// # Errors
-/// [`RunError`] if the runner itself broke, or the plan holds faults that such machines cannot have; see [`for_kafka`](crate::for_kafka).
+/// [`RunError`] if the runner itself fails, or a fault cannot be injected into external programs; see
+/// [`for_kafka`](crate::for_kafka).
 pub fn run_plan_on(
     plan: &Plan,
     options: &RunOptions,
     data: &Path,
-    machines: impl FnOnce(&RealWorld) -> Machine + Send + 'static,
+    make_external: impl FnOnce(&RealWorld) -> ExternalNodeFn + Send + 'static,
 ) -> Result<Outcome, RunError> {
     if let Some(skipped) = crate::for_kafka(plan).1.into_iter().next() {
         return Err(RunError::NotReal(skipped));
     }
-    run_really(plan, options, data, |world| Some(machines(world)))
+    run_in_real_world(plan, options, data, |world| Some(make_external(world)))
 }
 
-fn run_really(
+fn run_in_real_world(
     plan: &Plan,
     options: &RunOptions,
     data: &Path,
-    machines: impl FnOnce(&RealWorld) -> Option<Machine> + Send + 'static,
+    make_external: impl FnOnce(&RealWorld) -> Option<ExternalNodeFn> + Send + 'static,
 ) -> Result<Outcome, RunError> {
     let world_options = host::real::WorldOptions { seed: plan.seed, trace: options.trace, data: data.to_owned() };
     let (owned, progress) = (plan.clone(), options.progress.clone());
     let run = move |world: RealWorld| {
-        let machine = machines(&world);
-        let run = Run::new(world.into(), owned, Guests::default());
-        Box::pin(run_phases(system_of(&run.plan), run, machine, progress, Pace::AtOnce)) as _
+        let external = make_external(&world);
+        let run = RunContext::new(world.into(), owned, UserServices::default());
+        Box::pin(run_phases(system_of(&run.plan), run, external, progress, JudgeMode::Immediate)) as _
     };
-    let raw: Option<Raw> = host::real::run(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))?;
-    let raw = raw.expect("a judge at once is never overtaken");
-    Ok(conclude(plan, options, Raw { fingerprint: None, ..raw }))
+    let run_data: Option<RunData> =
+        host::real::run(world_options, run).map_err(|panic| RunError::Broke(panic.to_string()))?;
+    let run_data = run_data.expect("an immediate judge never needs a rerun");
+    Ok(conclude(plan, options, RunData { fingerprint: None, ..run_data }))
 }

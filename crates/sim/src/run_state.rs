@@ -1,7 +1,7 @@
 //! The state that the harness and the services of one run share.
 //!
 //! A service is a node that knows only its `Host`. Anything that must outlive its process, such as the next record's number, is kept
-//! in the [`Ledger`], as a real service would keep it in its database.
+//! in the [`RunState`], as a real service would keep it in its database.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -13,126 +13,131 @@ use sorted::{Map, Set};
 use tokio::sync::Notify;
 use trace::{EventId, Name};
 
-use crate::guests::Guests;
-use crate::stops::Stops;
+use crate::shutdown::ShutdownRequests;
+use crate::user_services::UserServices;
 
 /// Handles to the parts of one run. Clones share them.
 #[derive(Clone)]
-pub(crate) struct Run {
+pub(crate) struct RunContext {
     pub world: World,
     pub plan: Rc<Plan>,
-    pub ledger: SharedLedger,
-    pub stops: Rc<Stops>,
-    pub guests: Rc<Guests>,
+    pub state: SharedState,
+    pub shutdowns: Rc<ShutdownRequests>,
+    pub user_services: Rc<UserServices>,
 }
 
-impl Run {
-    pub fn new(world: World, plan: Plan, guests: Guests) -> Run {
-        Run { world, plan: Rc::new(plan), ledger: Rc::default(), stops: Rc::default(), guests: Rc::new(guests) }
+impl RunContext {
+    pub fn new(world: World, plan: Plan, user_services: UserServices) -> RunContext {
+        RunContext {
+            world,
+            plan: Rc::new(plan),
+            state: Rc::default(),
+            shutdowns: Rc::default(),
+            user_services: Rc::new(user_services),
+        }
     }
 
     /// Registers `node` with the user's code for `service`, and returns false if there is none. The code starts when the topics
     /// exist, as built-in services do.
     pub fn add_user_service(&self, service: &str, node: &str) -> bool {
-        let Some(body) = self.guests.body(service) else { return false };
-        let ledger = self.ledger.clone();
+        let Some(entry) = self.user_services.entry_point(service) else { return false };
+        let state = self.state.clone();
         self.world.add_node(node, move |host| {
-            let (ledger, body) = (ledger.clone(), body.clone());
+            let (state, entry) = (state.clone(), entry.clone());
             Box::pin(async move {
-                while ledger.topics_ready.get().is_none() {
+                while state.topics_ready.get().is_none() {
                     host.sleep(Duration::from_millis(50)).await;
                 }
-                body(host).await;
+                entry(host).await;
             })
         });
         true
     }
 }
 
-/// A shared ledger.
-pub type SharedLedger = Rc<Ledger>;
+pub type SharedState = Rc<RunState>;
 
-/// What services and runner share.
+/// State that the services and the harness share, and that survives process restarts.
 #[derive(Default)]
-pub struct Ledger {
-    /// Whether the topics exist: services start working then.
+pub struct RunState {
+    /// Set once the topics exist. Services wait for it.
     pub topics_ready: Cell<Option<EventId>>,
-    /// Why setup gave up.
-    pub setup_failed: RefCell<Option<String>>,
+    /// The last error of topic creation, cleared on success.
+    pub setup_error: RefCell<Option<String>>,
     /// Whether producers should stop.
     pub stop_producing: Cell<bool>,
-    /// The next record's number of each producing node.
-    next: RefCell<Map<Name, Rc<Cell<u64>>>>,
-    /// How long consumers work on a record while a fault slows them.
-    pub pace: RefCell<Map<Name, Duration>>,
-    /// Services whose process gave up, for their supervisor.
-    pub gave_up: RefCell<Vec<Name>>,
-    /// One more did.
-    pub one_gave_up: Notify,
-    /// How often brokers came back under another address.
-    pub moves: RefCell<Map<Name, u16>>,
-    /// What faults ask of operators, by the fault's place in the plan.
-    pub errands: RefCell<Map<usize, Rc<Errand>>>,
+    /// The next record number of each producing node.
+    next_numbers: RefCell<Map<Name, Rc<Cell<u64>>>>,
+    /// The processing time per record of the consumers that a `slow-consumer` fault acts on.
+    pub processing_times: RefCell<Map<Name, Duration>>,
+    /// The nodes whose process exited on a fatal error, for the supervisor to restart.
+    pub failed_nodes: RefCell<Vec<Name>>,
+    /// Notified when a node is added to `failed_nodes`.
+    pub node_failed: Notify,
+    /// The number of times each broker has changed its address.
+    pub address_changes: RefCell<Map<Name, u16>>,
+    /// The operators' tasks, by the fault's index in the plan.
+    pub admin_tasks: RefCell<Map<usize, Rc<AdminTask>>>,
     /// The topics that faults have created.
-    pub created: RefCell<Set<String>>,
+    pub created_topics: RefCell<Set<String>>,
 }
 
-impl Ledger {
-    /// Whether an operator has created this topic, before the run or as a fault asked.
+impl RunState {
+    /// Whether the topic has been created, by the setup node or by a fault.
     pub fn has_topic(&self, plan: &scenario::Plan, topic: &str) -> bool {
         self.topics_ready.get().is_some()
-            && (!plan.is_created_by_a_fault(topic) || self.created.borrow().contains(topic))
+            && (!plan.is_created_by_a_fault(topic) || self.created_topics.borrow().contains(topic))
     }
 
-    /// A process gives up; its supervisor may start it again.
-    pub fn give_up(&self, host: &Host) {
-        self.gave_up.borrow_mut().push(host.name());
-        self.one_gave_up.notify_one();
+    /// Reports that a process exits on a fatal error. The supervisor may restart it.
+    pub fn report_failure(&self, host: &Host) {
+        self.failed_nodes.borrow_mut().push(host.name());
+        self.node_failed.notify_one();
     }
 
-    /// The number of a node's next record.
+    /// The counter that holds the node's next record number.
     pub fn next_number(&self, host: &Host) -> Rc<Cell<u64>> {
-        self.next.borrow_mut().entry(host.name()).or_default().clone()
+        self.next_numbers.borrow_mut().entry(host.name()).or_default().clone()
     }
 
-    /// Takes that number.
+    /// Returns the node's next record number and increments it.
     pub fn take_number(&self, host: &Host) -> u64 {
         let next = self.next_number(host);
         next.replace(next.get() + 1)
     }
 
-    /// Works on one record: as long as the service needs, or as a fault makes it need.
-    pub async fn work(&self, host: &Host, own: Duration) {
-        let time = self.time_per_record(host, own);
+    /// Sleeps for the processing time of one record.
+    pub async fn simulate_processing(&self, host: &Host, configured: Duration) {
+        let time = self.time_per_record(host, configured);
         if !time.is_zero() {
             host.sleep(time).await;
         }
     }
 
-    /// How long [`Ledger::work`] takes now.
-    pub fn time_per_record(&self, host: &Host, own: Duration) -> Duration {
-        self.pace.borrow().get(&host.name()).copied().unwrap_or(own)
+    /// The current processing time per record: `configured`, unless a fault overrides it.
+    pub fn time_per_record(&self, host: &Host, configured: Duration) -> Duration {
+        self.processing_times.borrow().get(&host.name()).copied().unwrap_or(configured)
     }
 }
 
-/// What an operator is asked to do, and how far it has come.
+/// The progress of an admin operation that a fault requested.
 #[derive(Default)]
-pub struct Errand {
-    /// The fault that asks.
-    pub asked: Cell<EventId>,
-    /// Whether the cluster has done it: deleted the topic, or created it.
-    pub answered: Cell<bool>,
-    /// Whether it is too late to begin with it.
-    pub too_late: Cell<bool>,
-    /// Why the last attempt failed.
-    pub failure: RefCell<Option<String>>,
+pub struct AdminTask {
+    /// The fault's `FaultBegan` event.
+    pub cause: Cell<EventId>,
+    /// Whether the cluster has carried out the operation.
+    pub succeeded: Cell<bool>,
+    /// Set when the fault ends. Failed requests are then no longer retried, except for topic creation.
+    pub expired: Cell<bool>,
+    /// The error of the last failed attempt.
+    pub last_error: RefCell<Option<String>>,
     /// Notified when the operator has nothing left to do.
     pub done: Notify,
 }
 
-impl Errand {
-    /// Waits until there is nothing left to do.
-    pub async fn finished(&self) {
+impl AdminTask {
+    /// Waits until the operator has finished.
+    pub async fn wait_until_done(&self) {
         self.done.notified().await;
     }
 }

@@ -1,4 +1,4 @@
-//! The records of a run from the view of each service, with the instances of a service summed up.
+//! Counts a run's records per service, summed over the service's instances.
 
 use oracle::{Fate, FateRow, Summary, Tally};
 use scenario::Plan;
@@ -25,9 +25,9 @@ pub struct ServiceRow {
 pub enum Activity {
     /// The service writes to the topic.
     Produces {
-        /// Acknowledged.
+        /// Acknowledged records.
         acked: u64,
-        /// Failed, or of unknown outcome.
+        /// Records that failed or have an unknown outcome.
         failed: u64,
         /// Acknowledged and lost.
         lost: u64,
@@ -50,7 +50,7 @@ pub(crate) fn rows(plan: &Plan, tally: &Tally, summary: &Summary, fates: &[FateR
     producers.chain(fates.iter().map(|row| consumer(row, plan, tally))).collect()
 }
 
-/// Instances are called `SERVICE-N`.
+/// Strips the suffix from an instance name of the form `SERVICE-N`.
 pub(crate) fn service_of(instance: Name) -> &'static str {
     instance.as_str().rsplit_once('-').map_or(instance.as_str(), |(service, _)| service)
 }

@@ -1,10 +1,10 @@
-//! A recorded run told again.
+//! Rebuilds a run's story from its trace.
 
 use scenario::Plan;
 use state::{ClusterState, Digest, DigestBuilder};
 use trace::Event;
 
-/// The story of a plan's run, from its full trace, without the closing lines that only the run itself can tell.
+/// Builds the story from a full trace. The closing lines are missing, since only the run itself can produce them.
 pub fn story(plan: &Plan, events: &[Event]) -> Digest {
     let notes = plan.notes.iter().map(|note| note.text.get("en").cloned().unwrap_or_default()).collect();
     let mut digest = DigestBuilder::new(crate::assemble::system_of(plan).title(plan), notes);

@@ -1,4 +1,4 @@
-//! Starts the processes of services that gave up again, as the machines of real ones do.
+//! Restarts services that exited on a fatal error, as an init system would.
 
 use std::rc::Rc;
 
@@ -6,30 +6,30 @@ use host::World;
 use scenario::Plan;
 use trace::{EventId, Name};
 
-use crate::run_state::SharedLedger;
+use crate::run_state::SharedState;
 
-/// Never before its process has ended, ns.
-const SOON: u64 = 1_000_000;
+/// Ensures that the old process has exited before the restart.
+const MIN_RESTART_DELAY_NS: u64 = 1_000_000;
 
-/// Supervises the plan's services, if it wants any to be started again.
-pub fn start(world: &World, plan: &Rc<Plan>, ledger: &SharedLedger) {
+/// Starts the supervisor if the plan has services that can be restarted.
+pub fn start(world: &World, plan: &Rc<Plan>, state: &SharedState) {
     let restarts = plan.consumers.iter().any(|consumer| consumer.restart.is_some());
     if restarts || plan.producers.iter().any(|producer| producer.transactions.is_some()) {
-        world.spawn(supervise(world.clone(), plan.clone(), ledger.clone()));
+        world.spawn(supervise(world.clone(), plan.clone(), state.clone()));
     }
 }
 
-async fn supervise(world: World, plan: Rc<Plan>, ledger: SharedLedger) {
+async fn supervise(world: World, plan: Rc<Plan>, state: SharedState) {
     loop {
-        ledger.one_gave_up.notified().await;
-        for node in ledger.gave_up.take() {
-            if let Some(after) = restart(&plan, node) {
-                let own = world.clone();
+        state.node_failed.notified().await;
+        for node in state.failed_nodes.take() {
+            if let Some(after) = restart_delay_ns(&plan, node) {
+                let task_world = world.clone();
                 world.spawn(async move {
-                    own.sleep(after.max(SOON)).await;
-                    // A fault may have started it before.
-                    if !own.is_up(node) {
-                        own.start(node, EventId::ROOT);
+                    task_world.sleep(after.max(MIN_RESTART_DELAY_NS)).await;
+                    // A fault may have started the node already.
+                    if !task_world.is_up(node) {
+                        task_world.start(node, EventId::ROOT);
                     }
                 });
             }
@@ -37,10 +37,10 @@ async fn supervise(world: World, plan: Rc<Plan>, ledger: SharedLedger) {
     }
 }
 
-/// How long after its end a node is started again, ns.
-fn restart(plan: &Plan, node: Name) -> Option<u64> {
-    let is_of = |service: &str| plan.group(service).unwrap_or_default().iter().any(|name| name == node.as_str());
-    match plan.consumers.iter().find(|consumer| is_of(&consumer.name)) {
+/// The delay before a node is restarted, or `None` if it stays down.
+fn restart_delay_ns(plan: &Plan, node: Name) -> Option<u64> {
+    let belongs_to = |service: &str| plan.group(service).unwrap_or_default().iter().any(|name| name == node.as_str());
+    match plan.consumers.iter().find(|consumer| belongs_to(&consumer.name)) {
         Some(consumer) => Some(consumer.restart?.nanos()),
         None => Some(scenario::Consumer::RESTART.nanos()),
     }

@@ -1,4 +1,4 @@
-//! The detailed tables of a run, which `odradek run --verbose` prints.
+//! Renders the detailed tables that `odradek run --verbose` prints.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -9,7 +9,7 @@ use state::Columns;
 use crate::fates;
 use crate::outcome::{ErrorRecord, RunRecord, ViolationRecord};
 
-/// Topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.
+/// Renders the tables of topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.
 pub fn tables(record: &RunRecord, summary: &Summary) -> String {
     let mut text = [counts(summary), latencies(summary)].join("\n");
     text += &consumers(summary);
@@ -18,7 +18,7 @@ pub fn tables(record: &RunRecord, summary: &Summary) -> String {
     text += &fates::table(record);
     text += &oracles(record);
     for excuse in &record.excused {
-        writeln!(text, "\nexcused: {excuse}").expect("a string takes all");
+        writeln!(text, "\nexcused: {excuse}").expect("writing to a String cannot fail");
     }
     text + &violation_lines(&record.violations)
 }
@@ -93,7 +93,7 @@ fn percentiles(latency: &Latency) -> String {
     }
 }
 
-/// The user's own topics first. Of those with one signature a few are told, of the brokers' own topics one.
+/// Lists violations, those of user topics first. Shows three per signature, or one for internal topics.
 fn violation_lines(violations: &[ViolationRecord]) -> String {
     let mut kinds: Vec<Vec<&ViolationRecord>> = Vec::new();
     for violation in violations {
@@ -108,35 +108,36 @@ fn violation_lines(violations: &[ViolationRecord]) -> String {
     kinds.sort_by_key(|kind| kind[0].is_internal());
     let mut text = String::new();
     for kind in kinds {
-        let told = if kind[0].is_internal() { 1 } else { 3 };
-        for violation in kind.iter().take(told) {
+        let shown = if kind[0].is_internal() { 1 } else { 3 };
+        for violation in kind.iter().take(shown) {
             let expected = if violation.expected { "expected" } else { "UNEXPECTED" };
             writeln!(text, "\n{expected} violation of {} at {}: {}", violation.oracle, violation.at, violation.summary)
-                .expect("a string takes all");
+                .expect("writing to a String cannot fail");
         }
-        let more = match kind.len().saturating_sub(told) {
+        let more = match kind.len().saturating_sub(shown) {
             0 => String::new(),
             more => format!(" ({more} more like it)"),
         };
-        writeln!(text, "   signature {}{more}", kind[0].signature).expect("a string takes all");
+        writeln!(text, "   signature {}{more}", kind[0].signature).expect("writing to a String cannot fail");
     }
     text
 }
 
-/// Errors that writes met, a line each: they explain times and failures.
+/// Lists the write errors, which explain latencies and failures.
 fn error_lines(errors: &BTreeMap<String, ErrorRecord>) -> String {
-    let words = |errors: &BTreeMap<String, u64>| {
+    let format_counts = |errors: &BTreeMap<String, u64>| {
         errors.iter().map(|(error, count)| format!("{count} {error}")).collect::<Vec<_>>().join(", ")
     };
     let mut text = String::new();
     for (topic, ErrorRecord { failed, refused, aborted }) in errors {
-        for (what, errors) in [("records failed or in doubt", failed), ("batches refused by brokers", refused)] {
+        for (label, errors) in [("records failed or in doubt", failed), ("batches refused by brokers", refused)] {
             if !errors.is_empty() {
-                writeln!(text, "{topic}: {what}: {}", words(errors)).expect("a string takes all");
+                writeln!(text, "{topic}: {label}: {}", format_counts(errors)).expect("writing to a String cannot fail");
             }
         }
         for (reason, count) in aborted {
-            writeln!(text, "{topic}: {count} acknowledged records aborted: {reason}").expect("a string takes all");
+            writeln!(text, "{topic}: {count} acknowledged records aborted: {reason}")
+                .expect("writing to a String cannot fail");
         }
     }
     if text.is_empty() { text } else { format!("\n{text}") }
@@ -153,14 +154,14 @@ mod tests {
     }
 
     #[test]
-    fn violations_of_the_users_topics_come_first_and_the_brokers_own_take_one_line() {
+    fn user_topic_violations_come_first_and_internal_topics_take_one_line() {
         let mut violations: Vec<_> =
             (0..50).map(|index| violation(format!("__consumer_offsets/{index} was never created"))).collect();
         violations.extend((0..5).map(|index| violation(format!("orders/{index} was never created"))));
         let text = violation_lines(&violations);
-        let told: Vec<&str> = text.lines().filter(|line| line.contains(" was never created")).collect();
-        assert_eq!(told.len(), 4, "{text}");
-        assert!(told[0].contains("orders/0") && told[3].contains("__consumer_offsets/0"), "{text}");
+        let shown: Vec<&str> = text.lines().filter(|line| line.contains(" was never created")).collect();
+        assert_eq!(shown.len(), 4, "{text}");
+        assert!(shown[0].contains("orders/0") && shown[3].contains("__consumer_offsets/0"), "{text}");
         assert!(text.contains("(2 more like it)") && text.contains("(49 more like it)"), "{text}");
     }
 }

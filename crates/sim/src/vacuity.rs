@@ -1,15 +1,15 @@
-//! Checks that could not have failed. Each of them keeps a run from passing.
+//! Finds checks that could not have failed. Any of them fails the run.
 
 use oracle::Summary;
 use scenario::{Bound, Bounds, Condition, Fault, FaultKind, Plan};
 use trace::Name;
 
 use crate::faults::Effect;
-use crate::phases::Raw;
+use crate::phases::RunData;
 
 /// One reason why a run proved nothing.
 pub(crate) struct Vacuity {
-    /// The entry in `RunRecord::vacuous`, as `SUBJECT: REASON`; none for an oracle, which is listed by its slug.
+    /// The entry in `RunRecord::vacuous`, as `SUBJECT: REASON`. `None` for an oracle, which is listed by its slug.
     pub entry: Option<String>,
     /// The end of the verdict's sentence.
     pub reason: String,
@@ -22,9 +22,9 @@ impl Vacuity {
     }
 }
 
-/// All reasons, the most basic first.
-pub(crate) fn find(plan: &Plan, raw: &Raw, summary: &Summary) -> Vec<Vacuity> {
-    let mut found = faults(plan, raw);
+/// Returns all vacuities, the most basic first.
+pub(crate) fn find(plan: &Plan, run_data: &RunData, summary: &Summary) -> Vec<Vacuity> {
+    let mut found = faults(plan, run_data);
     if summary.total.acked == 0 && !plan.producers.is_empty() {
         found.push(Vacuity {
             reason: "no record was acknowledged".into(),
@@ -33,21 +33,21 @@ pub(crate) fn find(plan: &Plan, raw: &Raw, summary: &Summary) -> Vec<Vacuity> {
     }
     // An expected violation is evidence by itself, and may be what keeps services from working.
     if plan.expect.violation.is_empty() {
-        found.extend(transactions(plan, raw, summary));
-        found.extend(services(raw));
+        found.extend(transactions(plan, run_data, summary));
+        found.extend(services(run_data));
     }
-    found.extend(oracles(plan, raw));
-    found.extend(conditions(plan, raw));
+    found.extend(oracles(plan, run_data));
+    found.extend(conditions(plan, run_data));
     found
 }
 
-/// The effect of each fault. One that was over before the load began has hit nothing that the run checks.
-pub(crate) fn effects<'a>(plan: &'a Plan, raw: &'a Raw) -> impl Iterator<Item = (&'a Fault, Effect)> {
+/// The effect of each fault. A fault that ended before the load began counts as having hit nothing.
+pub(crate) fn effects<'a>(plan: &'a Plan, run_data: &'a RunData) -> impl Iterator<Item = (&'a Fault, Effect)> {
     // If faults create all topics, the scenario itself puts other faults before the load.
     let is_delayed = plan.producers.iter().all(|producer| plan.is_created_by_a_fault(&producer.topic));
-    let load_began = raw.judged.tally.first_sent_at().filter(|_| !is_delayed);
-    plan.faults.iter().zip(&raw.effects).map(move |(fault, effect)| {
-        let ended = raw.judged.state.faults.get(&Name::new(&fault.id)).and_then(|state| state.ended);
+    let load_began = run_data.results.tally.first_sent_at().filter(|_| !is_delayed);
+    plan.faults.iter().zip(&run_data.effects).map(move |(fault, effect)| {
+        let ended = run_data.results.state.faults.get(&Name::new(&fault.id)).and_then(|state| state.ended);
         match ended.zip(load_began) {
             Some((ended, began)) if *effect == Effect::Hit && ended < began && !is_permanent(&fault.kind) => {
                 let (ended, began) = (ended as f64 / 1e9, began as f64 / 1e9);
@@ -66,8 +66,8 @@ fn is_permanent(kind: &FaultKind) -> bool {
         || matches!(kind, FaultKind::AddMember { .. } | FaultKind::RemoveMember { .. } | FaultKind::NewAddress { .. })
 }
 
-fn faults(plan: &Plan, raw: &Raw) -> Vec<Vacuity> {
-    let required = effects(plan, raw).filter(|(fault, _)| !fault.optional);
+fn faults(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
+    let required = effects(plan, run_data).filter(|(fault, _)| !fault.optional);
     let vacuous = required.filter_map(|(fault, effect)| match effect {
         Effect::Hit => None,
         Effect::NeverFired => Some(Vacuity::of(&format!("fault {}", fault.id), "its time or condition never came")),
@@ -76,44 +76,46 @@ fn faults(plan: &Plan, raw: &Raw) -> Vec<Vacuity> {
     vacuous.collect()
 }
 
-fn transactions(plan: &Plan, raw: &Raw, summary: &Summary) -> Option<Vacuity> {
+fn transactions(plan: &Plan, run_data: &RunData, summary: &Summary) -> Option<Vacuity> {
     let producers = plan.producers.iter().filter(|it| it.transactions.is_some()).map(|it| &it.name);
     let processors = plan.consumers.iter().filter(|it| it.output.as_ref().is_some_and(|it| it.exactly_once));
-    // User code in the place of a service decides itself whether it uses transactions.
-    let is_planned = producers.chain(processors.map(|it| &it.name)).any(|name| !raw.user_services.contains(name));
+    // A user service decides for itself whether it uses transactions.
+    let is_planned = producers.chain(processors.map(|it| &it.name)).any(|name| !run_data.user_services.contains(name));
     let is_vacuous = (is_planned || summary.transactions_begun > 0) && summary.transactions_committed == 0;
     let reason = "no transaction was committed".into();
     is_vacuous.then(|| Vacuity { reason, ..Vacuity::of("transactions", "none was committed") })
 }
 
-/// Clients that gave up before they had written or read anything.
-fn services(raw: &Raw) -> Vec<Vacuity> {
-    let has_worked = |node: &Name| raw.judged.state.clients.get(node).is_some_and(|it| it.acked + it.polled > 0);
+/// Finds services that gave up before they had written or read anything.
+fn services(run_data: &RunData) -> Vec<Vacuity> {
+    let has_worked = |node: &Name| run_data.results.state.clients.get(node).is_some_and(|it| it.acked + it.polled > 0);
     // The instances of a service replace each other, so one that works is enough.
     let service = |node: &Name| crate::service_rows::service_of(*node);
-    let failed: sorted::Set<&str> = raw.judged.client_errors.iter().map(|error| service(&error.node)).collect();
-    let is_idle = |name: &&str| !raw.judged.state.clients.keys().any(|node| service(node) == *name && has_worked(node));
+    let failed: sorted::Set<&str> = run_data.results.client_errors.iter().map(|error| service(&error.node)).collect();
+    let is_idle =
+        |name: &&str| !run_data.results.state.clients.keys().any(|node| service(node) == *name && has_worked(node));
     let idle = failed.into_iter().filter(is_idle);
     idle.map(|name| Vacuity::of(&format!("service {name}"), "it failed before it had written or read a record"))
         .collect()
 }
 
-/// An oracle that the scenario asks for by name and that judged nothing; or that none judged anything.
-fn oracles(plan: &Plan, raw: &Raw) -> Option<Vacuity> {
-    let mut judged = raw.judged.reports.iter().filter(|report| !report.vacuous);
-    if let Some(slug) = plan.expect.named_oracles().find(|slug| !judged.clone().any(|report| report.slug == *slug)) {
+/// Reports an explicitly named oracle that checked nothing, or that no oracle checked anything.
+fn oracles(plan: &Plan, run_data: &RunData) -> Option<Vacuity> {
+    let mut nonvacuous = run_data.results.reports.iter().filter(|report| !report.vacuous);
+    if let Some(slug) = plan.expect.named_oracles().find(|slug| !nonvacuous.clone().any(|report| report.slug == *slug))
+    {
         return Some(Vacuity { entry: None, reason: format!("`always` asks for {slug}, which had nothing to judge") });
     }
-    judged.next().is_none().then(|| Vacuity::of("oracles", "none of those in `always` had anything to judge"))
+    nonvacuous.next().is_none().then(|| Vacuity::of("oracles", "none of those in `always` had anything to judge"))
 }
 
-/// Conditions of `never` and `eventually` whose result was fixed.
-fn conditions(plan: &Plan, raw: &Raw) -> Vec<Vacuity> {
-    let written = raw.judged.tally.written_partitions();
+/// Finds `never` and `eventually` conditions that could not have failed.
+fn conditions(plan: &Plan, run_data: &RunData) -> Vec<Vacuity> {
+    let written = run_data.results.tally.written_partitions();
     let is_written = |topic: &str, index: Option<u32>| {
         let mut of_topic = written.iter().filter(|partition| partition.topic.as_str() == topic);
         // User code could have written to a topic that has no writer in the scenario, such as a dead-letter topic.
-        let is_open = !raw.user_services.is_empty() && !plan.has_writer(topic);
+        let is_open = !run_data.user_services.is_empty() && !plan.has_writer(topic);
         is_open || of_topic.any(|partition| index.is_none_or(|index| partition.index == index as i32))
     };
     let bounds = Bounds { plan, is_written: &is_written };
@@ -123,7 +125,7 @@ fn conditions(plan: &Plan, raw: &Raw) -> Vec<Vacuity> {
     let never = plan.expect.never.iter().filter_map(|it| Some(vacuity("never", it, bounds.always_false(it)?)));
     let eventually = plan.expect.eventually.iter().map(|it| &it.that);
     let eventually = eventually.filter_map(|it| Some(vacuity("eventually", it, bounds.always_true(it)?)));
-    let unknown = raw.judged.never_known.iter();
+    let unknown = run_data.results.never_known.iter();
     let unknown =
         unknown.map(|it| Vacuity::of(&format!("never {it}"), "it cannot fail, since its subject never existed"));
     never.chain(eventually).chain(unknown).collect()

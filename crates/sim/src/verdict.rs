@@ -4,30 +4,30 @@ use oracle::{AbortReason, RecordCounts, Summary};
 use scenario::Plan;
 
 use crate::fates;
-use crate::kafka::cause;
+use crate::kafka::client_errors;
 use crate::outcome::{Verdict, ViolationRecord};
-use crate::phases::Raw;
+use crate::phases::RunData;
 use crate::vacuity::Vacuity;
 
-/// The verdict and its reason.
+/// Returns the verdict and its reason.
 pub(crate) fn decide(
     plan: &Plan,
-    raw: &Raw,
+    run_data: &RunData,
     violations: &[ViolationRecord],
     vacuities: &[Vacuity],
     summary: &Summary,
 ) -> (Verdict, String) {
-    if let Some(error) = &raw.setup_failed {
+    if let Some(error) = &run_data.setup_error {
         return (
             Verdict::Error,
-            format!("ERROR: the topics could not be created: {}", cause::setup_error(plan, error)),
+            format!("ERROR: the topics could not be created: {}", client_errors::setup_error(plan, error)),
         );
     }
-    let errors = errors(plan, raw, summary);
+    let errors = errors(plan, run_data, summary);
     match failure(plan, violations, vacuities) {
         Some(failure) => (Verdict::Fail, format!("FAIL: {failure}{errors}")),
         None if plan.expect.violation.is_empty() => {
-            (Verdict::Pass, format!("PASS: {}{errors}", balance(plan, raw, summary)))
+            (Verdict::Pass, format!("PASS: {}{errors}", describe_counts(plan, run_data, summary)))
         }
         None => {
             (Verdict::Pass, format!("PASS: the expected violation was found: {}", plan.expect.violation.join(", ")))
@@ -51,21 +51,22 @@ fn failure(plan: &Plan, violations: &[ViolationRecord], vacuities: &[Vacuity]) -
     vacuities.first().map(|vacuity| format!("the run proved nothing: {}", vacuity.reason))
 }
 
-/// The errors that stopped services, to append to a sentence: the first client that gave up, and the first topic without a successful write.
-fn errors(plan: &Plan, raw: &Raw, summary: &Summary) -> String {
-    let clients = raw.judged.client_errors.first().map(|first| match raw.judged.client_errors.len() - 1 {
+/// Describes the errors that stopped services, as a suffix for the verdict: the first client that gave up, the first
+/// topic without a successful write, and the aborts if no transaction committed.
+fn errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
+    let clients = run_data.results.client_errors.first().map(|first| match run_data.results.client_errors.len() - 1 {
         0 => first.describe(plan),
         more => format!("{} (and {more} more)", first.describe(plan)),
     });
     let mut unwritable = summary.topics.iter().filter(|row| row.records.acked == 0);
-    let writes = unwritable.find_map(|row| cause::write_error(plan, row));
+    let writes = unwritable.find_map(|row| client_errors::write_error(plan, row));
     let is_all_aborted = summary.transactions_begun > 0 && summary.transactions_committed == 0;
     let aborts = aborted(summary).filter(|_| is_all_aborted);
     [clients, writes, aborts].into_iter().flatten().map(|error| format!("; {error}")).collect()
 }
 
-/// The counts of a run that passed, with all that a reader of `PASS` would not expect.
-fn balance(plan: &Plan, raw: &Raw, summary: &Summary) -> String {
+/// Describes the counts of a passing run, including anything that `PASS` would not suggest.
+fn describe_counts(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
     let RecordCounts { acked, lost, duplicated, out_of_order, unreadable, .. } = summary.total;
     let called = summary.topics.iter().filter(|row| plan.is_called(row.topic.as_str()));
     let unanswered: u64 = called.map(|row| row.records.failed + row.records.unknown).sum();
@@ -81,7 +82,7 @@ fn balance(plan: &Plan, raw: &Raw, summary: &Summary) -> String {
     let counts = [(duplicated, "stored twice"), (out_of_order, "out of order"), (unreadable, "unreadable")];
     parts.extend(counts.iter().filter(|(count, _)| *count > 0).map(|(count, label)| format!("{count} {label}")));
     parts.extend(aborted(summary));
-    parts.extend(fates::reservations(&raw.judged.fates));
+    parts.extend(fates::caveats(&run_data.results.fates));
     format!("{acked} acknowledged records, {}, no violation", parts.join(", "))
 }
 

@@ -3,16 +3,13 @@
 use scenario::Plan;
 use state::ClusterState;
 
-use crate::past::Past;
+use crate::history::ConditionHistory;
 
-/// Answers selectors and conditions from the folded state.
+/// The input for evaluating selectors and conditions.
 pub struct View<'a> {
-    /// The plan.
     pub plan: &'a Plan,
-    /// The state now.
     pub state: &'a ClusterState,
-    /// What happened so far.
-    pub past: &'a Past,
-    /// The time now, ns: the last event may be older.
+    pub history: &'a ConditionHistory,
+    /// The current time in nanoseconds. The last event may be older.
     pub now: u64,
 }

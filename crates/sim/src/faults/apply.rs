@@ -1,4 +1,4 @@
-//! What each kind of fault does to the world when it begins.
+//! Applies each kind of fault to the world.
 
 use std::rc::Rc;
 
@@ -6,13 +6,13 @@ use host::sim::{ClockSetting, DiskFault, HoldRule};
 use scenario::{Direction, Fault, FaultKind};
 use trace::{EventId, Name};
 
-use super::{Active, Effect, Healing, Injector, latency};
-use crate::run_state::Errand;
+use super::{Active, Effect, HealAction, Injector, latency};
+use crate::run_state::AdminTask;
 
 impl Injector {
-    pub(super) fn apply(&self, place: usize, fault: &Fault, begun: EventId, first: &[Name], second: &[Name]) {
+    pub(super) fn apply(&self, fault_index: usize, fault: &Fault, begun: EventId, first: &[Name], second: &[Name]) {
         let world = &self.0.run.world;
-        let healing = match &fault.kind {
+        let heal_action = match &fault.kind {
             FaultKind::Crash { .. }
             | FaultKind::KillClient { .. }
             | FaultKind::Shutdown { .. }
@@ -23,30 +23,30 @@ impl Injector {
             FaultKind::Partition { direction, .. }
             | FaultKind::SlowLink { direction, .. }
             | FaultKind::LossyLink { direction, .. } => {
-                self.harm_links(&fault.kind, begun, direction.links(first, second))
+                self.apply_to_links(&fault.kind, begun, direction.links(first, second))
             }
-            FaultKind::Isolate { .. } => self.harm_links(&fault.kind, begun, Direction::Both.links(first, second)),
+            FaultKind::Isolate { .. } => self.apply_to_links(&fault.kind, begun, Direction::Both.links(first, second)),
             FaultKind::Flap { direction, down, up, .. } => {
-                self.flap(place, begun, direction.links(first, second), (*down, *up))
+                self.flap(fault_index, begun, direction.links(first, second), (*down, *up))
             }
-            FaultKind::Swizzle { gap, .. } => self.swizzle(place, begun, first, *gap),
-            FaultKind::RollingRestart { .. } => self.roll(place, begun, first),
+            FaultKind::Swizzle { gap, .. } => self.swizzle(fault_index, begun, first, *gap),
+            FaultKind::RollingRestart { .. } => self.start_rolling_restart(fault_index, begun, first),
             FaultKind::AddMember { .. } | FaultKind::RemoveMember { .. } => {
                 self.change_members(&fault.kind, begun, first);
-                self.over(place, fault, begun, Effect::Hit);
+                self.record_end(fault_index, fault, begun, Effect::Hit);
                 return;
             }
-            FaultKind::SlowConsumer { .. } => Healing::Consumers(first.to_vec()),
+            FaultKind::SlowConsumer { .. } => HealAction::Consumers(first.to_vec()),
             FaultKind::ResetConnections { .. } => {
                 let effect = match world.reset_connections(begun, first, second) {
                     0 => Effect::Nothing("there was no connection between them".into()),
                     _ => Effect::Hit,
                 };
-                self.over(place, fault, begun, effect);
+                self.record_end(fault_index, fault, begun, effect);
                 return;
             }
             FaultKind::Hold { api, nth, response, .. } => {
-                // `from` asks and `to` answers: a held answer flows the other way.
+                // `from` sends requests to `to`, so a held response travels the other way.
                 let (from, to) = if *response { (second, first) } else { (first, second) };
                 let rule = HoldRule {
                     api: Name::new(api),
@@ -56,41 +56,42 @@ impl Injector {
                     nth: u64::from(*nth),
                 };
                 world.hold(begun, rule);
-                Healing::Release
+                HealAction::Release
             }
             FaultKind::BitRot { .. }
             | FaultKind::SlowDisk { .. }
             | FaultKind::StallDisk { .. }
             | FaultKind::FullDisk { .. }
-            | FaultKind::DiskError { .. } => self.harm_disks(&fault.kind, begun, first),
-            FaultKind::LogDirError { log_dir, .. } => self.harm_directories(*log_dir, begun, first),
+            | FaultKind::DiskError { .. } => self.apply_to_disks(&fault.kind, begun, first),
+            FaultKind::LogDirError { log_dir, .. } => self.apply_to_log_dirs(*log_dir, begun, first),
             FaultKind::Clock { jump, back, .. } => {
                 let by = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
                 for node in first {
                     world.jump_clock(*node, if *back { -by } else { by });
                 }
-                Healing::Clocks(first.to_vec())
+                HealAction::Clocks(first.to_vec())
             }
             FaultKind::DeleteTopic { .. }
             | FaultKind::CreateTopic { .. }
             | FaultKind::AddPartitions { .. }
             | FaultKind::SetConfig { .. }
             | FaultKind::ElectPreferred { .. }
-            | FaultKind::Reassign { .. } => self.ask_operator(place, begun),
+            | FaultKind::Reassign { .. } => self.start_admin_task(fault_index, begun),
         };
-        self.0.active.borrow_mut().insert(place, Active { begun, healing });
+        self.0.active.borrow_mut().insert(fault_index, Active { begun, heal_action });
         match &fault.kind {
             FaultKind::Clock { .. } => self.set_drift(first),
-            FaultKind::SlowConsumer { .. } => self.set_pace(first),
+            FaultKind::SlowConsumer { .. } => self.update_processing_time(first),
             _ => {}
         }
     }
 
-    /// Faults that stop a process. Only nodes that run are stopped: who is down already is another fault's.
-    fn stop(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> Healing {
+    /// Applies a fault that stops or pauses processes. Skips nodes that are already down, which belong to another
+    /// fault.
+    fn stop(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> HealAction {
         let world = &self.0.run.world;
         let hit: Vec<Name> = match kind {
-            // A machine that is down can get another disk as well.
+            // A disk can also be replaced while its node is down.
             FaultKind::ReplaceDisk { .. } => nodes.to_vec(),
             _ => nodes.iter().copied().filter(|node| world.is_up(*node)).collect(),
         };
@@ -99,7 +100,7 @@ impl Injector {
             for node in &running {
                 world.pause(*node, begun);
             }
-            return Healing::Resume(running);
+            return HealAction::Resume(running);
         }
         for node in &hit {
             match kind {
@@ -115,9 +116,9 @@ impl Injector {
                     world.power_loss(*node, begun, host::sim::Keep::None);
                     world.replace_disk(*node);
                 }
-                FaultKind::Shutdown { .. } if self.0.run.stops.ask(*node, begun) => {}
+                FaultKind::Shutdown { .. } if self.0.run.shutdowns.request(*node, begun) => {}
                 FaultKind::NewAddress { .. } => {
-                    *self.0.run.ledger.moves.borrow_mut().entry(*node).or_default() += 1;
+                    *self.0.run.state.address_changes.borrow_mut().entry(*node).or_default() += 1;
                     world.kill(*node, begun);
                 }
                 _ => {
@@ -125,31 +126,31 @@ impl Injector {
                 }
             }
         }
-        Healing::Start(hit)
+        HealAction::Start(hit)
     }
 
-    /// Sends an operator off.
-    fn ask_operator(&self, place: usize, begun: EventId) -> Healing {
-        let errand = Rc::new(Errand::default());
-        errand.asked.set(begun);
-        self.0.run.ledger.errands.borrow_mut().insert(place, errand.clone());
-        self.0.system.start_operator(&self.0.run, place, begun);
-        Healing::Operator(errand)
+    /// Creates the fault's admin task and starts its operator node.
+    fn start_admin_task(&self, fault_index: usize, begun: EventId) -> HealAction {
+        let task = Rc::new(AdminTask::default());
+        task.cause.set(begun);
+        self.0.run.state.admin_tasks.borrow_mut().insert(fault_index, task.clone());
+        self.0.system.start_operator(&self.0.run, fault_index, begun);
+        HealAction::Operator(task)
     }
 
-    pub(super) fn harm_links(&self, kind: &FaultKind, begun: EventId, links: Vec<(Name, Name)>) -> Healing {
+    pub(super) fn apply_to_links(&self, kind: &FaultKind, begun: EventId, links: Vec<(Name, Name)>) -> HealAction {
         let world = &self.0.run.world;
         match kind {
             FaultKind::SlowLink { latency, .. } => world.slow(begun, &links, super::latency(latency)),
             FaultKind::LossyLink { loss, .. } => world.lossy(begun, &links, loss.0),
             _ => world.cut(begun, &links),
         }
-        Healing::Links(links)
+        HealAction::Links(links)
     }
 
-    fn harm_disks(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> Healing {
+    fn apply_to_disks(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> HealAction {
         for node in nodes {
-            let what = match kind {
+            let disk_fault = match kind {
                 FaultKind::SlowDisk { sync, bandwidth, .. } => {
                     DiskFault::Slow { sync: latency(sync), bandwidth: bandwidth.map(|bandwidth| bandwidth.0 / 8) }
                 }
@@ -160,30 +161,30 @@ impl Injector {
                     let Some(path) = self.0.system.data_file(&self.0.run, *node, topic, *partition) else { continue };
                     DiskFault::BitRot { path: path.0, position: 0, length: path.1, flips: *count }
                 }
-                _ => unreachable!("{} is no disk fault", kind.name()),
+                _ => unreachable!("{} is not a disk fault", kind.name()),
             };
-            self.0.run.world.disk_fault(begun, *node, what);
+            self.0.run.world.disk_fault(begun, *node, disk_fault);
         }
-        Healing::Disks(nodes.to_vec())
+        HealAction::Disks(nodes.to_vec())
     }
 
-    /// The disk under one log directory of these brokers fails.
-    fn harm_directories(&self, log_dir: u32, begun: EventId, nodes: &[Name]) -> Healing {
+    /// Fails the disk of one log directory on these brokers.
+    fn apply_to_log_dirs(&self, log_dir: u32, begun: EventId, nodes: &[Name]) -> HealAction {
         for prefix in self.0.system.log_dir_prefixes(&self.0.run.plan, log_dir) {
             for node in nodes {
                 self.0.run.world.disk_fault(begun, *node, DiskFault::Error { prefix: prefix.clone() });
             }
         }
-        Healing::Directories(nodes.to_vec())
+        HealAction::Directories(nodes.to_vec())
     }
 
-    /// Sets the nodes' drift: the sum of those that act on them now.
+    /// Sets each node's clock drift to the sum over its active clock faults.
     fn set_drift(&self, nodes: &[Name]) {
         let active = self.0.active.borrow();
         for node in nodes {
-            let drifts = active.iter().filter_map(|(place, active)| {
-                match (&active.healing, &self.0.run.plan.faults[*place].kind) {
-                    (Healing::Clocks(hit), FaultKind::Clock { drift, back, .. }) if hit.contains(node) => {
+            let drifts = active.iter().filter_map(|(fault_index, active)| {
+                match (&active.heal_action, &self.0.run.plan.faults[*fault_index].kind) {
+                    (HealAction::Clocks(hit), FaultKind::Clock { drift, back, .. }) if hit.contains(node) => {
                         let ppm = drift.0.min(500_000) as i32;
                         Some(if *back { -ppm } else { ppm })
                     }
@@ -195,8 +196,8 @@ impl Injector {
         }
     }
 
-    /// Lets clocks run true again, as far as this fault goes. What they gained by drift stays: no clock is set for that.
-    pub(super) fn true_clocks(&self, fault: &Fault, nodes: &[Name]) {
+    /// Undoes this fault's clock jump and removes its drift. The offset that the drift has accumulated stays.
+    pub(super) fn restore_clocks(&self, fault: &Fault, nodes: &[Name]) {
         let FaultKind::Clock { jump, back, .. } = &fault.kind else { return };
         let by = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
         for node in nodes {

@@ -1,89 +1,90 @@
-//! What settle heals: everything, or a live core alone, with all other faults left as they are for ever.
+//! Heals faults at settle: all of them, or only their effects on the live core.
 
 use scenario::Core;
 use sorted::Set;
 use trace::{EventId, Name};
 
-use super::{Active, Healing, Injector};
+use super::{Active, HealAction, Injector};
 
-/// The cluster's nodes outside the live core. Settle heals all other nodes, clients included.
-struct Healed {
+/// The nodes that settle heals: all, including clients, except the cluster nodes outside the live core.
+struct HealedNodes {
     excluded: Set<Name>,
 }
 
-impl Healed {
-    fn has(&self, node: &Name) -> bool {
+impl HealedNodes {
+    fn contains(&self, node: &Name) -> bool {
         !self.excluded.contains(node)
     }
 }
 
 impl Injector {
-    /// Settle begins: whatever is still broken in the core is healed, and its machines run.
+    /// Heals every fault in the live core and starts the core's nodes.
     pub fn settle(&self) {
         let plan = &self.0.run.plan;
         let groups = self.0.system.node_groups(plan).into_iter();
         let nodes: Vec<String> = groups.flat_map(|group| plan.group(group).unwrap_or_default()).collect();
         let is_excluded = |node: &&String| matches!(&plan.core, Core::Nodes(core) if !core.contains(node));
-        let healed = Healed { excluded: nodes.iter().filter(is_excluded).map(|node| Name::new(node)).collect() };
+        let healed = HealedNodes { excluded: nodes.iter().filter(is_excluded).map(|node| Name::new(node)).collect() };
         let active: Vec<usize> = self.0.active.borrow().keys().copied().collect();
-        for place in active {
-            match self.outside(place, &healed) {
-                true => self.leave(place, &healed),
-                false => self.heal(place),
+        for fault_index in active {
+            match self.acts_outside_core(fault_index, &healed) {
+                true => self.heal_in_core(fault_index, &healed),
+                false => self.heal(fault_index),
             }
         }
-        // A process may have ended by itself after its fault was healed; a machine's init system would start it again.
-        for node in nodes.iter().map(|node| Name::new(node)).filter(|node| healed.has(node)) {
+        // A process may have exited after its fault was healed. An init system would restart it.
+        for node in nodes.iter().map(|node| Name::new(node)).filter(|node| healed.contains(node)) {
             self.start_node(node, EventId::ROOT);
         }
     }
 
-    /// Whether a fault acts on machines outside the core. One that acts on both sides step by step, or holds a frame, counts
-    /// as inside: the core could not be demanded to converge under it.
-    fn outside(&self, place: usize, healed: &Healed) -> bool {
-        match &self.0.active.borrow()[&place].healing {
-            Healing::Resume(nodes) | Healing::Start(nodes) => !nodes.iter().all(|node| healed.has(node)),
-            Healing::Disks(nodes)
-            | Healing::Directories(nodes)
-            | Healing::Clocks(nodes)
-            | Healing::Consumers(nodes) => !nodes.iter().any(|node| healed.has(node)),
-            Healing::Links(links) => !links.iter().all(|(a, b)| healed.has(a) && healed.has(b)),
-            Healing::Release | Healing::Steps(_) | Healing::Rolling(_) | Healing::Operator(..) => false,
+    /// Whether a fault acts on nodes outside the core. Stepwise faults and held frames count as inside, because the
+    /// core cannot be required to converge under them.
+    fn acts_outside_core(&self, fault_index: usize, healed: &HealedNodes) -> bool {
+        match &self.0.active.borrow()[&fault_index].heal_action {
+            HealAction::Resume(nodes) | HealAction::Start(nodes) => !nodes.iter().all(|node| healed.contains(node)),
+            HealAction::Disks(nodes)
+            | HealAction::Directories(nodes)
+            | HealAction::Clocks(nodes)
+            | HealAction::Consumers(nodes) => !nodes.iter().any(|node| healed.contains(node)),
+            HealAction::Links(links) => !links.iter().all(|(a, b)| healed.contains(a) && healed.contains(b)),
+            HealAction::Release | HealAction::Steps(_) | HealAction::Rolling(_) | HealAction::Operator(..) => false,
         }
     }
 
-    /// Heals a fault as far as it acts on the core; the rest of it is permanent.
-    fn leave(&self, place: usize, healed: &Healed) {
-        self.0.permanent.borrow_mut().insert(place);
-        let Some(Active { begun, healing }) = self.0.active.borrow_mut().remove(&place) else { return };
+    /// Heals the part of a fault that acts on the core, and makes the rest permanent.
+    fn heal_in_core(&self, fault_index: usize, healed: &HealedNodes) {
+        self.0.permanent.borrow_mut().insert(fault_index);
+        let Some(Active { begun, heal_action }) = self.0.active.borrow_mut().remove(&fault_index) else { return };
         let world = &self.0.run.world;
-        self.0.effects.borrow_mut()[place] =
-            self.effect(&self.0.run.plan.faults[place].kind, &Active { begun, healing: healing.clone() });
-        let left = match healing {
-            Healing::Resume(nodes) => {
+        self.0.effects.borrow_mut()[fault_index] =
+            self.effect(&self.0.run.plan.faults[fault_index].kind, &Active { begun, heal_action: heal_action.clone() });
+        let remaining = match heal_action {
+            HealAction::Resume(nodes) => {
                 let (inside, outside) = split(nodes, healed);
                 for node in inside {
                     world.resume(node, begun);
                 }
-                Healing::Resume(outside)
+                HealAction::Resume(outside)
             }
-            Healing::Start(nodes) => {
+            HealAction::Start(nodes) => {
                 let (inside, outside) = split(nodes, healed);
-                // Nobody may think them held down by this fault any more.
+                // The fault is not in `active` here, so it no longer keeps these nodes down.
                 inside.into_iter().for_each(|node| self.start_node(node, begun));
-                Healing::Start(outside)
+                HealAction::Start(outside)
             }
-            Healing::Links(links) => {
-                let stay = links.into_iter().filter(|(a, b)| !(healed.has(a) && healed.has(b))).collect();
+            HealAction::Links(links) => {
+                let remaining_links =
+                    links.into_iter().filter(|(a, b)| !(healed.contains(a) && healed.contains(b))).collect();
                 world.heal(begun);
-                self.harm_links(&self.0.run.plan.faults[place].kind, begun, stay)
+                self.apply_to_links(&self.0.run.plan.faults[fault_index].kind, begun, remaining_links)
             }
             whole => whole,
         };
-        self.0.active.borrow_mut().insert(place, Active { begun, healing: left });
+        self.0.active.borrow_mut().insert(fault_index, Active { begun, heal_action: remaining });
     }
 }
 
-fn split(nodes: Vec<Name>, healed: &Healed) -> (Vec<Name>, Vec<Name>) {
-    nodes.into_iter().partition(|node| healed.has(node))
+fn split(nodes: Vec<Name>, healed: &HealedNodes) -> (Vec<Name>, Vec<Name>) {
+    nodes.into_iter().partition(|node| healed.contains(node))
 }

@@ -1,18 +1,18 @@
-//! `max_down`: a fault that may be left out waits, and is left out at last, while too many nodes are down.
+//! Enforces `max_down`: postpones a fault while too many nodes are down, and skips it after a timeout.
 
 use scenario::{Fault, FaultKind};
 use sorted::Set;
 use trace::{EventId, Name};
 
-use super::{Healing, Injector};
+use super::{HealAction, Injector};
 
-/// How often a postponed fault looks again, ns.
-const LOOK: u64 = 250_000_000;
-/// For how long, ns.
-const PATIENCE: u64 = 15_000_000_000;
+/// The interval at which a postponed fault is checked again.
+const RETRY_INTERVAL_NS: u64 = 250_000_000;
+/// The time after which a postponed fault is skipped.
+const POSTPONE_TIMEOUT_NS: u64 = 15_000_000_000;
 
 impl Injector {
-    /// Why a fault must wait: with it more nodes would be down than its limit allows.
+    /// Returns the reason to postpone the fault if it would take more than `max_down` nodes down.
     pub(super) fn exceeds_limit(&self, fault: &Fault) -> Option<String> {
         let limit = fault.max_down?;
         let (targets, _) = self.targets(fault);
@@ -35,17 +35,17 @@ impl Injector {
 
     /// Only a fault makes a client count as down: a member that has left its group, or has not joined yet, does not.
     fn is_stopped_by_a_fault(&self, node: &str) -> bool {
-        self.0.active.borrow().values().any(|active| match &active.healing {
-            Healing::Start(nodes) | Healing::Resume(nodes) => nodes.iter().any(|it| it.as_str() == node),
+        self.0.active.borrow().values().any(|active| match &active.heal_action {
+            HealAction::Start(nodes) | HealAction::Resume(nodes) => nodes.iter().any(|it| it.as_str() == node),
             _ => false,
         })
     }
 
-    /// A broker is down until no partition misses it; a member of the ensemble until it leads or follows.
+    /// Whether a cluster node is stopped, paused, under a disk fault or still recovering.
     fn is_down(&self, node: &str) -> bool {
         let world = &self.0.run.world;
-        let disk = self.0.active.borrow().values().any(|active| match &active.healing {
-            Healing::Disks(nodes) => nodes.iter().any(|it| it.as_str() == node),
+        let disk = self.0.active.borrow().values().any(|active| match &active.heal_action {
+            HealAction::Disks(nodes) => nodes.iter().any(|it| it.as_str() == node),
             _ => false,
         });
         if disk || !world.is_up(node) || world.is_paused(node) {
@@ -54,22 +54,22 @@ impl Injector {
         self.0.judge.view(|view| self.0.system.is_recovering(view.state, Name::new(node)))
     }
 
-    /// Waits until the fault may begin; after a while, or at the end of chaos, it is left out.
-    pub(super) async fn postpone(&self, place: usize, cause: EventId) {
-        let deadline = self.0.run.world.now_ns() + PATIENCE;
-        let fault = &self.0.run.plan.faults[place];
+    /// Injects the fault once `max_down` allows it. Skips it after the timeout or at the end of chaos.
+    pub(super) async fn postpone(&self, fault_index: usize, cause: EventId) {
+        let deadline = self.0.run.world.now_ns() + POSTPONE_TIMEOUT_NS;
+        let fault = &self.0.run.plan.faults[fault_index];
         loop {
-            self.0.run.world.sleep(LOOK).await;
+            self.0.run.world.sleep(RETRY_INTERVAL_NS).await;
             if self.chaos_is_over() {
                 return;
             }
             self.0.judge.catch_up();
             let Some(reason) = self.exceeds_limit(fault) else {
-                self.live(place, cause);
+                self.inject(fault_index, cause);
                 return;
             };
             if self.0.run.world.now_ns() >= deadline {
-                self.without_effect(place, fault, cause, reason);
+                self.record_no_effect(fault_index, fault, cause, reason);
                 return;
             }
         }

@@ -1,4 +1,4 @@
-//! The injector: brings a plan's faults over the world, and heals them.
+//! Injects a plan's faults into the world and heals them.
 
 mod apply;
 mod core;
@@ -17,120 +17,121 @@ use state::Roles;
 use trace::{EventId, EventKind, Name};
 
 use crate::judge::Judge;
-use crate::run_state::{Errand, Run};
+use crate::run_state::{AdminTask, RunContext};
 use crate::system::System;
 
-/// A scenario's latency as the host wants it.
+/// Converts a scenario's latency to the host's type.
 pub fn latency(latency: &scenario::Latency) -> host::sim::Latency {
     host::sim::Latency { p50_ns: latency.p50.nanos(), p99_ns: latency.p99.nanos() }
 }
 
-/// What must be done to heal a fault.
+/// The action that heals an active fault.
 #[derive(Clone)]
-enum Healing {
-    /// Let these nodes go on.
+enum HealAction {
+    /// Resume these paused nodes.
     Resume(Vec<Name>),
-    /// Start these nodes again, unless another fault holds them down.
+    /// Start these nodes, unless another fault keeps them down.
     Start(Vec<Name>),
-    /// Take the overlay off these links.
+    /// Remove the fault from these links.
     Links(Vec<(Name, Name)>),
-    /// Take the overlay off these nodes' disks, and start those whose process gave up.
+    /// Remove the fault from these nodes' disks, and start the nodes whose process exited.
     Disks(Vec<Name>),
-    /// Take the overlay off these brokers' disks, and restart the brokers: a log directory that has failed is used again from then on.
+    /// Remove the fault from these brokers' disks and restart the brokers, since a failed log directory stays offline
+    /// until a restart.
     Directories(Vec<Name>),
-    /// Let these consumers work at their own pace again.
+    /// Restore these consumers' processing time.
     Consumers(Vec<Name>),
-    /// Nodes that restart one after another.
-    Rolling(Rc<rolling::Roll>),
-    /// Let these nodes' clocks run true again.
+    /// End the rolling restart, and start the node that it has stopped.
+    Rolling(Rc<rolling::RollingRestartState>),
+    /// Undo the clock jump and remove the drift on these nodes.
     Clocks(Vec<Name>),
-    /// Let the frames held back go.
+    /// Release the held frames.
     Release,
-    /// An operator that is at work.
-    Operator(Rc<Errand>),
-    /// Links that are cut step by step: the events of those that are cut now.
+    /// Stop the operator's retries.
+    Operator(Rc<AdminTask>),
+    /// Restore the links that a flap or a swizzle has currently cut.
     Steps(Rc<steps::Cuts>),
 }
 
 struct Active {
     begun: EventId,
-    healing: Healing,
+    heal_action: HealAction,
 }
 
-/// What came of a fault.
+/// The result of a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Its time or condition never came.
+    /// The fault's time or condition was never reached.
     NeverFired,
-    /// It came and hit nothing.
+    /// The fault fired and hit nothing, for the given reason.
     Nothing(String),
-    /// It hit something.
+    /// The fault hit something.
     Hit,
 }
 
-/// The injector of one run. Cloning shares it.
+/// The fault injector of one run. Clones share it.
 #[derive(Clone)]
 pub struct Injector(Rc<Inner>);
 
 struct Inner {
-    run: Run,
+    run: RunContext,
     system: Rc<dyn System>,
     judge: Judge,
     active: RefCell<Map<usize, Active>>,
     effects: RefCell<Vec<Effect>>,
-    /// Faults that settle made permanent.
+    /// The indexes of the faults that settle left unhealed.
     permanent: RefCell<Set<usize>>,
-    resting: Cell<bool>,
+    stopped: Cell<bool>,
 }
 
 impl Injector {
-    /// An injector of the plan's faults; nothing happens before [`Injector::start`].
-    pub fn new(run: &Run, system: Rc<dyn System>, judge: Judge) -> Injector {
+    /// Creates the injector. No fault fires before [`Injector::start`].
+    pub fn new(run: &RunContext, system: Rc<dyn System>, judge: Judge) -> Injector {
         let effects = RefCell::new(vec![Effect::NeverFired; run.plan.faults.len()]);
         let (active, permanent) = (RefCell::default(), RefCell::default());
-        let resting = Cell::new(false);
-        Injector(Rc::new(Inner { run: run.clone(), system, judge, active, effects, permanent, resting }))
+        let stopped = Cell::new(false);
+        Injector(Rc::new(Inner { run: run.clone(), system, judge, active, effects, permanent, stopped }))
     }
 
-    /// No fault begins any more; those that have are healed in their time.
-    pub fn rest(&self) {
-        self.0.resting.set(true);
+    /// Prevents new faults. Active faults still heal on schedule.
+    pub fn stop_injecting(&self) {
+        self.0.stopped.set(true);
     }
 
-    /// Chaos begins now, at the event `chaos`: faults wait for their time or their condition.
+    /// Schedules each fault for its time or condition. `chaos` is the event that began the chaos phase.
     pub fn start(&self, chaos: EventId) {
         let began = self.0.run.world.now_ns();
         let mut timed = Vec::new();
-        for (place, fault) in self.0.run.plan.faults.iter().enumerate() {
+        for (fault_index, fault) in self.0.run.plan.faults.iter().enumerate() {
             match &fault.trigger {
-                Trigger::At(after) => timed.push((began + after.nanos(), place)),
+                Trigger::At(after) => timed.push((began + after.nanos(), fault_index)),
                 Trigger::When { .. } => {
                     let injector = self.clone();
-                    self.0.run.world.spawn(async move { injector.wait(place).await });
+                    self.0.run.world.spawn(async move { injector.inject_when_triggered(fault_index).await });
                 }
             }
         }
-        // One task for all of them: faults of one instant come in the plan's order under every schedule.
+        // A single task makes simultaneous faults fire in plan order under every schedule.
         timed.sort_unstable();
         let injector = self.clone();
         self.0.run.world.spawn(async move {
-            for (at, place) in timed {
+            for (at, fault_index) in timed {
                 injector.0.run.world.sleep_until(at).await;
-                injector.live(place, chaos);
+                injector.inject(fault_index, chaos);
             }
         });
     }
 
-    /// Waits for a fault's condition to turn true.
-    async fn wait(&self, place: usize) {
-        let Trigger::When { condition, after } = &self.0.run.plan.faults[place].trigger else {
+    /// Injects a fault once its condition becomes true.
+    async fn inject_when_triggered(&self, fault_index: usize) {
+        let Trigger::When { condition, after } = &self.0.run.plan.faults[fault_index].trigger else {
             unreachable!("only conditions are waited for");
         };
         let holds = self.0.judge.view(|view| condition.holds(view)) == Some(true);
         let Ok(cause) = self.0.judge.triggers().arm(condition.clone(), holds).await else { return };
         self.0.run.world.sleep(after.nanos()).await;
         if !self.chaos_is_over() {
-            self.live(place, cause);
+            self.inject(fault_index, cause);
         }
     }
 
@@ -138,42 +139,42 @@ impl Injector {
         self.0.run.world.now_ns() >= self.0.run.plan.phases.settle_starts().nanos()
     }
 
-    /// One fault, from now to its healing.
-    fn live(&self, place: usize, cause: EventId) {
-        if self.0.resting.get() {
+    /// Injects the fault and schedules its healing. Postpones it while `max_down` would be exceeded.
+    fn inject(&self, fault_index: usize, cause: EventId) {
+        if self.0.stopped.get() {
             return;
         }
         self.0.judge.catch_up();
-        let fault = &self.0.run.plan.faults[place];
+        let fault = &self.0.run.plan.faults[fault_index];
         if self.exceeds_limit(fault).is_some() {
             let injector = self.clone();
-            self.0.run.world.spawn(async move { injector.postpone(place, cause).await });
+            self.0.run.world.spawn(async move { injector.postpone(fault_index, cause).await });
             return;
         }
-        self.begin(place, fault, cause);
-        if !self.0.active.borrow().contains_key(&place) {
+        self.begin(fault_index, fault, cause);
+        if !self.0.active.borrow().contains_key(&fault_index) {
             return;
         }
         let injector = self.clone();
         self.0.run.world.spawn(async move {
-            injector.outlast(place).await;
-            if injector.0.permanent.borrow().contains(&place) {
+            injector.wait_until_due(fault_index).await;
+            if injector.0.permanent.borrow().contains(&fault_index) {
                 return;
             }
-            injector.unswizzle(place).await;
-            injector.heal(place);
+            injector.unswizzle(fault_index).await;
+            injector.heal(fault_index);
         });
     }
 
-    /// Waits until a fault that heals by itself is over; the others wait for settle.
-    async fn outlast(&self, place: usize) {
-        let fault = &self.0.run.plan.faults[place];
+    /// Waits until the fault is due to heal. Never returns for a fault that lasts until settle.
+    async fn wait_until_due(&self, fault_index: usize) {
+        let fault = &self.0.run.plan.faults[fault_index];
         if let FaultKind::Hold { until: Until::Condition(condition), .. } = &fault.kind {
-            return self.until(condition).await;
+            return self.wait_until(condition).await;
         }
-        let errand = self.0.run.ledger.errands.borrow().get(&place).cloned();
-        if let Some(errand) = errand {
-            return errand.finished().await;
+        let task = self.0.run.state.admin_tasks.borrow().get(&fault_index).cloned();
+        if let Some(task) = task {
+            return task.wait_until_done().await;
         }
         match fault.kind.lasts() {
             Some(lasts) => self.0.run.world.sleep(lasts.nanos()).await,
@@ -182,7 +183,7 @@ impl Injector {
     }
 
     /// Waits until a condition is true.
-    async fn until(&self, condition: &Condition) {
+    async fn wait_until(&self, condition: &Condition) {
         let holds = self.0.judge.view(|view| condition.holds(view)) == Some(true);
         if !holds {
             // The sender lives as long as the judge: an error means the run is over.
@@ -190,7 +191,7 @@ impl Injector {
         }
     }
 
-    /// What came of each fault, in the plan's order.
+    /// The effect of each fault, in plan order.
     pub fn effects(&self) -> Vec<Effect> {
         self.0.effects.borrow().clone()
     }
@@ -204,10 +205,10 @@ impl Injector {
         })
     }
 
-    fn begin(&self, place: usize, fault: &Fault, cause: EventId) {
+    fn begin(&self, fault_index: usize, fault: &Fault, cause: EventId) {
         let (first, second) = self.targets(fault);
         if first.is_empty() || second.as_ref().is_some_and(Vec::is_empty) {
-            self.without_effect(place, fault, cause, Self::nobody(&fault.kind).into());
+            self.record_no_effect(fault_index, fault, cause, Self::no_target_reason(&fault.kind).into());
             return;
         }
         let names = |nodes: &[String]| nodes.iter().map(|name| Name::new(name)).collect::<Vec<_>>();
@@ -218,56 +219,56 @@ impl Injector {
             target: Name::new(&target),
         };
         let begun = self.0.run.world.emit(cause, kind);
-        self.apply(place, fault, begun, &names(&first), &names(&second.unwrap_or_default()));
+        self.apply(fault_index, fault, begun, &names(&first), &names(&second.unwrap_or_default()));
     }
 
-    /// Heals a fault, unless that was done before.
-    fn heal(&self, place: usize) {
-        let Some(active) = self.0.active.borrow_mut().remove(&place) else { return };
-        let fault = &self.0.run.plan.faults[place];
+    /// Heals a fault if it is still active.
+    fn heal(&self, fault_index: usize) {
+        let Some(active) = self.0.active.borrow_mut().remove(&fault_index) else { return };
+        let fault = &self.0.run.plan.faults[fault_index];
         let world = &self.0.run.world;
         let effect = self.effect(&fault.kind, &active);
-        let ended = self.over(place, fault, active.begun, effect);
-        match active.healing {
-            Healing::Start(nodes) => {
+        let ended = self.record_end(fault_index, fault, active.begun, effect);
+        match active.heal_action {
+            HealAction::Start(nodes) => {
                 for node in nodes {
-                    // It was asked to end, and took too long.
+                    // Kill the node in case its controlled shutdown has not finished.
                     if matches!(fault.kind, FaultKind::Shutdown { .. }) {
                         world.kill(node, ended);
                     }
                     self.start_node(node, ended);
                 }
             }
-            Healing::Resume(nodes) => {
+            HealAction::Resume(nodes) => {
                 for node in nodes {
                     world.resume(node, ended);
                 }
             }
-            Healing::Links(_) => world.heal(active.begun),
-            Healing::Disks(nodes) => {
+            HealAction::Links(_) => world.heal(active.begun),
+            HealAction::Disks(nodes) => {
                 world.heal(active.begun);
                 nodes.into_iter().for_each(|node| self.start_node(node, ended));
             }
-            Healing::Directories(nodes) => {
+            HealAction::Directories(nodes) => {
                 world.heal(active.begun);
                 for node in nodes {
                     let injector = self.clone();
                     world.spawn(async move { injector.restart(node, ended).await });
                 }
             }
-            Healing::Clocks(nodes) => self.true_clocks(fault, &nodes),
-            Healing::Consumers(nodes) => self.set_pace(&nodes),
-            Healing::Rolling(roll) => {
+            HealAction::Clocks(nodes) => self.restore_clocks(fault, &nodes),
+            HealAction::Consumers(nodes) => self.update_processing_time(&nodes),
+            HealAction::Rolling(roll) => {
                 for node in roll.down.take() {
-                    // It was asked to end, and may be about to.
+                    // The node may still be shutting down.
                     world.kill(node, ended);
                     self.start_node(node, ended);
                 }
             }
-            Healing::Release => world.release(active.begun),
-            Healing::Steps(cuts) => cuts.heal_all(world),
-            // What was deleted is still created again, and what was to be created still is.
-            Healing::Operator(errand) => errand.too_late.set(true),
+            HealAction::Release => world.release(active.begun),
+            HealAction::Steps(cuts) => cuts.heal_all(world),
+            // Topic creation continues regardless, including that of a deleted topic.
+            HealAction::Operator(task) => task.expired.set(true),
         }
     }
 
@@ -278,22 +279,24 @@ impl Injector {
             true => Effect::Hit,
             false => Effect::Nothing("nothing was sent over these links while it lasted".into()),
         };
-        match &active.healing {
-            Healing::Start(nodes) | Healing::Resume(nodes) if nodes.is_empty() => {
+        match &active.heal_action {
+            HealAction::Start(nodes) | HealAction::Resume(nodes) if nodes.is_empty() => {
                 Effect::Nothing("the node was down already".into())
             }
-            Healing::Start(_) | Healing::Resume(_) | Healing::Clocks(_) | Healing::Consumers(_) => Effect::Hit,
-            Healing::Rolling(roll) => roll.waits.borrow().clone().map_or(Effect::Hit, Effect::Nothing),
-            Healing::Links(_) => links(hit(&[active.begun])),
-            Healing::Steps(cuts) => links(hit(&cuts.all())),
-            Healing::Disks(nodes) | Healing::Directories(nodes)
+            HealAction::Start(_) | HealAction::Resume(_) | HealAction::Clocks(_) | HealAction::Consumers(_) => {
+                Effect::Hit
+            }
+            HealAction::Rolling(roll) => roll.blocked_reason.borrow().clone().map_or(Effect::Hit, Effect::Nothing),
+            HealAction::Links(_) => links(hit(&[active.begun])),
+            HealAction::Steps(cuts) => links(hit(&cuts.all())),
+            HealAction::Disks(nodes) | HealAction::Directories(nodes)
                 if nodes.iter().all(|node| world.disk_hit(active.begun, *node) == 0) =>
             {
                 Effect::Nothing("nothing used the disk while it lasted".into())
             }
-            Healing::Disks(_) | Healing::Directories(_) => Effect::Hit,
-            Healing::Operator(errand) if !errand.answered.get() => {
-                let what = match kind {
+            HealAction::Disks(_) | HealAction::Directories(_) => Effect::Hit,
+            HealAction::Operator(task) if !task.succeeded.get() => {
+                let verb = match kind {
                     FaultKind::CreateTopic { .. } => "created",
                     FaultKind::AddPartitions { .. } => "enlarged",
                     FaultKind::SetConfig { .. } => "changed",
@@ -301,60 +304,60 @@ impl Injector {
                     FaultKind::Reassign { .. } => "moved",
                     _ => "deleted",
                 };
-                let failure = errand.failure.borrow();
-                Effect::Nothing(format!("not {what}: {}", failure.as_deref().unwrap_or("no answer in time")))
+                let failure = task.last_error.borrow();
+                Effect::Nothing(format!("not {verb}: {}", failure.as_deref().unwrap_or("no answer in time")))
             }
-            Healing::Operator(..) => Effect::Hit,
-            Healing::Release if !world.hold_hit(active.begun) => Effect::Nothing("no such frame was sent".into()),
-            Healing::Release => Effect::Hit,
+            HealAction::Operator(..) => Effect::Hit,
+            HealAction::Release if !world.hold_hit(active.begun) => Effect::Nothing("no such frame was sent".into()),
+            HealAction::Release => Effect::Hit,
         }
     }
 
-    /// Asks a node to end, as an operator does, and starts it again.
+    /// Requests a node's shutdown as an operator would, kills it after a timeout, and starts it again.
     async fn restart(&self, node: Name, cause: EventId) {
-        const PATIENCE_MS: u64 = 10_000;
-        const STEP_MS: u64 = 100;
+        const SHUTDOWN_TIMEOUT_MS: u64 = 10_000;
+        const POLL_INTERVAL_MS: u64 = 100;
         let world = &self.0.run.world;
-        if world.is_up(node) && self.0.run.stops.ask(node, cause) {
-            for _ in 0..PATIENCE_MS / STEP_MS {
+        if world.is_up(node) && self.0.run.shutdowns.request(node, cause) {
+            for _ in 0..SHUTDOWN_TIMEOUT_MS / POLL_INTERVAL_MS {
                 if !world.is_up(node) {
                     break;
                 }
-                world.sleep(STEP_MS * 1_000_000).await;
+                world.sleep(POLL_INTERVAL_MS * 1_000_000).await;
             }
         }
         world.kill(node, cause);
         self.start_node(node, cause);
     }
 
-    /// Starts a node that is down, unless a fault that goes on holds it down.
+    /// Starts a node that is down, unless an active fault keeps it down.
     fn start_node(&self, node: Name, cause: EventId) {
-        if !self.held_down(node) && !self.0.run.world.is_up(node) {
+        if !self.is_held_down(node) && !self.0.run.world.is_up(node) {
             self.0.run.world.start(node, cause);
         }
     }
 
-    /// Whether a fault that goes on keeps a node down.
-    fn held_down(&self, node: Name) -> bool {
-        self.0.active.borrow().values().any(|active| match &active.healing {
-            Healing::Start(nodes) => nodes.contains(&node),
-            Healing::Rolling(roll) => roll.down.borrow().contains(&node),
+    /// Whether an active fault keeps the node down.
+    fn is_held_down(&self, node: Name) -> bool {
+        self.0.active.borrow().values().any(|active| match &active.heal_action {
+            HealAction::Start(nodes) => nodes.contains(&node),
+            HealAction::Rolling(roll) => roll.down.borrow().contains(&node),
             _ => false,
         })
     }
 
-    fn over(&self, place: usize, fault: &Fault, begun: EventId, effect: Effect) -> EventId {
+    fn record_end(&self, fault_index: usize, fault: &Fault, begun: EventId, effect: Effect) -> EventId {
         let ended = self.0.run.world.emit(begun, EventKind::FaultEnded { fault: Name::new(&fault.id) });
         if let Effect::Nothing(reason) = &effect {
-            self.without_effect(place, fault, begun, reason.clone());
+            self.record_no_effect(fault_index, fault, begun, reason.clone());
         }
-        self.0.effects.borrow_mut()[place] = effect;
+        self.0.effects.borrow_mut()[fault_index] = effect;
         ended
     }
 
-    fn without_effect(&self, place: usize, fault: &Fault, cause: EventId, reason: String) {
+    fn record_no_effect(&self, fault_index: usize, fault: &Fault, cause: EventId, reason: String) {
         let kind = EventKind::FaultWithoutEffect { fault: Name::new(&fault.id), reason: Name::new(&reason) };
         self.0.run.world.emit(cause, kind);
-        self.0.effects.borrow_mut()[place] = Effect::Nothing(reason);
+        self.0.effects.borrow_mut()[fault_index] = Effect::Nothing(reason);
     }
 }

@@ -1,4 +1,4 @@
-//! A rolling restart: nodes end and come back one after another.
+//! Restarts nodes one after another (the `rolling-restart` fault).
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -6,63 +6,66 @@ use std::rc::Rc;
 use scenario::FaultKind;
 use trace::{EventId, Name};
 
-use super::{Healing, Injector};
+use super::{HealAction, Injector};
 
-/// How far a rolling restart has come.
+/// The progress of a rolling restart.
 #[derive(Default)]
-pub(super) struct Roll {
+pub(super) struct RollingRestartState {
     /// The node that is down now.
     pub down: RefCell<Vec<Name>>,
-    /// Which node must wait, and for what.
-    pub waits: RefCell<Option<String>>,
+    /// While `wait_for` is false, describes the node and the condition that it waits for.
+    pub blocked_reason: RefCell<Option<String>>,
 }
 
 impl Injector {
-    /// Restarts nodes one after another, until the fault is over with the last one.
-    pub(super) fn roll(&self, place: usize, begun: EventId, nodes: &[Name]) -> Healing {
-        let roll = Rc::new(Roll::default());
-        let (injector, mine, nodes) = (self.clone(), roll.clone(), nodes.to_vec());
-        self.0.run.world.spawn(async move { injector.restart_each(place, begun, &mine, nodes).await });
-        Healing::Rolling(roll)
+    /// Starts the rolling restart. The fault ends after the last node.
+    pub(super) fn start_rolling_restart(&self, fault_index: usize, begun: EventId, nodes: &[Name]) -> HealAction {
+        let roll = Rc::new(RollingRestartState::default());
+        let (injector, this_roll, nodes) = (self.clone(), roll.clone(), nodes.to_vec());
+        self.0.run.world.spawn(async move { injector.restart_each(fault_index, begun, &this_roll, nodes).await });
+        HealAction::Rolling(roll)
     }
 
-    async fn restart_each(&self, place: usize, begun: EventId, roll: &Rc<Roll>, nodes: Vec<Name>) {
-        let FaultKind::RollingRestart { down, gap, wait_for, .. } = &self.0.run.plan.faults[place].kind else { return };
+    async fn restart_each(&self, fault_index: usize, begun: EventId, roll: &Rc<RollingRestartState>, nodes: Vec<Name>) {
+        let FaultKind::RollingRestart { down, gap, wait_for, .. } = &self.0.run.plan.faults[fault_index].kind else {
+            return;
+        };
         let world = &self.0.run.world;
         for node in nodes {
             if let Some(condition) = wait_for {
                 let reason = format!("{node} was not restarted, because `{condition}` did not become true");
-                roll.waits.replace(Some(reason));
+                roll.blocked_reason.replace(Some(reason));
                 self.0.judge.catch_up();
-                self.until(condition).await;
-                roll.waits.take();
+                self.wait_until(condition).await;
+                roll.blocked_reason.take();
             }
-            if !self.rolls(place, roll) {
+            if !self.is_rolling(fault_index, roll) {
                 return;
             }
             if !world.is_up(node) {
                 continue;
             }
-            if !self.0.run.stops.ask(node, begun) {
+            if !self.0.run.shutdowns.request(node, begun) {
                 world.kill(node, begun);
             }
             roll.down.borrow_mut().push(node);
             world.sleep(down.nanos()).await;
-            if !self.rolls(place, roll) {
+            if !self.is_rolling(fault_index, roll) {
                 return;
             }
             roll.down.borrow_mut().clear();
-            // It was asked to end, and took too long.
+            // Kill the node in case its controlled shutdown has not finished.
             world.kill(node, begun);
             self.start_node(node, begun);
             world.sleep(gap.nanos()).await;
         }
-        self.heal(place);
+        self.heal(fault_index);
     }
 
-    fn rolls(&self, place: usize, mine: &Rc<Roll>) -> bool {
+    fn is_rolling(&self, fault_index: usize, this_roll: &Rc<RollingRestartState>) -> bool {
         let active = self.0.active.borrow();
-        let own = |healing: &Healing| matches!(healing, Healing::Rolling(roll) if Rc::ptr_eq(roll, mine));
-        active.get(&place).is_some_and(|active| own(&active.healing))
+        let is_same =
+            |heal_action: &HealAction| matches!(heal_action, HealAction::Rolling(roll) if Rc::ptr_eq(roll, this_roll));
+        active.get(&fault_index).is_some_and(|active| is_same(&active.heal_action))
     }
 }

@@ -7,15 +7,15 @@ use host::World;
 use scenario::{Direction, Duration, FaultKind, FaultType};
 use trace::{EventId, EventKind, Name};
 
-use super::{Healing, Injector};
+use super::{HealAction, Injector};
 
-/// The shortest step: without it a flap could take no time and never end.
-const SHORTEST: u64 = 1_000_000;
+/// The minimum duration of a step. Without it, a flap could loop forever at one instant.
+const MIN_STEP_NS: u64 = 1_000_000;
 
 /// The links that a fault has cut, step by step.
 #[derive(Default)]
 pub(super) struct Cuts {
-    /// Every step's event, its node where it has one, and whether it is cut now.
+    /// For each step: its event, its own fault name (swizzle only), and whether its links are currently cut.
     steps: RefCell<Vec<(EventId, Option<Name>, bool)>>,
 }
 
@@ -25,7 +25,7 @@ impl Cuts {
         self.steps.borrow().iter().map(|(event, _, _)| *event).collect()
     }
 
-    /// Takes every cut off the network.
+    /// Restores all links that are currently cut.
     pub fn heal_all(&self, world: &World) {
         for (event, node, cut) in self.steps.borrow_mut().iter_mut() {
             if std::mem::take(cut) {
@@ -34,10 +34,10 @@ impl Cuts {
         }
     }
 
-    /// Heals the `place`-th step.
-    fn heal(&self, world: &World, place: usize) {
+    /// Restores the links of the step at `index`.
+    fn heal(&self, world: &World, index: usize) {
         let mut steps = self.steps.borrow_mut();
-        let Some((event, node, cut)) = steps.get_mut(place) else { return };
+        let Some((event, node, cut)) = steps.get_mut(index) else { return };
         if std::mem::take(cut) {
             heal_step(world, *event, *node);
         }
@@ -52,82 +52,83 @@ fn heal_step(world: &World, event: EventId, node: Option<Name>) {
 }
 
 impl Injector {
-    fn goes_on(&self, place: usize, cuts: &Rc<Cuts>) -> bool {
+    fn is_cutting(&self, fault_index: usize, cuts: &Rc<Cuts>) -> bool {
         let active = self.0.active.borrow();
-        active
-            .get(&place)
-            .is_some_and(|active| matches!(&active.healing, Healing::Steps(mine) if Rc::ptr_eq(mine, cuts)))
+        active.get(&fault_index).is_some_and(
+            |active| matches!(&active.heal_action, HealAction::Steps(own_cuts) if Rc::ptr_eq(own_cuts, cuts)),
+        )
     }
 
-    /// Cuts these links now, lets them go after `down`, cuts them again after `up`, until the fault is over.
+    /// Cuts the links for `down` and restores them for `up`, repeatedly, until the fault ends.
     pub(super) fn flap(
         &self,
-        place: usize,
+        fault_index: usize,
         begun: EventId,
         links: Vec<(Name, Name)>,
         (down, up): (Duration, Duration),
-    ) -> Healing {
+    ) -> HealAction {
         let cuts = Rc::new(Cuts { steps: RefCell::new(vec![(begun, None, true)]) });
         self.0.run.world.cut(begun, &links);
-        let (injector, mine) = (self.clone(), cuts.clone());
+        let (injector, own_cuts) = (self.clone(), cuts.clone());
         self.0.run.world.spawn(async move {
             let world = &injector.0.run.world;
             loop {
-                world.sleep(down.nanos().max(SHORTEST)).await;
-                mine.heal(world, 0);
-                world.sleep(up.nanos().max(SHORTEST)).await;
-                if !injector.goes_on(place, &mine) {
+                world.sleep(down.nanos().max(MIN_STEP_NS)).await;
+                own_cuts.heal(world, 0);
+                world.sleep(up.nanos().max(MIN_STEP_NS)).await;
+                if !injector.is_cutting(fault_index, &own_cuts) {
                     return;
                 }
                 world.cut(begun, &links);
-                mine.steps.borrow_mut()[0].2 = true;
+                own_cuts.steps.borrow_mut()[0].2 = true;
             }
         });
-        Healing::Steps(cuts)
+        HealAction::Steps(cuts)
     }
 
-    /// Isolates nodes one after another in a drawn order.
-    pub(super) fn swizzle(&self, place: usize, begun: EventId, nodes: &[Name], gap: Duration) -> Healing {
+    /// Isolates nodes one after another in random order.
+    pub(super) fn swizzle(&self, fault_index: usize, begun: EventId, nodes: &[Name], gap: Duration) -> HealAction {
         let cuts = Rc::new(Cuts::default());
-        let order = self.shuffled(place, "stop", nodes.to_vec());
-        let (injector, mine) = (self.clone(), cuts.clone());
+        let order = self.shuffled(fault_index, "stop", nodes.to_vec());
+        let (injector, own_cuts) = (self.clone(), cuts.clone());
         self.0.run.world.spawn(async move {
             let world = &injector.0.run.world;
             for node in order {
-                // The fault may be over before the last node's turn.
-                if !injector.goes_on(place, &mine) {
+                // The fault may end before the last node is isolated.
+                if !injector.is_cutting(fault_index, &own_cuts) {
                     return;
                 }
-                let others = injector.all_but(|name| name == node.as_str());
+                let others = injector.nodes_except(|name| name == node.as_str());
                 let others: Vec<Name> = others.iter().map(|name| Name::new(name)).collect();
-                let step = Name::new(&format!("{}.{node}", injector.0.run.plan.faults[place].id));
+                let step = Name::new(&format!("{}.{node}", injector.0.run.plan.faults[fault_index].id));
                 let kind =
                     EventKind::FaultBegan { fault: step, kind: Name::new(FaultType::Isolate.name()), target: node };
                 let event = world.emit(begun, kind);
                 world.cut(event, &Direction::Both.links(&[node], &others));
-                mine.steps.borrow_mut().push((event, Some(step), true));
-                world.sleep(gap.nanos().max(SHORTEST)).await;
+                own_cuts.steps.borrow_mut().push((event, Some(step), true));
+                world.sleep(gap.nanos().max(MIN_STEP_NS)).await;
             }
         });
-        Healing::Steps(cuts)
+        HealAction::Steps(cuts)
     }
 
-    /// A swizzle's time is over: its nodes come back one after another, in another order.
-    pub(super) async fn unswizzle(&self, place: usize) {
-        let FaultKind::Swizzle { gap, .. } = &self.0.run.plan.faults[place].kind else { return };
-        let cuts = match self.0.active.borrow().get(&place) {
-            Some(super::Active { healing: Healing::Steps(cuts), .. }) => cuts.clone(),
+    /// Ends a swizzle by reconnecting its nodes one after another, in a new random order.
+    pub(super) async fn unswizzle(&self, fault_index: usize) {
+        let FaultKind::Swizzle { gap, .. } = &self.0.run.plan.faults[fault_index].kind else { return };
+        let cuts = match self.0.active.borrow().get(&fault_index) {
+            Some(super::Active { heal_action: HealAction::Steps(cuts), .. }) => cuts.clone(),
             _ => return,
         };
         let count = cuts.all().len();
-        for step in self.shuffled(place, "release", (0..count).collect()) {
+        for step in self.shuffled(fault_index, "release", (0..count).collect()) {
             cuts.heal(&self.0.run.world, step);
-            self.0.run.world.sleep(gap.nanos().max(SHORTEST)).await;
+            self.0.run.world.sleep(gap.nanos().max(MIN_STEP_NS)).await;
         }
     }
 
-    fn shuffled<T>(&self, place: usize, purpose: &str, mut items: Vec<T>) -> Vec<T> {
-        let mut entropy = self.0.run.world.entropy(&format!("fault/{}/{purpose}", self.0.run.plan.faults[place].id));
+    fn shuffled<T>(&self, fault_index: usize, purpose: &str, mut items: Vec<T>) -> Vec<T> {
+        let mut entropy =
+            self.0.run.world.entropy(&format!("fault/{}/{purpose}", self.0.run.plan.faults[fault_index].id));
         let mut shuffled = Vec::new();
         while !items.is_empty() {
             shuffled.push(items.remove(entropy.below(items.len() as u64) as usize));

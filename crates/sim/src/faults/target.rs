@@ -1,11 +1,12 @@
-//! Whom a fault hits, now and in words.
+//! Resolves and describes the targets of a fault.
 
 use scenario::{Direction, Fault, FaultKind};
 
 use super::Injector;
 
 impl Injector {
-    /// The nodes of one side, and of the other where the kind has two; or what an operator is asked to do.
+    /// Returns the target nodes, and those of the other side for a two-sided fault. For an admin operation, returns its
+    /// description.
     pub(super) fn targets(&self, fault: &Fault) -> (Vec<String>, Option<Vec<String>>) {
         if let Some(order) = fault.kind.order() {
             return (vec![order], None);
@@ -14,7 +15,7 @@ impl Injector {
         let first = self.resolve(fault, first, &[]);
         if let FaultKind::Isolate { .. } = &fault.kind {
             let except = second.map(|except| self.resolve(fault, except, &first)).unwrap_or_default();
-            let others = self.all_but(|name| first.contains(name) || except.contains(name));
+            let others = self.nodes_except(|name| first.contains(name) || except.contains(name));
             return (first, Some(others));
         }
         let second = second.map(|second| self.resolve(fault, second, &first));
@@ -25,8 +26,8 @@ impl Injector {
         }
     }
 
-    /// Why a fault has nobody to hit.
-    pub(super) fn nobody(kind: &FaultKind) -> &'static str {
+    /// The reason to report when a fault has no target.
+    pub(super) fn no_target_reason(kind: &FaultKind) -> &'static str {
         match kind {
             FaultKind::AddMember { .. } => "all its nodes run already",
             FaultKind::RemoveMember { .. } => "none of its nodes runs, or it is the last and stays",
@@ -34,14 +35,14 @@ impl Injector {
         }
     }
 
-    /// All nodes of the world but those.
-    pub(super) fn all_but(&self, without: impl Fn(&String) -> bool) -> Vec<String> {
+    /// All nodes of the world that do not match `is_excluded`.
+    pub(super) fn nodes_except(&self, is_excluded: impl Fn(&String) -> bool) -> Vec<String> {
         let all = self.0.run.world.nodes().into_iter().map(|name| name.to_string());
-        all.filter(|name| !without(name)).collect()
+        all.filter(|name| !is_excluded(name)).collect()
     }
 }
 
-/// `broker-1`, or `broker-1 -> broker-2, broker-3`.
+/// Formats the targets as `broker-1` or `broker-1 -> broker-2, broker-3`.
 pub(super) fn describe(kind: &FaultKind, first: &[String], second: Option<&[String]>) -> String {
     let first = first.join(", ");
     match (kind, second) {

@@ -7,10 +7,9 @@ use trace::Name;
 
 use super::{retention, services};
 
-/// What the oracles must know of the plan.
 pub(super) fn context(plan: &Plan) -> Context {
     let facts = |topic: &Topic| {
-        // An operator may change the topic while it runs: the least that is promised at any time counts.
+        // An operator may change the topic during the run, so the weakest guarantee of any version applies.
         let versions: Vec<Topic> = plan.versions(topic).collect();
         let configs: Vec<Config> = versions.iter().map(|it| it.effective_config(&plan.cluster)).collect();
         let compacts = |config: &Config| config.text("cleanup.policy").unwrap_or_default().contains("compact");
@@ -57,7 +56,7 @@ pub(super) fn context(plan: &Plan) -> Context {
                 topics,
                 offset_reset: consumer.config.text("auto.offset.reset").map(|reset| Name::new(&reset)),
                 commits,
-                revocation_commit_ns: revocation_commit(consumer),
+                revocation_commit_ns: revocation_commit_ns(consumer),
                 max_poll_interval_ns: consumer.config.duration("max.poll.interval.ms").nanos(),
                 ..output.map_or_else(ClientFacts::default, |output| producer_facts(&output.config))
             };
@@ -100,7 +99,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     context
 }
 
-/// What is promised to a producer with these settings.
+/// The guarantees for a producer with this configuration.
 fn producer_facts(config: &Config) -> ClientFacts {
     let acks = match config.text("acks").as_deref() {
         Some("0") => 0,
@@ -118,19 +117,19 @@ fn producer_facts(config: &Config) -> ClientFacts {
     }
 }
 
-/// How long a member that commits automatically tries to, before it gives a partition up all the same. A cooperative one commits before it
-/// joins, and not when it gives up.
-fn revocation_commit(consumer: &Consumer) -> u64 {
-    let leaving = services::GOODBYE.as_nanos() as u64;
+/// The time for which an auto-committing member tries to commit before it gives up a partition. 0 for a cooperative
+/// member, which commits before it joins and not on revocation.
+fn revocation_commit_ns(consumer: &Consumer) -> u64 {
+    let close_timeout = services::CLOSE_TIMEOUT.as_nanos() as u64;
     let strategies = consumer.config.text("partition.assignment.strategy").unwrap_or_default();
     if consumer.commit == Commit::Auto && strategies != "cooperative-sticky" {
-        leaving.min(consumer.config.duration("max.poll.interval.ms").nanos())
+        close_timeout.min(consumer.config.duration("max.poll.interval.ms").nanos())
     } else {
         0
     }
 }
 
-/// What brokers create for transactions.
+/// The `__transaction_state` topic as brokers create it.
 fn transactions_topic(plan: &Plan) -> TopicFacts {
     let config = plan.cluster.broker_config(1);
     TopicFacts {
@@ -143,7 +142,7 @@ fn transactions_topic(plan: &Plan) -> TopicFacts {
     }
 }
 
-/// What brokers create for groups.
+/// The `__consumer_offsets` topic as brokers create it.
 fn offsets_topic(plan: &Plan) -> TopicFacts {
     let config = plan.cluster.broker_config(1);
     TopicFacts {
@@ -162,7 +161,8 @@ mod tests {
 
     use super::*;
 
-    /// The facts of a topic with these settings, on two brokers of which the second has settings of its own.
+    /// Derives the facts of a topic with the settings `topic`, on two brokers of which the second has the settings
+    /// `second`.
     fn facts(topic: &str, second: &str) -> TopicFacts {
         let text = format!(
             r#"
@@ -183,12 +183,15 @@ mod tests {
             value = "10B"
         "#
         );
-        let plan = Scenario::parse("expiring.toml", &text).expect("a scenario").resolve(1, None).expect("a plan");
+        let plan = Scenario::parse("expiring.toml", &text)
+            .expect("the scenario parses")
+            .resolve(1, None)
+            .expect("the scenario resolves");
         context(&plan).topics[&Name::new("email")]
     }
 
     #[test]
-    fn no_record_is_due_before_retention_ms_unless_the_run_can_reach_retention_bytes() {
+    fn min_age_is_retention_ms_unless_the_run_can_reach_retention_bytes() {
         let seconds = |topic, second| facts(topic, second).retention_ns / 1_000_000_000;
         assert_eq!(seconds(r#"retention.ms = "10s""#, ""), 10);
         assert_eq!(seconds("", r#"log.retention.ms = "20s""#), 20);
@@ -198,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn records_expire_by_age_within_the_run_or_by_size_on_any_broker_and_else_never() {
+    fn topic_expires_only_if_a_broker_has_a_size_limit_or_an_age_limit_within_the_run() {
         assert!(!facts("", "").expires);
         assert!(!facts(r#"retention.ms = "1d""#, "").expires);
         assert!(facts(r#"retention.ms = "10s""#, "").expires);

@@ -1,4 +1,4 @@
-//! Marks: rare states that a sweep should reach.
+//! Detects marks, the named rare states that a sweep should reach.
 
 use std::cmp::Ordering;
 
@@ -9,27 +9,27 @@ use trace::{Event, EventId, EventKind, Name, QuorumRole, ZabRole};
 /// The marks that a run has reached.
 #[derive(Default)]
 pub struct Marks {
-    /// How often, and the first event that did.
+    /// For each mark, its count and the first event that reached it.
     reached: Map<&'static str, (u64, EventId)>,
     controller: Option<Name>,
     ensemble_leader: Option<Name>,
 }
 
 impl Marks {
-    /// Counts the marks that `event` reaches; `before` is the state without it.
+    /// Counts the marks that `event` reaches. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
         let mark = match &event.kind {
             EventKind::LeadershipDecided { unclean: true, .. } => Some("unclean-election"),
             EventKind::LeadershipDecided { partition, leader, leader_epoch, isr, .. } => {
                 let old = before.partitions.get(partition);
-                if let Some(mark) = old.and_then(|old| resized(old.isr.len(), isr.len())) {
+                if let Some(mark) = old.and_then(|old| isr_mark(old.isr.len(), isr.len())) {
                     self.reach(mark, event.id);
                 }
                 let moved = *leader_epoch > 0 && *leader >= 0 && old.is_some_and(|old| old.leader != Some(*leader));
                 moved.then_some("leader-changed")
             }
             EventKind::IsrChanged { partition, isr, .. } => {
-                before.partitions.get(partition).and_then(|old| resized(old.isr.len(), isr.len()))
+                before.partitions.get(partition).and_then(|old| isr_mark(old.isr.len(), isr.len()))
             }
             EventKind::GroupStateChanged { group, generation, .. } => {
                 let known = before.groups.get(group).map_or(0, |group| group.generation);
@@ -61,18 +61,17 @@ impl Marks {
         self.reached.entry(mark).or_insert((0, event)).0 += 1;
     }
 
-    /// Whether this one was reached.
     pub fn has(&self, mark: &str) -> bool {
         self.reached.contains_key(mark)
     }
 
-    /// How often each was reached.
+    /// The number of times each mark was reached.
     pub fn counts(&self) -> Map<&'static str, u64> {
         self.reached.iter().map(|(mark, (count, _))| (*mark, *count)).collect()
     }
 }
 
-fn resized(before: usize, after: usize) -> Option<&'static str> {
+fn isr_mark(before: usize, after: usize) -> Option<&'static str> {
     match after.cmp(&before) {
         Ordering::Less => Some("isr-shrunk"),
         Ordering::Greater => Some("isr-expanded"),

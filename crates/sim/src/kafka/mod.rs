@@ -1,9 +1,8 @@
 //! Runs a plan on a Kafka cluster. No other module of this crate imports a Kafka crate.
 
-pub(crate) mod cause;
+pub(crate) mod client_errors;
 mod context;
 mod files;
-pub(crate) mod hidden;
 pub(crate) mod marks;
 mod metrics;
 mod nodes;
@@ -11,21 +10,22 @@ pub(crate) mod obstacle;
 mod retention;
 mod scan;
 mod services;
+pub(crate) mod skipped_offsets;
 mod title;
 
 use std::rc::Rc;
 
-use host::Later;
+use host::BoxFuture;
 use oracle::{Context, FreshRead, ScannedReplica};
 use scenario::Plan;
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, ZabRole, broker_id};
 
-pub(crate) use self::metrics::is_missed;
+pub(crate) use self::metrics::awaits_replica;
 use self::services::Audit;
 pub use self::services::settings;
 use crate::judge::Judge;
-use crate::run_state::Run;
+use crate::run_state::RunContext;
 use crate::system::System;
 
 /// A Kafka cluster with ZooKeeper or KRaft.
@@ -47,26 +47,26 @@ impl System for Kafka {
         vec![plan.cluster.keepers().group, "brokers"]
     }
 
-    fn add_nodes(&self, run: &Run) {
+    fn add_nodes(&self, run: &RunContext) {
         nodes::add_cluster(run);
     }
 
-    fn add_services(&self, run: &Run) {
+    fn add_services(&self, run: &RunContext) {
         services::add_services(run, &self.audit);
     }
 
-    fn boot<'a>(&'a self, run: &'a Run, judge: &'a Judge, cause: EventId) -> Later<'a, ()> {
+    fn boot<'a>(&'a self, run: &'a RunContext, judge: &'a Judge, cause: EventId) -> BoxFuture<'a, ()> {
         Box::pin(nodes::boot(run, judge, cause))
     }
 
-    fn start_operator(&self, run: &Run, fault_index: usize, cause: EventId) {
-        run.world.start(services::operator(&run.plan.faults[fault_index]), cause);
+    fn start_operator(&self, run: &RunContext, fault_index: usize, cause: EventId) {
+        run.world.start(services::operator_name(&run.plan.faults[fault_index]), cause);
     }
 
     /// A broker recovers until it is back in every ISR, and a metadata node until it leads or follows.
     fn is_recovering(&self, state: &ClusterState, node: Name) -> bool {
         if let Some(id) = broker_id(node) {
-            return state.partitions.values().any(|partition| is_missed(partition, id));
+            return state.partitions.values().any(|partition| awaits_replica(partition, id));
         }
         let has_no_leader = |role| !matches!(role, QuorumRole::Follower | QuorumRole::Leader);
         state.ensemble.get(&node).is_some_and(|member| member.role == ZabRole::Looking)
@@ -77,15 +77,20 @@ impl System for Kafka {
         files::log_dir_prefixes(plan, log_dir)
     }
 
-    fn data_file(&self, run: &Run, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
+    fn data_file(&self, run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
         files::longest_segment(&run.world, &run.plan, node, topic, partition)
     }
 
-    fn final_read<'a>(&'a self, run: &'a Run, judge: &'a Judge, cause: EventId) -> Later<'a, Vec<FreshRead>> {
+    fn final_read<'a>(
+        &'a self,
+        run: &'a RunContext,
+        judge: &'a Judge,
+        cause: EventId,
+    ) -> BoxFuture<'a, Vec<FreshRead>> {
         Box::pin(services::final_read(run, judge, &self.audit, cause))
     }
 
-    fn scan_disks(&self, run: &Run) -> Vec<ScannedReplica> {
+    fn scan_disks(&self, run: &RunContext) -> Vec<ScannedReplica> {
         scan::scan_disks(&run.world, &run.plan)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use broker::{BEFORE_CONTROLLERS, BrokerConfig, Flaw};
+use broker::{BrokerConfig, CONTROLLER_ID_BASE, Flaw};
 use host::Address;
 use scenario::{Plan, Scope};
 use trace::{EventId, Name};
@@ -10,13 +10,13 @@ use zookeeper::MemberConfig;
 
 use super::services::{self, KAFKA_PORT, SETUP, flaws};
 use crate::judge::Judge;
-use crate::run_state::Run;
+use crate::run_state::RunContext;
 
 /// The time that a broker has to register before the next one starts anyway, in nanoseconds.
-const REGISTRATION_TIMEOUT: u64 = 5_000_000_000;
+const REGISTRATION_TIMEOUT_NS: u64 = 5_000_000_000;
 
 /// Registers the brokers and the metadata nodes without starting them.
-pub fn add_cluster(Run { world, plan, ledger, stops, .. }: &Run) {
+pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
     let members: BTreeMap<u32, Name> =
         (1..=plan.cluster.zookeepers).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
     for id in members.keys().copied() {
@@ -29,11 +29,11 @@ pub fn add_cluster(Run { world, plan, ledger, stops, .. }: &Run) {
     }
     for id in 1..=plan.cluster.brokers {
         let config = broker_config(plan, id);
-        let (name, stops, ledger) = (trace::broker_name(id as i32), stops.clone(), ledger.clone());
+        let (name, shutdowns, state) = (trace::broker_name(id as i32), shutdowns.clone(), state.clone());
         world.add_node(name.as_str(), move |host| {
-            let advertised = ledger.address(name);
+            let advertised = state.address(name);
             let config = BrokerConfig { port: advertised.port, advertised, ..config.clone() };
-            Box::pin(broker::run_broker_until(host, config, stops.clone().asked(name)))
+            Box::pin(broker::run_broker_until(host, config, shutdowns.clone().wait_for_request(name)))
         });
     }
 }
@@ -41,7 +41,7 @@ pub fn add_cluster(Run { world, plan, ledger, stops, .. }: &Run) {
 /// Starts the metadata nodes, then the brokers one after another, then the services.
 ///
 /// A broker starts when the previous one has registered, so that the first broker is the first controller under every schedule.
-pub async fn boot(Run { world, plan, .. }: &Run, judge: &Judge, cause: EventId) {
+pub async fn boot(RunContext { world, plan, .. }: &RunContext, judge: &Judge, cause: EventId) {
     for node in plan.group(plan.cluster.keepers().group).unwrap_or_default() {
         world.start(&node, cause);
     }
@@ -50,7 +50,7 @@ pub async fn boot(Run { world, plan, .. }: &Run, judge: &Judge, cause: EventId) 
         if !world.is_up(trace::broker_name(id)) {
             world.start(trace::broker_name(id), cause);
         }
-        let deadline = world.now_ns() + REGISTRATION_TIMEOUT;
+        let deadline = world.now_ns() + REGISTRATION_TIMEOUT_NS;
         while world.now_ns() < deadline && !judge.view(|view| view.state.registered.contains_key(&id)) {
             world.sleep(10_000_000).await;
         }
@@ -79,29 +79,29 @@ fn member_config(plan: &Plan, id: u32, members: BTreeMap<u32, Name>) -> MemberCo
 /// The port that controllers listen on.
 const CONTROLLER_PORT: u16 = 9093;
 
-/// KRaft's controllers by their ids.
+/// The addresses of the KRaft controllers, by node id.
 fn voters(plan: &Plan) -> BTreeMap<i32, Address> {
     let stem = plan.cluster.keepers().stem;
     let address = |id: u32| Address::new(format!("{stem}-{id}").as_str(), CONTROLLER_PORT);
-    // A broker that is a controller as well has one id.
-    let first = if plan.cluster.combined { 0 } else { BEFORE_CONTROLLERS };
+    // In combined mode, a controller has its broker's id.
+    let first = if plan.cluster.combined { 0 } else { CONTROLLER_ID_BASE };
     (1..=plan.cluster.controllers).map(|id| (first + id as i32, address(id))).collect()
 }
 
 fn controller_config(plan: &Plan, id: u32) -> BrokerConfig {
     let advertised = Address::new(format!("controller-{id}").as_str(), CONTROLLER_PORT);
-    let id = BEFORE_CONTROLLERS + id as i32;
-    // A broker's own settings do not reach the controllers.
+    let id = CONTROLLER_ID_BASE + id as i32;
+    // Per-broker overrides do not apply to controllers.
     let settings = services::settings(&plan.cluster.config.only(Scope::Broker));
     BrokerConfig { id, port: CONTROLLER_PORT, advertised, rack: None, settings, ..broker_config(plan, 1) }
 }
 
-/// Where a broker's first log directory is.
-const DATA: &str = "data";
+/// The path of a broker's first log directory.
+const DATA_DIR: &str = "data";
 
-/// Where a broker's log directories are.
+/// The paths of a broker's log directories.
 pub fn log_dirs(cluster: &scenario::Cluster) -> Vec<String> {
-    broker::log_dirs(DATA, cluster.log_dirs() as usize)
+    broker::log_dirs(DATA_DIR, cluster.log_dirs() as usize)
 }
 
 fn broker_config(plan: &Plan, id: u32) -> BrokerConfig {
@@ -122,7 +122,7 @@ fn broker_config(plan: &Plan, id: u32) -> BrokerConfig {
         controllers: voters(plan),
         settings,
         flaws: flaws(plan),
-        data: DATA.into(),
+        data: DATA_DIR.into(),
         restart: plan.cluster.restart.map(|restart| std::time::Duration::from_nanos(restart.nanos())),
     }
 }

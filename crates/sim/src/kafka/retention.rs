@@ -1,4 +1,4 @@
-//! When retention may delete a topic's records, according to the plan.
+//! Derives from the plan when retention may delete a topic's records.
 
 use scenario::{Config, Payload, Plan, Topic};
 use trace::Name;
@@ -13,18 +13,18 @@ pub(crate) fn setting(plan: &Plan, topic: &Topic) -> Option<Name> {
     let bytes = config.integer("retention.bytes");
     let by_time = config.gives("retention.ms").then(|| format!("retention.ms={}", config.duration("retention.ms")));
     let by_size = (bytes >= 0).then(|| format!("retention.bytes={bytes}"));
-    let words: Vec<String> = by_time.into_iter().chain(by_size).collect();
-    (!words.is_empty()).then(|| Name::new(&words.join(" and ")))
+    let parts: Vec<String> = by_time.into_iter().chain(by_size).collect();
+    (!parts.is_empty()).then(|| Name::new(&parts.join(" and ")))
 }
 
-/// The limits of one broker that deletes old segments of a topic; none where a limit is off.
+/// The retention limits of a topic on one broker. `None` means unlimited.
 struct Limits {
     age_ms: Option<u64>,
     bytes: Option<u64>,
 }
 
 fn limits<'a>(plan: &'a Plan, topic: &'a Topic) -> impl Iterator<Item = Limits> + 'a {
-    // Whatever brokers do by default, they only compact their internal topics.
+    // Brokers only compact their internal topics, whatever their default cleanup policy is.
     let only_compacts = topic.is_internal() && !topic.config.gives("cleanup.policy");
     let of_broker = move |broker: Config| {
         let config = topic.config.over_broker(&broker);
@@ -44,8 +44,8 @@ fn limits<'a>(plan: &'a Plan, topic: &'a Topic) -> impl Iterator<Item = Limits> 
     (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id)).filter_map(of_broker)
 }
 
-/// Whether retention may delete records of the topic before the run is over, on any broker. The final read takes its time too, as a rule
-/// less than a minute.
+/// Whether retention on any broker may delete records of the topic before the run ends. Allows a minute for the final
+/// read.
 pub(crate) fn expires(plan: &Plan, topic: &Topic) -> bool {
     let run_ms = plan.phases.end().millis() + 60_000;
     limits(plan, topic).any(|it| it.bytes.is_some() || it.age_ms.is_some_and(|age| age < run_ms))
@@ -54,13 +54,14 @@ pub(crate) fn expires(plan: &Plan, topic: &Topic) -> bool {
 /// The age below which no broker may delete a record, in nanoseconds; 0 if the run may reach `retention.bytes`.
 pub(crate) fn min_age(plan: &Plan, topic: &Topic) -> u64 {
     let age = |limits: Limits| match limits.bytes {
-        Some(bytes) if max_bytes(plan, topic).is_none_or(|most| most >= bytes) => 0,
+        Some(bytes) if max_bytes(plan, topic).is_none_or(|max| max >= bytes) => 0,
         _ => limits.age_ms.map_or(u64::MAX, |age| age.saturating_mul(1_000_000)),
     };
     limits(plan, topic).map(age).min().unwrap_or(u64::MAX)
 }
 
-/// An upper bound of the bytes that the plan's producers write to the topic; none if a processor or the brokers write it too.
+/// An upper bound of the bytes that the plan's producers write to the topic. `None` if a processor or the brokers write
+/// to it too.
 fn max_bytes(plan: &Plan, topic: &Topic) -> Option<u64> {
     let mut outputs = plan.consumers.iter().filter_map(|consumer| consumer.output.as_ref());
     if topic.is_internal() || outputs.any(|output| output.to == topic.name) {
@@ -75,7 +76,7 @@ fn max_bytes(plan: &Plan, topic: &Topic) -> Option<u64> {
             Payload::Fields(fields) => fields.iter().map(|(name, template)| text(name) + text(template)).sum(),
         };
         let records = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + 1;
-        // Twice, for copies from retries.
+        // Doubled to allow for duplicates from retries.
         let size = (value + text(&producer.key) + RECORD_OVERHEAD).saturating_mul(2);
         records.saturating_mul(producer.count.into()).saturating_mul(size)
     });

@@ -1,4 +1,4 @@
-//! The end-of-run disk scan: what really lies on every broker's disk, read by a parser that is not the broker's.
+//! Scans every broker's disk at the end of a run, with a parser that is independent of the broker's.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -15,7 +15,7 @@ type Files = Vec<(String, FileContent)>;
 pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
     let directories = super::nodes::log_dirs(&plan.cluster);
     let mut replicas: Vec<ScannedReplica> = Vec::new();
-    // The files of each partition that were parsed last, and their place in `replicas`.
+    // For each partition, the files that were parsed last and their index in `replicas`.
     let mut parsed: BTreeMap<Partition, (Files, usize)> = BTreeMap::new();
     for id in 1..=plan.cluster.brokers {
         let node = broker_name(id as i32);
@@ -28,8 +28,8 @@ pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
                 let log = format!("{}-{index}", topic.name);
                 let Some(files) = files(&disk, &directories, &log) else { continue };
                 let partition = Partition::new(&topic.name, index);
-                if let Some((_, place)) = parsed.get(&partition).filter(|(known, _)| *known == files) {
-                    replicas.push(ScannedReplica { node, ..replicas[*place].clone() });
+                if let Some((_, replica_index)) = parsed.get(&partition).filter(|(known, _)| *known == files) {
+                    replicas.push(ScannedReplica { node, ..replicas[*replica_index].clone() });
                     continue;
                 }
                 replicas.push(parse(node, partition, &files, compacted));
@@ -57,7 +57,7 @@ fn parse(node: Name, partition: Partition, files: &Files, compacted: bool) -> Sc
     ScannedReplica { node, partition, batches: batches.collect(), problems: problems.collect() }
 }
 
-/// The files of a log, in the first log directory that has it; none if they cannot be read.
+/// Reads a log's files from the first log directory that has it. Returns `None` if a directory cannot be listed.
 fn files(disk: &DiskView, directories: &[String], log: &str) -> Option<Files> {
     for directory in directories {
         let path = format!("{directory}/{log}");
@@ -71,6 +71,6 @@ fn files(disk: &DiskView, directories: &[String], log: &str) -> Option<Files> {
             }
         }
     }
-    // Whether there should be something the oracles know.
+    // The oracles decide whether the log should exist.
     Some(Vec::new())
 }

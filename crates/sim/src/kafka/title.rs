@@ -1,19 +1,19 @@
 //! Describes a Kafka cluster in one line.
 
 use scenario::Plan;
-use state::{LISTED, NAMED};
+use state::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
 
 /// The first line of the digest.
 pub(super) fn title(plan: &Plan) -> String {
-    let plural = |count: u32, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
+    let plural = |count: u32, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
     let topics = plan.topics.iter().filter(|topic| !topic.is_internal()).map(|topic| {
         let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
         let (partitions, replicas) = (plural(topic.partitions, "partition"), plural(topic.replication, "replica"));
         format!("{}: {partitions}, {replicas}, min ISR {min}", topic.name)
     });
     let mut topics: Vec<String> = topics.collect();
-    if topics.len() > LISTED {
-        let rest = topics.split_off(NAMED).len();
+    if topics.len() > MAX_LISTED {
+        let rest = topics.split_off(LISTED_WHEN_TRUNCATED).len();
         topics.push(format!("{rest} more topics"));
     }
     let topics = topics.join("; ");
@@ -22,11 +22,11 @@ pub(super) fn title(plan: &Plan) -> String {
         [] => String::new(),
         flaws => format!("; with flaw {}", flaws.join(", ")),
     };
-    let kept = match plan.cluster.combined {
+    let metadata_nodes = match plan.cluster.combined {
         true => format!("{} of them controllers", keepers.count),
         false if plan.cluster.zookeepers > 0 => plural(keepers.count, "ZooKeeper node"),
         false => plural(keepers.count, "controller"),
     };
-    let nodes = format!("{}, {kept}", plural(brokers, "broker"));
+    let nodes = format!("{}, {metadata_nodes}", plural(brokers, "broker"));
     format!("{}, seed {}: {nodes}; {topics}{flaws}", plan.name, plan.seed)
 }

@@ -1,4 +1,4 @@
-//! The fresh reader: at the end of the run it reads every partition from start to end, as a new consumer would.
+//! Reads every partition from start to end after the run, as a new consumer would.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -12,16 +12,16 @@ use sorted::Set;
 use state::ClusterState;
 use trace::{EventId, Partition};
 
-use super::{SharedLedger, bootstrap};
+use super::{SharedState, bootstrap};
 use crate::judge::Judge;
-use crate::run_state::Run;
+use crate::run_state::RunContext;
 
-/// The node that reads everything at the end.
+/// The name of the node that performs the final read.
 pub const AUDITOR: &str = "auditor";
-/// How long reading one partition may take.
-const PATIENCE: Duration = Duration::from_secs(30);
-/// How long nothing may come while all are read at once.
-const SILENCE: Duration = Duration::from_secs(5);
+/// The timeout for reading a single partition.
+const READ_TIMEOUT: Duration = Duration::from_secs(30);
+/// The read of all partitions at once ends after this long without data.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The auditor's input and progress.
 #[derive(Default)]
@@ -32,25 +32,25 @@ pub struct Audit {
 }
 
 /// Starts the auditor, and waits until it has read every partition or has timed out.
-pub async fn final_read(run: &Run, judge: &Judge, audit: &Audit, cause: EventId) -> Vec<FreshRead> {
-    let Run { world, plan, .. } = run;
+pub async fn final_read(run: &RunContext, judge: &Judge, audit: &Audit, cause: EventId) -> Vec<FreshRead> {
+    let RunContext { world, plan, .. } = run;
     let count = |topic: &Topic| judge.view(|view| view.partitions(&topic.name)).unwrap_or(topic.partitions);
-    let mut to_read = audited(plan, count);
+    let mut to_read = partitions_to_audit(plan, count);
     judge.view(|view| add_written(&mut to_read, view.state));
     audit.to_read.replace(to_read);
-    if run.ledger.topics_ready.get().is_none() {
+    if run.state.topics_ready.get().is_none() {
         return Vec::new();
     }
     world.start(AUDITOR, cause);
-    let deadline = world.now_ns() + audit_limit(plan).as_nanos() as u64;
+    let deadline = world.now_ns() + audit_timeout(plan).as_nanos() as u64;
     while !audit.is_done.get() && world.now_ns() < deadline {
         world.sleep(10_000_000).await;
     }
     audit_report(audit.reads.take(), &audit.to_read.borrow())
 }
 
-/// All that is read, in this order; `count` says how many partitions a topic has now.
-fn audited(plan: &Plan, count: impl Fn(&Topic) -> u32) -> Vec<Partition> {
+/// The partitions to read, in order. `count` returns a topic's current partition count.
+fn partitions_to_audit(plan: &Plan, count: impl Fn(&Topic) -> u32) -> Vec<Partition> {
     let topics = plan.topics.iter().filter(|topic| !topic.is_internal());
     let partitions = |topic| (0..count(topic) as i32).map(move |index| Partition::new(&topic.name, index));
     topics.flat_map(partitions).collect()
@@ -59,20 +59,22 @@ fn audited(plan: &Plan, count: impl Fn(&Topic) -> u32) -> Vec<Partition> {
 /// Adds the existing partitions with acknowledged records that the plan does not name: user services may write to any topic.
 fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
     let known: Set<Partition> = partitions.iter().copied().collect();
-    let written = state.clients.values().flat_map(|client| client.partitions.iter()).filter(|(_, own)| own.acked > 0);
+    let written =
+        state.clients.values().flat_map(|client| client.partitions.iter()).filter(|(_, counters)| counters.acked > 0);
     let exists = |partition: &Partition| state.partitions.get(partition).is_some_and(|it| !it.deleted);
     let more: Set<Partition> = written.map(|(it, _)| *it).filter(|it| !known.contains(it) && exists(it)).collect();
     partitions.extend(more);
 }
 
-/// More than the audit takes, even if nothing can be read.
-fn audit_limit(plan: &Plan) -> Duration {
+/// An upper bound of the audit's duration, even if nothing can be read.
+fn audit_timeout(plan: &Plan) -> Duration {
     let partitions: u32 = plan.topics.iter().map(|topic| plan.most_partitions(topic)).sum();
-    PATIENCE * ((partitions + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
+    READ_TIMEOUT * ((partitions + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
 }
 
-/// The brokers that the reader asks first: all at once, or each of a live core by itself. One of those may still think that it leads, if
-/// the controller is outside the core and cannot reach it. One outside the core may be silent for ever, which would only cost time.
+/// The bootstrap servers for each read: all brokers together, or each broker of a live core separately. A core broker
+/// may be a stale leader if the controller is outside the core and cannot reach it. A broker outside the core may never
+/// respond, which would only cost time.
 fn sources(plan: &Plan, all: Vec<Address>) -> Vec<Vec<Address>> {
     let is_in = |names: &[String], broker: &Address| names.iter().any(|name| name == broker.host.as_str());
     match &plan.core {
@@ -81,13 +83,13 @@ fn sources(plan: &Plan, all: Vec<Address>) -> Vec<Vec<Address>> {
     }
 }
 
-/// Reads every partition: all at once, and those alone that do not come to their end so.
-pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger, audit: &Audit) {
+/// Reads all partitions at once, then individually those that did not reach their end.
+pub async fn audit(host: Host, plan: &Plan, state: SharedState, audit: &Audit) {
     let partitions = audit.to_read.borrow().clone();
     let mut sources: Vec<_> =
-        sources(plan, ledger.addresses(plan)).into_iter().map(|it| (it, BTreeMap::new())).collect();
+        sources(plan, state.addresses(plan)).into_iter().map(|it| (it, BTreeMap::new())).collect();
     for (source, read) in &mut sources {
-        *read = client::read_identities(&host, source.clone(), &partitions, SILENCE).await;
+        *read = client::read_identities(&host, source.clone(), &partitions, IDLE_TIMEOUT).await;
     }
     for partition in partitions {
         let mut reads = Vec::new();
@@ -95,13 +97,14 @@ pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger, audit: &Audit)
             let (records, error) = match read.remove(&partition) {
                 Some(records) => (records, None),
                 None => {
-                    let (records, error) = client::read_far(&host, source.clone(), partition, PATIENCE).await;
+                    let (records, error) =
+                        client::read_until_error(&host, source.clone(), partition, READ_TIMEOUT).await;
                     (records.iter().map(PolledRecord::identity).collect(), error)
                 }
             };
             reads.push(FreshRead { partition, records, error: error.map(|error| error.to_string()) });
         }
-        // What a deposed leader still shows ends earlier.
+        // A stale leader's log ends earlier.
         let furthest =
             reads.into_iter().max_by_key(|read| (read.error.is_none(), read.records.last().map(|last| last.0)));
         audit.reads.borrow_mut().extend(furthest);
@@ -109,14 +112,14 @@ pub async fn audit(host: Host, plan: &Plan, ledger: SharedLedger, audit: &Audit)
     audit.is_done.set(true);
 }
 
-/// What was read, and that the rest was not: silence would pass for a proof.
+/// Adds a failed read for each partition that was not reached, so that a missing read cannot count as a pass.
 fn audit_report(mut reads: Vec<FreshRead>, to_read: &[Partition]) -> Vec<FreshRead> {
     let missed = to_read.iter().copied().skip(reads.len());
-    reads.extend(missed.map(|partition| unread(partition, "the auditor ran out of time".to_owned())));
+    reads.extend(missed.map(|partition| failed_read(partition, "the auditor ran out of time".to_owned())));
     reads
 }
 
-fn unread(partition: Partition, error: String) -> FreshRead {
+fn failed_read(partition: Partition, error: String) -> FreshRead {
     FreshRead { partition, records: Vec::new(), error: Some(error) }
 }
 
@@ -127,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_partition_that_the_auditor_did_not_reach_is_an_unreadable_one() {
+    fn partition_that_the_auditor_did_not_reach_is_reported_unreadable() {
         let text = r#"
             schema = 1
             name = "audited"
@@ -144,10 +147,13 @@ mod tests {
             rate = "1/s"
             value = "10B"
         "#;
-        let plan = Scenario::parse("audited.toml", text).expect("a scenario").resolve(1, None).expect("a plan");
+        let plan = Scenario::parse("audited.toml", text)
+            .expect("the scenario parses")
+            .resolve(1, None)
+            .expect("the scenario resolves");
         let first = FreshRead { partition: Partition::new("email", 0), records: Vec::new(), error: None };
-        let reads = audit_report(vec![first], &audited(&plan, |topic| topic.partitions));
-        let told: Vec<_> = reads.iter().map(|read| (read.partition.index, read.error.is_some())).collect();
-        assert_eq!(told, [(0, false), (1, true), (2, true)]);
+        let reads = audit_report(vec![first], &partitions_to_audit(&plan, |topic| topic.partitions));
+        let results: Vec<_> = reads.iter().map(|read| (read.partition.index, read.error.is_some())).collect();
+        assert_eq!(results, [(0, false), (1, true), (2, true)]);
     }
 }

@@ -1,8 +1,8 @@
-//! Direct calls: a service asks another itself, with no broker in between. Not how one should build it, but what Kafka is compared
-//! with: the caller learns at once what became of its call, and depends on the other being there.
+//! Direct calls between services without a broker, as a baseline to compare Kafka with. The caller learns the result at
+//! once, but depends on the callee being available.
 //!
-//! A request is one frame: its length, a correlation id, the record's number and the hash of its key, the caller's name. The answer is
-//! its length and the correlation id. The other answers when it has done the work.
+//! A request is one frame: its length, a correlation id, the record's number, the hash of its key and the caller's
+//! name. The response is its length and the correlation id. The callee responds after it has processed the record.
 
 use std::cell::RefCell;
 use std::time::Duration;
@@ -14,35 +14,35 @@ use scenario::{Plan, Producer};
 use sorted::Map;
 use trace::{CloseReason, EventId, EventKind, Name, Partition, Protocol, RecordText, Text};
 
-use super::SharedLedger;
+use super::SharedState;
 
-/// The port of a service that takes calls.
+/// The port on which a service accepts calls.
 const PORT: u16 = 8080;
-const PREFIX: usize = 4;
-const LARGEST: usize = 1 << 10;
+const LENGTH_PREFIX_BYTES: usize = 4;
+const MAX_FRAME_BYTES: usize = 1 << 10;
 
 fn framing() -> Framing {
-    Framing { protocol: Protocol::Other, maximum: LARGEST, length, describe }
+    Framing { protocol: Protocol::Other, maximum: MAX_FRAME_BYTES, length, describe }
 }
 
 fn length(buffered: &[u8]) -> Result<Option<usize>, BadFrame> {
-    let Some(prefix) = buffered.first_chunk::<PREFIX>() else { return Ok(None) };
-    Ok(Some(PREFIX + u32::from_be_bytes(*prefix) as usize))
+    let Some(prefix) = buffered.first_chunk::<LENGTH_PREFIX_BYTES>() else { return Ok(None) };
+    Ok(Some(LENGTH_PREFIX_BYTES + u32::from_be_bytes(*prefix) as usize))
 }
 
 fn describe(frame: &[u8], request: bool) -> Label {
-    let correlation = frame[PREFIX..].first_chunk().map_or(0, |bytes| i32::from_be_bytes(*bytes));
+    let correlation = frame[LENGTH_PREFIX_BYTES..].first_chunk().map_or(0, |bytes| i32::from_be_bytes(*bytes));
     Label { api: request.then(|| Name::new("Call")), correlation }
 }
 
 fn framed(body: &[u8]) -> Bytes {
-    let mut frame = BytesMut::with_capacity(PREFIX + body.len());
+    let mut frame = BytesMut::with_capacity(LENGTH_PREFIX_BYTES + body.len());
     frame.put_u32(body.len() as u32);
     frame.put_slice(body);
     frame.freeze()
 }
 
-/// What a call asks for.
+/// The request of a direct call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Call {
     correlation: i32,
@@ -62,7 +62,7 @@ impl Call {
     }
 
     fn decode(frame: &[u8]) -> Option<Call> {
-        let mut body = frame.get(PREFIX..)?;
+        let mut body = frame.get(LENGTH_PREFIX_BYTES..)?;
         let correlation = body.try_get_i32().ok()?;
         let sequence = body.try_get_u64().ok()?;
         let key = body.try_get_u32().ok()?;
@@ -70,8 +70,8 @@ impl Call {
     }
 }
 
-/// The service that `producer` calls, and how many nodes it has.
-fn called<'a>(plan: &'a Plan, producer: &'a Producer) -> Option<(&'a str, u32)> {
+/// The service that `producer` calls, and its number of nodes.
+fn callee<'a>(plan: &'a Plan, producer: &'a Producer) -> Option<(&'a str, u32)> {
     let name = producer.direct.as_deref()?;
     let consumer = plan.consumers.iter().find(|consumer| consumer.name == name)?;
     Some((name, consumer.count))
@@ -82,12 +82,12 @@ pub fn is_called(plan: &Plan, consumer: &scenario::Consumer) -> bool {
     plan.producers.iter().any(|producer| producer.direct.as_ref() == Some(&consumer.name))
 }
 
-/// Connections that wait for the next call, as an HTTP client keeps them.
+/// Idle connections kept for reuse, as in an HTTP client.
 #[derive(Default)]
-pub struct Idle(RefCell<Map<Address, Vec<Connection>>>);
+pub struct ConnectionPool(RefCell<Map<Address, Vec<Connection>>>);
 
-impl Idle {
-    /// Sends a call, over a connection that waits if one still works.
+impl ConnectionPool {
+    /// Sends a call, reusing an idle connection if one is still open.
     async fn send(
         &self,
         host: &Host,
@@ -96,25 +96,26 @@ impl Idle {
         cause: EventId,
     ) -> Result<(Connection, EventId), &'static str> {
         loop {
-            let waiting = self.0.borrow_mut().get_mut(&address).and_then(Vec::pop);
-            let Some(mut connection) = waiting else { break };
-            // Nothing is to be heard of an idle connection but its end.
+            let pooled = self.0.borrow_mut().get_mut(&address).and_then(Vec::pop);
+            let Some(mut connection) = pooled else { break };
+            // An idle connection becomes readable only when it is closed.
             if host.timeout(Duration::ZERO, connection.receiver.next()).await.is_ok() {
                 continue;
             }
-            if let Ok(asked) = connection.sender.send(cause, call.encode()).await {
-                return Ok((connection, asked));
+            if let Ok(request_event) = connection.sender.send(cause, call.encode()).await {
+                return Ok((connection, request_event));
             }
         }
         let connection = host.connect(address, framing(), cause).await.map_err(|_| "NO_CONNECTION")?;
-        let asked = connection.sender.send(cause, call.encode()).await.map_err(|_| "CONNECTION_LOST")?;
-        Ok((connection, asked))
+        let request_event = connection.sender.send(cause, call.encode()).await.map_err(|_| "CONNECTION_LOST")?;
+        Ok((connection, request_event))
     }
 }
 
-/// Calls for record `n`, and reports what became of it. One attempt: whoever wants more needs somebody who keeps the record meanwhile.
-pub async fn call(host: Host, plan: &Plan, producer: &Producer, (index, n): (u32, u64), idle: &Idle) {
-    let (service, nodes) = called(plan, producer).expect("the scenario checked whom it calls");
+/// Makes the call for record `n` and reports its result. There is only one attempt, because retries would need
+/// somewhere to store the record.
+pub async fn call(host: Host, plan: &Plan, producer: &Producer, (index, n): (u32, u64), pool: &ConnectionPool) {
+    let (service, nodes) = callee(plan, producer).expect("the callee was validated with the scenario");
     let rendered = producer.render(plan.seed, index, n);
     let key = key_hash(rendered.key.as_bytes());
     let partition = Partition::new(service, (key % nodes) as i32);
@@ -125,20 +126,20 @@ pub async fn call(host: Host, plan: &Plan, producer: &Producer, (index, n): (u32
     let sent = host.emit(EventId::ROOT, EventKind::RecordSent { partition, sequence: n, key, text: Text(text) });
     let timeout = Duration::from_nanos(producer.config.duration("request.timeout.ms").nanos());
     let call = Call { correlation: n as i32 & i32::MAX, sequence: n, key, caller: host.name() };
-    let mut asked = None;
-    let answer = host.timeout(timeout, exchange(&host, partition, call, sent, &mut asked, idle)).await;
-    let outcome = match answer {
-        Ok(Ok(answered)) => {
-            host.emit(answered, EventKind::RecordAcked { partition, offset: -1, sequence: n });
+    let mut request_event = None;
+    let result = host.timeout(timeout, exchange(&host, partition, call, sent, &mut request_event, pool)).await;
+    let outcome = match result {
+        Ok(Ok(response)) => {
+            host.emit(response, EventKind::RecordAcked { partition, offset: -1, sequence: n });
             return;
         }
         Ok(Err(error)) => error,
         Err(_elapsed) => "request.timeout.ms",
     };
     let error = Name::new(outcome);
-    match asked {
-        // The other may have done the work before it went silent.
-        Some(asked) => host.emit(asked, EventKind::RecordUnknown { partition, sequence: n, error }),
+    match request_event {
+        // The callee may have processed the record before it stopped responding.
+        Some(request_event) => host.emit(request_event, EventKind::RecordUnknown { partition, sequence: n, error }),
         None => host.emit(sent, EventKind::RecordFailed { partition, sequence: n, error }),
     };
 }
@@ -148,35 +149,35 @@ async fn exchange(
     partition: Partition,
     call: Call,
     cause: EventId,
-    asked: &mut Option<EventId>,
-    idle: &Idle,
+    request_event: &mut Option<EventId>,
+    pool: &ConnectionPool,
 ) -> Result<EventId, &'static str> {
     let address = Address::new(&format!("{}-{}", partition.topic, partition.index), PORT);
-    let (mut connection, sent) = idle.send(host, address, call, cause).await?;
-    *asked = Some(sent);
-    let answer = connection.receiver.next().await.map_err(|_| "CONNECTION_LOST")?.cause;
-    idle.0.borrow_mut().entry(address).or_default().push(connection);
-    Ok(answer)
+    let (mut connection, sent) = pool.send(host, address, call, cause).await?;
+    *request_event = Some(sent);
+    let response = connection.receiver.next().await.map_err(|_| "CONNECTION_LOST")?.cause;
+    pool.0.borrow_mut().entry(address).or_default().push(connection);
+    Ok(response)
 }
 
-/// Takes calls, of several callers at once, and works `process` for each.
-pub async fn serve(host: Host, consumer: String, process: Duration, ledger: SharedLedger) {
+/// Accepts calls from any number of callers, and spends `process` on each.
+pub async fn serve(host: Host, consumer: String, process: Duration, state: SharedState) {
     let Ok(listener) = host.listen(PORT, framing()).await else { return };
     loop {
         let connection = listener.accept().await;
-        let (node, consumer, ledger) = (host.clone(), consumer.clone(), ledger.clone());
+        let (node, consumer, state) = (host.clone(), consumer.clone(), state.clone());
         host.spawn("call", async move {
-            // A caller that has hung up does not want the answer.
-            let _ = answer(&node, &consumer, process, &ledger, connection).await;
+            // An error means that the caller has disconnected and needs no response.
+            let _ = handle_connection(&node, &consumer, process, &state, connection).await;
         });
     }
 }
 
-async fn answer(
+async fn handle_connection(
     host: &Host,
     consumer: &str,
     process: Duration,
-    ledger: &SharedLedger,
+    state: &SharedState,
     mut connection: Connection,
 ) -> Result<(), CloseReason> {
     loop {
@@ -184,11 +185,11 @@ async fn answer(
         let Some(Call { correlation, sequence, key, caller }) = Call::decode(&frame.bytes) else { return Ok(()) };
         let index = host.name().as_str().rsplit('-').next().and_then(|index| index.parse().ok()).unwrap_or(0);
         let partition = Partition::new(consumer, index);
-        let offset = ledger.take_number(host) as i64;
+        let offset = state.take_number(host) as i64;
         let (producer, leader_epoch) = (caller, 0);
         let polled = EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, key };
         let polled = host.emit(frame.cause, polled);
-        ledger.work(host, process).await;
+        state.simulate_processing(host, process).await;
         let processed = host.emit(polled, EventKind::RecordProcessed { partition, offset, sequence, producer, key });
         connection.sender.send(processed, framed(&correlation.to_be_bytes())).await?;
     }
@@ -199,7 +200,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_is_read_as_it_was_written_and_anything_else_is_refused() {
+    fn call_round_trips_and_truncated_frames_are_rejected() {
         let call = Call { correlation: 7, sequence: 1 << 40, key: 9, caller: Name::new("order-service-0") };
         let frame = call.encode();
         assert_eq!(length(&frame), Ok(Some(frame.len())));

@@ -7,55 +7,58 @@ use host::Host;
 use scenario::Plan;
 use trace::{EventId, Name, Partition};
 
-use super::{SharedLedger, bootstrap, settings};
+use super::{SharedState, bootstrap, settings};
 
-/// The node that creates the topics.
+/// The name of the node that creates the topics.
 pub const SETUP: &str = "setup";
-/// How long one attempt may take.
-pub(super) const ATTEMPT: Duration = Duration::from_secs(5);
-/// How long an operator waits before it tries again.
-pub(super) const PAUSE: Duration = Duration::from_millis(250);
+/// The timeout of one admin request.
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+/// The delay before a failed admin request is retried.
+pub(super) const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 
-/// Creates the topics: the cluster may still have to come up.
-pub async fn create_topics(host: Host, plan: &Plan, ledger: SharedLedger) {
+/// Creates the topics, retrying while the cluster starts up.
+pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
-    let now = plan.topics.iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
-    let topics: Vec<NewTopic> = now.map(new_topic).collect();
-    let failed = |error| *ledger.setup_failed.borrow_mut() = Some(error);
+    let initial = plan.topics.iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
+    let topics: Vec<NewTopic> = initial.map(new_topic).collect();
+    let on_error = |error| *state.setup_error.borrow_mut() = Some(error);
     let mut ready = EventId::ROOT;
-    for part in in_attempts(topics) {
-        ready = create(&host, &admin, EventId::ROOT, &part, failed).await;
+    for chunk in split_into_requests(topics) {
+        ready = create(&host, &admin, EventId::ROOT, &chunk, on_error).await;
     }
-    ledger.setup_failed.borrow_mut().take();
-    ledger.topics_ready.set(Some(ready));
+    state.setup_error.borrow_mut().take();
+    state.topics_ready.set(Some(ready));
 }
 
-/// So many partitions are created within one attempt, also with ZooKeeper, where each topic takes its time.
-const AT_ONCE: i32 = 500;
+/// The number of partitions that one request can create within its timeout, even with ZooKeeper, where each topic is
+/// slow.
+const MAX_PARTITIONS_PER_REQUEST: i32 = 500;
 
-/// The topics, in parts that one attempt can create.
-fn in_attempts(topics: Vec<NewTopic>) -> Vec<Vec<NewTopic>> {
-    let (mut parts, mut partitions) = (vec![Vec::new()], 0);
+/// Splits the topics into chunks that one request can create.
+fn split_into_requests(topics: Vec<NewTopic>) -> Vec<Vec<NewTopic>> {
+    let (mut chunks, mut partitions) = (vec![Vec::new()], 0);
     for topic in topics {
         partitions += topic.partitions;
-        if partitions > AT_ONCE {
+        if partitions > MAX_PARTITIONS_PER_REQUEST {
             partitions = topic.partitions;
-            parts.push(Vec::new());
+            chunks.push(Vec::new());
         }
-        parts.last_mut().expect("there is one").push(topic);
+        chunks.last_mut().expect("the list starts with one chunk").push(topic);
     }
-    parts
+    chunks
 }
 
-/// Creates topics, until the controller says that they exist; tells of every failure. Returns the answer.
+/// Creates topics, retrying until the controller confirms them, and reports every failure. Returns the last response's
+/// event.
 pub(super) async fn create(
     host: &Host,
     admin: &Admin,
     cause: EventId,
     topics: &[NewTopic],
-    failed: impl Fn(String),
+    on_error: impl Fn(String),
 ) -> EventId {
-    // Kafka creates a topic only with equally many replicas for each partition: those that have more get them by a reassignment.
+    // Kafka creates a topic only with the same number of replicas for each partition. Extra replicas are added by a
+    // reassignment.
     let mut even = topics.to_vec();
     let mut larger = Vec::new();
     for topic in &mut even {
@@ -66,33 +69,33 @@ pub(super) async fn create(
             }
         }
     }
-    let mut answer = retry(host, &failed, || admin.create_topics(cause, &even, ATTEMPT)).await;
+    let mut response = retry(host, &on_error, || admin.create_topics(cause, &even, REQUEST_TIMEOUT)).await;
     for (partition, replicas) in &larger {
-        answer = retry(host, &failed, || admin.reassign(answer, *partition, replicas, ATTEMPT)).await;
+        response = retry(host, &on_error, || admin.reassign(response, *partition, replicas, REQUEST_TIMEOUT)).await;
     }
     for (partition, _) in &larger {
-        answer = retry(host, &failed, || admin.reassigned(answer, *partition, ATTEMPT)).await;
+        response = retry(host, &on_error, || admin.wait_for_reassignment(response, *partition, REQUEST_TIMEOUT)).await;
     }
-    answer
+    response
 }
 
 /// Repeats a request until it succeeds, and reports every failure. Returns the response's event.
-async fn retry<F>(host: &Host, failed: impl Fn(String), request: impl Fn() -> F) -> EventId
+async fn retry<F>(host: &Host, on_error: impl Fn(String), request: impl Fn() -> F) -> EventId
 where
     F: Future<Output = Result<EventId, ClientError>>,
 {
     loop {
         match request().await {
-            Ok(answer) => return answer,
+            Ok(response) => return response,
             Err(error) => {
-                failed(error.to_string());
-                host.sleep(PAUSE).await;
+                on_error(error.to_string());
+                host.sleep(RETRY_BACKOFF).await;
             }
         }
     }
 }
 
-/// A topic as the scenario describes it.
+/// Converts a scenario's topic to a CreateTopics entry.
 pub(super) fn new_topic(topic: &scenario::Topic) -> NewTopic {
     let assignment = topic
         .assignment

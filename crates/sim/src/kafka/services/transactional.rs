@@ -1,4 +1,4 @@
-//! How services work in transactions.
+//! Transaction handling for the built-in producers and processors.
 
 use std::time::Duration;
 
@@ -6,92 +6,92 @@ use client::{Producer, TransactionError};
 use host::{Entropy, Host};
 use scenario::Transactions;
 
-/// How long one step of a transaction may take before the service asks again.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+/// The timeout of one transactional call, after which the service retries it.
+pub const TRANSACTION_CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The process can only end: another has its `transactional.id`.
-pub struct Over;
+/// The process must exit, for example because another producer with its `transactional.id` has fenced it.
+pub struct FatalError;
 
-/// The transaction that a service has open, or none.
-pub struct Transacting {
+/// Groups a producer's records into transactions.
+pub struct TransactionBatcher {
     plan: Transactions,
-    /// Records in the open transaction.
+    /// The number of records in the open transaction.
     records: u32,
-    draws: Entropy,
+    entropy: Entropy,
 }
 
-impl Transacting {
-    /// Becomes the only producer with its `transactional.id`.
+impl TransactionBatcher {
+    /// Initializes the producer's transactions; see [`init_transactions`].
     ///
     /// # Errors
-    /// If that is refused.
-    pub async fn begin(host: &Host, kafka: &Producer, plan: Transactions) -> Result<Transacting, Over> {
-        begin(kafka).await?;
-        Ok(Transacting { plan, records: 0, draws: host.entropy("aborts") })
+    /// If the initialization is refused.
+    pub async fn init(host: &Host, kafka: &Producer, plan: Transactions) -> Result<TransactionBatcher, FatalError> {
+        init_transactions(kafka).await?;
+        Ok(TransactionBatcher { plan, records: 0, entropy: host.entropy("aborts") })
     }
 
-    /// Before a record is sent.
+    /// Begins a transaction unless one is open, and counts the record.
     ///
     /// # Errors
-    /// If no transaction can begin any more.
-    pub fn before(&mut self, kafka: &Producer) -> Result<(), Over> {
+    /// If the producer can no longer begin transactions.
+    pub fn before_send(&mut self, kafka: &Producer) -> Result<(), FatalError> {
         if self.records == 0 {
-            kafka.begin_transaction().map_err(|_| Over)?;
+            kafka.begin_transaction().map_err(|_| FatalError)?;
         }
         self.records += 1;
         Ok(())
     }
 
-    /// After a record was sent: ends the transaction if it is full.
+    /// Ends the transaction if it is full.
     ///
     /// # Errors
-    /// If it cannot be ended.
-    pub async fn after(&mut self, kafka: &Producer) -> Result<(), Over> {
+    /// If the transaction cannot be ended.
+    pub async fn after_send(&mut self, kafka: &Producer) -> Result<(), FatalError> {
         if self.records < self.plan.records { Ok(()) } else { self.end(kafka).await }
     }
 
-    /// Ends the open transaction, if there is one. One that cannot be committed is aborted, and the service goes on with the next.
+    /// Ends the open transaction, if any. If the commit fails, the transaction is aborted and the service continues.
     ///
     /// # Errors
-    /// If it cannot be ended.
-    pub async fn end(&mut self, kafka: &Producer) -> Result<(), Over> {
+    /// If the transaction cannot be ended.
+    pub async fn end(&mut self, kafka: &Producer) -> Result<(), FatalError> {
         if std::mem::take(&mut self.records) == 0 {
             return Ok(());
         }
-        let commit = self.draws.below(1_000_000) >= u64::from(self.plan.aborted.0);
-        end(kafka, commit).await.map(drop)
+        let commit = self.entropy.below(1_000_000) >= u64::from(self.plan.aborted.0);
+        end_transaction(kafka, commit).await.map(drop)
     }
 }
 
-/// Becomes the only producer with its `transactional.id`.
+/// Fences earlier producers with the same `transactional.id`. Retries on timeouts.
 ///
 /// # Errors
-/// If that is refused.
-pub async fn begin(kafka: &Producer) -> Result<(), Over> {
+/// If the initialization is refused.
+pub async fn init_transactions(kafka: &Producer) -> Result<(), FatalError> {
     loop {
-        match kafka.init_transactions(PATIENCE).await {
+        match kafka.init_transactions(TRANSACTION_CALL_TIMEOUT).await {
             Ok(()) => return Ok(()),
             Err(TransactionError::TimedOut) => {}
-            Err(_) => return Err(Over),
+            Err(_) => return Err(FatalError),
         }
     }
 }
 
-/// Commits the open transaction, or aborts it: also one that cannot be committed. Whether it is committed.
+/// Commits or aborts the open transaction, and aborts it if the commit fails. Returns whether it was committed.
 ///
 /// # Errors
-/// If it cannot be ended.
-pub async fn end(kafka: &Producer, mut commit: bool) -> Result<bool, Over> {
+/// If the transaction cannot be ended.
+pub async fn end_transaction(kafka: &Producer, mut commit: bool) -> Result<bool, FatalError> {
     loop {
         let ended = match commit {
-            true => kafka.commit_transaction(PATIENCE).await,
-            false => kafka.abort_transaction(PATIENCE).await,
+            true => kafka.commit_transaction(TRANSACTION_CALL_TIMEOUT).await,
+            false => kafka.abort_transaction(TRANSACTION_CALL_TIMEOUT).await,
         };
         match ended {
             Ok(()) => return Ok(commit),
             Err(TransactionError::TimedOut) => {}
             Err(TransactionError::Failed(_)) if commit => commit = false,
-            Err(_) => return Err(Over),
+            Err(_) => return Err(FatalError),
         }
     }
 }

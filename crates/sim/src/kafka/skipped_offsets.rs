@@ -1,22 +1,21 @@
-//! Offsets that hold nothing for a reader: the markers of transactions, and for who reads committed records what was aborted.
+//! Tracks transaction markers and aborted records, so that consumer lag can exclude them.
 
 use sorted::Map;
 use trace::{Event, EventKind, Partition, TransactionState};
 
-/// The offsets of each partition that hold nothing, from the first to the one after the last.
+/// Half-open offset ranges, as a map from start to end.
 type Ranges = Map<i64, i64>;
 
-/// See the module.
+/// Offsets that consumers never receive: transaction markers and, with `read_committed`, aborted records.
 #[derive(Default)]
-pub struct Hidden {
-    /// What transactional producers have written since their last marker, by producer id.
+pub struct SkippedOffsets {
+    /// The offset ranges that each transactional producer has written since its last marker, by producer id.
     open: Map<i64, Vec<(Partition, i64, i64)>>,
     markers: Map<Partition, Ranges>,
     aborted: Map<Partition, Ranges>,
 }
 
-impl Hidden {
-    /// Takes one event in.
+impl SkippedOffsets {
     pub fn observe(&mut self, event: &Event) {
         match &event.kind {
             EventKind::TransactionStored { producer_id, state: TransactionState::Ongoing, .. } => {
@@ -40,13 +39,12 @@ impl Hidden {
         }
     }
 
-    /// Whether no offset holds nothing.
     pub fn is_empty(&self) -> bool {
         self.markers.is_empty() && self.aborted.is_empty()
     }
 
-    /// How many offsets of `from..to` hold nothing for a reader.
-    pub fn within(&self, partition: &Partition, (from, to): (i64, i64), reads_committed: bool) -> i64 {
+    /// Counts the offsets in `from..to` that a consumer skips.
+    pub fn count_in(&self, partition: &Partition, (from, to): (i64, i64), reads_committed: bool) -> i64 {
         let aborted = self.aborted.get(partition).filter(|_| reads_committed);
         let ranges = self.markers.get(partition).into_iter().chain(aborted);
         let inside = |ranges: &Ranges| {
@@ -63,8 +61,8 @@ mod tests {
 
     use super::*;
 
-    fn told(hidden: &mut Hidden, kind: EventKind) {
-        hidden.observe(&Event { id: EventId(1), at: 0, node: Name::new("broker-1"), cause: EventId::ROOT, kind });
+    fn observe_kind(skipped: &mut SkippedOffsets, kind: EventKind) {
+        skipped.observe(&Event { id: EventId(1), at: 0, node: Name::new("broker-1"), cause: EventId::ROOT, kind });
     }
 
     fn appended(base_offset: i64, sequence: i32) -> EventKind {
@@ -84,24 +82,27 @@ mod tests {
         }
     }
 
-    fn ends(hidden: &mut Hidden, offset: i64, committed: bool) {
+    fn end_transaction(skipped: &mut SkippedOffsets, offset: i64, committed: bool) {
         let (partition, producer_id, producer_epoch) = (Partition::new("orders", 0), 7, 0);
-        told(hidden, EventKind::TransactionMarked { partition, offset, producer_id, producer_epoch, committed });
+        observe_kind(
+            skipped,
+            EventKind::TransactionMarked { partition, offset, producer_id, producer_epoch, committed },
+        );
     }
 
     #[test]
-    fn markers_hold_nothing_and_aborted_records_only_for_who_reads_all() {
-        let mut hidden = Hidden::default();
+    fn markers_are_always_skipped_and_aborted_records_only_with_read_committed() {
+        let mut skipped = SkippedOffsets::default();
         let (id, state) = (Name::new("shop"), TransactionState::Ongoing);
         let begins =
             EventKind::TransactionStored { id, producer_id: 7, producer_epoch: 0, state, partitions: [].into() };
-        told(&mut hidden, begins);
-        told(&mut hidden, appended(0, 0));
-        ends(&mut hidden, 5, true);
-        told(&mut hidden, appended(6, 5));
-        ends(&mut hidden, 11, false);
+        observe_kind(&mut skipped, begins);
+        observe_kind(&mut skipped, appended(0, 0));
+        end_transaction(&mut skipped, 5, true);
+        observe_kind(&mut skipped, appended(6, 5));
+        end_transaction(&mut skipped, 11, false);
         let within =
-            |from, to, reads_committed| hidden.within(&Partition::new("orders", 0), (from, to), reads_committed);
+            |from, to, reads_committed| skipped.count_in(&Partition::new("orders", 0), (from, to), reads_committed);
         assert_eq!((within(0, 12, false), within(0, 12, true)), (2, 7));
         assert_eq!((within(8, 12, true), within(0, 5, true), within(12, 20, true)), (4, 0, 0));
     }

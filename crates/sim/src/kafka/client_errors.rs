@@ -1,4 +1,4 @@
-//! Errors at which clients gave up, each with the Kafka setting that explains it.
+//! Tracks the errors at which clients gave up, and explains each by the Kafka setting behind it.
 
 use scenario::{Config, Plan};
 use sorted::Map;
@@ -12,7 +12,7 @@ pub struct ClientError {
     /// The partition that a consumer stopped fetching, and its position there or -1.
     position: Option<(Partition, i64)>,
     error: Name,
-    /// See [`progress`]; at the time of the error.
+    /// The value of [`progress`] at the time of the error.
     progress: u64,
 }
 
@@ -20,18 +20,19 @@ pub struct ClientError {
 #[derive(Default)]
 pub struct ClientErrors(Map<(Name, Option<Partition>), ClientError>);
 
-/// Records that a client got acknowledged or polled; for a partition, those that any client polled there, since members take over from each other.
+/// Counts a client's acknowledged and polled records. For a partition, counts the records that the whole group polled
+/// from it, since members take over from each other.
 fn progress(state: &ClusterState, node: Name, partition: Option<Partition>) -> u64 {
     let Some(client) = state.clients.get(&node) else { return 0 };
     let Some(partition) = partition else { return client.acked + client.polled };
     let group = client.membership.group;
-    let fellows =
+    let members =
         state.clients.iter().filter(|(name, it)| **name == node || (group.is_some() && it.membership.group == group));
-    fellows.filter_map(|(_, it)| it.partitions.get(&partition)).map(|own| own.polled).sum()
+    members.filter_map(|(_, it)| it.partitions.get(&partition)).map(|counters| counters.polled).sum()
 }
 
 impl ClientErrors {
-    /// Folds an event in; `before` is the state without it.
+    /// Applies an event. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
         let (position, error) = match event.kind {
             EventKind::ClientFailed { error } => (None, error),
@@ -64,27 +65,29 @@ impl ClientError {
         let producer = plan.producers.iter().find(|it| is_own(&it.name)).map(|it| &it.config);
         let output = plan.consumers.iter().find(|it| is_own(&it.name)).and_then(|it| it.output.as_ref());
         let producer = producer.or(output.map(|it| &it.config));
-        format!("{} {subject}: {}", self.node, explained(self.error.as_str(), plan, producer, None))
+        format!("{} {subject}: {}", self.node, explain_error(self.error.as_str(), plan, producer, None))
     }
 }
 
-/// The most frequent error of a topic's writes, with its setting. An error from the brokers comes first: it explains the producer's timeouts.
+/// Describes the most frequent error of a topic's writes, with its setting. Prefers a broker error, which explains the
+/// producer's timeouts.
 pub(crate) fn write_error(plan: &Plan, row: &oracle::TopicRow) -> Option<String> {
-    let most = |errors: &Map<Name, u64>| errors.iter().max_by_key(|(_, count)| **count).map(|(error, _)| *error);
+    let most_frequent =
+        |errors: &Map<Name, u64>| errors.iter().max_by_key(|(_, count)| **count).map(|(error, _)| *error);
     let topic = row.topic.as_str();
     let producer = plan.producers.iter().find(|it| it.topic == topic).map(|it| &it.config);
     let mut outputs = plan.consumers.iter().filter_map(|it| it.output.as_ref());
     let producer = producer.or_else(|| outputs.find(|it| it.to == topic).map(|it| &it.config));
     let config = plan.topics.iter().find(|it| it.name == topic).map(|it| it.effective_config(&plan.cluster));
-    let describe = |error: Name| explained(error.as_str(), plan, producer, config.as_ref());
-    match (most(&row.refusals), most(&row.failures)) {
+    let describe = |error: Name| explain_error(error.as_str(), plan, producer, config.as_ref());
+    match (most_frequent(&row.refusals), most_frequent(&row.failures)) {
         (Some(refusal), _) => Some(format!("brokers refused writes to {topic}: {}", describe(refusal))),
         (None, Some(failure)) => Some(format!("writes to {topic} failed: {}", describe(failure))),
         (None, None) => None,
     }
 }
 
-/// Why the topics could not be created, with the setting behind the controller's error.
+/// Adds the responsible setting, if known, to an error of topic creation.
 pub(crate) fn setup_error(plan: &Plan, error: &str) -> String {
     let brokers = 1..=plan.cluster.brokers;
     let without_rack = brokers.clone().filter(|id| plan.cluster.rack(*id).is_none()).count();
@@ -96,8 +99,9 @@ pub(crate) fn setup_error(plan: &Plan, error: &str) -> String {
     error.to_owned()
 }
 
-/// The error's name, followed by the settings that decide it. `producer` and `topic` are the settings of those involved, where known.
-fn explained(error: &str, plan: &Plan, producer: Option<&Config>, topic: Option<&Config>) -> String {
+/// Appends the responsible settings to an error's name. `producer` and `topic` are the configurations involved, if
+/// known.
+fn explain_error(error: &str, plan: &Plan, producer: Option<&Config>, topic: Option<&Config>) -> String {
     let broker = plan.cluster.broker_config(1);
     let time = |config: Option<&Config>, name: &str| {
         config.map_or(name.to_owned(), |it| format!("{name}={}", it.duration(name)))
@@ -155,12 +159,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_error_of_a_write_or_a_client_names_only_settings_that_exist() {
+    fn error_explanations_name_only_existing_settings() {
         let text = "schema = 1\nname = 'a'\nintent = 'a'\n[cluster]\nbrokers = 1\ncontrollers = 1\n[[topic]]\nname = 't'\n\
                     [[producer]]\nname = 'p'\ntopic = 't'\nrate = '1/s'\nvalue = '1B'";
-        let plan = scenario::Scenario::parse("a.toml", text).expect("a scenario").resolve(1, None).expect("a plan");
+        let plan = scenario::Scenario::parse("a.toml", text)
+            .expect("the scenario parses")
+            .resolve(1, None)
+            .expect("the scenario resolves");
         let topic = plan.topics[0].effective_config(&plan.cluster);
-        let explain = |error| explained(error, &plan, Some(&plan.producers[0].config), Some(&topic));
+        let explain = |error| explain_error(error, &plan, Some(&plan.producers[0].config), Some(&topic));
         // A setting that does not exist panics.
         assert!(scenario::WRITE_ERRORS.iter().all(|error| explain(error.name).starts_with(error.name)));
         for (error, setting) in [

@@ -1,0 +1,51 @@
+//! Keeps the history that conditions need and `ClusterState` does not hold.
+
+use sorted::Map;
+use state::ClusterState;
+use trace::{Event, EventKind, Name, Partition};
+
+use crate::kafka::client_errors::ClientErrors;
+use crate::kafka::marks::Marks;
+use crate::kafka::skipped_offsets::SkippedOffsets;
+
+/// Marks, skipped offsets and errors, accumulated since the start of the run.
+#[derive(Default)]
+pub struct ConditionHistory {
+    pub marks: Marks,
+    pub skipped_offsets: SkippedOffsets,
+    pub client_errors: ClientErrors,
+    /// Records that a client gave up on, by client, partition and error.
+    failed: Map<(Name, Partition, Name), u64>,
+    /// Writes that brokers rejected, by partition and error.
+    refused: Map<(Partition, Name), u64>,
+}
+
+impl ConditionHistory {
+    /// Applies an event. `before` is the cluster state before that event.
+    pub fn observe(&mut self, event: &Event, before: &ClusterState) {
+        self.marks.observe(event, before);
+        self.skipped_offsets.observe(event);
+        self.client_errors.observe(event, before);
+        match &event.kind {
+            EventKind::RecordFailed { partition, error, .. } | EventKind::RecordUnknown { partition, error, .. } => {
+                *self.failed.entry((event.node, *partition, *error)).or_default() += 1;
+            }
+            EventKind::ProduceRefused { partition, error } => {
+                *self.refused.entry((*partition, *error)).or_default() += 1;
+            }
+            _ => {}
+        }
+    }
+
+    /// Counts the records that clients gave up on, for the clients, partitions and errors that satisfy `is_match`.
+    pub fn failed(&self, is_match: impl Fn(&Name, &Partition, &Name) -> bool) -> u64 {
+        let counts = self.failed.iter().filter(|((client, partition, error), _)| is_match(client, partition, error));
+        counts.map(|(_, count)| count).sum()
+    }
+
+    /// Counts the writes that brokers refused, for the partitions and errors that satisfy `is_match`.
+    pub fn refused(&self, is_match: impl Fn(&Partition, &Name) -> bool) -> u64 {
+        let counts = self.refused.iter().filter(|((partition, error), _)| is_match(partition, error));
+        counts.map(|(_, count)| count).sum()
+    }
+}

@@ -1,0 +1,119 @@
+//! User services: the caller's code that replaces a scenario's producers or consumers, and the checks on its facts.
+
+use std::fmt;
+use std::sync::Arc;
+
+use host::{Host, LocalBoxFuture};
+use oracle::{Context, Finding};
+use scenario::Plan;
+use sorted::Map;
+use trace::{Event, EventId, EventKind, Name};
+
+/// The entry point of a user service, called each time one of its nodes starts.
+pub type ServiceFn = Arc<dyn Fn(Host) -> LocalBoxFuture<()> + Send + Sync>;
+
+/// An action that a user service reported with `did`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Fact {
+    /// The action's name, chosen by the service.
+    pub what: Name,
+    /// The id of the action's subject, such as an order.
+    pub id: String,
+    /// The node that reported the fact.
+    pub node: Name,
+    /// The time since the start of the run, in nanoseconds.
+    pub at: u64,
+    /// The `Did` event that records the fact.
+    pub event: EventId,
+}
+
+/// A violation found by a [`Check`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Broken {
+    /// The violation in one sentence.
+    pub summary: String,
+    /// The events of the facts that show the violation, latest first. Empty if the violation is a missing fact.
+    pub evidence: Vec<EventId>,
+}
+
+/// Examines all facts at the end of a run and returns the violations.
+pub type CheckFn = Arc<dyn Fn(&[Fact]) -> Vec<Broken> + Send + Sync>;
+
+/// A user-defined property of the facts that services report.
+#[derive(Clone)]
+pub struct Check {
+    /// The property in a few words. Part of a violation's signature.
+    pub name: String,
+    /// Finds the violations of the property.
+    pub judge: CheckFn,
+}
+
+/// The user services of a run and the checks on their facts.
+#[derive(Clone, Default)]
+pub struct UserServices {
+    /// Entry points, keyed by the name of the producer or consumer that each replaces.
+    pub services: Map<String, ServiceFn>,
+    /// The checks to run at the end.
+    pub checks: Vec<Check>,
+}
+
+impl fmt::Debug for UserServices {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let checks = self.checks.iter().map(|check| &check.name);
+        f.debug_struct("Guests")
+            .field("services", &self.services.keys().collect::<Vec<_>>())
+            .field("checks", &checks.collect::<Vec<_>>())
+            .finish()
+    }
+}
+
+impl UserServices {
+    /// The user code that replaces this producer or consumer, if any.
+    pub(crate) fn entry_point(&self, service: &str) -> Option<ServiceFn> {
+        self.services.get(service).cloned()
+    }
+
+    /// Weakens the oracles' assumptions: user code need not follow the scenario's settings or rate.
+    pub(crate) fn relax_context(&self, context: &mut Context, plan: &Plan) {
+        if !self.services.is_empty() {
+            context.services_delete_topics = true;
+            // User records may have any size and any timestamp.
+            context.topics.values_mut().for_each(|topic| topic.retention_ns = 0);
+        }
+        for name in self.services.keys() {
+            for node in plan.group(name).unwrap_or_default() {
+                if let Some(facts) = context.clients.get_mut(&Name::new(&node)) {
+                    (facts.acks, facts.idempotent, facts.max_in_flight) = (-1, false, u32::MAX);
+                    (facts.ordered_keys, facts.interval_ns) = (false, 0);
+                }
+            }
+        }
+    }
+
+    /// Runs the checks. A violation without evidence is attributed to `last`, the final event and its time.
+    pub(crate) fn run_checks(&self, facts: &[Fact], last: (EventId, u64)) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for check in &self.checks {
+            for Broken { summary, evidence } in (check.judge)(facts) {
+                let latest = evidence.first().and_then(|event| facts.iter().find(|fact| fact.event == *event));
+                let (event, at) = latest.map_or(last, |fact| (fact.event, fact.at));
+                findings.push(Finding {
+                    oracle: "service",
+                    signature: format!("service/{}", check.name),
+                    summary: format!("{}: {summary}", check.name),
+                    event,
+                    at,
+                    evidence,
+                    partition: None,
+                });
+            }
+        }
+        findings
+    }
+}
+
+/// Converts a `Did` event to a fact.
+pub(crate) fn fact_of(event: &Event) -> Option<Fact> {
+    let EventKind::Did { what, id } = &event.kind else { return None };
+    Some(Fact { what: *what, id: id.to_string(), node: event.node, at: event.at, event: event.id })
+}
