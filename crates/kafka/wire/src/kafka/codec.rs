@@ -7,7 +7,7 @@ use thiserror::Error;
 
 use super::apis::{Api, Request, Response};
 use super::error::ErrorCode;
-use super::{fast_path, versions};
+use super::versions;
 use crate::buffer;
 use crate::codec::{Malformed, Reader, Writer};
 use crate::frame::{PREFIX, read_i16, read_i32};
@@ -126,9 +126,7 @@ pub fn encode_request(header: &RequestHeader, request: &Request) -> Result<Bytes
     if api.request_is_flexible(version) {
         writer.tagged_fields();
     }
-    if !fast_path::write_request(request, version, &mut writer) {
-        request.write(&mut writer, version)?;
-    }
+    request.write(&mut writer, version)?;
     Ok(finish(writer))
 }
 
@@ -150,9 +148,7 @@ pub fn encode_response(
     if api.response_has_tags(api_version) {
         writer.tagged_fields();
     }
-    if !fast_path::write_response(response, api_version, &mut writer) {
-        response.write(&mut writer, api_version)?;
-    }
+    response.write(&mut writer, api_version)?;
     Ok(finish(writer))
 }
 
@@ -186,9 +182,6 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHeader, Request), RequestE
         reader.tagged_fields().map_err(unparseable("header"))?;
     }
     let body = reader.into_rest();
-    if let Some(request) = fast_path::read_request(api, &body, header.api_version) {
-        return Ok((header, request));
-    }
     let request = Request::read(api, body, header.api_version).map_err(unparseable(super::api_name(header.api_key)))?;
     Ok((header, request))
 }
@@ -208,9 +201,6 @@ pub fn decode_response(api_key: i16, api_version: i16, frame: Bytes) -> Result<(
         reader.tagged_fields().map_err(unparseable)?;
     }
     let body = reader.into_rest();
-    if let Some(response) = fast_path::read_response(api, &body, api_version) {
-        return Ok((correlation_id, response));
-    }
     let version = body_version(api, api_version, &body);
     Ok((correlation_id, Response::read(api, body, version).map_err(unparseable)?))
 }

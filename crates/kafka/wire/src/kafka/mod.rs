@@ -8,7 +8,6 @@ mod body;
 mod codec;
 pub mod consumer_protocol;
 mod error;
-mod fast_path;
 mod frame;
 mod guard;
 mod names;
