@@ -127,7 +127,7 @@ fn judging_by_batch_and_by_record_give_the_same_tables() {
 fn madsims_executor_gives_the_same_fingerprint() {
     // A user-supplied check makes the run use madsim's executor.
     let check = sim::Check { name: "nothing".into(), judge: std::sync::Arc::new(|_| Vec::new()) };
-    let guests = sim::Guests { checks: vec![check], ..sim::Guests::default() };
+    let guests = sim::UserServices { checks: vec![check], ..sim::UserServices::default() };
     for name in ["chaos/failovers", "chaos/groups"] {
         let plan = plan(name, 2, None, &Options::default());
         let on_madsim = sim::run_plan_with(&plan, &RunOptions::default(), &guests).expect("the plan runs");

@@ -80,7 +80,8 @@ fn one_scenario_passes_both_simulated_and_on_real_sockets() {
     let simulated = run(&plan);
     assert_passes_without_loss(&simulated);
     let folder = Folder::new("real-sockets");
-    let real = sim::run_plan_really(&plan, &RunOptions::default(), &folder.0).unwrap_or_else(|error| panic!("{error}"));
+    let real =
+        sim::run_plan_on_sockets(&plan, &RunOptions::default(), &folder.0).unwrap_or_else(|error| panic!("{error}"));
     assert_passes_without_loss(&real);
     assert!(real.record.fingerprint.is_empty() && !simulated.record.fingerprint.is_empty());
     assert!(real.record.simulated_seconds >= 19.0, "real time is not skipped");

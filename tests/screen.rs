@@ -117,7 +117,7 @@ fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
         TopicDeleted,
         Lost,
     ];
-    terms.extend(fates.map(sim::Fate::words));
+    terms.extend(fates.map(sim::Fate::label));
     terms.push("LeadershipDecided");
     let folder = Folder::new("explain-words");
     terms.retain(|word| !odradek(&folder.0, &["explain", word]).status.success());

@@ -7,7 +7,7 @@ use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use serve::{Layout, Wishes};
+use serve::{Layout, LayoutOptions};
 
 use crate::load::{DEADLINE, Load, check_records, create_topic, is_in_sync, read_topic, until};
 use crate::support::{Folder, odradek};
@@ -196,7 +196,7 @@ fn free_layout(folder: &Folder) -> Ports {
     // Start from the process ID, so that concurrent test processes try different ports.
     let first = 20_000 + (std::process::id() % 1_000) * 10;
     for port in (first..first + 8_000).step_by(10) {
-        let layout_options = Wishes {
+        let layout_options = LayoutOptions {
             brokers: 3,
             zookeepers: 1,
             port: port as u16,

@@ -8,7 +8,7 @@ use scenario::{Kind, Scope, Value};
 fn nodes_accept_the_largest_value_of_every_setting() {
     let numeric = scenario::settings()
         .filter(|it| it.implemented() && matches!(it.kind, Kind::Count | Kind::Bytes | Kind::Milliseconds));
-    for (setting, number) in numeric.map(|setting| (setting, setting.most())) {
+    for (setting, number) in numeric.map(|setting| (setting, setting.max())) {
         let given = BTreeMap::from([(setting.name.to_owned(), Value::Integer(number).to_string())]);
         // The scenario parser checks for conflicting client settings itself.
         let unless_conflict = |error: client::ConfigError| {

@@ -10,7 +10,7 @@ use host::real::{ExternalFaults, RealWorld};
 use host::sim::Keep;
 use host::{Address, Host, LocalBoxFuture};
 use scenario::Plan;
-use sim::{Machine, Outcome, RunError, RunOptions, Skipped};
+use sim::{ExternalNodeFn, Outcome, RunError, RunOptions, Skipped};
 use trace::{EventId, Name};
 
 use crate::error::ConfirmError;
@@ -148,7 +148,7 @@ impl ExternalFaults for FaultTargets {
 /// Builds the task that replaces a simulated broker, controller or ZooKeeper server, and keeps its process running
 /// while the node is up. A broker that exits by itself, as Kafka does when it finds the registration of its previous
 /// session, is restarted after the cluster's `restart` delay.
-fn machine_runner(world: RealWorld, targets: Rc<FaultTargets>) -> Machine {
+fn machine_runner(world: RealWorld, targets: Rc<FaultTargets>) -> ExternalNodeFn {
     Rc::new(move |host, stop| {
         let finishes_shutdown = targets.real.clean_exits.contains(&(host.name(), host.incarnation()));
         let guard = ProcessGuard { targets: targets.clone(), name: host.name(), finishes_shutdown };
@@ -168,7 +168,7 @@ async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWor
     }
     network.reconnect(name);
     if let Some(socket) = machines.socket(name.as_str()) {
-        world.listen_outside(Address::new(name, socket.port()), socket);
+        world.listen_external(Address::new(name, socket.port()), socket);
     }
     loop {
         // Does nothing on the node's first start, because `Cluster::start` has already started the process.

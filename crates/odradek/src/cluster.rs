@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use scenario::{Destination, Diagnostic, Options, Plan, Properties, Scenario};
-use sim::{Body, Broken, Check, Guests, Outcome, RunOptions};
+use sim::{Broken, Check, Outcome, RunOptions, ServiceFn, UserServices};
 use trace::Mode;
 
 use crate::checks::Facts;
@@ -51,7 +51,7 @@ pub struct Cluster {
     text: String,
     options: Options,
     properties: Vec<PropertiesFile>,
-    user_services: Guests,
+    user_services: UserServices,
     seeds: Range<u64>,
     out: PathBuf,
     hang_timeout: Duration,
@@ -73,7 +73,7 @@ impl Cluster {
     }
 
     fn new(file: PathBuf, text: String) -> Cluster {
-        let (options, user_services) = (Options::default(), Guests::default());
+        let (options, user_services) = (Options::default(), UserServices::default());
         let hang_timeout = Duration::from_secs(60);
         Cluster {
             file,
@@ -125,7 +125,7 @@ impl Cluster {
     where
         F: Future<Output = ()> + 'static,
     {
-        let body: Body = Arc::new(move |_| Box::pin(rdkafka::blocking(body())));
+        let body: ServiceFn = Arc::new(move |_| Box::pin(rdkafka::blocking(body())));
         self.user_services.services.insert(name.to_owned(), body);
         self
     }
@@ -138,7 +138,7 @@ impl Cluster {
         name: &str,
         check: impl Fn(Facts<'_>) -> Result<(), Broken> + Send + Sync + 'static,
     ) -> Cluster {
-        let judge: sim::Judgement = Arc::new(move |facts| check(Facts(facts)).err().into_iter().collect());
+        let judge: sim::CheckFn = Arc::new(move |facts| check(Facts(facts)).err().into_iter().collect());
         self.user_services.checks.push(Check { name: name.to_owned(), judge });
         self
     }
@@ -242,7 +242,7 @@ impl Cluster {
         let pairs = first.events.iter().zip(&second.events);
         let divergence = pairs.clone().find(|(one, other)| one != other);
         let difference = divergence.map_or("one run ends before the other".to_owned(), |(one, other)| {
-            format!("first   {}\nsecond  {}", state::line(one), state::line(other))
+            format!("first   {}\nsecond  {}", state::format_event(one), state::format_event(other))
         });
         panic!(
             "seed {seed} is not deterministic: two runs differ. A service may use the real clock, a thread, or \

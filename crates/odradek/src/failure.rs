@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use scenario::Plan;
-use shrink::{Runner, Search, Size, Trial};
+use shrink::{Runner, Search, ShrinkTarget, Size};
 use sim::Outcome;
 use trace::{EventKind, Mode, Name};
 
@@ -52,7 +52,7 @@ pub fn render_failure(cluster: &Cluster, failed_run: FailedRun, out: &Path) -> S
 
 fn shrink_plan(cluster: &Cluster, failed_run: &FailedRun) -> Plan {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let trial = Trial { wanted: failed_run.signature.clone(), schedules: 1 };
+    let trial = ShrinkTarget { wanted: failed_run.signature.clone(), schedules: 1 };
     match Search::new(trial, vec![cluster.clone(); cores], MAX_SHRINK_ATTEMPTS) {
         Ok(mut search) => search.shrink(failed_run.plan.clone()),
         Err(_) => failed_run.plan.clone(),
@@ -80,5 +80,5 @@ fn explain_violation(outcome: &Outcome) -> Option<String> {
     let signature = outcome.record.signature()?;
     let matches_signature = |event: &&trace::Event| matches!(&event.kind, EventKind::Violation { signature: found, .. } if found.as_str() == signature);
     let violation = outcome.events.iter().find(matches_signature)?;
-    Some(format!("Why:\n{}", state::explained(&outcome.events, violation.id)?))
+    Some(format!("Why:\n{}", state::explain_event(&outcome.events, violation.id)?))
 }

@@ -41,7 +41,7 @@ use std::fmt::Display;
 /// the test's checks can read it. Does nothing outside a simulation.
 pub fn did(what: &str, id: impl Display) {
     #[cfg(madsim)]
-    if let (Some(host), Some(cause)) = (host::current(), host::acting_on()) {
+    if let (Some(host), Some(cause)) = (host::current(), host::current_cause()) {
         let kind = trace::EventKind::Did { what: trace::Name::new(what), id: id.to_string().into() };
         host.emit(cause, kind);
     }

@@ -1,6 +1,6 @@
 //! Evaluates a scenario's `never` and `eventually` conditions and the triggers of its notes.
 
-use oracle::{Excuse, Finding};
+use oracle::{Finding, LivenessExemption};
 use scenario::{Comparison, Condition, Duration, Eventually, Plan, Target, Trigger};
 use trace::{Event, EventId, EventKind, Phase};
 
@@ -16,7 +16,7 @@ fn condition_finding(oracle: &'static str, condition: &Condition, summary: Strin
 
 /// Whether `excuse` explains why `missed` did not become true. A partition that cannot recover excuses every condition.
 /// A partition that one group cannot read excuses only that group's lag.
-pub fn is_excused_by(excuse: &Excuse, missed: &Condition, plan: &Plan) -> bool {
+pub fn is_excused_by(excuse: &LivenessExemption, missed: &Condition, plan: &Plan) -> bool {
     let Some(group) = excuse.group else { return true };
     let is_group_lag = |part: &&Comparison| {
         let Target::Name(reader) = &part.target else { return false };
@@ -238,7 +238,7 @@ mod tests {
             .expect("the scenario parses")
             .resolve(1, None)
             .expect("the scenario resolves");
-        let excuse = |group: Option<&str>| oracle::Excuse {
+        let excuse = |group: Option<&str>| oracle::LivenessExemption {
             partition: Partition::new("email", 0),
             group: group.map(Name::new),
             proof: String::new(),

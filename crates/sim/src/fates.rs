@@ -31,9 +31,9 @@ pub(crate) fn digest(rows: &[FateRow]) -> Vec<String> {
         for fate in row.counts.keys().filter(|fate| is_notable(**fate)) {
             let mut causes = row.causes.iter().filter(|cause| cause.fate == *fate).peekable();
             if causes.peek().is_none() {
-                lines.push(format!("{:<8} some {} ({})", row.topic.as_str(), fate.words(), row.reader));
+                lines.push(format!("{:<8} some {} ({})", row.topic.as_str(), fate.label(), row.reader));
             }
-            lines.extend(causes.map(|cause| format!("{:<8} some {}: {}", row.topic.as_str(), fate.words(), cause.why)));
+            lines.extend(causes.map(|cause| format!("{:<8} some {}: {}", row.topic.as_str(), fate.label(), cause.why)));
         }
     }
     lines
@@ -48,7 +48,7 @@ pub(crate) fn table(record: &RunRecord) -> String {
     for row in &record.fates {
         let group = if record.groups.contains_key(&row.reader) { "group " } else { "" };
         let reader_label = format!("{group}{}", row.reader);
-        let counts: Vec<String> = row.fates.iter().map(|(fate, count)| format!("{count} {}", fate.words())).collect();
+        let counts: Vec<String> = row.fates.iter().map(|(fate, count)| format!("{count} {}", fate.label())).collect();
         let name = format!("{} for {reader_label}", row.topic);
         writeln!(text, "   {name:<34} {:>7}: {}", row.acked, counts.join(", "))
             .expect("writing to a String cannot fail");
@@ -67,5 +67,5 @@ pub(crate) fn caveats(rows: &[FateRow]) -> Vec<String> {
     for (fate, count) in rows.iter().flat_map(|row| &row.counts).filter(|(fate, _)| is_listed(fate)) {
         *sums.entry(*fate).or_default() += count;
     }
-    sums.iter().map(|(fate, count)| format!("{count} {}", fate.words())).collect()
+    sums.iter().map(|(fate, count)| format!("{count} {}", fate.label())).collect()
 }

@@ -80,7 +80,7 @@ pub struct JudgeResults {
     /// The fates of acknowledged records, by topic and reader.
     pub fates: Vec<oracle::FateRow>,
     /// Exemptions from the liveness check, with their proofs.
-    pub excuses: Vec<oracle::Excuse>,
+    pub excuses: Vec<oracle::LivenessExemption>,
     /// Record counts and latencies.
     pub tally: Tally,
     /// The digest without its closing lines, which need the verdict.
@@ -328,7 +328,7 @@ impl Judge {
         oracles.finish(end, findings);
         let view = View { plan: &self.0.plan, state, history, now: state.at };
         reason::explain(findings, first_new, &view);
-        let is_excused = |missed: &Condition| oracles.excuses().any(|it| is_excused_by(it, missed, &self.0.plan));
+        let is_excused = |missed: &Condition| oracles.exemptions().any(|it| is_excused_by(it, missed, &self.0.plan));
         findings.extend(expectations.finish(state.last, state.at, is_excused));
         drop(folds);
         self.emit_violations();
@@ -344,7 +344,7 @@ impl Judge {
             state: std::mem::take(&mut folds.state),
             reports: folds.oracles.report(),
             fates: folds.oracles.fates().to_vec(),
-            excuses: folds.oracles.excuses().cloned().collect(),
+            excuses: folds.oracles.exemptions().cloned().collect(),
             tally: folds.oracles.take_tally(),
             digest: std::mem::replace(&mut folds.digest, DigestBuilder::new(String::new(), Vec::new())),
             findings: std::mem::take(&mut folds.findings),

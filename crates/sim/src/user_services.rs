@@ -60,7 +60,7 @@ pub struct UserServices {
 impl fmt::Debug for UserServices {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let checks = self.checks.iter().map(|check| &check.name);
-        f.debug_struct("Guests")
+        f.debug_struct("UserServices")
             .field("services", &self.services.keys().collect::<Vec<_>>())
             .field("checks", &checks.collect::<Vec<_>>())
             .finish()

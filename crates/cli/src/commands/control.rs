@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
-use serve::control::api::{self, Begun, Healed, Kind, Refusal, State, Verdict, Wanted};
+use serve::control::api::{self, ActiveFault, ErrorResponse, FaultRequest, HealResponse, Kind, State, Verdict};
 
 use crate::Status;
 use crate::arguments::{Control, Fault, FaultKind};
@@ -21,7 +21,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 enum Request<'a> {
     Get,
     Delete,
-    Post(&'a Wanted),
+    Post(&'a FaultRequest),
 }
 
 /// Sends a request to the control API and parses the JSON response.
@@ -55,7 +55,7 @@ fn send_request<T: DeserializeOwned>(control: &Control, path: &str, request: &Re
     let is_success = response.status().is_success();
     let text = response.body_mut().read_to_string().map_err(unreachable)?;
     if !is_success {
-        let refusal = serde_json::from_str(&text).map_or(text, |refusal: Refusal| refusal.error);
+        let refusal = serde_json::from_str(&text).map_or(text, |refusal: ErrorResponse| refusal.error);
         return Err(CliError::input(format!("error: {refusal}")));
     }
     let unknown = |error| CliError::input(format!("error: {address} answers, but not as odradek does: {error}"));
@@ -74,14 +74,14 @@ pub fn fault(arguments: &Fault) -> Result<Status, CliError> {
         FaultKind::Heal => return heal(&arguments.control),
     };
     let node = arguments.node.clone().unwrap_or_default();
-    let body = Wanted {
+    let body = FaultRequest {
         kind,
         node,
         to: arguments.to.clone(),
         latency: arguments.latency.clone(),
         lasts: arguments.lasts.clone(),
     };
-    let begun: Begun = send_request(&arguments.control, api::FAULTS, &Request::Post(&body))?;
+    let begun: ActiveFault = send_request(&arguments.control, api::FAULTS, &Request::Post(&body))?;
     let until =
         arguments.lasts.as_ref().map_or("until `odradek fault heal`".to_owned(), |lasts| format!("for {lasts}"));
     print(arguments.control.json, &begun, || format!("{} hits {} {until}\n", begun.fault, begun.nodes.join(", ")))?;
@@ -89,7 +89,7 @@ pub fn fault(arguments: &Fault) -> Result<Status, CliError> {
 }
 
 fn heal(control: &Control) -> Result<Status, CliError> {
-    let healed: Healed = send_request(control, api::FAULTS, &Request::Delete)?;
+    let healed: HealResponse = send_request(control, api::FAULTS, &Request::Delete)?;
     print(control.json, &healed, || match healed.ended.as_slice() {
         [] => "there was no fault\n".to_owned(),
         ended => format!("ended {}\n", ended.join(", ")),

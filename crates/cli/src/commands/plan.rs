@@ -75,7 +75,7 @@ pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
 
 /// Describes a fault's target by its selectors.
 fn target(kind: &FaultKind) -> String {
-    if let Some(order) = kind.order() {
+    if let Some(order) = kind.describe_action() {
         return order;
     }
     match (kind, kind.selectors()) {

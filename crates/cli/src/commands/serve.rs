@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use host::real::SharedRecorder;
 use serve::control::Control;
 use serve::{
-    Cluster, ClusterSettings, DataDirectory, Journal, Layout, Node, Options, Probe, Readiness, ServeError, TraceFile,
-    Wishes,
+    Cluster, ClusterSettings, DataDirectory, EventFormatter, Layout, LayoutOptions, Node, Options, Probe, Readiness,
+    ServeError, TraceFile,
 };
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
@@ -45,7 +45,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     }
     let started = Instant::now();
     Name::set_memory_limit(MAX_INTERNED_BYTES);
-    let layout_options = Wishes {
+    let layout_options = LayoutOptions {
         brokers: arguments.brokers,
         zookeepers: arguments.zookeepers,
         port: arguments.port,
@@ -67,7 +67,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         ),
     };
     let nodes = match &arguments.node {
-        Some(name) => vec![layout.alone(name)?],
+        Some(name) => vec![layout.standalone_node(name)?],
         None => layout.nodes(),
     };
     layout.check(&nodes)?;
@@ -82,7 +82,8 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         errln!("note: {broker} is new; from now on this --data needs at least --brokers {}", arguments.brokers);
     }
     let trace = arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose()?;
-    let mut logger = EventLogger { recorder: recorder.clone(), journal: Journal::default(), trace, events: Vec::new() };
+    let mut logger =
+        EventLogger { recorder: recorder.clone(), journal: EventFormatter::default(), trace, events: Vec::new() };
     let options = Options { layout: layout.clone(), settings, data: data.path().to_owned(), recorder };
     let mut cluster = Cluster::new(options);
     let interrupts = interrupts()?;
@@ -94,16 +95,16 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         if let Some(control) = &mut control {
             control.observe(&logger.events);
         }
-        for ended in cluster.ended() {
-            let complaint = ended.complaint();
-            if complaint.is_none() && control.as_ref().is_some_and(|control| control.has_ended(ended.node)) {
+        for ended in cluster.take_exited() {
+            let complaint = ended.error_message();
+            if complaint.is_none() && control.as_ref().is_some_and(|control| control.is_stopped_by_fault(ended.node)) {
                 continue;
             }
             healthy = false;
             errln!("error: {}", complaint.unwrap_or_else(|| format!("{} ended", ended.node)));
         }
         if let Some(control) = &mut control
-            && let Err(error) = control.tend(&mut cluster)
+            && let Err(error) = control.poll(&mut cluster)
         {
             healthy = false;
             errln!("error: {error}");
@@ -132,7 +133,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     errln!("stopping; press Ctrl-C again to end at once");
     let timeout = if ready { SHUTDOWN_TIMEOUT } else { EARLY_SHUTDOWN_TIMEOUT };
     for ended in cluster.shut_down(timeout, &mut || logger.drain()) {
-        if let Some(complaint) = ended.complaint() {
+        if let Some(complaint) = ended.error_message() {
             healthy = false;
             errln!("error: {complaint}");
         }
@@ -171,7 +172,7 @@ fn interrupts() -> Result<Receiver<()>, CliError> {
 /// Logs the nodes' events to standard error and writes them to the trace.
 struct EventLogger {
     recorder: SharedRecorder,
-    journal: Journal,
+    journal: EventFormatter,
     trace: Option<TraceFile>,
     events: Vec<Event>,
 }

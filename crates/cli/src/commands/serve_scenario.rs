@@ -49,7 +49,7 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
         again: format!("odradek {}", again.replacen("run ", "serve --scenario ", 1)),
         progress: Progress::default(),
     };
-    let outcome = run_in_real_time(&plan, &options, || sim::run_plan_really(&plan, &options, &data.path))?;
+    let outcome = run_in_real_time(&plan, &options, || sim::run_plan_on_sockets(&plan, &options, &data.path))?;
     if let Some(trace) = &arguments.trace {
         write_trace(trace, &plan, &outcome).map_err(|error| CliError::file(trace, "write", &error))?;
     }

@@ -16,7 +16,7 @@ pub const CONTROLLER_PORT: u16 = 9093;
 /// ZooKeeper's `clientPort`.
 pub const ZOOKEEPER_PORT: u16 = 2181;
 /// Dedicated controller `n` has the node id `CONTROLLER_ID_OFFSET + n`.
-const CONTROLLER_ID_OFFSET: u32 = broker::BEFORE_CONTROLLERS as u32;
+const CONTROLLER_ID_OFFSET: u32 = broker::CONTROLLER_ID_BASE as u32;
 
 /// The server that a machine runs, with its number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -80,7 +80,7 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
         set("listeners", format!("PLAINTEXT://{host}:{BROKER_PORT}"));
         return render(&all);
     }
-    let quorum = plan.cluster.keepers();
+    let quorum = plan.cluster.metadata_nodes();
     let id_offset = if plan.cluster.combined { 0 } else { CONTROLLER_ID_OFFSET };
     let voters = (1..=quorum.count).map(|id| format!("{}@{}-{id}:{CONTROLLER_PORT}", id_offset + id, quorum.stem));
     set("controller.quorum.voters", voters.collect::<Vec<_>>().join(","));

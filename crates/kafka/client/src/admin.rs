@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Address, Host, Later, Notify};
+use host::{Address, BoxFuture, Host, Notify};
 use trace::{EventId, Name, Partition};
 use wire::kafka::messages::create_partitions_request::CreatePartitionsTopic;
 use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig};
@@ -91,7 +91,7 @@ impl Admin {
         cause: EventId,
         topics: &'a [NewTopic],
         timeout: Duration,
-    ) -> Later<'a, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'a, Result<EventId, ClientError>> {
         Box::pin(async move {
             let request: Request = CreateTopicsRequest::default()
                 .with_topics(topics.iter().map(creatable).collect())
@@ -116,7 +116,7 @@ impl Admin {
         cause: EventId,
         topics: &'a [Name],
         timeout: Duration,
-    ) -> Later<'a, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'a, Result<EventId, ClientError>> {
         Box::pin(async move {
             let state = |topic: &Name| DeleteTopicState::default().with_name(Some(topic_name(*topic)));
             let request: Request = DeleteTopicsRequest::default()
@@ -146,7 +146,7 @@ impl Admin {
         topic: Name,
         partitions: u32,
         timeout: Duration,
-    ) -> Later<'_, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'_, Result<EventId, ClientError>> {
         Box::pin(async move {
             let count = i32::try_from(partitions).unwrap_or(i32::MAX);
             let topic = CreatePartitionsTopic::default().with_name(topic_name(topic)).with_count(count);
@@ -172,7 +172,7 @@ impl Admin {
         cause: EventId,
         topics: &'a [Name],
         timeout: Duration,
-    ) -> Later<'a, Result<Description, ClientError>> {
+    ) -> BoxFuture<'a, Result<Description, ClientError>> {
         let topic = |name: &Name| MetadataRequestTopic::default().with_name(Some(topic_name(*name)));
         self.fetch_metadata(cause, Some(topics.iter().map(topic).collect()), timeout)
     }
@@ -181,7 +181,7 @@ impl Admin {
     ///
     /// # Errors
     /// If no broker responds within `timeout`.
-    pub fn describe_all(&self, cause: EventId, timeout: Duration) -> Later<'_, Result<Description, ClientError>> {
+    pub fn describe_all(&self, cause: EventId, timeout: Duration) -> BoxFuture<'_, Result<Description, ClientError>> {
         self.fetch_metadata(cause, None, timeout)
     }
 
@@ -190,7 +190,7 @@ impl Admin {
         cause: EventId,
         topics: Option<Vec<MetadataRequestTopic>>,
         timeout: Duration,
-    ) -> Later<'_, Result<Description, ClientError>> {
+    ) -> BoxFuture<'_, Result<Description, ClientError>> {
         Box::pin(async move {
             let request: Request =
                 MetadataRequest::default().with_topics(topics).with_allow_auto_topic_creation(false).into();
@@ -222,7 +222,7 @@ impl Admin {
         partitions: &'a [Partition],
         spec: OffsetSpec,
         timeout: Duration,
-    ) -> Later<'a, Result<BTreeMap<Partition, i64>, ClientError>> {
+    ) -> BoxFuture<'a, Result<BTreeMap<Partition, i64>, ClientError>> {
         Box::pin(async move {
             let deadline = self.network.host().now() + timeout;
             list_offsets(&self.network, cause, partitions, spec, Isolation::ReadUncommitted, deadline).await

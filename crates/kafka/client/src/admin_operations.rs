@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use host::Later;
+use host::BoxFuture;
 use trace::{EventId, Name, Partition};
 use wire::kafka::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use wire::kafka::messages::elect_leaders_request::TopicPartitions;
@@ -39,7 +39,7 @@ impl Admin {
         topic: Name,
         settings: &'a BTreeMap<String, String>,
         timeout: Duration,
-    ) -> Later<'a, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'a, Result<EventId, ClientError>> {
         let settings = settings.iter().map(|(name, value)| (name.clone(), Some(value.clone()))).collect();
         Box::pin(self.configure(cause, topic, vec![(TOPIC_RESOURCE, topic.as_str(), settings)], timeout))
     }
@@ -55,7 +55,7 @@ impl Admin {
         partition: Partition,
         rate: Option<u64>,
         timeout: Duration,
-    ) -> Later<'_, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'_, Result<EventId, ClientError>> {
         let leader_and_follower = |suffix: &str, value: Option<String>| {
             let name = |side: &str| format!("{side}.replication.throttled.{suffix}");
             BTreeMap::from([(name("leader"), value.clone()), (name("follower"), value)])
@@ -106,7 +106,7 @@ impl Admin {
         cause: EventId,
         topic: Name,
         timeout: Duration,
-    ) -> Later<'_, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'_, Result<EventId, ClientError>> {
         Box::pin(async move {
             let described = self.describe(cause, &[topic], timeout).await?;
             let unknown = ClientError::Topic { topic, error: ErrorCode::UnknownTopicOrPartition };
@@ -136,7 +136,7 @@ impl Admin {
         partition: Partition,
         replicas: &'a [i32],
         timeout: Duration,
-    ) -> Later<'a, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'a, Result<EventId, ClientError>> {
         Box::pin(async move {
             let entry = ReassignablePartition::default()
                 .with_partition_index(partition.index)
@@ -168,7 +168,7 @@ impl Admin {
         cause: EventId,
         partition: Partition,
         timeout: Duration,
-    ) -> Later<'_, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'_, Result<EventId, ClientError>> {
         Box::pin(async move {
             let topic = partition.topic;
             let entry = ListPartitionReassignmentsTopics::default()

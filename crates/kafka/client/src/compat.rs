@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use host::{Address, Host, Later};
+use host::{Address, BoxFuture, Host};
 use trace::{EventId, Partition};
 
 use crate::{Admin, ClientError, PolledRecord, read_partitions, read_partitions_as, read_until_error};
@@ -15,7 +15,7 @@ pub fn read_far(
     bootstrap: Vec<Address>,
     partition: Partition,
     timeout: Duration,
-) -> Later<'_, (Vec<PolledRecord>, Option<ClientError>)> {
+) -> BoxFuture<'_, (Vec<PolledRecord>, Option<ClientError>)> {
     read_until_error(host, bootstrap, partition, timeout)
 }
 
@@ -26,7 +26,7 @@ pub fn read_together<'a>(
     bootstrap: Vec<Address>,
     partitions: &'a [Partition],
     timeout: Duration,
-) -> Later<'a, BTreeMap<Partition, Vec<PolledRecord>>> {
+) -> BoxFuture<'a, BTreeMap<Partition, Vec<PolledRecord>>> {
     read_partitions(host, bootstrap, partitions, timeout)
 }
 
@@ -38,7 +38,7 @@ pub fn read_together_as<'a, T: 'a>(
     partitions: &'a [Partition],
     timeout: Duration,
     convert: fn(&PolledRecord) -> T,
-) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
+) -> BoxFuture<'a, BTreeMap<Partition, Vec<T>>> {
     read_partitions_as(host, bootstrap, partitions, timeout, convert)
 }
 
@@ -50,7 +50,7 @@ impl Admin {
         cause: EventId,
         partition: Partition,
         timeout: Duration,
-    ) -> Later<'_, Result<EventId, ClientError>> {
+    ) -> BoxFuture<'_, Result<EventId, ClientError>> {
         self.wait_for_reassignment(cause, partition, timeout)
     }
 }

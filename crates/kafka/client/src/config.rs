@@ -184,7 +184,7 @@ impl ProducerConfig {
         let mut settings = Settings::new(settings);
         let client = ClientConfig::read(&mut settings)?;
         let compression: String = settings.get("compression.type", "none".to_owned(), "")?;
-        let compression = Compression::named(&compression)
+        let compression = Compression::from_name(&compression)
             .ok_or_else(|| value_error("compression.type", &compression, "none, gzip, snappy, lz4 or zstd"))?;
         let linger = settings.millis("linger.ms", 0)?;
         let transactional_id: String = settings.get("transactional.id", String::new(), "a producer's name")?;

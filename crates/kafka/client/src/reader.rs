@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use host::{Address, Host, Later};
+use host::{Address, BoxFuture, Host};
 use trace::{Name, Partition};
 
 use crate::config::{ConsumerConfig, OffsetReset};
@@ -38,7 +38,7 @@ pub fn read_partitions<'a>(
     bootstrap: Vec<Address>,
     partitions: &'a [Partition],
     timeout: Duration,
-) -> Later<'a, BTreeMap<Partition, Vec<PolledRecord>>> {
+) -> BoxFuture<'a, BTreeMap<Partition, Vec<PolledRecord>>> {
     read_partitions_as(host, bootstrap, partitions, timeout, PolledRecord::clone)
 }
 
@@ -49,7 +49,7 @@ pub fn read_partitions_as<'a, T: 'a>(
     partitions: &'a [Partition],
     timeout: Duration,
     convert: fn(&PolledRecord) -> T,
-) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
+) -> BoxFuture<'a, BTreeMap<Partition, Vec<T>>> {
     read_with(host, bootstrap, partitions, timeout, move |it| convert(&it.to_record()))
 }
 
@@ -59,7 +59,7 @@ pub fn read_identities<'a>(
     bootstrap: Vec<Address>,
     partitions: &'a [Partition],
     timeout: Duration,
-) -> Later<'a, BTreeMap<Partition, Vec<Identity>>> {
+) -> BoxFuture<'a, BTreeMap<Partition, Vec<Identity>>> {
     read_with(host, bootstrap, partitions, timeout, |it| (it.receipt.offset, it.receipt.producer, it.receipt.sequence))
 }
 
@@ -72,7 +72,7 @@ fn read_with<'a, T: 'a>(
     partitions: &'a [Partition],
     timeout: Duration,
     convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy + 'a,
-) -> Later<'a, BTreeMap<Partition, Vec<T>>> {
+) -> BoxFuture<'a, BTreeMap<Partition, Vec<T>>> {
     Box::pin(async move {
         let config = ConsumerConfig {
             auto_offset_reset: OffsetReset::Earliest,
@@ -125,7 +125,7 @@ pub fn read_until_error(
     bootstrap: Vec<Address>,
     partition: Partition,
     timeout: Duration,
-) -> Later<'_, (Vec<PolledRecord>, Option<ClientError>)> {
+) -> BoxFuture<'_, (Vec<PolledRecord>, Option<ClientError>)> {
     Box::pin(async move {
         let deadline = host.now() + timeout;
         let config = ConsumerConfig { auto_offset_reset: OffsetReset::Earliest, ..ConsumerConfig::default() };

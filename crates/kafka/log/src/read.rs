@@ -66,7 +66,7 @@ impl Segment {
         };
         let wanted = if at_least_one { max_bytes.max(first.total_length()) } else { max_bytes };
         let available = usize::try_from(self.size - start).unwrap_or(usize::MAX);
-        self.file.look_at(start, wanted.min(available), |bytes| self.whole_batches(start, bytes, up_to))?
+        self.file.with_bytes_at(start, wanted.min(available), |bytes| self.whole_batches(start, bytes, up_to))?
     }
 
     /// Copies the whole batches below `up_to` out of `bytes`, which were read at file position `start`.

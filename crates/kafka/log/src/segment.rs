@@ -174,7 +174,7 @@ impl Segment {
         while position < self.size {
             let start = position;
             let length = (self.size - start).min(HEADER_READ_SIZE as u64) as usize;
-            let found = self.file.look_at(start, length, |window| {
+            let found = self.file.with_bytes_at(start, length, |window| {
                 loop {
                     let header = BatchHeader::parse(window.get((position - start) as usize..)?).ok()?;
                     let end = Some(position + header.total_length() as u64).filter(|end| *end <= self.size)?;

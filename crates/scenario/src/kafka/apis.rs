@@ -1,4 +1,4 @@
-//! The requests that a `hold` fault can delay. `tests/catalogues.rs` compares the list with the APIs that the broker serves.
+//! The requests that a `hold` fault can delay. `tests/kafka/catalogues.rs` compares the list with the APIs that the broker serves.
 
 use std::sync::LazyLock;
 

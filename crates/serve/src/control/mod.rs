@@ -137,7 +137,7 @@ impl Control {
                     Ok(injected) => ControlResponse::ok(&injected),
                     Err(problem) => ControlResponse::error(400, problem),
                 },
-                Err(error) => ControlResponse::error(400, body_error(&error)),
+                Err(error) => ControlResponse::error(400, format!("the body is not a valid fault: {error}")),
             },
             ("DELETE", api::FAULTS) => {
                 let ended = self.faults.remove_all();
@@ -244,12 +244,6 @@ impl Control {
     fn record(&self, kind: EventKind) -> EventId {
         self.recorder.record(Name::new("world"), EventId::ROOT, kind)
     }
-}
-
-/// Formats the error for a body that is not a [`FaultRequest`]. Serde quotes the Rust type's name, but responses are part
-/// of the HTTP API, which calls the type `Wanted`.
-fn body_error(error: &serde_json::Error) -> String {
-    format!("this is no fault: {error}").replace("expected struct FaultRequest", "expected struct Wanted")
 }
 
 /// Formats a field's parse error, with its help text.

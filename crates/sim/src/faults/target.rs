@@ -8,7 +8,7 @@ impl Injector {
     /// Returns the target nodes, and those of the other side for a two-sided fault. For an admin operation, returns its
     /// description.
     pub(super) fn targets(&self, fault: &Fault) -> (Vec<String>, Option<Vec<String>>) {
-        if let Some(order) = fault.kind.order() {
+        if let Some(order) = fault.kind.describe_action() {
             return (vec![order], None);
         }
         let (first, second) = fault.kind.selectors();

@@ -1,6 +1,6 @@
 //! Derives the oracles' context from a plan: the guarantees that its topics and clients are configured for.
 
-use oracle::{ClientFacts, ClientKind, Commits, Context, TopicFacts};
+use oracle::{ClientKind, ClientSpec, Commits, Context, TopicSpec};
 use scenario::{Commit, Config, Consumer, Core, OFFSETS_TOPIC, Plan, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::Name;
@@ -14,7 +14,7 @@ pub(super) fn context(plan: &Plan) -> Context {
         let configs: Vec<Config> = versions.iter().map(|it| it.effective_config(&plan.cluster)).collect();
         let compacts = |config: &Config| config.text("cleanup.policy").unwrap_or_default().contains("compact");
         let min_insync = configs.iter().map(|config| config.integer("min.insync.replicas")).min();
-        let facts = TopicFacts {
+        let facts = TopicSpec {
             partitions: topic.partitions as i32,
             replication: versions.iter().map(|it| it.replication).min().unwrap_or(1) as i32,
             min_insync: min_insync.unwrap_or(1) as i32,
@@ -27,7 +27,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     };
     let mut clients = Map::new();
     for producer in &plan.producers {
-        let facts = ClientFacts {
+        let facts = ClientSpec {
             interval_ns: if producer.direct.is_none() { producer.rate.interval().nanos() } else { 0 },
             transactional: producer.transactions.is_some(),
             ..producer_facts(&producer.config)
@@ -47,7 +47,7 @@ pub(super) fn context(plan: &Plan) -> Context {
                 Commit::Auto => Commits::Automatically,
             };
             let output = consumer.output.as_ref();
-            let facts = ClientFacts {
+            let facts = ClientSpec {
                 kind: ClientKind::Consumer,
                 read_committed: consumer.config.text("isolation.level").as_deref() == Some("read_committed"),
                 transactional: output.is_some_and(|output| output.exactly_once),
@@ -58,7 +58,7 @@ pub(super) fn context(plan: &Plan) -> Context {
                 commits,
                 revocation_commit_ns: revocation_commit_ns(consumer),
                 max_poll_interval_ns: consumer.config.duration("max.poll.interval.ms").nanos(),
-                ..output.map_or_else(ClientFacts::default, |output| producer_facts(&output.config))
+                ..output.map_or_else(ClientSpec::default, |output| producer_facts(&output.config))
             };
             clients.insert(Name::new(&node), facts);
         }
@@ -100,20 +100,20 @@ pub(super) fn context(plan: &Plan) -> Context {
 }
 
 /// The guarantees for a producer with this configuration.
-fn producer_facts(config: &Config) -> ClientFacts {
+fn producer_facts(config: &Config) -> ClientSpec {
     let acks = match config.text("acks").as_deref() {
         Some("0") => 0,
         Some("1") => 1,
         _ => -1,
     };
-    ClientFacts {
+    ClientSpec {
         kind: ClientKind::Producer,
         acks,
         idempotent: scenario::is_idempotent(config),
         max_in_flight: config.integer("max.in.flight.requests.per.connection") as u32,
         ordered_keys: true,
         request_timeout_ns: config.duration("request.timeout.ms").nanos(),
-        ..ClientFacts::default()
+        ..ClientSpec::default()
     }
 }
 
@@ -130,28 +130,28 @@ fn revocation_commit_ns(consumer: &Consumer) -> u64 {
 }
 
 /// The `__transaction_state` topic as brokers create it.
-fn transactions_topic(plan: &Plan) -> TopicFacts {
+fn transactions_topic(plan: &Plan) -> TopicSpec {
     let config = plan.cluster.broker_config(1);
-    TopicFacts {
+    TopicSpec {
         partitions: config.integer("transaction.state.log.num.partitions") as i32,
         replication: config.integer("transaction.state.log.replication.factor") as i32,
         min_insync: config.integer("transaction.state.log.min.isr") as i32,
         compacted: true,
         expires: false,
-        ..TopicFacts::default()
+        ..TopicSpec::default()
     }
 }
 
 /// The `__consumer_offsets` topic as brokers create it.
-fn offsets_topic(plan: &Plan) -> TopicFacts {
+fn offsets_topic(plan: &Plan) -> TopicSpec {
     let config = plan.cluster.broker_config(1);
-    TopicFacts {
+    TopicSpec {
         partitions: config.integer("offsets.topic.num.partitions") as i32,
         replication: config.integer("offsets.topic.replication.factor") as i32,
         min_insync: config.integer("min.insync.replicas") as i32,
         compacted: true,
         expires: false,
-        ..TopicFacts::default()
+        ..TopicSpec::default()
     }
 }
 
@@ -163,7 +163,7 @@ mod tests {
 
     /// Derives the facts of a topic with the settings `topic`, on two brokers of which the second has the settings
     /// `second`.
-    fn facts(topic: &str, second: &str) -> TopicFacts {
+    fn facts(topic: &str, second: &str) -> TopicSpec {
         let text = format!(
             r#"
             schema = 1

@@ -44,7 +44,7 @@ impl System for Kafka {
     }
 
     fn node_groups(&self, plan: &Plan) -> Vec<&'static str> {
-        vec![plan.cluster.keepers().group, "brokers"]
+        vec![plan.cluster.metadata_nodes().group, "brokers"]
     }
 
     fn add_nodes(&self, run: &RunContext) {

@@ -42,7 +42,7 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
 ///
 /// A broker starts when the previous one has registered, so that the first broker is the first controller under every schedule.
 pub async fn boot(RunContext { world, plan, .. }: &RunContext, judge: &Judge, cause: EventId) {
-    for node in plan.group(plan.cluster.keepers().group).unwrap_or_default() {
+    for node in plan.group(plan.cluster.metadata_nodes().group).unwrap_or_default() {
         world.start(&node, cause);
     }
     for id in 1..=plan.cluster.brokers as i32 {
@@ -81,7 +81,7 @@ const CONTROLLER_PORT: u16 = 9093;
 
 /// The addresses of the KRaft controllers, by node id.
 fn voters(plan: &Plan) -> BTreeMap<i32, Address> {
-    let stem = plan.cluster.keepers().stem;
+    let stem = plan.cluster.metadata_nodes().stem;
     let address = |id: u32| Address::new(format!("{stem}-{id}").as_str(), CONTROLLER_PORT);
     // In combined mode, a controller has its broker's id.
     let first = if plan.cluster.combined { 0 } else { CONTROLLER_ID_BASE };

@@ -24,7 +24,7 @@ pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
             let policy = |topic: scenario::Topic| topic.effective_config(&plan.cluster).text("cleanup.policy");
             let mut policies = plan.versions(topic).filter_map(policy);
             let compacted = topic.is_internal() || policies.any(|policy| policy.contains("compact"));
-            for index in 0..plan.most_partitions(topic) as i32 {
+            for index in 0..plan.max_partitions(topic) as i32 {
                 let log = format!("{}-{index}", topic.name);
                 let Some(files) = files(&disk, &directories, &log) else { continue };
                 let partition = Partition::new(&topic.name, index);

@@ -17,7 +17,7 @@ pub(super) fn title(plan: &Plan) -> String {
         topics.push(format!("{rest} more topics"));
     }
     let topics = topics.join("; ");
-    let (brokers, keepers) = (plan.cluster.brokers, plan.cluster.keepers());
+    let (brokers, keepers) = (plan.cluster.brokers, plan.cluster.metadata_nodes());
     let flaws = match plan.cluster.flaws.as_slice() {
         [] => String::new(),
         flaws => format!("; with flaw {}", flaws.join(", ")),

@@ -15,7 +15,7 @@ impl ClusterState {
         }
         match &event.kind {
             EventKind::TransactionStored { .. } => transactions::apply(&mut self.transactions, event),
-            kind if kind.of_coordinator() => groups::apply(&mut self.groups, event),
+            kind if kind.is_coordinator_event() => groups::apply(&mut self.groups, event),
             EventKind::GroupJoined { .. }
             | EventKind::PartitionsAssigned { .. }
             | EventKind::PartitionsRevoked { .. } => {
@@ -27,7 +27,7 @@ impl ClusterState {
                 self.apply_metadata(event);
                 self.apply_controller(event);
                 self.apply_replica(event);
-                if let Some(partition) = event.kind.partition().filter(|_| event.kind.of_client()) {
+                if let Some(partition) = event.kind.partition().filter(|_| event.kind.is_client_event()) {
                     self.apply_client(EventRange::of(event), partition);
                 }
             }

@@ -49,7 +49,7 @@ pub fn start(world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
             }
         });
     }
-    for node in plan.group(plan.cluster.keepers().group).unwrap_or_default() {
+    for node in plan.group(plan.cluster.metadata_nodes().group).unwrap_or_default() {
         let (observer, node) = (observer.clone(), Name::new(&node));
         world.spawn(async move {
             loop {
@@ -75,7 +75,7 @@ impl Observer {
     fn record(&self, node: Name, events: impl FnOnce(&mut ObservedState) -> NodeEvents) {
         if self.world.is_up(node) {
             for (node, kind) in events(&mut self.observed.borrow_mut()) {
-                self.world.emit_of(node, EventId::ROOT, kind);
+                self.world.emit_for(node, EventId::ROOT, kind);
             }
         }
     }

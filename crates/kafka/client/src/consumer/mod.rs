@@ -13,7 +13,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Address, Host, Later, LocalBoxFuture, Notify, Task, Time};
+use host::{Address, BoxFuture, Host, LocalBoxFuture, Notify, Task, Time};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, Partition};
 use wire::batch::RecordView;
@@ -161,7 +161,7 @@ impl Consumer {
 
     /// Leaves the group and clears the subscription. Commits first if auto-commit is enabled. Waits up to `timeout` for
     /// the coordinator.
-    pub fn unsubscribe(&self, timeout: Duration) -> Later<'_, ()> {
+    pub fn unsubscribe(&self, timeout: Duration) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             self.shared.leave_group(timeout).await;
             if let Some(group) = &self.shared.group {
@@ -183,7 +183,7 @@ impl Consumer {
     ///
     /// # Errors
     /// On a fatal error: the member was fenced by another with its `group.instance.id`, or got a non-retriable error.
-    pub fn poll_group(&self, max_wait: Duration) -> Later<'_, Result<Polled, GroupError>> {
+    pub fn poll_group(&self, max_wait: Duration) -> BoxFuture<'_, Result<Polled, GroupError>> {
         Box::pin(self.shared.poll_group(max_wait))
     }
 
@@ -195,7 +195,7 @@ impl Consumer {
         &self,
         offsets: Option<BTreeMap<Partition, CommitOffset>>,
         timeout: Duration,
-    ) -> Later<'_, Result<(), CommitError>> {
+    ) -> BoxFuture<'_, Result<(), CommitError>> {
         Box::pin(self.shared.commit_sync(offsets, timeout))
     }
 
@@ -215,7 +215,7 @@ impl Consumer {
         &'a self,
         partitions: &'a [Partition],
         timeout: Duration,
-    ) -> Later<'a, Result<BTreeMap<Partition, CommitOffset>, ClientError>> {
+    ) -> BoxFuture<'a, Result<BTreeMap<Partition, CommitOffset>, ClientError>> {
         Box::pin(self.shared.committed_offsets(partitions, timeout))
     }
 
@@ -285,13 +285,13 @@ impl Consumer {
     /// Returns up to `max.poll.records` records, waiting up to `max_wait` for the first. A group member that needs no
     /// rebalance notifications may use this too: partitions are then revoked immediately, and [`Consumer::group_error`]
     /// reports fatal errors.
-    pub fn poll(&self, max_wait: Duration) -> Later<'_, Vec<PolledRecord>> {
+    pub fn poll(&self, max_wait: Duration) -> BoxFuture<'_, Vec<PolledRecord>> {
         Box::pin(self.poll_as(max_wait, std::convert::identity, |it| it.to_record()))
     }
 
     /// Like [`Consumer::poll`], but returns only each record's [`Receipt`]. Records are still fetched, checked and
     /// traced.
-    pub fn poll_receipts(&self, max_wait: Duration) -> Later<'_, Vec<Receipt>> {
+    pub fn poll_receipts(&self, max_wait: Duration) -> BoxFuture<'_, Vec<Receipt>> {
         Box::pin(self.poll_as(max_wait, |record| record.receipt(), |it| it.receipt))
     }
 
@@ -417,7 +417,7 @@ impl Consumer {
         partitions: &'a [Partition],
         spec: OffsetSpec,
         timeout: Duration,
-    ) -> Later<'a, Result<BTreeMap<Partition, i64>, ClientError>> {
+    ) -> BoxFuture<'a, Result<BTreeMap<Partition, i64>, ClientError>> {
         Box::pin(async move {
             let deadline = self.shared.host.now() + timeout;
             let isolation = self.shared.config.isolation;

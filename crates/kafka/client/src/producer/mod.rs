@@ -20,7 +20,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::{Address, Host, Later, LocalBoxFuture, Notify, Task, Time};
+use host::{Address, BoxFuture, Host, LocalBoxFuture, Notify, Task, Time};
 use sorted::Map;
 use tokio::sync::{Mutex, mpsc, oneshot};
 use trace::{EventId, EventKind, Name, Partition, RecordText, Text};
@@ -242,7 +242,7 @@ impl Producer {
     ///
     /// # Errors
     /// If `timeout` passes or the coordinator rejects the request.
-    pub fn init_transactions(&self, timeout: Duration) -> Later<'_, Result<(), TransactionError>> {
+    pub fn init_transactions(&self, timeout: Duration) -> BoxFuture<'_, Result<(), TransactionError>> {
         Box::pin(self.shared.init_transactions(timeout))
     }
 
@@ -264,7 +264,7 @@ impl Producer {
         offsets: &'a BTreeMap<Partition, CommitOffset>,
         group: &'a GroupMetadata,
         timeout: Duration,
-    ) -> Later<'a, Result<(), TransactionError>> {
+    ) -> BoxFuture<'a, Result<(), TransactionError>> {
         Box::pin(self.shared.send_offsets(offsets, group, timeout))
     }
 
@@ -273,7 +273,7 @@ impl Producer {
     ///
     /// # Errors
     /// If `timeout` passes, the transaction has an abortable error, or the coordinator rejects the request.
-    pub fn commit_transaction(&self, timeout: Duration) -> Later<'_, Result<(), TransactionError>> {
+    pub fn commit_transaction(&self, timeout: Duration) -> BoxFuture<'_, Result<(), TransactionError>> {
         Box::pin(self.shared.end_transaction(true, timeout))
     }
 
@@ -281,7 +281,7 @@ impl Producer {
     ///
     /// # Errors
     /// If `timeout` passes or the coordinator rejects the request.
-    pub fn abort_transaction(&self, timeout: Duration) -> Later<'_, Result<(), TransactionError>> {
+    pub fn abort_transaction(&self, timeout: Duration) -> BoxFuture<'_, Result<(), TransactionError>> {
         Box::pin(self.shared.end_transaction(false, timeout))
     }
 
@@ -291,7 +291,7 @@ impl Producer {
     }
 
     /// Sends lingering batches immediately, and waits until every record sent so far has its outcome.
-    pub fn flush(&self) -> Later<'_, ()> {
+    pub fn flush(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             self.shared.flush().await;
         })

@@ -405,7 +405,7 @@ impl Member {
         }
         let (session, zxid) = (txn.session, zxid.0);
         for change in &applied.changes {
-            let path = Name::told(&change.path);
+            let path = Name::bounded(&change.path);
             let (change, version, owner) = (change.kind, change.version, change.owner);
             self.host.emit(cause, EventKind::ZnodeChanged { path, change, version, owner, zxid });
         }

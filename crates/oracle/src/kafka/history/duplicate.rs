@@ -7,7 +7,7 @@
 //! Sources: Jepsen's Kafka workload; KIP-98.
 //! Legal: duplicates from retries without idempotence (the tally counts them), unless the scenario expects this
 //! violation; polling one offset twice, which is redelivery.
-//! Not checked: an application that sends the same data as two records (H13), except a scenario's producer with
+//! Not checked: an application that sends the same data as two records, except a scenario's producer with
 //! `resends`; records sent before their topic was deleted (brokers drop the producer state with the topic, so a retry
 //! may reach the recreated topic).
 
@@ -168,7 +168,6 @@ mod tests {
 
     #[test]
     fn duplicate_without_idempotence_is_reported_if_expected() {
-        // Hazard H5.
         new_run().not_idempotent().expect("duplicate").sent(0).read(&[(0, 0), (4, 0)]).assert_violations(&["stored"]);
     }
 }

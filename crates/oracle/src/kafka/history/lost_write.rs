@@ -310,7 +310,7 @@ mod tests {
         };
         deleted().expires().assert_passes();
         assert_eq!(deleted().expires().summary().total.lost, 0);
-        // Hazard H15: a broker's clock was wrong.
+        // A broker's clock was wrong.
         deleted().assert_violations(&["acked-all/by-retention"]);
         assert_eq!(deleted().summary().total.lost, 1);
     }

@@ -140,7 +140,6 @@ mod tests {
 
     #[test]
     fn reordering_without_idempotence_is_reported_if_expected() {
-        // Hazard H5.
         let mut run = new_run();
         run.not_idempotent().expect("out-of-order").sent_with_key(0, 7).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]);
         run.assert_violations(&["stored"]);

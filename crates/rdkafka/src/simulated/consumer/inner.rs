@@ -155,7 +155,7 @@ impl ConsumerInner {
         if self.auto_store {
             self.stored.borrow_mut().insert(partition, next);
         }
-        host::act_on(record.cause);
+        host::set_current_cause(record.cause);
         self.current_record.replace(Some(record.clone()));
         record
     }

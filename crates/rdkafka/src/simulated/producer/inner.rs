@@ -83,7 +83,7 @@ impl ProducerInner {
         record.key = message.key().map(Bytes::copy_from_slice);
         record.value = message.payload().map(Bytes::copy_from_slice);
         record.headers = message.headers().cloned().unwrap_or_default().into_pairs();
-        record.cause = host::acting_on().unwrap_or(EventId::ROOT);
+        record.cause = host::current_cause().unwrap_or(EventId::ROOT);
         let (reply, receiver) = oneshot::channel();
         // The receiver lives as long as the process.
         let _ = self.jobs.send(Job { record, reply, in_flight: InFlightGuard::new(&self.in_flight) });
@@ -142,7 +142,7 @@ async fn forward(host: Host, kafka: Rc<::client::Producer>, mut queue: mpsc::Unb
             Ok(delivery) => {
                 host.spawn("rdkafka outcome", async move {
                     let to_result = |it: ::client::Delivery| {
-                        host::act_on(it.cause);
+                        host::set_current_cause(it.cause);
                         match it.outcome {
                             Outcome::Acked { offset } => Ok((it.partition.index, offset)),
                             Outcome::Failed { error } | Outcome::Unknown { error } => Err(delivery_error_code(error)),

@@ -68,7 +68,7 @@ fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
 
 /// An upper bound of the audit's duration, even if nothing can be read.
 fn audit_timeout(plan: &Plan) -> Duration {
-    let partitions: u32 = plan.topics.iter().map(|topic| plan.most_partitions(topic)).sum();
+    let partitions: u32 = plan.topics.iter().map(|topic| plan.max_partitions(topic)).sum();
     READ_TIMEOUT * ((partitions + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
 }
 

@@ -38,7 +38,7 @@ fn of_reader(fate: &ReaderFate) -> FateLabel {
         // The report's wording for these two fates is plural.
         Fate::Superseded => "replaced by a newer value of its key",
         Fate::TopicDeleted => "deleted with its topic",
-        fate => fate.words(),
+        fate => fate.label(),
     };
     let group = if fate.is_group { "group " } else { "" };
     let good = matches!(fate.fate, Fate::Processed | Fate::Unread | Fate::Superseded | Fate::TopicDeleted);
