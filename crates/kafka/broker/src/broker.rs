@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Host, Later, LocalBoxFuture};
+use host::{BoxFuture, Host, LocalBoxFuture};
 use tokio::sync::mpsc::UnboundedReceiver;
 use trace::EventId;
 use zookeeper::Client;
@@ -62,11 +62,11 @@ pub fn run_broker_until<'a>(
     host: Host,
     config: BrokerConfig,
     stop: impl Future<Output = EventId> + 'a,
-) -> Later<'a, ()> {
+) -> BoxFuture<'a, ()> {
     run(host, config, Box::pin(stop))
 }
 
-fn run<'a>(host: Host, config: BrokerConfig, stop: Later<'a, EventId>) -> Later<'a, ()> {
+fn run<'a>(host: Host, config: BrokerConfig, stop: BoxFuture<'a, EventId>) -> BoxFuture<'a, ()> {
     Box::pin(async move {
         let settings = match Settings::parse(&config.settings) {
             Ok(settings) => Rc::new(settings),
@@ -101,7 +101,7 @@ async fn run_with_zookeeper(
     config: &BrokerConfig,
     applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
-    stop: Later<'_, EventId>,
+    stop: BoxFuture<'_, EventId>,
 ) {
     let (local, partitions) = (applier.local.clone(), applier.partitions.clone());
     let host = &local.host;
@@ -152,7 +152,7 @@ async fn run_with_quorum(
     config: BrokerConfig,
     applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
-    stop: Later<'_, EventId>,
+    stop: BoxFuture<'_, EventId>,
 ) {
     let (local, partitions) = (applier.local.clone(), applier.partitions.clone());
     let host = &local.host;
@@ -220,7 +220,7 @@ async fn run_with_quorum(
 }
 
 /// Drives `serving` until `stop` yields the event that requests a shutdown.
-async fn serve_until_stopped(serving: impl Future<Output = ()>, stop: &mut Later<'_, EventId>) -> EventId {
+async fn serve_until_stopped(serving: impl Future<Output = ()>, stop: &mut BoxFuture<'_, EventId>) -> EventId {
     let mut serving = pin!(serving);
     poll_fn(|context| {
         // `serving` completes only when the process exits.

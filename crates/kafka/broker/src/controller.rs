@@ -4,7 +4,7 @@
 use std::io;
 use std::rc::Rc;
 
-use host::{Host, Later, LocalBoxFuture};
+use host::{BoxFuture, Host, LocalBoxFuture};
 use wire::kafka::Request;
 
 use crate::apis::{self, Handled, Topics};
@@ -87,7 +87,7 @@ impl Service for ControllerService {
         if !self.controller.is_active() {
             return Handled::Close;
         }
-        let handled: Later<'_, _> = Box::pin(apis::handle_admin(&self.topics, context, request));
+        let handled: BoxFuture<'_, _> = Box::pin(apis::handle_admin(&self.topics, context, request));
         handled.await.map_or(Handled::Close, Handled::Respond)
     }
 }

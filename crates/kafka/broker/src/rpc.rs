@@ -49,7 +49,7 @@ impl Rpc {
         request: &Request,
         timeout: Duration,
     ) -> Result<RpcResponse, RpcError> {
-        self.call_at_version(cause, request, request.api().range().spoken(), timeout).await
+        self.call_at_version(cause, request, request.api().range().default_version(), timeout).await
     }
 
     /// Like [`Rpc::call`], at the given API version. A forwarded request must keep the version that its client

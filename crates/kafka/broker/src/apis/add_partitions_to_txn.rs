@@ -9,7 +9,7 @@ use wire::kafka::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnResult, AddPartitionsToTxnTopicResult,
 };
 use wire::kafka::messages::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse};
-use wire::kafka::versions::ADD_PARTITIONS_OF_LEADERS;
+use wire::kafka::versions::ADD_PARTITIONS_MIN_BROKER_VERSION;
 
 use super::transactional::downgrade_fenced;
 use crate::coordinator::transactions::Transactions;
@@ -18,7 +18,7 @@ use crate::request::{Context, Reply};
 
 /// Adds all partitions, or none if one of them does not exist.
 pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: &AddPartitionsToTxnRequest) -> Reply {
-    if context.version >= ADD_PARTITIONS_OF_LEADERS {
+    if context.version >= ADD_PARTITIONS_MIN_BROKER_VERSION {
         return handle_from_leader(transactions, context, request).await;
     }
     let cache = transactions.partitions.view.cache().clone();

@@ -48,7 +48,7 @@ pub(super) async fn commit_all(
     }
     for part in &parts {
         if let (Some(partition), Err(error)) = (part.partition, &part.result) {
-            let (group, member) = (Name::told(&request.group_id), Name::told(&request.member_id));
+            let (group, member) = (Name::bounded(&request.group_id), Name::bounded(&request.member_id));
             let (generation, error) = (request.generation_id_or_member_epoch, Name::new(error.name()));
             let refused = EventKind::OffsetCommitRefused { group, partition, member, generation, error };
             cause = groups.local.host.emit(cause, refused);
@@ -63,7 +63,7 @@ fn parts(groups: &Groups, request: &OffsetCommitRequest) -> Vec<Part> {
         let name = data.name.as_str();
         for it in &data.partitions {
             let index = it.partition_index;
-            let partition = is_legal_topic(name).then(|| Partition { topic: Name::told(name), index });
+            let partition = is_legal_topic(name).then(|| Partition { topic: Name::bounded(name), index });
             let is_known = groups.partitions.view.cache().partition(name, index).is_some();
             let result = if is_known { value(groups, request, it) } else { Err(ErrorCode::UnknownTopicOrPartition) };
             parts.push(Part { topic, index, partition, result });
@@ -122,7 +122,7 @@ async fn commit(
             group.check_commit(member, instance, generation, turn)?;
         }
         if !accepted.is_empty() {
-            turn.emit(EventKind::OffsetCommitChecked { group: group.name, member: Name::told(member), generation });
+            turn.emit(EventKind::OffsetCommitChecked { group: group.name, member: Name::bounded(member), generation });
         }
         accepted.iter().zip(&tickets).for_each(|((partition, _), ticket)| group.offsets.begin(*partition, *ticket));
         if let Some((producer_id, _)) = producer.filter(|_| !accepted.is_empty()) {
@@ -149,11 +149,11 @@ async fn commit(
             return Err(error);
         }
     };
-    let name = Name::told(group);
+    let name = Name::bounded(group);
     let committed = |entry: usize| {
         let (partition, value) = &accepted[entry];
         let (offset, at) = (value.offset, base + entry as i64);
-        let (partition, member) = (*partition, Name::told(member));
+        let (partition, member) = (*partition, Name::bounded(member));
         EventKind::OffsetCommitted { group: name, partition, offset, member, generation, at }
     };
     // If the partition was reloaded meanwhile, the reloaded group does not know these tickets.
@@ -164,7 +164,7 @@ async fn commit(
             if let Some((producer_id, _)) = producer {
                 // After a reload, the group already has this offset from the log.
                 if is_same && group.offsets.finish(*partition, tickets[entry], None) {
-                    let staged = Staged { committed: found, member: Name::told(member), generation };
+                    let staged = Staged { committed: found, member: Name::bounded(member), generation };
                     group.offsets.stage(producer_id, *partition, staged);
                 }
                 continue;

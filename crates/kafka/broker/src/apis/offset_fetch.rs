@@ -102,7 +102,7 @@ fn fetch(
     })?;
     for (topic, partitions) in found.iter().filter(|(topic, _)| is_legal_topic(topic)) {
         for (index, value) in partitions.iter().filter_map(|(index, known)| Some((index, known.as_ref().ok()?))) {
-            let (group, partition) = (Name::told(group), Partition { topic: Name::told(topic), index: *index });
+            let (group, partition) = (Name::bounded(group), Partition { topic: Name::bounded(topic), index: *index });
             let offset = value.as_ref().map_or(-1, |it| it.offset);
             *cause = groups
                 .local

@@ -195,7 +195,7 @@ fn emit_result(partitions: &Partitions, part: &Part, acks: i16, cause: EventId) 
             partitions.local.host.emit(if acks == -1 { cause } else { written.event }, acked)
         }
         Err(error) if is_legal_topic(part.name) => {
-            let partition = Partition { topic: Name::told(part.name), index: part.index };
+            let partition = Partition { topic: Name::bounded(part.name), index: part.index };
             partitions.local.host.emit(cause, EventKind::ProduceRefused { partition, error: Name::new(error.name()) })
         }
         Err(_) => cause,

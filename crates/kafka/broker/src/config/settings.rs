@@ -306,7 +306,7 @@ impl TopicSettings {
     pub fn compression(&self) -> Option<Compression> {
         match self.compression_type.as_str() {
             UNCOMPRESSED => Some(Compression::None),
-            other => Compression::named(other),
+            other => Compression::from_name(other),
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use host::Later;
+use host::BoxFuture;
 use sorted::Map;
 use trace::{EventId, Name, Partition};
 use uuid::Uuid;
@@ -126,21 +126,22 @@ pub trait Store {
     }
 
     /// Passes on what only the controller can do; none if this broker does it itself.
-    fn forward<'a>(&'a self, _context: Context, _request: &'a Request) -> Option<Later<'a, Option<Reply>>> {
+    fn forward<'a>(&'a self, _context: Context, _request: &'a Request) -> Option<BoxFuture<'a, Option<Reply>>> {
         None
     }
 
     /// Whether there is a topic, as the store has it now.
-    fn has_topic<'a>(&'a self, name: &'a str, cause: EventId) -> Later<'a, Result<bool, StoreError>>;
+    fn has_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<bool, StoreError>>;
 
     /// Stores a new topic; the controller then gives it leaders.
-    fn create_topic(&self, topic: NewTopic, cause: EventId) -> Later<'_, Result<EventId, StoreError>>;
+    fn create_topic(&self, topic: NewTopic, cause: EventId) -> BoxFuture<'_, Result<EventId, StoreError>>;
 
     /// Marks a topic as one to be deleted.
-    fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> Later<'a, Result<EventId, StoreError>>;
+    fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<EventId, StoreError>>;
 
     /// Stores a topic's additional partitions; the controller then gives them leaders.
-    fn add_partitions(&self, topic: Name, added: Assigned, cause: EventId) -> Later<'_, Result<EventId, ErrorCode>>;
+    fn add_partitions(&self, topic: Name, added: Assigned, cause: EventId)
+    -> BoxFuture<'_, Result<EventId, ErrorCode>>;
 
     /// Elects the preferred leaders of these partitions; with `unclean` any leader, for those that have none.
     fn elect_leaders(
@@ -148,20 +149,20 @@ pub trait Store {
         partitions: Vec<Partition>,
         unclean: bool,
         cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>>;
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>>;
 
     /// Begins to move partitions' replicas to these brokers; none takes back the reassignment that is under way.
     fn reassign(
         &self,
         wanted: Vec<(Partition, Option<Vec<i32>>)>,
         cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>>;
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>>;
 
     /// The reassignments that are under way.
-    fn reassignments(&self, cause: EventId) -> Later<'_, Result<Map<Partition, Placement>, ErrorCode>>;
+    fn reassignments(&self, cause: EventId) -> BoxFuture<'_, Result<Map<Partition, Placement>, ErrorCode>>;
 
     /// The settings that a topic or brokers have of their own; this broker uses them from then on.
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, ApiError>>;
+    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>>;
 
     /// Changes such settings in all brokers that they concern, or only checks the change.
     fn change_settings<'a>(
@@ -170,10 +171,10 @@ pub trait Store {
         edit: Edit<'a>,
         only_check: bool,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>>;
+    ) -> BoxFuture<'a, Result<EventId, ApiError>>;
 
     /// What clients may send and fetch; this broker limits them by that from then on.
-    fn quotas(&self, cause: EventId) -> Later<'_, Result<Quotas, ApiError>>;
+    fn quotas(&self, cause: EventId) -> BoxFuture<'_, Result<Quotas, ApiError>>;
 
     /// Changes what these clients may send and fetch, in all brokers.
     fn change_quotas<'a>(
@@ -181,11 +182,11 @@ pub trait Store {
         of: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>>;
+    ) -> BoxFuture<'a, Result<EventId, ApiError>>;
 
     /// Ids for idempotent producers that no other broker hands out.
-    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> Later<'a, Result<Range<i64>, ErrorCode>>;
+    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>>;
 
     /// Handles what brokers and controllers ask of each other; none for a request that is not of that kind.
-    fn handle_control(&self, context: Context, request: Request) -> Later<'_, Option<Reply>>;
+    fn handle_control(&self, context: Context, request: Request) -> BoxFuture<'_, Option<Reply>>;
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use host::Host;
-use log::{Appended, AppendedBatch};
+use log::{AppendOutcome, AppendedBatch};
 use trace::{EventId, EventKind, Partition};
 use wire::batch::{BatchHeader, EndTransactionMarker, MarkerKind};
 use wire::kafka::ErrorCode;
@@ -126,14 +126,14 @@ impl Partitions {
                 return Err(ErrorCode::NotLeaderOrFollower);
             }
             Entry::Coordinator(batch, _) => {
-                state.log.append_as_coordinator(batch, leader_epoch, now).map(Appended::New)
+                state.log.append_as_coordinator(batch, leader_epoch, now).map(AppendOutcome::New)
             }
             Entry::Marker(producer, marker) => {
                 let (id, epoch) = producer;
                 if !self.local.flaws.has(Flaw::VerifyThenAppendRace) {
                     replica.verified.borrow_mut().retain(|verified, ended_by| *verified != id || epoch < *ended_by);
                 }
-                state.log.append_marker(producer, marker, leader_epoch, now).map(Appended::New)
+                state.log.append_marker(producer, marker, leader_epoch, now).map(AppendOutcome::New)
             }
         };
         let appended = appended.map_err(|error| {
@@ -144,14 +144,14 @@ impl Partitions {
             code
         })?;
         let event = match appended {
-            Appended::New(batch) => {
+            AppendOutcome::New(batch) => {
                 let event = replica.emit_appended(&self.local.host, &batch, true, cause);
                 // Emitted before any reader can fetch the marker.
                 batch.marker.map_or(event, |marker| {
                     self.local.host.emit(event, marker_event(replica.partition, &batch, marker))
                 })
             }
-            Appended::Duplicate { base_offset, producer_id, producer_epoch, sequence, .. } => {
+            AppendOutcome::Duplicate { base_offset, producer_id, producer_epoch, sequence, .. } => {
                 let partition = replica.partition;
                 let deduplicated =
                     EventKind::Deduplicated { partition, base_offset, producer_id, producer_epoch, sequence };
@@ -172,7 +172,7 @@ impl Partitions {
         loop {
             let flush = {
                 let (now, mut state) = (self.local.host.wall(), replica.state_mut());
-                if !state.log.interval_is_over(now) {
+                if !state.log.flush_interval_reached(now) {
                     state.visible_end = state.log.end_offset();
                     drop(state);
                     self.flush_in_background(replica, cause);
@@ -265,7 +265,7 @@ async fn run_flush(host: &Host, replica: &Replica, flush: log::Flush, cause: Eve
             && !replica.deleted.get()
         {
             // `None` if the log was truncated meanwhile, or another flush got as far.
-            if let Some(to) = state.log.flushed(flushed, host.wall()) {
+            if let Some(to) = state.log.finish_flush(flushed, host.wall()) {
                 host.emit(cause, EventKind::Flushed { partition: replica.partition, to });
                 state.visible_end = state.visible_end.max(to);
             }

@@ -5,7 +5,7 @@ use std::io;
 use std::rc::Rc;
 
 use log::checkpoint::{self, Offsets};
-use log::{CleanError, LogError, Rewritten};
+use log::{CleanError, CleanedSegment, LogError};
 use sorted::Set;
 use trace::{EventId, EventKind, Partition};
 
@@ -98,7 +98,7 @@ async fn clean(partitions: &Partitions, replica: &Rc<Replica>) -> Result<bool, C
 
 /// Begins to swap in a cleaned segment. From this point a restart uses the cleaned segment, even if the swap did not
 /// finish.
-fn begin_swap(partitions: &Partitions, replica: &Rc<Replica>, rewritten: &Rewritten) -> Result<bool, LogError> {
+fn begin_swap(partitions: &Partitions, replica: &Rc<Replica>, rewritten: &CleanedSegment) -> Result<bool, LogError> {
     let mut state = replica.state_mut();
     let begun = state.log.begin_swap(rewritten)?;
     if begun {

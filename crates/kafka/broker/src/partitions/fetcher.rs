@@ -244,7 +244,7 @@ impl FetchLoop {
         let all: Vec<FetchTarget> = lookups.iter().map(|(target, _)| target.clone()).collect();
         let request = epoch_ends_request(self.partitions.local.id, &lookups, |epoch| self.epoch_to_send(epoch));
         let Some((Response::OffsetForLeaderEpoch(response), cause)) = self.call(request, &all).await else { return };
-        self.partitions.local.host.dawdle("broker/truncates-late", Duration::from_secs(1), cause).await;
+        self.partitions.local.host.buggify_delay("broker/truncates-late", Duration::from_secs(1), cause).await;
         let results: Map<(&str, i32), _> = response
             .topics
             .iter()
@@ -409,7 +409,7 @@ impl FetchLoop {
         match ErrorCode::from_code(data.error_code) {
             ErrorCode::None if data.diverging_epoch.epoch >= 0 => {
                 let diverging = &data.diverging_epoch;
-                self.partitions.local.host.dawdle("broker/truncates-late", Duration::from_secs(1), cause).await;
+                self.partitions.local.host.buggify_delay("broker/truncates-late", Duration::from_secs(1), cause).await;
                 if self.partitions.local.flaws.has(Flaw::HwBeforeTruncate) {
                     target.0.update_follower_high_watermark(&self.partitions.local.host, data.high_watermark, cause);
                 }

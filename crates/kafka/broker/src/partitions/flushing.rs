@@ -14,7 +14,7 @@ pub async fn run_log_flusher(partitions: Rc<Partitions>) {
     loop {
         for replica in partitions.all() {
             let limit = replica.settings.borrow().flush_ms;
-            let waited = replica.state().log.unflushed_for(host.wall());
+            let waited = replica.state().log.ms_since_last_flush(host.wall());
             if waited.is_some_and(|waited| waited >= limit) && !replica.deleted.get() && !partitions.is_closing() {
                 // `flush` handles a failure itself.
                 let _ = partitions.flush(&replica, replica.role_event.get()).await;

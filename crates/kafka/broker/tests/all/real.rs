@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use broker::{BrokerConfig, Flaws};
-use host::real::{Addresses, End, Limits, NodeOptions, NodeThread, SharedRecorder};
+use host::real::{Addresses, Limits, NodeExit, NodeOptions, NodeThread, SharedRecorder};
 use host::{Address, Host, LocalBoxFuture};
 use trace::{Mode, Name};
 use wire::kafka::messages::{ApiVersionsRequest, MetadataRequest};
@@ -103,7 +103,7 @@ fn the_same_broker_serves_real_sockets() {
     assert!(versions.error_code == 0 && versions.api_keys.iter().any(|api| api.api_key == 0));
     for node in [broker, ensemble] {
         node.stopper.stop();
-        assert_eq!(node.join(), End::Stopped);
+        assert_eq!(node.join(), NodeExit::Stopped);
     }
     let _ = std::fs::remove_dir_all(&root);
 }

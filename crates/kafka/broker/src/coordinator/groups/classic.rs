@@ -58,7 +58,7 @@ impl Group {
     /// An empty group.
     pub fn new(name: &str) -> Group {
         Group {
-            name: Name::told(name),
+            name: Name::bounded(name),
             state: GroupState::Empty,
             generation: 0,
             protocol_type: None,
@@ -348,7 +348,7 @@ impl Group {
     }
 
     pub(super) fn left(&self, id: &str, reason: &str, turn: &mut Turn) {
-        let (group, member, reason) = (self.name, Name::told(id), Name::new(reason));
+        let (group, member, reason) = (self.name, Name::bounded(id), Name::new(reason));
         turn.emit(EventKind::MemberLeft { group, member, reason, generation: self.generation });
     }
 
@@ -416,7 +416,7 @@ impl Group {
         if let Ok(partitions) = protocol::assigned_partitions(&member.assignment) {
             turn.emit(EventKind::MemberAssigned {
                 group: self.name,
-                member: Name::told(id),
+                member: Name::bounded(id),
                 generation: self.generation,
                 partitions: partitions.into_boxed_slice(),
             });
@@ -490,8 +490,8 @@ impl Group {
     pub(super) fn came(&self, member: &Member, turn: &mut Turn) {
         turn.emit(EventKind::MemberJoined {
             group: self.name,
-            member: Name::told(&member.id),
-            instance: Name::told(member.instance.as_deref().unwrap_or_default()),
+            member: Name::bounded(&member.id),
+            instance: Name::bounded(member.instance.as_deref().unwrap_or_default()),
             client: Name::new(&member.client_host),
             generation: self.generation,
         });

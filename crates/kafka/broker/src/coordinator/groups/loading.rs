@@ -150,7 +150,7 @@ pub fn resigned(groups: &Rc<Groups>, index: i32, leader_epoch: i32, cause: Event
 
 async fn run_load(groups: Rc<Groups>, replica: Rc<Replica>, load: u64, cause: EventId) {
     let host = &groups.local.host;
-    host.dawdle("broker/coordinator-loads-late", Duration::from_secs(2), cause).await;
+    host.buggify_delay("broker/coordinator-loads-late", Duration::from_secs(2), cause).await;
     let Some(contents) = read(&groups, &replica, load, cause).await else { return };
     let index = replica.partition.index;
     let mut restored = contents.groups(host.now());

@@ -31,7 +31,7 @@ pub fn assigned_partitions(assignment: &Bytes) -> Result<Vec<Partition>, Malform
         if !is_legal_topic(assigned.topic.as_str()) {
             return Err(Malformed("an illegal topic"));
         }
-        let topic = Name::told(assigned.topic.as_str());
+        let topic = Name::bounded(assigned.topic.as_str());
         partitions.extend(assigned.partitions.iter().map(|index| Partition { topic, index: *index }));
     }
     Ok(partitions)

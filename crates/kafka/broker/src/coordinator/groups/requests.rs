@@ -301,7 +301,7 @@ impl Group {
 
     fn has_synced(&mut self, member: &str, turn: &mut Turn) {
         if self.unsynced.remove(member) {
-            turn.emit(EventKind::MemberSynced { group: self.name, member: Name::told(member) });
+            turn.emit(EventKind::MemberSynced { group: self.name, member: Name::bounded(member) });
         }
     }
 

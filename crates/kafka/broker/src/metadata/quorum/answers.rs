@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use quorum::{Answer, Ballot, End};
+use quorum::OffsetAndEpoch;
 use wire::kafka::messages::{
     BeginQuorumEpochRequest, BeginQuorumEpochResponse, EndQuorumEpochRequest, EndQuorumEpochResponse, VoteRequest,
     VoteResponse, begin_quorum_epoch_response, end_quorum_epoch_response, vote_response,
@@ -44,14 +44,14 @@ impl Voter {
 
     async fn vote(&self, context: Context, request: &VoteRequest) -> Option<Reply> {
         let asked = request.topics.first()?.partitions.first()?;
-        let ballot = Ballot {
+        let ballot = quorum::VoteRequest {
             candidate: asked.replica_id.0,
             epoch: asked.replica_epoch,
-            end: End { epoch: asked.last_offset_epoch, offset: asked.last_offset },
+            end: OffsetAndEpoch { epoch: asked.last_offset_epoch, offset: asked.last_offset },
             pre: asked.pre_vote,
         };
-        let Answer { granted, epoch, leader } =
-            self.journal.tell(context.cause, |replica, now| replica.vote(&ballot, now));
+        let quorum::VoteResponse { granted, epoch, leader } =
+            self.journal.tell(context.cause, |replica, now| replica.handle_vote_request(&ballot, now));
         self.journal.settle().await;
         let error = if ballot.epoch < epoch { ErrorCode::FencedLeaderEpoch } else { ErrorCode::None };
         let said = vote_response::PartitionData::default()
@@ -66,7 +66,8 @@ impl Voter {
     async fn begin_epoch(&self, context: Context, request: &BeginQuorumEpochRequest) -> Option<Reply> {
         let asked = request.topics.first()?.partitions.first()?;
         let leader = Some(asked.leader_id.0);
-        let late = self.journal.tell(context.cause, |replica, now| replica.learn(asked.leader_epoch, leader, now));
+        let late =
+            self.journal.tell(context.cause, |replica, now| replica.observe_epoch(asked.leader_epoch, leader, now));
         self.journal.settle().await;
         let (epoch, leader) = self.epoch();
         let error = if late { ErrorCode::FencedLeaderEpoch } else { ErrorCode::None };
@@ -87,8 +88,8 @@ impl Voter {
             let successors: Vec<i32> = asked.preferred_candidates.iter().map(|it| it.candidate_id.0).collect();
             let wait = election_backoff(self.journal.id, &successors);
             self.journal.tell(context.cause, |replica, now| {
-                replica.learn(asked.leader_epoch, Some(asked.leader_id.0), now);
-                replica.abandoned(asked.leader_epoch, wait, now);
+                replica.observe_epoch(asked.leader_epoch, Some(asked.leader_id.0), now);
+                replica.handle_end_quorum_epoch(asked.leader_epoch, wait, now);
             });
             self.journal.heard(context.cause);
             self.journal.stir();

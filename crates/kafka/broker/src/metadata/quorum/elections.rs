@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use host::Time;
-use quorum::{Answer, Ballot, Replica};
+use quorum::Replica;
 use trace::EventId;
 use wire::kafka::messages::{
     BeginQuorumEpochRequest, EndQuorumEpochRequest, VoteRequest, begin_quorum_epoch_request, end_quorum_epoch_request,
@@ -19,13 +19,13 @@ use crate::util::topic_name;
 
 /// Takes part in the quorum for as long as the node lives.
 pub async fn run_elections(journal: Rc<Journal>) {
-    let (mut asked, mut begun, mut ended): (Option<Ballot>, i32, i32) = (None, 0, 0);
+    let (mut asked, mut begun, mut ended): (Option<quorum::VoteRequest>, i32, i32) = (None, 0, 0);
     loop {
         let cause = journal.cause();
         journal.tell(cause, |replica, now| replica.tick(now));
         journal.settle().await;
         let cause = journal.cause();
-        let wanted = journal.ask(|replica| replica.ballot(journal.end()));
+        let wanted = journal.ask(|replica| replica.pending_vote_request(journal.end()));
         if let Some((ballot, voters)) = &wanted
             && asked != Some(*ballot)
         {
@@ -41,7 +41,7 @@ pub async fn run_elections(journal: Rc<Journal>) {
             let first = records::leader_change(journal.id, &voters, journal.host.wall());
             journal.write(vec![first], epoch, cause).await;
         }
-        for voter in journal.tell(cause, |replica, now| replica.announce(now.time)) {
+        for voter in journal.tell(cause, |replica, now| replica.poll_begin_quorum_epoch(now.time)) {
             journal.host.spawn("announcement", announce(journal.clone(), voter, epoch, cause));
         }
         if resignation(&journal, epoch).is_some() && ended != epoch {
@@ -50,7 +50,7 @@ pub async fn run_elections(journal: Rc<Journal>) {
                 journal.host.spawn("resignation", send_end_quorum_epoch(journal.clone(), *voter, epoch, cause));
             }
         }
-        match journal.ask(Replica::wakes_at) {
+        match journal.ask(Replica::next_deadline) {
             Some(at) => {
                 let at = Time::from_nanos(u64::try_from(at.as_nanos()).unwrap_or(u64::MAX));
                 let _ = journal.host.timeout(at - journal.host.now(), journal.changed()).await;
@@ -65,7 +65,7 @@ fn rpc(journal: &Journal, voter: i32) -> Rpc {
 }
 
 /// Asks a voter until it answers, or the ballot is out of date.
-async fn seek_vote(journal: Rc<Journal>, voter: i32, ballot: Ballot, cause: EventId) {
+async fn seek_vote(journal: Rc<Journal>, voter: i32, ballot: quorum::VoteRequest, cause: EventId) {
     let mut rpc = rpc(&journal, voter);
     let partition = vote_request::PartitionData::default()
         .with_replica_id(BrokerId(ballot.candidate))
@@ -75,14 +75,15 @@ async fn seek_vote(journal: Rc<Journal>, voter: i32, ballot: Ballot, cause: Even
         .with_pre_vote(ballot.pre);
     let topic = vote_request::TopicData::default().with_topic_name(topic_name(TOPIC)).with_partitions(vec![partition]);
     let request = VoteRequest::default().with_voter_id(BrokerId(voter)).with_topics(vec![topic]).into();
-    while journal.ask(|replica| replica.ballot(ballot.end)).is_some_and(|(current, _)| current == ballot) {
+    while journal.ask(|replica| replica.pending_vote_request(ballot.end)).is_some_and(|(current, _)| current == ballot)
+    {
         let timeout = milliseconds(journal.settings.controller_quorum_request_timeout_ms);
         if let Ok(answer) = rpc.call(cause, &request, timeout).await {
             if let Response::Vote(response) = &answer.response
                 && let Some(said) = response.topics.first().and_then(|topic| topic.partitions.first())
             {
                 let said = read_answer(said);
-                journal.tell(answer.cause, |replica, now| replica.answered(voter, &ballot, said, now));
+                journal.tell(answer.cause, |replica, now| replica.handle_vote_response(voter, &ballot, said, now));
             }
             return;
         }
@@ -90,9 +91,9 @@ async fn seek_vote(journal: Rc<Journal>, voter: i32, ballot: Ballot, cause: Even
     }
 }
 
-fn read_answer(said: &vote_response::PartitionData) -> Answer {
+fn read_answer(said: &vote_response::PartitionData) -> quorum::VoteResponse {
     let leader = Some(said.leader_id.0).filter(|leader| *leader >= 0);
-    Answer { granted: said.vote_granted, epoch: said.leader_epoch, leader }
+    quorum::VoteResponse { granted: said.vote_granted, epoch: said.leader_epoch, leader }
 }
 
 /// Tells a voter who leads; one that does not answer is told again later.
@@ -111,15 +112,15 @@ async fn announce(journal: Rc<Journal>, voter: i32, epoch: i32, cause: EventId) 
     {
         let leader = Some(said.leader_id.0).filter(|leader| *leader >= 0);
         journal.tell(answer.cause, |replica, now| {
-            replica.learn(said.leader_epoch, leader, now);
-            replica.acknowledged(voter, said.leader_epoch);
+            replica.observe_epoch(said.leader_epoch, leader, now);
+            replica.handle_begin_quorum_epoch_response(voter, said.leader_epoch);
         });
     }
 }
 
 /// The preferred successors, while this replica is the resigned leader of `epoch`.
 fn resignation(journal: &Journal, epoch: i32) -> Option<Vec<i32>> {
-    journal.ask(|replica| replica.resignation().filter(|_| replica.epoch() == epoch).map(<[i32]>::to_vec))
+    journal.ask(|replica| replica.preferred_successors().filter(|_| replica.epoch() == epoch).map(<[i32]>::to_vec))
 }
 
 /// Reports a resignation to a voter, so that it need not wait for its fetch timeout. Retries until it responds or the next epoch begins.
@@ -141,7 +142,7 @@ async fn send_end_quorum_epoch(journal: Rc<Journal>, voter: i32, epoch: i32, cau
                 && let Some(said) = response.topics.first().and_then(|topic| topic.partitions.first())
             {
                 let leader = Some(said.leader_id.0).filter(|leader| *leader >= 0);
-                journal.tell(answer.cause, |replica, now| replica.learn(said.leader_epoch, leader, now));
+                journal.tell(answer.cause, |replica, now| replica.observe_epoch(said.leader_epoch, leader, now));
             }
             return;
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use host::Address;
-use quorum::{End, Replica};
+use quorum::{OffsetAndEpoch, Replica};
 use trace::EventId;
 use wire::kafka::messages::fetch_request::{FetchPartition, FetchTopic};
 use wire::kafka::messages::fetch_response::PartitionData;
@@ -28,14 +28,14 @@ pub async fn run_follower(journal: Rc<Journal>) {
     let mut connection: Option<(i32, Rpc)> = None;
     let mut next = 0;
     loop {
-        if journal.ask(Replica::leads) {
+        if journal.ask(Replica::is_leader) {
             connection = None;
             journal.changed().await;
             continue;
         }
         // Who knows of no leader that answers asks the voters in turn.
         let now = Duration::from_nanos(journal.host.now().as_nanos());
-        let trusted = journal.leader().filter(|_| journal.ask(|replica| replica.trusts_its_leader(now)));
+        let trusted = journal.leader().filter(|_| journal.ask(|replica| replica.follows_live_leader(now)));
         let Some((peer, address)) = trusted.or_else(|| another_voter(&journal, &mut next)) else {
             journal.changed().await;
             continue;
@@ -91,12 +91,12 @@ fn request(journal: &Journal) -> Request {
 async fn take(journal: &Journal, peer: i32, response: &FetchResponse, cause: EventId) -> bool {
     let Some(said) = response.responses.first().and_then(|topic| topic.partitions.first()) else { return false };
     let leader = Some(said.current_leader.leader_id.0).filter(|leader| *leader >= 0);
-    let late = journal.tell(cause, |replica, now| replica.learn(said.current_leader.leader_epoch, leader, now));
+    let late = journal.tell(cause, |replica, now| replica.observe_epoch(said.current_leader.leader_epoch, leader, now));
     journal.settle().await;
     if late || ErrorCode::from_code(said.error_code) != ErrorCode::None || leader != Some(peer) {
         return false;
     }
-    journal.tell(cause, |replica, now| replica.fetched(now.time));
+    journal.tell(cause, |replica, now| replica.handle_fetch_response(now.time));
     journal.heard(cause);
     journal.copy(said.records.clone().unwrap_or_default(), diverging(said), cause).await;
     // The high watermark is about the leader's records. This log is only known to have them if the leader accepted the fetch offset.
@@ -110,7 +110,7 @@ async fn take(journal: &Journal, peer: i32, response: &FetchResponse, cause: Eve
 async fn take_snapshot(journal: &Journal, rpc: &mut Rpc, response: &FetchResponse, cause: EventId) -> bool {
     let said = response.responses.first().and_then(|topic| topic.partitions.first()).map(|said| &said.snapshot_id);
     let Some(id) = said.filter(|id| id.end_offset >= 0) else { return true };
-    let end = End { epoch: id.epoch, offset: id.end_offset };
+    let end = OffsetAndEpoch { epoch: id.epoch, offset: id.end_offset };
     let (mut bytes, mut cause) = (BytesMut::new(), cause);
     loop {
         let timeout = milliseconds(journal.settings.controller_quorum_request_timeout_ms);
@@ -123,14 +123,14 @@ async fn take_snapshot(journal: &Journal, rpc: &mut Rpc, response: &FetchRespons
             return false;
         }
         bytes.extend_from_slice(&part.unaligned_records);
-        journal.tell(cause, |replica, now| replica.fetched(now.time));
+        journal.tell(cause, |replica, now| replica.handle_fetch_response(now.time));
         if bytes.len() as i64 >= part.size {
             return journal.install(end, bytes.freeze(), cause).await;
         }
     }
 }
 
-fn snapshot_request(journal: &Journal, end: End, position: usize) -> Request {
+fn snapshot_request(journal: &Journal, end: OffsetAndEpoch, position: usize) -> Request {
     let id = fetch_snapshot_request::SnapshotId::default().with_end_offset(end.offset).with_epoch(end.epoch);
     let partition = fetch_snapshot_request::PartitionSnapshot::default()
         .with_current_leader_epoch(journal.ask(Replica::epoch))
@@ -141,7 +141,7 @@ fn snapshot_request(journal: &Journal, end: End, position: usize) -> Request {
     FetchSnapshotRequest::default().with_replica_id(BrokerId(journal.id)).with_topics(vec![topic]).into()
 }
 
-fn diverging(said: &PartitionData) -> Option<End> {
+fn diverging(said: &PartitionData) -> Option<OffsetAndEpoch> {
     let end = &said.diverging_epoch;
-    (end.epoch >= 0).then_some(End { epoch: end.epoch, offset: end.end_offset })
+    (end.epoch >= 0).then_some(OffsetAndEpoch { epoch: end.epoch, offset: end.end_offset })
 }

@@ -340,7 +340,7 @@ pub fn quota(entity: &Entity, name: &str, value: Option<f64>) -> MetadataRecord 
 
 #[cfg(test)]
 mod tests {
-    use quorum::End;
+    use quorum::OffsetAndEpoch;
     use wire::metadata::Partition as Record;
 
     use super::*;
@@ -378,7 +378,7 @@ mod tests {
     #[test]
     fn a_snapshot_holds_the_whole_cluster_and_a_damaged_one_nothing() {
         let image = cluster(5, "orders");
-        let snapshot = Snapshot::of(&image, End { epoch: 3, offset: 90 }, 1_000);
+        let snapshot = Snapshot::of(&image, OffsetAndEpoch { epoch: 3, offset: 90 }, 1_000);
         assert_eq!(snapshot.image().as_ref(), Some(&image));
         for damaged in [snapshot.bytes.len() - 1, 200] {
             let mut bytes = snapshot.bytes.to_vec();

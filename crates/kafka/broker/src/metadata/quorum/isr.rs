@@ -20,7 +20,7 @@ const RETRY: Duration = Duration::from_millis(50);
 pub async fn run_isr_writer(member: Rc<Member>, mut proposals: mpsc::UnboundedReceiver<Proposal>) {
     let (local, way) = (&member.local, Way::new(member.journal.clone(), "alter-partition"));
     while let Some(first) = proposals.recv().await {
-        local.host.dawdle("broker/isr-stored-late", Duration::from_secs(1), first.event).await;
+        local.host.buggify_delay("broker/isr-stored-late", Duration::from_secs(1), first.event).await;
         let mut waiting = vec![first];
         loop {
             while let Ok(next) = proposals.try_recv() {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{Later, Notify};
+use host::{BoxFuture, Notify};
 use sorted::Map;
 use trace::{EventId, Name, Partition};
 use uuid::Uuid;
@@ -104,7 +104,7 @@ impl Store for Member {
         true
     }
 
-    fn forward<'a>(&'a self, context: Context, request: &'a Request) -> Option<Later<'a, Option<Reply>>> {
+    fn forward<'a>(&'a self, context: Context, request: &'a Request) -> Option<BoxFuture<'a, Option<Reply>>> {
         let concerns_controller = matches!(
             request,
             Request::CreateTopics(_)
@@ -118,17 +118,17 @@ impl Store for Member {
                 | Request::AlterClientQuotas(_)
                 | Request::DescribeQuorum(_)
         );
-        concerns_controller.then(|| -> Later<'a, Option<Reply>> {
+        concerns_controller.then(|| -> BoxFuture<'a, Option<Reply>> {
             Box::pin(async move { self.pass_on(context.cause, request, context.version).await })
         })
     }
 
-    fn has_topic<'a>(&'a self, name: &'a str, _cause: EventId) -> Later<'a, Result<bool, StoreError>> {
+    fn has_topic<'a>(&'a self, name: &'a str, _cause: EventId) -> BoxFuture<'a, Result<bool, StoreError>> {
         Box::pin(async move { Ok(self.view.cache().topic(name).is_some()) })
     }
 
     /// A topic that a client's question creates. The controller gives it an id.
-    fn create_topic(&self, topic: NewTopic, cause: EventId) -> Later<'_, Result<EventId, StoreError>> {
+    fn create_topic(&self, topic: NewTopic, cause: EventId) -> BoxFuture<'_, Result<EventId, StoreError>> {
         Box::pin(async move {
             let request = creation(&topic);
             let answer = self.pass_on(cause, &request, Api::CreateTopics.range().maximum).await;
@@ -144,11 +144,16 @@ impl Store for Member {
         })
     }
 
-    fn delete_topic<'a>(&'a self, _name: &'a str, _cause: EventId) -> Later<'a, Result<EventId, StoreError>> {
+    fn delete_topic<'a>(&'a self, _name: &'a str, _cause: EventId) -> BoxFuture<'a, Result<EventId, StoreError>> {
         Box::pin(async { unreachable!("the controller deletes topics") })
     }
 
-    fn add_partitions(&self, _topic: Name, _added: Assigned, _cause: EventId) -> Later<'_, Result<EventId, ErrorCode>> {
+    fn add_partitions(
+        &self,
+        _topic: Name,
+        _added: Assigned,
+        _cause: EventId,
+    ) -> BoxFuture<'_, Result<EventId, ErrorCode>> {
         Box::pin(async { unreachable!("the controller adds partitions") })
     }
 
@@ -157,7 +162,7 @@ impl Store for Member {
         _partitions: Vec<Partition>,
         _unclean: bool,
         _cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
         Box::pin(async { unreachable!("the controller elects leaders") })
     }
 
@@ -165,15 +170,15 @@ impl Store for Member {
         &self,
         _wanted: Vec<(Partition, Option<Vec<i32>>)>,
         _cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
         Box::pin(async { unreachable!("the controller moves replicas") })
     }
 
-    fn reassignments(&self, _cause: EventId) -> Later<'_, Result<Map<Partition, Placement>, ErrorCode>> {
+    fn reassignments(&self, _cause: EventId) -> BoxFuture<'_, Result<Map<Partition, Placement>, ErrorCode>> {
         Box::pin(async { unreachable!("the controller knows the reassignments") })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, _cause: EventId) -> Later<'a, Result<Own, ApiError>> {
+    fn settings<'a>(&'a self, of: Owner<'a>, _cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>> {
         Box::pin(async move {
             match of {
                 Owner::Topic(topic) if self.view.cache().topic(topic).is_none() => {
@@ -192,11 +197,11 @@ impl Store for Member {
         _edit: Edit<'a>,
         _only_check: bool,
         _cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>> {
+    ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async { unreachable!("the controller changes settings") })
     }
 
-    fn quotas(&self, _cause: EventId) -> Later<'_, Result<Quotas, ApiError>> {
+    fn quotas(&self, _cause: EventId) -> BoxFuture<'_, Result<Quotas, ApiError>> {
         Box::pin(async { Ok(self.view.quotas().clone()) })
     }
 
@@ -205,11 +210,11 @@ impl Store for Member {
         _of: &'a Entity,
         _changes: &'a Changes,
         _cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>> {
+    ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async { unreachable!("the controller changes quotas") })
     }
 
-    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> Later<'a, Result<Range<i64>, ErrorCode>> {
+    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
         Box::pin(async move {
             let request = AllocateProducerIdsRequest::default()
                 .with_broker_id(BrokerId(self.local.id))
@@ -230,7 +235,7 @@ impl Store for Member {
         })
     }
 
-    fn handle_control(&self, _context: Context, _request: Request) -> Later<'_, Option<Reply>> {
+    fn handle_control(&self, _context: Context, _request: Request) -> BoxFuture<'_, Option<Reply>> {
         Box::pin(async { None })
     }
 }

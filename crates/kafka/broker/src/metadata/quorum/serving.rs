@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use quorum::{End, Replica};
+use quorum::{OffsetAndEpoch, Replica};
 use sorted::Map;
 use wire::kafka::messages::describe_quorum_response::{self, ReplicaState};
 use wire::kafka::messages::fetch_response::{
@@ -84,15 +84,16 @@ impl Serving {
     async fn fetch(&self, context: Context, request: &FetchRequest) -> Option<Reply> {
         let asked = request.topics.first().filter(|topic| topic.topic.as_str() == TOPIC)?.partitions.first()?;
         let (journal, follower) = (&self.journal, request.replica_id.0);
-        let end = End { epoch: asked.last_fetched_epoch, offset: asked.fetch_offset };
+        let end = OffsetAndEpoch { epoch: asked.last_fetched_epoch, offset: asked.fetch_offset };
         let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
         let deadline = journal.host.now() + wait;
-        let late = journal.tell(context.cause, |replica, now| replica.learn(asked.current_leader_epoch, None, now));
+        let late =
+            journal.tell(context.cause, |replica, now| replica.observe_epoch(asked.current_leader_epoch, None, now));
         let mut cause = context.cause;
         let refused = |error: ErrorCode| Fetched::default().with_error_code(error.code());
         let said = if late {
             refused(ErrorCode::FencedLeaderEpoch)
-        } else if !journal.ask(Replica::leads) {
+        } else if !journal.ask(Replica::is_leader) {
             refused(ErrorCode::NotLeaderOrFollower)
         } else if let Some(end) = journal.snapshot_for(end) {
             Fetched::default().with_snapshot_id(SnapshotId::default().with_end_offset(end.offset).with_epoch(end.epoch))
@@ -106,14 +107,14 @@ impl Serving {
                 let known = self.heard.borrow().get(&follower).map_or(-1, |it| it.told);
                 let has_news = journal.end().offset > end.offset || journal.committed() > known;
                 let left = deadline - journal.host.now();
-                if has_news || left.is_zero() || !journal.ask(Replica::leads) {
+                if has_news || left.is_zero() || !journal.ask(Replica::is_leader) {
                     break;
                 }
                 if journal.host.timeout(left, journal.changed()).await.is_ok() {
                     cause = journal.cause().max(cause);
                 }
             }
-            match journal.ask(Replica::leads) {
+            match journal.ask(Replica::is_leader) {
                 true => Fetched::default().with_records(Some(journal.read(end.offset, i64::MAX))),
                 false => refused(ErrorCode::NotLeaderOrFollower),
             }
@@ -133,12 +134,12 @@ impl Serving {
     /// A part of the snapshot that the log begins with.
     fn fetch_snapshot(&self, request: &FetchSnapshotRequest) -> Option<FetchSnapshotResponse> {
         let asked = request.topics.first().filter(|topic| topic.name.as_str() == TOPIC)?.partitions.first()?;
-        let wanted = End { epoch: asked.snapshot_id.epoch, offset: asked.snapshot_id.end_offset };
+        let wanted = OffsetAndEpoch { epoch: asked.snapshot_id.epoch, offset: asked.snapshot_id.end_offset };
         let position = usize::try_from(asked.position).unwrap_or(usize::MAX);
         let refused =
             |error: ErrorCode| fetch_snapshot_response::PartitionSnapshot::default().with_error_code(error.code());
         let said = match self.journal.snapshot().filter(|snapshot| snapshot.end == wanted) {
-            _ if !self.journal.ask(Replica::leads) => refused(ErrorCode::NotLeaderOrFollower),
+            _ if !self.journal.ask(Replica::is_leader) => refused(ErrorCode::NotLeaderOrFollower),
             None => refused(ErrorCode::SnapshotNotFound),
             Some(snapshot) if position >= snapshot.bytes.len() => refused(ErrorCode::PositionOutOfRange),
             Some(Snapshot { bytes, .. }) => {
@@ -161,7 +162,7 @@ impl Serving {
     fn describe(&self) -> DescribeQuorumResponse {
         let journal = &self.journal;
         let data = describe_quorum_response::PartitionData::default();
-        let said = match journal.ask(Replica::leads) {
+        let said = match journal.ask(Replica::is_leader) {
             false => data.with_error_code(ErrorCode::NotLeaderOrFollower.code()),
             true => {
                 let heard = self.heard.borrow();

@@ -4,7 +4,7 @@ use std::io;
 
 use bytes::{Bytes, BytesMut};
 use host::Disk;
-use quorum::End;
+use quorum::OffsetAndEpoch;
 use wire::batch::{self, BatchHeader};
 
 use super::image::Image;
@@ -16,14 +16,14 @@ const SUFFIX: &str = ".checkpoint";
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Snapshot {
     /// Where the log goes on, and the epoch of the last record that the snapshot stands for.
-    pub end: End,
+    pub end: OffsetAndEpoch,
     /// Record batches, from the header to the footer.
     pub bytes: Bytes,
 }
 
 impl Snapshot {
     /// A snapshot of the cluster that the log describes up to `end`.
-    pub fn of(image: &Image, end: End, wall_ms: i64) -> Snapshot {
+    pub fn of(image: &Image, end: OffsetAndEpoch, wall_ms: i64) -> Snapshot {
         let batches = [
             records::snapshot_header(wall_ms),
             records::batch(&image.records(), wall_ms),
@@ -56,7 +56,7 @@ impl Snapshot {
 /// # Errors
 /// Of the disk.
 pub(super) fn newest(disk: &Disk, directory: &str) -> io::Result<Option<Snapshot>> {
-    let mut ends: Vec<(End, String)> =
+    let mut ends: Vec<(OffsetAndEpoch, String)> =
         disk.list(directory)?.into_iter().filter_map(|entry| Some((end(&entry.name)?, entry.name))).collect();
     ends.sort_by_key(|(end, _)| std::cmp::Reverse(end.offset));
     for (end, name) in ends {
@@ -82,7 +82,7 @@ pub(super) async fn write(disk: &Disk, directory: &str, snapshot: &Snapshot) -> 
     Ok(())
 }
 
-fn end(name: &str) -> Option<End> {
+fn end(name: &str) -> Option<OffsetAndEpoch> {
     let (offset, epoch) = name.strip_suffix(SUFFIX)?.split_once('-')?;
-    Some(End { offset: offset.parse().ok()?, epoch: epoch.parse().ok()? })
+    Some(OffsetAndEpoch { offset: offset.parse().ok()?, epoch: epoch.parse().ok()? })
 }

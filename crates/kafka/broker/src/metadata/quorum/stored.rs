@@ -3,7 +3,7 @@
 use std::io;
 
 use host::Disk;
-use quorum::Stored;
+use quorum::ElectionState;
 use serde::{Deserialize, Serialize};
 
 const PATH: &str = "metadata/quorum-state";
@@ -21,10 +21,10 @@ struct QuorumState {
 }
 
 /// What was written last. A file that cannot be read counts as none: it is replaced as a whole.
-pub(super) fn read(disk: &Disk) -> Stored {
+pub(super) fn read(disk: &Disk) -> ElectionState {
     let state = disk.read(PATH).ok().and_then(|bytes| serde_json::from_slice::<QuorumState>(&bytes).ok());
     let some = |id: i32| Some(id).filter(|id| *id != NO_ONE);
-    state.map_or(Stored::default(), |state| Stored {
+    state.map_or(ElectionState::default(), |state| ElectionState {
         epoch: state.leader_epoch,
         voted: some(state.voted_id),
         leader: some(state.leader_id),
@@ -32,7 +32,7 @@ pub(super) fn read(disk: &Disk) -> Stored {
 }
 
 /// Replaces the file; it is on the disk afterwards.
-pub(super) async fn write(disk: &Disk, stored: Stored) -> io::Result<()> {
+pub(super) async fn write(disk: &Disk, stored: ElectionState) -> io::Result<()> {
     let state = QuorumState {
         leader_id: stored.leader.unwrap_or(NO_ONE),
         leader_epoch: stored.epoch,

@@ -24,7 +24,7 @@ pub(super) async fn ask_controller(zookeeper: &ZooKeeper, mut proposals: mpsc::U
     let local = &zookeeper.local;
     let mut connection: Option<(Address, Rpc)> = None;
     while let Some(first) = proposals.recv().await {
-        local.host.dawdle("broker/isr-stored-late", Duration::from_secs(1), first.event).await;
+        local.host.buggify_delay("broker/isr-stored-late", Duration::from_secs(1), first.event).await;
         let mut waiting = vec![first];
         loop {
             while let Ok(next) = proposals.try_recv() {

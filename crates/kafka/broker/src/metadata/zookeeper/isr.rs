@@ -79,7 +79,7 @@ async fn store(zookeeper: &ZooKeeper, proposal: &Proposal) -> Option<(i32, Event
     };
     let blind = zookeeper.local.flaws.has(Flaw::IsrBlindWrite);
     let expected = if blind { -1 } else { change.partition_epoch };
-    zookeeper.local.host.dawdle("broker/isr-stored-late", Duration::from_secs(1), *event).await;
+    zookeeper.local.host.buggify_delay("broker/isr-stored-late", Duration::from_secs(1), *event).await;
     while replica.is_isr_change_pending(change) {
         match zookeeper.client.set_data(*event, &path, wanted.encode(), expected).await {
             Ok(reply) => return Some((reply.value.version, reply.cause)),

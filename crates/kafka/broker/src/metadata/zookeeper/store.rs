@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use host::Later;
+use host::BoxFuture;
 use sorted::Map;
 use tokio::sync::oneshot;
 use trace::{EventId, Name, Partition};
@@ -21,7 +21,7 @@ impl ZooKeeper {
     fn order<T: 'static>(
         &self,
         event: impl FnOnce(oneshot::Sender<Result<T, ErrorCode>>) -> Event,
-    ) -> Later<'_, Result<T, ErrorCode>> {
+    ) -> BoxFuture<'_, Result<T, ErrorCode>> {
         let (answer, answered) = oneshot::channel();
         self.queue(event(answer));
         // An event that no one handles is dropped: this broker is not the controller any more.
@@ -34,20 +34,25 @@ impl Store for ZooKeeper {
         self.controlling.get()
     }
 
-    fn has_topic<'a>(&'a self, name: &'a str, cause: EventId) -> Later<'a, Result<bool, StoreError>> {
+    fn has_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<bool, StoreError>> {
         Box::pin(topics::exists(self, name, cause))
     }
 
-    fn create_topic(&self, topic: NewTopic, cause: EventId) -> Later<'_, Result<EventId, StoreError>> {
+    fn create_topic(&self, topic: NewTopic, cause: EventId) -> BoxFuture<'_, Result<EventId, StoreError>> {
         Box::pin(topics::create(self, topic, cause))
     }
 
-    fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> Later<'a, Result<EventId, StoreError>> {
+    fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<EventId, StoreError>> {
         Box::pin(topics::delete(self, name, cause))
     }
 
     /// The controller stores them itself: no other writer and no watch on every topic is needed.
-    fn add_partitions(&self, topic: Name, added: Assigned, cause: EventId) -> Later<'_, Result<EventId, ErrorCode>> {
+    fn add_partitions(
+        &self,
+        topic: Name,
+        added: Assigned,
+        cause: EventId,
+    ) -> BoxFuture<'_, Result<EventId, ErrorCode>> {
         self.order(|answer| Event::AddPartitions { topic, added, answer, cause })
     }
 
@@ -56,7 +61,7 @@ impl Store for ZooKeeper {
         partitions: Vec<Partition>,
         unclean: bool,
         cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
         self.order(|answer| Event::ElectLeaders { partitions, unclean, answer, cause })
     }
 
@@ -64,15 +69,15 @@ impl Store for ZooKeeper {
         &self,
         wanted: Vec<(Partition, Option<Vec<i32>>)>,
         cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
         self.order(|answer| Event::Reassign { wanted, answer, cause })
     }
 
-    fn reassignments(&self, cause: EventId) -> Later<'_, Result<Map<Partition, Placement>, ErrorCode>> {
+    fn reassignments(&self, cause: EventId) -> BoxFuture<'_, Result<Map<Partition, Placement>, ErrorCode>> {
         self.order(|answer| Event::ListMoves { answer, cause })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, ApiError>> {
+    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>> {
         Box::pin(settings::read(self, of, cause))
     }
 
@@ -82,11 +87,11 @@ impl Store for ZooKeeper {
         edit: Edit<'a>,
         only_check: bool,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>> {
+    ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(settings::change(self, of, edit, only_check, cause))
     }
 
-    fn quotas(&self, cause: EventId) -> Later<'_, Result<Quotas, ApiError>> {
+    fn quotas(&self, cause: EventId) -> BoxFuture<'_, Result<Quotas, ApiError>> {
         Box::pin(quotas::read(self, cause))
     }
 
@@ -95,15 +100,15 @@ impl Store for ZooKeeper {
         of: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>> {
+    ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(quotas::change(self, of, changes, cause))
     }
 
-    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> Later<'a, Result<Range<i64>, ErrorCode>> {
+    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
         Box::pin(producer_ids::take_block(self, cause))
     }
 
-    fn handle_control(&self, context: Context, request: Request) -> Later<'_, Option<Reply>> {
+    fn handle_control(&self, context: Context, request: Request) -> BoxFuture<'_, Option<Reply>> {
         Box::pin(control::handle(self, context, request))
     }
 }

@@ -215,7 +215,7 @@ impl Controller {
         }
         let epoch = journal.ask(Replica::epoch);
         // The first record of its own epoch is committed, and so is all before it.
-        let ready = journal.leads(epoch) && journal.ask(Replica::committed).is_some_and(|end| end <= applied);
+        let ready = journal.leads(epoch) && journal.ask(Replica::high_watermark).is_some_and(|end| end <= applied);
         if !ready || held == Some(epoch) {
             return;
         }

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::rc::Rc;
 
-use host::Later;
+use host::BoxFuture;
 use sorted::Map;
 use trace::{EventId, Name, Partition};
 use uuid::Uuid;
@@ -30,11 +30,11 @@ impl Store for ActiveStore {
         true
     }
 
-    fn has_topic<'a>(&'a self, name: &'a str, _cause: EventId) -> Later<'a, Result<bool, StoreError>> {
+    fn has_topic<'a>(&'a self, name: &'a str, _cause: EventId) -> BoxFuture<'a, Result<bool, StoreError>> {
         Box::pin(async move { Ok(self.0.view.cache().topic(name).is_some()) })
     }
 
-    fn create_topic(&self, topic: NewTopic, cause: EventId) -> Later<'_, Result<EventId, StoreError>> {
+    fn create_topic(&self, topic: NewTopic, cause: EventId) -> BoxFuture<'_, Result<EventId, StoreError>> {
         Box::pin(async move {
             let created = self.0.carry_out(cause, |it, _| Ok((it.create_topic(&topic)?, ()))).await;
             created.map(|(_, event)| event).map_err(|error| match error {
@@ -44,14 +44,19 @@ impl Store for ActiveStore {
         })
     }
 
-    fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> Later<'a, Result<EventId, StoreError>> {
+    fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<EventId, StoreError>> {
         Box::pin(async move {
             let deleted = self.0.carry_out(cause, |it, _| Ok((it.delete_topic(name)?, ()))).await;
             deleted.map(|(_, event)| event).map_err(|error| StoreError::Failed(error.name().to_owned()))
         })
     }
 
-    fn add_partitions(&self, topic: Name, added: Assigned, cause: EventId) -> Later<'_, Result<EventId, ErrorCode>> {
+    fn add_partitions(
+        &self,
+        topic: Name,
+        added: Assigned,
+        cause: EventId,
+    ) -> BoxFuture<'_, Result<EventId, ErrorCode>> {
         Box::pin(async move {
             let grown = self.0.carry_out(cause, |it, _| Ok((it.add_partitions(topic.as_str(), &added)?, ()))).await;
             grown.map(|(_, event)| event)
@@ -63,7 +68,7 @@ impl Store for ActiveStore {
         partitions: Vec<Partition>,
         unclean: bool,
         cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
         Box::pin(async move {
             let asked = partitions.iter().map(|partition| (*partition, ()));
             self.for_each(asked, cause, |it, place, ()| Ok(it.elect_one(place, unclean)?)).await
@@ -74,15 +79,15 @@ impl Store for ActiveStore {
         &self,
         wanted: Vec<(Partition, Option<Vec<i32>>)>,
         cause: EventId,
-    ) -> Later<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
         Box::pin(self.for_each(wanted.into_iter(), cause, |it, place, target| it.reassign(place, target.as_deref())))
     }
 
-    fn reassignments(&self, cause: EventId) -> Later<'_, Result<Map<Partition, Placement>, ErrorCode>> {
+    fn reassignments(&self, cause: EventId) -> BoxFuture<'_, Result<Map<Partition, Placement>, ErrorCode>> {
         Box::pin(async move { Ok(self.0.decide(cause, |it, _| Ok((Vec::new(), it.image.moves().collect())))?.0) })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> Later<'a, Result<Own, ApiError>> {
+    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>> {
         Box::pin(async move { self.own(of, cause) })
     }
 
@@ -92,7 +97,7 @@ impl Store for ActiveStore {
         edit: Edit<'a>,
         only_check: bool,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>> {
+    ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async move {
             let before = self.own(of, cause)?;
             let mut own = before.clone();
@@ -110,7 +115,7 @@ impl Store for ActiveStore {
     }
 
     /// Brokers know them from the metadata log.
-    fn quotas(&self, _cause: EventId) -> Later<'_, Result<Quotas, ApiError>> {
+    fn quotas(&self, _cause: EventId) -> BoxFuture<'_, Result<Quotas, ApiError>> {
         Box::pin(async { Err(ErrorCode::InvalidRequest.into()) })
     }
 
@@ -119,7 +124,7 @@ impl Store for ActiveStore {
         of: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
-    ) -> Later<'a, Result<EventId, ApiError>> {
+    ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async move {
             let stored = self.0.carry_out(cause, |it, _| Ok((it.limit(of, changes), ()))).await;
             stored.map(|(_, event)| event).map_err(|error| ApiError::new(error, "not stored"))
@@ -127,11 +132,11 @@ impl Store for ActiveStore {
     }
 
     /// Brokers ask for them by a request of their own.
-    fn take_producer_ids<'a>(&'a self, _cause: &'a mut EventId) -> Later<'a, Result<Range<i64>, ErrorCode>> {
+    fn take_producer_ids<'a>(&'a self, _cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
         Box::pin(async { Err(ErrorCode::InvalidRequest) })
     }
 
-    fn handle_control(&self, _context: Context, _request: Request) -> Later<'_, Option<Reply>> {
+    fn handle_control(&self, _context: Context, _request: Request) -> BoxFuture<'_, Option<Reply>> {
         Box::pin(async { None })
     }
 }

@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use bytes::Bytes;
 use host::Time;
 use log::{Log, LogError};
-use quorum::End;
+use quorum::OffsetAndEpoch;
 use trace::{EventId, EventKind};
 use wire::metadata::MetadataRecord;
 
@@ -24,7 +24,7 @@ pub(super) struct Kept {
 }
 
 /// Has a log begin after the end of a snapshot, with nothing in it.
-pub(super) fn begin_after(log: &mut Log, end: End) -> Result<(), LogError> {
+pub(super) fn begin_after(log: &mut Log, end: OffsetAndEpoch) -> Result<(), LogError> {
     log.truncate_fully_and_start_at(end.offset)?;
     // A follower may ask where the epochs before it end.
     log.start_epoch(end.epoch)
@@ -37,7 +37,7 @@ impl Journal {
     }
 
     /// The end of the snapshot that a follower must load, if its log cannot be compared with what is left of this one.
-    pub fn snapshot_for(&self, follower: End) -> Option<End> {
+    pub fn snapshot_for(&self, follower: OffsetAndEpoch) -> Option<OffsetAndEpoch> {
         let start = self.start();
         let snapshot = self.kept.snapshot.borrow().as_ref().map(|snapshot| snapshot.end).filter(|_| start > 0)?;
         let first = self.log.borrow().epochs().epoch_of(start).filter(|_| snapshot.offset > start);
@@ -74,7 +74,7 @@ impl Journal {
             return;
         }
         let epoch = self.log.borrow().epochs().epoch_of(applied - 1).unwrap_or(0);
-        self.keep(Snapshot::of(image, End { epoch, offset: applied }, self.host.wall())).await;
+        self.keep(Snapshot::of(image, OffsetAndEpoch { epoch, offset: applied }, self.host.wall())).await;
         let retention = u64::try_from(settings.metadata_max_retention_bytes).unwrap_or(u64::MAX);
         if self.log.borrow().size() > retention {
             self.forget(applied).await;
@@ -107,7 +107,7 @@ impl Journal {
     }
 
     /// Takes over a snapshot of the leader, whose log begins behind the end of this one. False if it is damaged, or says nothing new.
-    pub async fn install(&self, end: End, bytes: Bytes, cause: EventId) -> bool {
+    pub async fn install(&self, end: OffsetAndEpoch, bytes: Bytes, cause: EventId) -> bool {
         self.exit_if_committed(end.offset, cause).await;
         let snapshot = Snapshot { end, bytes };
         if snapshot.image().is_none() || end.offset <= self.committed() {

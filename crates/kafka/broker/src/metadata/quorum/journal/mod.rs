@@ -12,7 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use host::{Address, Entropy, Host, Notify};
 use log::{AppendedBatch, Log, LogConfig};
-use quorum::{End, Now, Replica, Role, Stored, Timing};
+use quorum::{ElectionState, OffsetAndEpoch, Replica, ReplicaContext, Role, Timing};
 use tokio::sync::Mutex;
 use trace::{EventId, EventKind, QuorumRole};
 
@@ -40,7 +40,7 @@ pub struct Journal {
     pub settings: Rc<Settings>,
     log: RefCell<Log>,
     replica: RefCell<Replica>,
-    stored: Cell<Stored>,
+    stored: Cell<ElectionState>,
     storing: Mutex<()>,
     /// Held by who appends to the log.
     appending: Mutex<()>,
@@ -135,7 +135,7 @@ impl Journal {
     }
 
     /// Where the log ends.
-    pub fn end(&self) -> End {
+    pub fn end(&self) -> OffsetAndEpoch {
         end_of(&self.log.borrow(), &self.kept)
     }
 
@@ -161,7 +161,7 @@ impl Journal {
 
     /// Whether this replica leads this epoch.
     pub fn leads(&self, epoch: i32) -> bool {
-        self.ask(|replica| replica.leads() && replica.epoch() == epoch)
+        self.ask(|replica| replica.is_leader() && replica.epoch() == epoch)
     }
 
     /// Where the leader is reached, if it is known and not this replica.
@@ -171,7 +171,7 @@ impl Journal {
     }
 
     /// Puts something to the replica, because of `cause`; what it answers may be sent only after [`Journal::settle`].
-    pub fn tell<T>(&self, cause: EventId, input: impl FnOnce(&mut Replica, Now) -> T) -> T {
+    pub fn tell<T>(&self, cause: EventId, input: impl FnOnce(&mut Replica, ReplicaContext) -> T) -> T {
         let now = moment(&self.host, &self.settings, &self.entropy, self.end());
         let mut replica = self.replica.borrow_mut();
         let before = (role(replica.role()), replica.epoch());
@@ -192,7 +192,7 @@ impl Journal {
     pub async fn settle(&self) {
         let _one_at_a_time = self.storing.lock().await;
         loop {
-            let wanted = self.ask(Replica::stored);
+            let wanted = self.ask(Replica::election_state);
             if wanted == self.stored.get() || !self.ask(Replica::is_voter) {
                 return;
             }
@@ -243,14 +243,14 @@ impl Journal {
 
     /// A replica's log reaches up to `end`: perhaps more is committed by that.
     pub fn reached(&self, replica: i32, end: i64, cause: EventId) {
-        if self.tell(cause, |own, now| own.reached(replica, end, now.time)) {
-            let committed = self.ask(Replica::committed).expect("something was just committed");
+        if self.tell(cause, |own, now| own.update_end_offset(replica, end, now.time)) {
+            let committed = self.ask(Replica::high_watermark).expect("something was just committed");
             self.commit(committed, cause);
         }
     }
 
     /// Appends what the leader sent, and cuts before that what the leader does not have.
-    pub async fn copy(&self, records: Bytes, diverging: Option<End>, cause: EventId) {
+    pub async fn copy(&self, records: Bytes, diverging: Option<OffsetAndEpoch>, cause: EventId) {
         let _one_at_a_time = self.appending.lock().await;
         if let Some(theirs) = diverging {
             let own = self.log.borrow().epoch_end(theirs.epoch);
@@ -280,7 +280,7 @@ impl Journal {
         let flush = self.log.borrow_mut().begin_flush();
         match flush.run().await {
             Ok(flushed) => {
-                self.log.borrow_mut().flushed(flushed, self.host.wall());
+                self.log.borrow_mut().finish_flush(flushed, self.host.wall());
             }
             Err(_) => self.halt().await,
         }
@@ -313,7 +313,7 @@ impl Journal {
     }
 
     /// Where a follower's log leaves this one: the last epoch that they share, and where it ends here.
-    pub fn diverges(&self, follower: End) -> Option<End> {
+    pub fn diverges(&self, follower: OffsetAndEpoch) -> Option<OffsetAndEpoch> {
         // A new leader may be asked before it has written the first record of its epoch.
         let end = self.end();
         if follower.epoch > end.epoch {
@@ -321,29 +321,29 @@ impl Journal {
         }
         let own = self.log.borrow().epoch_end(follower.epoch);
         let agrees = follower.offset == 0 || (own.epoch == follower.epoch && follower.offset <= own.end_offset);
-        (!agrees).then_some(End { epoch: own.epoch.max(0), offset: own.end_offset.max(0) })
+        (!agrees).then_some(OffsetAndEpoch { epoch: own.epoch.max(0), offset: own.end_offset.max(0) })
     }
 }
 
 /// Whether a log reaches the end of a snapshot, and agrees with it on the epoch of the last record.
-fn continues(log: &Log, snapshot: End) -> bool {
+fn continues(log: &Log, snapshot: OffsetAndEpoch) -> bool {
     let agrees =
         log.start_offset() == snapshot.offset || log.epochs().epoch_of(snapshot.offset - 1) == Some(snapshot.epoch);
     agrees && log.end_offset() >= snapshot.offset && log.epochs().latest().is_some()
 }
 
 /// The end of a log by its last record: an election may have begun an epoch that has none.
-fn end_of(log: &Log, kept: &Kept) -> End {
+fn end_of(log: &Log, kept: &Kept) -> OffsetAndEpoch {
     let offset = log.end_offset();
     let snapshot = kept.snapshot.borrow().as_ref().map(|snapshot| snapshot.end).filter(|end| end.offset == offset);
     let epoch = log.epochs().epoch_of(offset - 1).or(snapshot.map(|end| end.epoch));
-    End { epoch: epoch.unwrap_or(0), offset }
+    OffsetAndEpoch { epoch: epoch.unwrap_or(0), offset }
 }
 
-fn moment(host: &Host, settings: &Settings, entropy: &RefCell<Entropy>, end: End) -> Now {
+fn moment(host: &Host, settings: &Settings, entropy: &RefCell<Entropy>, end: OffsetAndEpoch) -> ReplicaContext {
     let timeout = u64::try_from(settings.controller_quorum_election_timeout_ms).unwrap_or(1).max(1);
     let patience = Duration::from_millis(timeout + entropy.borrow_mut().below(timeout));
-    Now { time: Duration::from_nanos(host.now().as_nanos()), end, patience }
+    ReplicaContext { time: Duration::from_nanos(host.now().as_nanos()), end, patience }
 }
 
 fn role(role: &Role) -> QuorumRole {

@@ -33,7 +33,7 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &LeaderAnd
         Ok(event) => event,
         Err(error) => return LeaderAndIsrResponse { error_code: error.code(), ..Default::default() },
     };
-    zookeeper.local.host.dawdle("broker/applies-late", Duration::from_millis(500), event).await;
+    zookeeper.local.host.buggify_delay("broker/applies-late", Duration::from_millis(500), event).await;
     for leader in &request.live_leaders {
         if let Ok(port) = u16::try_from(leader.port) {
             let address = Address::new(leader.host_name.as_str(), port);

@@ -200,7 +200,7 @@ impl Active {
             if !decisions.is_empty() {
                 // What was read may be overtaken before it is written.
                 let host = &self.zookeeper.local.host;
-                host.dawdle("broker/controller-writes-late", Duration::from_secs(1), cause).await;
+                host.buggify_delay("broker/controller-writes-late", Duration::from_secs(1), cause).await;
             }
             let store = &self.store;
             let writes =

@@ -28,7 +28,7 @@ pub async fn run_controller(zookeeper: Rc<ZooKeeper>, mut events: mpsc::Unbounde
     let mut controller = Controller { zookeeper, active: None, rebalancing: None };
     while let Some(event) = events.recv().await {
         let cause = event.cause();
-        controller.zookeeper.local.host.dawdle("broker/controller-slow", Duration::from_secs(1), cause).await;
+        controller.zookeeper.local.host.buggify_delay("broker/controller-slow", Duration::from_secs(1), cause).await;
         if let Err(lost) = controller.handle(event).await {
             controller.resign(cause);
             if lost == Lost::Moved {
