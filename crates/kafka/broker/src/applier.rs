@@ -10,12 +10,12 @@ use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
 use crate::config::TopicSettings;
-use crate::coordinator::groups::{Groups, loading, timers};
+use crate::coordinator::groups::{GroupCoordinator, loading, timers};
 use crate::coordinator::internal_topic::partition_count;
-use crate::coordinator::transactions::{self, Transactions};
+use crate::coordinator::transactions::{self, TransactionCoordinator};
 use crate::local::LocalNode;
-use crate::metadata::store::{Own, Owner};
-use crate::metadata::view::View;
+use crate::metadata::store::{ConfigOverrides, ConfigResource};
+use crate::metadata::view::MetadataView;
 use crate::partitions::assignment::{Assignment, Transition, transition};
 use crate::partitions::cleaner::start_cleaner;
 use crate::partitions::fetcher::Fetchers;
@@ -28,21 +28,21 @@ use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 pub struct MetadataApplier {
     pub local: Rc<LocalNode>,
     /// The broker's copy of the cluster metadata.
-    pub view: Rc<View>,
+    pub view: Rc<MetadataView>,
     pub partitions: Rc<Partitions>,
     /// The group coordinator.
-    pub groups: Rc<Groups>,
+    pub groups: Rc<GroupCoordinator>,
     /// The transaction coordinator.
-    pub transactions: Rc<Transactions>,
+    pub transactions: Rc<TransactionCoordinator>,
     fetchers: Fetchers,
     stopping: Cell<bool>,
 }
 
 impl MetadataApplier {
     /// Also creates the transaction coordinator and the replica fetchers.
-    pub fn new(partitions: Rc<Partitions>, groups: Rc<Groups>) -> MetadataApplier {
+    pub fn new(partitions: Rc<Partitions>, groups: Rc<GroupCoordinator>) -> MetadataApplier {
         MetadataApplier {
-            transactions: Rc::new(Transactions::new(partitions.clone(), groups.clone())),
+            transactions: Rc::new(TransactionCoordinator::new(partitions.clone(), groups.clone())),
             local: partitions.local.clone(),
             view: partitions.view.clone(),
             fetchers: Fetchers::new(partitions.clone()),
@@ -56,10 +56,10 @@ impl MetadataApplier {
     /// with the metadata log: a changed setting must not move groups and transactional ids away from their stored state.
     pub fn count_internal_partitions(&self) {
         if let Some(count) = partition_count(&self.view, OFFSETS_TOPIC) {
-            self.groups.found_partitions(count);
+            self.groups.set_partition_count(count);
         }
         if let Some(count) = partition_count(&self.view, TRANSACTIONS_TOPIC) {
-            self.transactions.found_partitions(count);
+            self.transactions.set_partition_count(count);
         }
     }
 
@@ -90,9 +90,9 @@ impl MetadataApplier {
             Transition::Lead => {
                 self.partitions.become_leader(replica, assignment, cause)?;
                 match replica.partition.topic.as_str() {
-                    OFFSETS_TOPIC => loading::elected(&self.groups, replica, replica.role_event.get()),
+                    OFFSETS_TOPIC => loading::on_election(&self.groups, replica, replica.role_event.get()),
                     TRANSACTIONS_TOPIC => {
-                        transactions::loading::elected(&self.transactions, replica, replica.role_event.get())
+                        transactions::loading::on_election(&self.transactions, replica, replica.role_event.get())
                     }
                     _ => {}
                 }
@@ -115,8 +115,8 @@ impl MetadataApplier {
     /// Resigns as the coordinator for a partition of an internal topic.
     fn resign(&self, partition: Partition, leader_epoch: i32, cause: EventId) {
         match partition.topic.as_str() {
-            OFFSETS_TOPIC => loading::resigned(&self.groups, partition.index, leader_epoch, cause),
-            TRANSACTIONS_TOPIC => transactions::loading::resigned(&self.transactions, partition.index),
+            OFFSETS_TOPIC => loading::on_resignation(&self.groups, partition.index, leader_epoch, cause),
+            TRANSACTIONS_TOPIC => transactions::loading::on_resignation(&self.transactions, partition.index),
             _ => {}
         }
     }
@@ -148,16 +148,16 @@ impl MetadataApplier {
     /// Drops the topic settings and committed offsets of partitions whose topics are being deleted.
     pub fn on_partitions_deleted(&self, deleted: Set<Partition>, cause: EventId) {
         // A topic recreated under the same name may have other settings.
-        deleted.iter().for_each(|partition| self.view.forget_topic_settings(partition.topic.as_str()));
+        deleted.iter().for_each(|partition| self.view.remove_topic_settings(partition.topic.as_str()));
         if !deleted.is_empty() {
-            let forget = timers::forget_partitions(self.groups.clone(), deleted.into_iter().collect(), cause);
+            let forget = timers::remove_deleted_partitions(self.groups.clone(), deleted.into_iter().collect(), cause);
             self.local.host.spawn("group-forget", forget);
         }
     }
 
     /// Applies dynamic settings of this broker or of all brokers, and updates the replicas that inherit them.
-    pub fn apply_broker_settings(&self, owner: Owner<'_>, overrides: Own, cause: EventId) {
-        if !self.view.change_settings(owner, overrides) {
+    pub fn apply_broker_settings(&self, owner: ConfigResource<'_>, overrides: ConfigOverrides, cause: EventId) {
+        if !self.view.set_broker_overrides(owner, overrides) {
             return;
         }
         for replica in self.partitions.all() {

@@ -15,7 +15,7 @@ use crate::apis::Services;
 use crate::applier::MetadataApplier;
 use crate::config::{BrokerConfig, Settings, milliseconds};
 use crate::controller::start_controller;
-use crate::coordinator::groups::Groups;
+use crate::coordinator::groups::GroupCoordinator;
 use crate::fatal::FatalError;
 use crate::framing::kafka_framing;
 use crate::local::LocalNode;
@@ -23,14 +23,14 @@ use crate::metadata::quorum;
 use crate::metadata::quorum::apply::run_applier;
 use crate::metadata::quorum::directories::run_directory_reports;
 use crate::metadata::quorum::elections::run_elections;
-use crate::metadata::quorum::follow::run_follower;
-use crate::metadata::quorum::journal::Journal;
-use crate::metadata::quorum::member::Member;
+use crate::metadata::quorum::follower::run_follower;
+use crate::metadata::quorum::kraft_broker::KRaftBroker;
+use crate::metadata::quorum::metadata_log::MetadataLog;
 use crate::metadata::quorum::registration::run_registration;
-use crate::metadata::view::View;
+use crate::metadata::view::MetadataView;
 use crate::metadata::zookeeper::controller::run_controller;
 use crate::metadata::zookeeper::directories::run_directory_notifier;
-use crate::metadata::zookeeper::isr::{Unannounced, run_isr_notifier, run_isr_writer};
+use crate::metadata::zookeeper::isr::{PendingIsrChanges, run_isr_notifier, run_isr_writer};
 use crate::metadata::zookeeper::session::run_session;
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::partitions::checkpoints::{run_high_watermark_checkpoints, run_recovery_point_checkpoints};
@@ -73,9 +73,9 @@ fn run<'a>(host: Host, config: BrokerConfig, stop: BoxFuture<'a, EventId>) -> Bo
             Err(error) => panic!("{error}"),
         };
         let local = Rc::new(LocalNode::new(host, &config, settings.clone()));
-        let view = Rc::new(View::new(settings));
+        let view = Rc::new(MetadataView::new(settings));
         let (partitions, proposals) = Partitions::new(local.clone(), config.data.clone(), view);
-        let groups = Rc::new(Groups::new(partitions.clone()));
+        let groups = Rc::new(GroupCoordinator::new(partitions.clone()));
         let applier = Rc::new(MetadataApplier::new(partitions.clone(), groups.clone()));
         if config.controllers.is_empty() {
             run_with_zookeeper(&config, applier, proposals, stop).await;
@@ -124,13 +124,13 @@ async fn run_with_zookeeper(
     let Ok(listener) = host.listen(config.port, kafka_framing()).await else {
         return FatalError::BindFailed(config.port).exit(host, local.started);
     };
-    let unannounced = Rc::new(RefCell::new(Unannounced::default()));
+    let pending_changes = Rc::new(RefCell::new(PendingIsrChanges::default()));
     let services = Services::new(&applier, zookeeper.clone());
     host.spawn("server", run_server(Rc::new(services), listener));
     host.spawn("controller", run_controller(zookeeper.clone(), events));
     host.spawn("session", run_session(zookeeper.clone()));
-    host.spawn("isr-writer", run_isr_writer(zookeeper.clone(), proposals, unannounced.clone()));
-    host.spawn("isr-notifier", run_isr_notifier(zookeeper.clone(), unannounced));
+    host.spawn("isr-writer", run_isr_writer(zookeeper.clone(), proposals, pending_changes.clone()));
+    host.spawn("isr-notifier", run_isr_notifier(zookeeper.clone(), pending_changes));
     if partitions.directories.has_multiple() {
         host.spawn("directory-notifier", run_directory_notifier(zookeeper.clone()));
     }
@@ -138,11 +138,11 @@ async fn run_with_zookeeper(
     let cause = stop.await;
     applier.stop_following();
     if local.settings.controlled_shutdown_enable {
-        zookeeper.hand_over(cause).await;
+        zookeeper.controlled_shutdown(cause).await;
     }
     // If closing fails there is no clean shutdown marker, and the next start recovers the logs.
     let _ = partitions.close(cause).await;
-    zookeeper.leave().await;
+    zookeeper.close_session().await;
     host.exit(cause);
 }
 
@@ -158,55 +158,55 @@ async fn run_with_quorum(
     let host = &local.host;
     let (settings, flaws) = (local.settings.clone(), local.flaws);
     let controller_port = config.controllers.get(&local.id).map(|address| address.port);
-    let Ok(journal) = Journal::open(host.clone(), local.id, config.controllers, settings, flaws).await else {
+    let Ok(metadata_log) = MetadataLog::open(host.clone(), local.id, config.controllers, settings, flaws).await else {
         return FatalError::MetadataLogDirFailed.exit(host, local.started);
     };
-    let journal = Rc::new(journal);
+    let metadata_log = Rc::new(metadata_log);
     // A combined node joins the quorum first, because brokers need the quorum to register.
     if let Some(port) = controller_port {
-        if start_controller(local.clone(), journal.clone(), port).await.is_err() {
+        if start_controller(local.clone(), metadata_log.clone(), port).await.is_err() {
             return FatalError::BindFailed(port).exit(host, local.started);
         }
-        host.spawn("elections", run_elections(journal.clone()));
+        host.spawn("elections", run_elections(metadata_log.clone()));
     }
     if partitions.load(local.started).await.is_err() {
         return partitions.halt(local.started);
     }
     applier.view.set_cluster_id(Some(CLUSTER_ID.to_owned()));
-    let member = Rc::new(Member::new(applier.clone(), journal.clone()));
+    let broker = Rc::new(KRaftBroker::new(applier.clone(), metadata_log.clone()));
     if controller_port.is_none() {
-        host.spawn("metadata-follower", run_follower(journal));
+        host.spawn("metadata-follower", run_follower(metadata_log));
     }
-    host.spawn("metadata-applier", run_applier(member.clone()));
-    host.spawn("registration", run_registration(member.clone()));
-    host.spawn("isr-writer", quorum::isr::run_isr_writer(member.clone(), proposals));
+    host.spawn("metadata-applier", run_applier(broker.clone()));
+    host.spawn("registration", run_registration(broker.clone()));
+    host.spawn("isr-writer", quorum::isr::run_isr_writer(broker.clone(), proposals));
     if partitions.directories.has_multiple() {
-        host.spawn("directory-reports", run_directory_reports(member.clone()));
+        host.spawn("directory-reports", run_directory_reports(broker.clone()));
     }
     start_background_tasks(&partitions);
     let mut stop = stop;
     let serving = async {
-        while !member.caught_up.get() {
-            member.news.notified().await;
+        while !broker.caught_up.get() {
+            broker.change_notify.notified().await;
         }
         applier.count_internal_partitions();
         let Ok(listener) = host.listen(config.port, kafka_framing()).await else {
             return FatalError::BindFailed(config.port).exit(host, local.started);
         };
-        let services = Services::new(&applier, member.clone());
+        let services = Services::new(&applier, broker.clone());
         host.spawn("server", run_server(Rc::new(services), listener));
-        member.ready.set(true);
-        member.stir();
+        broker.ready.set(true);
+        broker.notify_changed();
         pending().await
     };
     let cause = serve_until_stopped(serving, &mut stop).await;
     if local.settings.controlled_shutdown_enable && local.epoch.get() >= 0 {
-        member.stopping.set(Some(cause));
-        member.stir();
+        broker.stopping.set(Some(cause));
+        broker.notify_changed();
         // Kafka waits five minutes for the controller to allow the shutdown.
         let released = async {
-            while !member.released.get() {
-                member.news.notified().await;
+            while !broker.released.get() {
+                broker.change_notify.notified().await;
             }
         };
         let _ = host.timeout(Duration::from_secs(300), released).await;
@@ -214,7 +214,7 @@ async fn run_with_quorum(
     applier.stop_following();
     if partitions.close(cause).await.is_ok() {
         // Without this file the controller treats the shutdown as unclean, which is safe.
-        let _ = quorum::stopped::note(&host.disk(), local.epoch.get()).await;
+        let _ = quorum::clean_shutdown::write(&host.disk(), local.epoch.get()).await;
     }
     host.exit(cause);
 }

@@ -12,14 +12,14 @@ use crate::config::{BrokerConfig, Settings};
 use crate::fatal::FatalError;
 use crate::framing::kafka_framing;
 use crate::local::LocalNode;
-use crate::metadata::quorum::answers::Voter;
-use crate::metadata::quorum::controller::active::{Controller, run_controller, run_writer};
+use crate::metadata::quorum::controller::active::{QuorumController, run_controller, run_writer};
 use crate::metadata::quorum::controller::requests;
-use crate::metadata::quorum::controller::store::ActiveStore;
+use crate::metadata::quorum::controller::store::QuorumStore;
 use crate::metadata::quorum::elections::run_elections;
-use crate::metadata::quorum::follow::run_follower;
-use crate::metadata::quorum::journal::Journal;
-use crate::metadata::view::View;
+use crate::metadata::quorum::follower::run_follower;
+use crate::metadata::quorum::metadata_log::MetadataLog;
+use crate::metadata::quorum::voter::Voter;
+use crate::metadata::view::MetadataView;
 use crate::request::Context;
 use crate::server::{Service, run_server};
 
@@ -34,15 +34,16 @@ pub fn run_controller_node(host: Host, config: BrokerConfig) -> LocalBoxFuture<(
             Err(error) => panic!("{error}"),
         };
         let local = Rc::new(LocalNode::new(host.clone(), &config, settings.clone()));
-        let Ok(journal) = Journal::open(host.clone(), config.id, config.controllers, settings, config.flaws).await
+        let Ok(metadata_log) =
+            MetadataLog::open(host.clone(), config.id, config.controllers, settings, config.flaws).await
         else {
             return FatalError::MetadataLogDirFailed.exit(&host, local.started);
         };
-        let journal = Rc::new(journal);
-        if start_controller(local.clone(), journal.clone(), config.port).await.is_err() {
+        let metadata_log = Rc::new(metadata_log);
+        if start_controller(local.clone(), metadata_log.clone(), config.port).await.is_err() {
             return FatalError::BindFailed(config.port).exit(&host, local.started);
         }
-        run_elections(journal).await;
+        run_elections(metadata_log).await;
     })
 }
 
@@ -51,14 +52,14 @@ pub fn run_controller_node(host: Host, config: BrokerConfig) -> LocalBoxFuture<(
 ///
 /// # Errors
 /// If the port cannot be bound.
-pub(crate) async fn start_controller(local: Rc<LocalNode>, journal: Rc<Journal>, port: u16) -> io::Result<()> {
-    let (host, view) = (local.host.clone(), Rc::new(View::new(local.settings.clone())));
-    let controller = Rc::new(Controller::new(journal.clone(), view.clone(), local.flaws));
+pub(crate) async fn start_controller(local: Rc<LocalNode>, metadata_log: Rc<MetadataLog>, port: u16) -> io::Result<()> {
+    let (host, view) = (local.host.clone(), Rc::new(MetadataView::new(local.settings.clone())));
+    let controller = Rc::new(QuorumController::new(metadata_log.clone(), view.clone(), local.flaws));
     let listener = host.listen(port, kafka_framing()).await?;
-    let topics = Topics { local, view, store: Rc::new(ActiveStore(controller.clone())) };
-    let service = ControllerService { voter: Voter::new(journal.clone()), controller: controller.clone(), topics };
+    let topics = Topics { local, view, store: Rc::new(QuorumStore(controller.clone())) };
+    let service = ControllerService { voter: Voter::new(metadata_log.clone()), controller: controller.clone(), topics };
     host.spawn("server", run_server(Rc::new(service), listener));
-    host.spawn("metadata-follower", run_follower(journal));
+    host.spawn("metadata-follower", run_follower(metadata_log));
     host.spawn("controller", run_controller(controller.clone()));
     host.spawn("writer", run_writer(controller));
     Ok(())
@@ -67,7 +68,7 @@ pub(crate) async fn start_controller(local: Rc<LocalNode>, journal: Rc<Journal>,
 /// Handles the requests on a controller's listener.
 struct ControllerService {
     voter: Voter,
-    controller: Rc<Controller>,
+    controller: Rc<QuorumController>,
     topics: Topics,
 }
 

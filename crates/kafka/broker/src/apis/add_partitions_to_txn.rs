@@ -12,12 +12,16 @@ use wire::kafka::messages::{AddPartitionsToTxnRequest, AddPartitionsToTxnRespons
 use wire::kafka::versions::ADD_PARTITIONS_MIN_BROKER_VERSION;
 
 use super::transactional::downgrade_fenced;
-use crate::coordinator::transactions::Transactions;
-use crate::coordinator::transactions::joining::{Admission, admit, join};
+use crate::coordinator::transactions::TransactionCoordinator;
+use crate::coordinator::transactions::add_partitions::{Admission, add_partitions, admit};
 use crate::request::{Context, Reply};
 
 /// Adds all partitions, or none if one of them does not exist.
-pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: &AddPartitionsToTxnRequest) -> Reply {
+pub async fn handle(
+    transactions: &Rc<TransactionCoordinator>,
+    context: Context,
+    request: &AddPartitionsToTxnRequest,
+) -> Reply {
     if context.version >= ADD_PARTITIONS_MIN_BROKER_VERSION {
         return handle_from_leader(transactions, context, request).await;
     }
@@ -30,7 +34,7 @@ pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: 
     let id = request.v3_and_below_transactional_id.as_str();
     let result = if requested.iter().all(|(topic, index)| exists(topic, *index)) {
         let partitions = requested.iter().map(|(topic, index)| Partition::new(topic, *index)).collect();
-        join(transactions, id, producer, partitions, context.cause).await
+        add_partitions(transactions, id, producer, partitions, context.cause).await
     } else {
         Err(ErrorCode::OperationNotAttempted)
     };
@@ -56,7 +60,7 @@ pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: 
 
 /// Handles the request versions that partition leaders send. Each partition succeeds or fails separately.
 async fn handle_from_leader(
-    transactions: &Rc<Transactions>,
+    transactions: &Rc<TransactionCoordinator>,
     context: Context,
     request: &AddPartitionsToTxnRequest,
 ) -> Reply {

@@ -8,11 +8,11 @@ use wire::kafka::messages::{AlterClientQuotasRequest, AlterClientQuotasResponse}
 use wire::kafka::{ErrorCode, StrBytes};
 
 use crate::metadata::quotas::{self, Entity};
-use crate::metadata::store::Store;
+use crate::metadata::store::MetadataStore;
 use crate::request::{ApiError, Context, Reply};
 
 /// Changes each entity's quotas, or only validates the changes with `validate_only`.
-pub async fn handle(store: &dyn Store, context: Context, request: &AlterClientQuotasRequest) -> Reply {
+pub async fn handle(store: &dyn MetadataStore, context: Context, request: &AlterClientQuotasRequest) -> Reply {
     let mut cause = context.cause;
     let (mut seen, mut entries) = (BTreeSet::new(), Vec::new());
     for entry in &request.entries {
@@ -46,6 +46,6 @@ fn check(entry: &EntryData, seen: &mut BTreeSet<Entity>) -> Result<Checked, ApiE
         return Err(ApiError::new(ErrorCode::InvalidRequest, "it is named twice"));
     }
     let changes: Vec<_> = entry.ops.iter().map(|it| (it.key.to_string(), (!it.remove).then_some(it.value))).collect();
-    quotas::check(&entity, &changes)?;
+    quotas::validate(&entity, &changes)?;
     Ok((entity, changes))
 }

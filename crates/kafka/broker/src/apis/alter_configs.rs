@@ -7,7 +7,7 @@ use wire::kafka::{ErrorCode, StrBytes};
 
 use super::describe_configs::parse_resource;
 use super::topics::Topics;
-use crate::metadata::store::Own;
+use crate::metadata::store::ConfigOverrides;
 use crate::request::{ApiError, Context, Reply};
 
 /// Changes each resource, or only validates the changes with `validate_only`.
@@ -18,7 +18,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &AlterConfigsReq
         let response = AlterConfigsResourceResponse::default()
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
-        let replace = |overrides: &mut Own| replace(overrides, resource);
+        let replace = |overrides: &mut ConfigOverrides| replace(overrides, resource);
         let (kind, name) = (resource.resource_type, resource.resource_name.as_str());
         responses.push(match alter(topics, (kind, name), replace, request.validate_only, &mut cause, context).await {
             Ok(()) => response,
@@ -30,7 +30,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &AlterConfigsReq
     (AlterConfigsResponse::default().with_responses(responses).into(), cause)
 }
 
-fn replace(overrides: &mut Own, resource: &AlterConfigsResource) -> Result<(), ApiError> {
+fn replace(overrides: &mut ConfigOverrides, resource: &AlterConfigsResource) -> Result<(), ApiError> {
     overrides.clear();
     for config in &resource.configs {
         let Some(value) = &config.value else {
@@ -45,7 +45,7 @@ fn replace(overrides: &mut Own, resource: &AlterConfigsResource) -> Result<(), A
 pub(super) async fn alter(
     topics: &Topics,
     (kind, name): (i8, &str),
-    edit: impl Fn(&mut Own) -> Result<(), ApiError>,
+    edit: impl Fn(&mut ConfigOverrides) -> Result<(), ApiError>,
     validate_only: bool,
     cause: &mut trace::EventId,
     context: Context,

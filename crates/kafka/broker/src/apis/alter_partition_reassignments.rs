@@ -15,7 +15,7 @@ use crate::request::{ApiError, Context, Reply};
 pub async fn handle(topics: &Topics, context: Context, request: &AlterPartitionReassignmentsRequest) -> Reply {
     let response = AlterPartitionReassignmentsResponse::default();
     let refused = |error: ErrorCode| (response.clone().with_error_code(error.code()).into(), context.cause);
-    if !topics.store.changes_topics() {
+    if !topics.store.accepts_topic_changes() {
         return refused(ErrorCode::NotController);
     }
     let known = |topic: &ReassignableTopic| topics.view.cache().topic(&topic.name).map(|it| it.name);

@@ -9,7 +9,7 @@ use host::Time;
 use sorted::Map;
 
 use crate::metadata::quotas;
-use crate::metadata::view::View;
+use crate::metadata::view::MetadataView;
 use crate::meter::Meter;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -35,12 +35,12 @@ pub struct ClientQuota {
 
 impl ClientQuotaManager {
     /// The quota that applies to this client; `None` if it is unlimited.
-    pub fn quota(&self, view: &View, quota_type: QuotaType, client_id: &str, now: Time) -> Option<ClientQuota> {
+    pub fn quota(&self, view: &MetadataView, quota_type: QuotaType, client_id: &str, now: Time) -> Option<ClientQuota> {
         let name = match quota_type {
             QuotaType::Produce => "producer_byte_rate",
             QuotaType::Fetch => "consumer_byte_rate",
         };
-        let limit = quotas::limit(&view.quotas(), name, client_id)?;
+        let limit = quotas::find_limit(&view.quotas(), name, client_id)?;
         let mut used = self.0.borrow_mut();
         let key = (quota_type, (!limit.is_shared).then(|| client_id.to_owned()));
         if !used.contains_key(&key) {
@@ -84,9 +84,9 @@ mod tests {
     use crate::config::Settings;
     use crate::metadata::quotas::{CLIENT_ID, Entity, Limits, Quotas, USER};
 
-    fn view(kind: &str) -> View {
+    fn view(kind: &str) -> MetadataView {
         let limits = Limits::from([("producer_byte_rate".to_owned(), 100.0), ("consumer_byte_rate".to_owned(), 100.0)]);
-        let view = View::new(Rc::new(Settings::default()));
+        let view = MetadataView::new(Rc::new(Settings::default()));
         view.set_quotas(Quotas::from([(Entity::from([(kind.to_owned(), None)]), limits)]));
         view
     }
@@ -100,7 +100,7 @@ mod tests {
             assert_eq!(quota("a").record(1_100, now), Duration::from_secs(1));
             assert_eq!(quota("b").record(100, now), waits, "{kind}");
         }
-        let none = View::new(Rc::new(Settings::default()));
+        let none = MetadataView::new(Rc::new(Settings::default()));
         assert!(ClientQuotaManager::default().quota(&none, QuotaType::Fetch, "a", now).is_none());
     }
 

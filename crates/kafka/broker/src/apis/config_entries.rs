@@ -8,8 +8,8 @@ use wire::kafka::messages::describe_configs_response::{DescribeConfigsResourceRe
 use super::topics::Topics;
 use crate::config::TopicSettings;
 use crate::config::definitions::{Catalogue, ConfigKey, ConfigType};
-use crate::metadata::store::Own;
-use crate::metadata::view::View;
+use crate::metadata::store::ConfigOverrides;
+use crate::metadata::view::MetadataView;
 
 /// The codes of Kafka's `ConfigSource`.
 const DYNAMIC_TOPIC_CONFIG: i8 = 1;
@@ -66,7 +66,7 @@ type Source = (String, String, i8);
 /// A broker's static and dynamic settings.
 pub struct BrokerSettings<'a> {
     /// Holds the dynamic settings.
-    pub view: &'a View,
+    pub view: &'a MetadataView,
     /// The static settings.
     pub configured: &'a BTreeMap<String, String>,
     pub catalogue: &'static Catalogue,
@@ -80,15 +80,18 @@ impl BrokerSettings<'_> {
     /// Describes a topic's setting.
     pub fn describe_topic_setting(
         &self,
-        overrides: &Own,
+        overrides: &ConfigOverrides,
         known: &ConfigKey,
         detail: Detail,
     ) -> DescribeConfigsResourceResult {
         let same_name = format!("log.{}", known.name);
         let inherited = TOPIC_SYNONYMS.iter().find(|(topics, _)| *topics == known.name);
         let mut sources = self.sources(inherited.map_or(same_name.as_str(), |(_, brokers)| brokers));
-        let typed =
-            if TopicSettings::NAMES.contains(&known.name) { self.view.parse(overrides).get(known.name) } else { None };
+        let typed = if TopicSettings::NAMES.contains(&known.name) {
+            self.view.resolve_topic_settings(overrides).get(known.name)
+        } else {
+            None
+        };
         let set = overrides.get(known.name).cloned();
         let value = typed.or_else(|| set.clone()).or_else(|| sources.first().map(|(_, value, _)| value.clone()));
         let value = value.or(known.default.map(str::to_owned));
@@ -109,7 +112,7 @@ impl BrokerSettings<'_> {
 
     /// Describes the dynamic cluster-wide defaults.
     pub fn describe_cluster_defaults(&self, detail: Detail) -> Vec<DescribeConfigsResourceResult> {
-        let changed = self.view.changed_settings();
+        let changed = self.view.broker_overrides();
         let one = |(name, value): (&String, &String)| {
             let kind = self.catalogue.brokers.get(name.as_str()).map_or(ConfigType::Text, |known| known.kind);
             let sources = vec![(name.clone(), value.clone(), DYNAMIC_DEFAULT_BROKER_CONFIG)];
@@ -120,7 +123,7 @@ impl BrokerSettings<'_> {
 
     /// The names of all visible broker settings, sorted.
     pub fn names(&self) -> Vec<String> {
-        let changed = self.view.changed_settings();
+        let changed = self.view.broker_overrides();
         let set = self.configured.keys().chain(changed.0.keys()).chain(changed.1.keys()).cloned();
         let mut names: Vec<String> = self.catalogue.brokers.keys().map(|name| (*name).to_owned()).chain(set).collect();
         names.retain(|name| self.catalogue.is_visible(name));
@@ -133,7 +136,7 @@ impl BrokerSettings<'_> {
     /// the setting's own first value.
     fn sources(&self, name: &str) -> Vec<Source> {
         let names = BROKER_SYNONYMS.iter().find(|same| same.contains(&name)).map_or(vec![name], |same| same.to_vec());
-        let changed = self.view.changed_settings();
+        let changed = self.view.broker_overrides();
         let set = [
             (&changed.1, DYNAMIC_BROKER_CONFIG),
             (&changed.0, DYNAMIC_DEFAULT_BROKER_CONFIG),
@@ -197,7 +200,7 @@ mod tests {
     use super::*;
     use crate::config::Settings;
     use crate::config::definitions::catalogue;
-    use crate::metadata::store::Owner;
+    use crate::metadata::store::ConfigResource;
 
     const ALL: Detail = Detail { synonyms: true, types: true };
 
@@ -212,9 +215,9 @@ mod tests {
     #[test]
     fn a_topic_override_precedes_the_broker_setting_and_the_default() {
         let configured = map(&[("log.retention.hours", "2")]);
-        let view = View::new(Rc::new(Settings::parse(&configured).unwrap()));
+        let view = MetadataView::new(Rc::new(Settings::parse(&configured).unwrap()));
         let brokers = BrokerSettings { view: &view, configured: &configured, catalogue: catalogue(false) };
-        let describe = |overrides: &Own, name: &str| {
+        let describe = |overrides: &ConfigOverrides, name: &str| {
             brokers.describe_topic_setting(overrides, &catalogue(false).topics[name], ALL)
         };
         let inherited = describe(&map(&[]), "retention.ms");
@@ -233,9 +236,9 @@ mod tests {
     #[test]
     fn dynamic_settings_precede_static_ones() {
         let configured = map(&[("log.retention.ms", "5")]);
-        let view = View::new(Rc::new(Settings::parse(&configured).unwrap()));
-        view.change_settings(Owner::Brokers, map(&[("log.retention.ms", "6")]));
-        view.change_settings(Owner::Broker(1), map(&[("log.retention.ms", "7")]));
+        let view = MetadataView::new(Rc::new(Settings::parse(&configured).unwrap()));
+        view.set_broker_overrides(ConfigResource::AllBrokers, map(&[("log.retention.ms", "6")]));
+        view.set_broker_overrides(ConfigResource::Broker(1), map(&[("log.retention.ms", "7")]));
         let brokers = BrokerSettings { view: &view, configured: &configured, catalogue: catalogue(false) };
         let described = brokers.describe_broker_setting("log.retention.ms", ALL);
         let values: Vec<&str> = sources(&described).into_iter().map(|(_, value, _)| value).collect();
@@ -247,7 +250,7 @@ mod tests {
 
     #[test]
     fn an_unset_setting_is_null_and_a_static_one_is_read_only() {
-        let (view, none) = (View::new(Rc::new(Settings::default())), map(&[]));
+        let (view, none) = (MetadataView::new(Rc::new(Settings::default())), map(&[]));
         let brokers = BrokerSettings { view: &view, configured: &none, catalogue: catalogue(false) };
         let described = brokers.describe_broker_setting("log.retention.ms", ALL);
         assert_eq!((described.value, described.synonyms.len()), (None, 0));

@@ -23,7 +23,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &CreatePartition
     let mut left = MAX_PARTITIONS_PER_REQUEST;
     let repeated = duplicates(request.topics.iter().map(|topic| topic.name.as_str()));
     for topic in &request.topics {
-        let outcome = if !topics.store.changes_topics() {
+        let outcome = if !topics.store.accepts_topic_changes() {
             Err(ApiError::new(ErrorCode::NotController, "this broker is not the controller"))
         } else if repeated.contains(topic.name.as_str()) {
             Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named twice"))
@@ -73,7 +73,7 @@ fn assign_new_partitions(
             // As in Kafka, start from the index of the first partition's preferred leader.
             let start = brokers.iter().position(|id| first.replicas.first() == Some(id)).unwrap_or(0);
             let factor = first.replicas.len();
-            let placed = placement::place(&brokers, count, factor, start, start);
+            let placed = placement::assign_replicas(&brokers, count, factor, start, start);
             let mut placed = placed.map_err(|_| topics.too_few_brokers(factor, brokers.len()))?;
             placed.split_off(existing)
         }

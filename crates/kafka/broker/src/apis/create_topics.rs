@@ -13,7 +13,7 @@ use wire::kafka::{ErrorCode, StrBytes};
 
 use super::config_entries::{BrokerSettings, Detail};
 use super::topics::{MAX_PARTITIONS_PER_REQUEST, Topics, check_partition_limit};
-use crate::metadata::store::{Assigned, NewTopic, Own, Owner, StoreError};
+use crate::metadata::store::{ConfigOverrides, ConfigResource, NewTopic, ReplicaAssignment, StoreError};
 use crate::request::{ApiError, Context, Reply};
 use crate::util::{check_topic_name, duplicates, join_all};
 
@@ -25,7 +25,7 @@ struct Created {
     partitions: usize,
     replication: usize,
     /// The topic's overrides.
-    settings: Own,
+    settings: ConfigOverrides,
 }
 
 /// Creates topics, and waits until their leaders are in the local metadata cache.
@@ -33,7 +33,7 @@ pub async fn handle(topics: &Topics, context: Context, request: CreateTopicsRequ
     let progress = Progress { left: Cell::new(MAX_PARTITIONS_PER_REQUEST), cause: Cell::new(context.cause) };
     let repeated = duplicates(request.topics.iter().map(|topic| topic.name.as_str()));
     let create = async |topic: &CreatableTopic| {
-        if !topics.store.changes_topics() {
+        if !topics.store.accepts_topic_changes() {
             Err(ApiError::new(ErrorCode::NotController, "this broker is not the controller"))
         } else if repeated.contains(topic.name.as_str()) {
             Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named twice"))
@@ -111,18 +111,18 @@ fn store_error(topic: &str, error: StoreError) -> ApiError {
     }
 }
 
-fn settings(topics: &Topics, topic: &CreatableTopic) -> Result<Own, ApiError> {
+fn settings(topics: &Topics, topic: &CreatableTopic) -> Result<ConfigOverrides, ApiError> {
     let mut settings = BTreeMap::new();
     for config in &topic.configs {
         if let Some(value) = &config.value {
             settings.insert(config.name.to_string(), value.to_string());
         }
     }
-    Owner::Topic(topic.name.as_str()).check(&settings, &topics.view.settings(), topics.catalogue())?;
+    ConfigResource::Topic(topic.name.as_str()).validate(&settings, &topics.view.settings(), topics.catalogue())?;
     Ok(settings)
 }
 
-fn assignment(topics: &Topics, topic: &CreatableTopic) -> Result<Assigned, ApiError> {
+fn assignment(topics: &Topics, topic: &CreatableTopic) -> Result<ReplicaAssignment, ApiError> {
     let invalid = |message: &str| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     if topic.assignments.is_empty() {
         let or_default = |requested: i64, default: i64| if requested == -1 { default } else { requested };
@@ -204,7 +204,7 @@ fn respond(topics: &Topics, context: Context, topic: &CreatableTopic, outcome: O
 }
 
 /// All settings of a new topic, as DescribeConfigs reports them.
-fn described(topics: &Topics, overrides: &Own) -> Vec<CreatableTopicConfigs> {
+fn described(topics: &Topics, overrides: &ConfigOverrides) -> Vec<CreatableTopicConfigs> {
     let detail = Detail { synonyms: false, types: false };
     let brokers = BrokerSettings::of(topics);
     let settings =

@@ -7,12 +7,12 @@ use wire::kafka::ErrorCode;
 use wire::kafka::messages::delete_groups_response::DeletableGroupResult;
 use wire::kafka::messages::{DeleteGroupsRequest, DeleteGroupsResponse};
 
-use crate::coordinator::groups::Groups;
-use crate::coordinator::groups::deciding::{decide, forget_in_log};
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::runtime::{delete_from_log, update_group};
 use crate::request::{Context, Reply};
 use crate::util::code;
 
-pub async fn handle(groups: &Rc<Groups>, context: Context, request: &DeleteGroupsRequest) -> Reply {
+pub async fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &DeleteGroupsRequest) -> Reply {
     let mut cause = context.cause;
     let mut results = Vec::new();
     for group in &request.groups_names {
@@ -23,10 +23,10 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, request: &DeleteGroup
     (DeleteGroupsResponse::default().with_results(results).into(), cause)
 }
 
-async fn delete(groups: &Rc<Groups>, group: &str, cause: &mut EventId) -> Result<(), ErrorCode> {
+async fn delete(groups: &Rc<GroupCoordinator>, group: &str, cause: &mut EventId) -> Result<(), ErrorCode> {
     let index = groups.shard_of(group)?;
-    let decided = decide(groups, index, group, *cause, |group, turn| group.delete(turn));
+    let decided = update_group(groups, index, group, *cause, |group, group_context| group.delete(group_context));
     let (partitions, event) = decided.ok_or(ErrorCode::GroupIdNotFound)?;
     *cause = event;
-    forget_in_log(groups, index, group, &partitions?, event).await
+    delete_from_log(groups, index, group, &partitions?, event).await
 }

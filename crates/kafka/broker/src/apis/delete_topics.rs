@@ -35,7 +35,7 @@ pub async fn handle(topics: &Topics, context: Context, request: DeleteTopicsRequ
 
 async fn delete(topics: &Topics, name: &TopicName, deadline: host::Time, cause: &mut EventId) -> ErrorCode {
     let known = || topics.view.cache().topic(name.as_str()).is_some();
-    if !topics.store.changes_topics() {
+    if !topics.store.accepts_topic_changes() {
         return ErrorCode::NotController;
     }
     if !topics.local.settings.delete_topic_enable {

@@ -6,7 +6,7 @@ use wire::kafka::messages::{DescribeClientQuotasRequest, DescribeClientQuotasRes
 use wire::kafka::{ErrorCode, StrBytes};
 
 use crate::metadata::quotas::{CLIENT_ID, Entity, IP, Limits, USER};
-use crate::metadata::store::Store;
+use crate::metadata::store::MetadataStore;
 use crate::request::{ApiError, Context, Reply};
 use crate::util::duplicates;
 
@@ -18,7 +18,7 @@ const DEFAULT: i8 = 1;
 const ANY: i8 = 2;
 
 /// Responds with the quotas of all entities that match the filter.
-pub async fn handle(store: &dyn Store, context: Context, request: &DescribeClientQuotasRequest) -> Reply {
+pub async fn handle(store: &dyn MetadataStore, context: Context, request: &DescribeClientQuotasRequest) -> Reply {
     let response = DescribeClientQuotasResponse::default();
     let described = match check(&request.components) {
         Ok(()) => store.quotas(context.cause).await,

@@ -8,7 +8,7 @@ use wire::kafka::{ErrorCode, StrBytes};
 use super::config_entries::{BrokerSettings, Detail};
 use super::loggers::{LOGGER_RESOURCE, Loggers};
 use super::topics::Topics;
-use crate::metadata::store::Owner;
+use crate::metadata::store::ConfigResource;
 use crate::request::{ApiError, Context, Reply};
 use crate::util::{BROKER_RESOURCE, TOPIC_RESOURCE};
 
@@ -46,14 +46,14 @@ async fn describe(
     let owner = parse_resource(resource.resource_type, &resource.resource_name, Some(topics.local.id))?;
     let overrides = topics.store.settings(owner, context.cause).await?;
     Ok(match owner {
-        Owner::Topic(_) => {
+        ConfigResource::Topic(_) => {
             let known = topics.catalogue().topics.values().filter(|known| is_requested(known.name));
             known.map(|known| brokers.describe_topic_setting(&overrides, known, detail)).collect()
         }
-        Owner::Brokers => {
+        ConfigResource::AllBrokers => {
             brokers.describe_cluster_defaults(detail).into_iter().filter(|it| is_requested(&it.name)).collect()
         }
-        Owner::Broker(_) => {
+        ConfigResource::Broker(_) => {
             let names = brokers.names();
             names
                 .iter()
@@ -68,13 +68,13 @@ async fn describe(
 ///
 /// # Errors
 /// `INVALID_REQUEST` for another broker, an invalid id or an unsupported resource type.
-pub(super) fn parse_resource(kind: i8, name: &str, this_broker: Option<i32>) -> Result<Owner<'_>, ApiError> {
+pub(super) fn parse_resource(kind: i8, name: &str, this_broker: Option<i32>) -> Result<ConfigResource<'_>, ApiError> {
     match kind {
-        TOPIC_RESOURCE => Ok(Owner::Topic(name)),
-        BROKER_RESOURCE if name.is_empty() => Ok(Owner::Brokers),
+        TOPIC_RESOURCE => Ok(ConfigResource::Topic(name)),
+        BROKER_RESOURCE if name.is_empty() => Ok(ConfigResource::AllBrokers),
         BROKER_RESOURCE => match (name.parse(), this_broker) {
-            (Ok(id), None) => Ok(Owner::Broker(id)),
-            (Ok(id), Some(this_broker)) if id == this_broker => Ok(Owner::Broker(id)),
+            (Ok(id), None) => Ok(ConfigResource::Broker(id)),
+            (Ok(id), Some(this_broker)) if id == this_broker => Ok(ConfigResource::Broker(id)),
             (_, Some(this_broker)) => {
                 Err(ApiError::new(ErrorCode::InvalidRequest, format!("this is broker {this_broker}, not {name}")))
             }

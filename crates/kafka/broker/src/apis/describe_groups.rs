@@ -8,15 +8,15 @@ use wire::kafka::messages::{DescribeGroupsRequest, DescribeGroupsResponse};
 use wire::kafka::{ErrorCode, GroupId, StrBytes};
 
 use super::api_versions::GROUP_NOT_FOUND_VERSION;
-use crate::coordinator::groups::Groups;
+use crate::coordinator::groups::GroupCoordinator;
 use crate::coordinator::groups::classic::Group;
 use crate::coordinator::groups::member::Member;
 use crate::util::AclResource;
 
 /// Describes each group. An unknown group has the state `Dead`.
-pub fn handle(groups: &Groups, version: i16, request: &DescribeGroupsRequest) -> DescribeGroupsResponse {
+pub fn handle(groups: &GroupCoordinator, version: i16, request: &DescribeGroupsRequest) -> DescribeGroupsResponse {
     let groups = request.groups.iter().map(|name| {
-        let described = groups.look(name, |group| describe(name, group));
+        let described = groups.with_group(name, |group| describe(name, group));
         match described {
             Ok(group)
                 if version >= GROUP_NOT_FOUND_VERSION && group.group_state.as_str() == state_name(GroupState::Dead) =>

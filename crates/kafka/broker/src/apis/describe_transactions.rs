@@ -4,11 +4,14 @@ use wire::kafka::messages::describe_transactions_response::{TopicData, Transacti
 use wire::kafka::messages::{DescribeTransactionsRequest, DescribeTransactionsResponse};
 use wire::kafka::{ErrorCode, ProducerId, StrBytes};
 
-use crate::coordinator::transactions::Transactions;
+use crate::coordinator::transactions::TransactionCoordinator;
 use crate::coordinator::transactions::transaction::Transaction;
 use crate::util::{by_topic, topic_name};
 
-pub fn handle(transactions: &Transactions, request: &DescribeTransactionsRequest) -> DescribeTransactionsResponse {
+pub fn handle(
+    transactions: &TransactionCoordinator,
+    request: &DescribeTransactionsRequest,
+) -> DescribeTransactionsResponse {
     let states = request.transactional_ids.iter().map(|id| {
         let state = TransactionState::default().with_transactional_id(id.clone());
         match transactions.get(id).and_then(|found| found.ok_or(ErrorCode::TransactionalIdNotFound)) {

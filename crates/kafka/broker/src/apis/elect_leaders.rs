@@ -23,7 +23,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &ElectLeadersReq
         let response = response.clone().with_error_code(if context.version > 0 { error.code() } else { 0 });
         (response.into(), context.cause)
     };
-    if !topics.store.changes_topics() {
+    if !topics.store.accepts_topic_changes() {
         return refused(ErrorCode::NotController);
     }
     if !matches!(request.election_type, PREFERRED | UNCLEAN) {

@@ -10,17 +10,17 @@ use wire::kafka::{Api, ErrorCode, ProducerId};
 use super::init_producer_id::{ProducerIds, next_id};
 use super::transactional::{downgrade_fenced, uses_transactions_v2};
 use crate::Flaw;
-use crate::coordinator::transactions::Transactions;
-use crate::coordinator::transactions::ending::step;
-use crate::coordinator::transactions::table::Step;
-use crate::metadata::store::Store;
+use crate::coordinator::transactions::TransactionCoordinator;
+use crate::coordinator::transactions::completion::transition;
+use crate::coordinator::transactions::coordinator::TxnTransition;
+use crate::metadata::store::MetadataStore;
 use crate::request::{Context, Reply};
 
 /// With transactions version 2, the response has the producer id and epoch for the next transaction.
 pub async fn handle(
     ids: &ProducerIds,
-    store: &dyn Store,
-    transactions: &Rc<Transactions>,
+    store: &dyn MetadataStore,
+    transactions: &Rc<TransactionCoordinator>,
     context: Context,
     request: &EndTxnRequest,
 ) -> Reply {
@@ -31,32 +31,36 @@ pub async fn handle(
     };
     let response = EndTxnResponse::default();
     match ended {
-        Ok(Step { now, event, .. }) if gives_epoch => {
-            let (id, epoch) = now.next_producer();
+        Ok(TxnTransition { current, event, .. }) if gives_epoch => {
+            let (id, epoch) = current.next_producer();
             (response.with_producer_id(ProducerId(id)).with_producer_epoch(epoch).into(), event)
         }
-        Ok(step) => (response.into(), step.event),
+        Ok(result) => (response.into(), result.event),
         Err(error) => {
             (response.with_error_code(downgrade_fenced(error, context.version, 2).code()).into(), context.cause)
         }
     }
 }
 
-async fn end(transactions: &Rc<Transactions>, request: &EndTxnRequest, cause: EventId) -> Result<Step, ErrorCode> {
+async fn end(
+    transactions: &Rc<TransactionCoordinator>,
+    request: &EndTxnRequest,
+    cause: EventId,
+) -> Result<TxnTransition, ErrorCode> {
     let (producer, wall) = ((request.producer_id.0, request.producer_epoch), transactions.local.host.wall());
-    step(transactions, &request.transactional_id, cause, |now| {
-        now.ok_or(ErrorCode::InvalidProducerIdMapping)?.end(producer, request.committed, wall)
+    transition(transactions, &request.transactional_id, cause, |current| {
+        current.ok_or(ErrorCode::InvalidProducerIdMapping)?.end(producer, request.committed, wall)
     })
     .await
 }
 
 async fn end_with_epoch(
     ids: &ProducerIds,
-    store: &dyn Store,
-    transactions: &Rc<Transactions>,
+    store: &dyn MetadataStore,
+    transactions: &Rc<TransactionCoordinator>,
     request: &EndTxnRequest,
     mut cause: EventId,
-) -> Result<Step, ErrorCode> {
+) -> Result<TxnTransition, ErrorCode> {
     let (producer, wall) = ((request.producer_id.0, request.producer_epoch), transactions.local.host.wall());
     let known = transactions.get(&request.transactional_id)?;
     let producer = match &known {
@@ -65,8 +69,8 @@ async fn end_with_epoch(
     };
     let is_exhausted = known.is_some_and(|known| known.is_exhausted() && known.producer == producer);
     let fresh = if is_exhausted { Some(next_id(ids, store, &mut cause).await?) } else { None };
-    step(transactions, &request.transactional_id, cause, |now| {
-        now.ok_or(ErrorCode::InvalidProducerIdMapping)?.end_with_epoch(producer, request.committed, fresh, wall)
+    transition(transactions, &request.transactional_id, cause, |current| {
+        current.ok_or(ErrorCode::InvalidProducerIdMapping)?.end_with_epoch(producer, request.committed, fresh, wall)
     })
     .await
 }

@@ -7,7 +7,7 @@ use wire::kafka::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
 use wire::kafka::{BrokerId, ErrorCode, StrBytes};
 
 use super::topics::Topics;
-use crate::coordinator::transactions::Transactions;
+use crate::coordinator::transactions::TransactionCoordinator;
 use crate::request::Context;
 
 /// The key type of a group id.
@@ -18,7 +18,7 @@ const TRANSACTION: i8 = 1;
 /// Looks up each key. The first request for a key type creates its internal topic.
 pub async fn handle(
     topics: &Topics,
-    transactions: &Transactions,
+    transactions: &TransactionCoordinator,
     context: Context,
     request: &FindCoordinatorRequest,
 ) -> FindCoordinatorResponse {
@@ -39,7 +39,7 @@ pub async fn handle(
 
 async fn find(
     topics: &Topics,
-    transactions: &Transactions,
+    transactions: &TransactionCoordinator,
     key_type: i8,
     key: &StrBytes,
     cause: EventId,

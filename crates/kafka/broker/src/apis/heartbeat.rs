@@ -6,12 +6,12 @@ use trace::EventId;
 use wire::kafka::ErrorCode;
 use wire::kafka::messages::{HeartbeatRequest, HeartbeatResponse};
 
-use crate::coordinator::groups::Groups;
-use crate::coordinator::groups::deciding::decide;
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::runtime::update_group;
 use crate::request::{Context, Reply};
 use crate::util::code;
 
-pub fn handle(groups: &Rc<Groups>, context: Context, request: &HeartbeatRequest) -> Reply {
+pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &HeartbeatRequest) -> Reply {
     let (result, cause) = match heartbeat(groups, context, request) {
         Ok((result, cause)) => (result, cause),
         Err(error) => (Err(error), context.cause),
@@ -21,7 +21,11 @@ pub fn handle(groups: &Rc<Groups>, context: Context, request: &HeartbeatRequest)
 
 type HeartbeatResult = (Result<(), ErrorCode>, EventId);
 
-fn heartbeat(groups: &Rc<Groups>, context: Context, request: &HeartbeatRequest) -> Result<HeartbeatResult, ErrorCode> {
+fn heartbeat(
+    groups: &Rc<GroupCoordinator>,
+    context: Context,
+    request: &HeartbeatRequest,
+) -> Result<HeartbeatResult, ErrorCode> {
     let group = request.group_id.as_str();
     if group.is_empty() {
         return Err(ErrorCode::InvalidGroupId);
@@ -32,8 +36,8 @@ fn heartbeat(groups: &Rc<Groups>, context: Context, request: &HeartbeatRequest) 
         other => other?,
     };
     let instance = request.group_instance_id.as_deref();
-    let result = decide(groups, index, group, context.cause, |group, turn| {
-        group.heartbeat(&request.member_id, instance, request.generation_id, turn)
+    let result = update_group(groups, index, group, context.cause, |group, group_context| {
+        group.heartbeat(&request.member_id, instance, request.generation_id, group_context)
     });
     result.ok_or(ErrorCode::UnknownMemberId)
 }

@@ -9,7 +9,7 @@ use wire::kafka::{ErrorCode, StrBytes};
 use super::alter_configs::alter;
 use super::topics::Topics;
 use crate::config::definitions::{ConfigType, catalogue};
-use crate::metadata::store::Own;
+use crate::metadata::store::ConfigOverrides;
 use crate::request::{ApiError, Context, Reply};
 use crate::util::{DELETE, SET, duplicates};
 
@@ -25,7 +25,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &IncrementalAlte
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
         let inherited = topics.view.settings().topic_defaults();
-        let edit = |overrides: &mut Own| edit(overrides, resource, |name| inherited.get(name));
+        let edit = |overrides: &mut ConfigOverrides| edit(overrides, resource, |name| inherited.get(name));
         let (kind, name) = (resource.resource_type, resource.resource_name.as_str());
         responses.push(match alter(topics, (kind, name), edit, request.validate_only, &mut cause, context).await {
             Ok(()) => response,
@@ -38,7 +38,7 @@ pub async fn handle(topics: &Topics, context: Context, request: &IncrementalAlte
 }
 
 fn edit(
-    overrides: &mut Own,
+    overrides: &mut ConfigOverrides,
     resource: &AlterConfigsResource,
     inherited: impl Fn(&str) -> Option<String>,
 ) -> Result<(), ApiError> {
@@ -49,7 +49,7 @@ fn edit(
 }
 
 fn edit_one(
-    overrides: &mut Own,
+    overrides: &mut ConfigOverrides,
     config: &AlterableConfig,
     inherited: impl Fn(&str) -> Option<String>,
 ) -> Result<(), ApiError> {
@@ -110,8 +110,8 @@ mod tests {
     fn edited(
         overrides: &[(&str, &str)],
         operations: &[(&'static str, i8, Option<&'static str>)],
-    ) -> Result<Own, ErrorCode> {
-        let mut overrides: Own =
+    ) -> Result<ConfigOverrides, ErrorCode> {
+        let mut overrides: ConfigOverrides =
             overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let configs = operations.iter().map(|(name, operation, value)| {
             AlterableConfig::default()
@@ -128,7 +128,7 @@ mod tests {
     fn settings_are_set_and_deleted_one_by_one() {
         let overrides = edited(&[("a", "1"), ("b", "2")], &[("a", DELETE, None), ("c", SET, Some("3"))]).unwrap();
         let expected = [("b", "2"), ("c", "3")].map(|(name, value)| (name.to_owned(), value.to_owned()));
-        assert_eq!(overrides, Own::from(expected));
+        assert_eq!(overrides, ConfigOverrides::from(expected));
     }
 
     #[test]

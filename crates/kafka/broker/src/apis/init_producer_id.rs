@@ -9,10 +9,10 @@ use wire::kafka::messages::{InitProducerIdRequest, InitProducerIdResponse};
 use wire::kafka::{ErrorCode, ProducerId};
 
 use super::transactional::downgrade_fenced;
-use crate::coordinator::transactions::Transactions;
-use crate::coordinator::transactions::ending::step;
-use crate::coordinator::transactions::transaction::{Begin, Producer, Transaction};
-use crate::metadata::store::Store;
+use crate::coordinator::transactions::TransactionCoordinator;
+use crate::coordinator::transactions::completion::transition;
+use crate::coordinator::transactions::transaction::{InitOutcome, Producer, Transaction};
+use crate::metadata::store::MetadataStore;
 use crate::request::{Context, Reply};
 
 /// The unused rest of this broker's block of producer ids.
@@ -22,8 +22,8 @@ pub struct ProducerIds(Mutex<Range<i64>>);
 /// Responds with a new id at epoch 0, or with the next epoch of a transactional id, which fences the previous producer.
 pub async fn handle(
     ids: &ProducerIds,
-    store: &dyn Store,
-    transactions: &Rc<Transactions>,
+    store: &dyn MetadataStore,
+    transactions: &Rc<TransactionCoordinator>,
     context: Context,
     request: &InitProducerIdRequest,
 ) -> Reply {
@@ -47,8 +47,8 @@ pub async fn handle(
 
 async fn init_transactional(
     ids: &ProducerIds,
-    store: &dyn Store,
-    transactions: &Rc<Transactions>,
+    store: &dyn MetadataStore,
+    transactions: &Rc<TransactionCoordinator>,
     id: &str,
     request: &InitProducerIdRequest,
     cause: &mut EventId,
@@ -59,35 +59,40 @@ async fn init_transactional(
     }
     let expected = Some((request.producer_id.0, request.producer_epoch)).filter(|(id, _)| *id >= 0);
     let known = transactions.get(id)?;
-    let needs_id = known.is_none_or(|known| known.begin(expected, timeout_ms, wall) == Ok(Begin::Exhausted));
+    let needs_id =
+        known.is_none_or(|known| known.init_producer(expected, timeout_ms, wall) == Ok(InitOutcome::Exhausted));
     let fresh = if needs_id { Some(next_id(ids, store, cause).await?) } else { None };
     let new = || fresh.map(|id| Transaction::new(id, timeout_ms, wall)).ok_or(ErrorCode::ConcurrentTransactions);
     let mut aborts = false;
-    let begun = step(transactions, id, *cause, |now| {
-        let Some(now) = now else { return new().map(Some) };
-        match now.begin(expected, timeout_ms, wall)? {
-            Begin::Ready(next) => Ok(Some(next)),
-            Begin::Abort(next) => {
+    let begun = transition(transactions, id, *cause, |current| {
+        let Some(current) = current else { return new().map(Some) };
+        match current.init_producer(expected, timeout_ms, wall)? {
+            InitOutcome::Ready(next) => Ok(Some(next)),
+            InitOutcome::Abort(next) => {
                 aborts = true;
                 Ok(Some(next))
             }
-            Begin::Exhausted => new().map(Some),
+            InitOutcome::Exhausted => new().map(Some),
         }
     });
     let begun = begun.await?;
     *cause = begun.event;
-    if aborts { Err(ErrorCode::ConcurrentTransactions) } else { Ok(begun.now.producer) }
+    if aborts { Err(ErrorCode::ConcurrentTransactions) } else { Ok(begun.current.producer) }
 }
 
 /// Allocates an unused producer id.
 ///
 /// # Errors
 /// If the store cannot allocate a new block now.
-pub(super) async fn next_id(ids: &ProducerIds, store: &dyn Store, cause: &mut EventId) -> Result<i64, ErrorCode> {
+pub(super) async fn next_id(
+    ids: &ProducerIds,
+    store: &dyn MetadataStore,
+    cause: &mut EventId,
+) -> Result<i64, ErrorCode> {
     // The lock keeps two requests from both allocating a block.
     let mut ids = ids.0.lock().await;
     if ids.is_empty() {
-        *ids = store.take_producer_ids(cause).await?;
+        *ids = store.allocate_producer_ids(cause).await?;
     }
     let id = ids.start;
     ids.start += 1;

@@ -7,21 +7,26 @@ use wire::kafka::messages::join_group_response::JoinGroupResponseMember;
 use wire::kafka::messages::{JoinGroupRequest, JoinGroupResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use crate::coordinator::groups::Groups;
-use crate::coordinator::groups::deciding;
-use crate::coordinator::groups::records::LONGEST_TEXT;
-use crate::coordinator::groups::requests::Join;
-use crate::coordinator::groups::turn::JoinAnswer;
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::context::JoinGroupResult;
+use crate::coordinator::groups::records::MAX_STRING_BYTES;
+use crate::coordinator::groups::requests::JoinRequest;
+use crate::coordinator::groups::runtime;
 use crate::request::{Context, Reply};
 
 /// Responds when the group's rebalance is complete.
-pub async fn handle(groups: &Rc<Groups>, context: Context, client_id: &str, request: JoinGroupRequest) -> Reply {
+pub async fn handle(
+    groups: &Rc<GroupCoordinator>,
+    context: Context,
+    client_id: &str,
+    request: JoinGroupRequest,
+) -> Reply {
     let group = request.group_id.to_string();
     let settings = &groups.local.settings;
     let session = i64::from(request.session_timeout_ms);
     let allowed = settings.group_min_session_timeout_ms..=settings.group_max_session_timeout_ms;
     let refused = |error| {
-        let result = JoinAnswer::refused(&request.member_id, error);
+        let result = JoinGroupResult::from_error(&request.member_id, error);
         (respond(context, result).into(), context.cause)
     };
     if group.is_empty() {
@@ -38,7 +43,7 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, client_id: &str, requ
         return refused(ErrorCode::InvalidSessionTimeout);
     }
     let join = join(groups, context, client_id, request);
-    let (result, cause) = deciding::join(groups, &group, join, context.cause).await;
+    let (result, cause) = runtime::join(groups, &group, join, context.cause).await;
     (respond(context, result).into(), cause)
 }
 
@@ -47,10 +52,10 @@ fn has_overlong_string(client_id: &str, request: &JoinGroupRequest) -> bool {
     let names = request.protocols.iter().map(|it| it.name.len());
     let instance = request.group_instance_id.as_ref().map_or(0, |it| it.len());
     let others = [request.group_id.len(), request.protocol_type.len(), instance, client_id.len()];
-    names.chain(others).any(|length| length > LONGEST_TEXT)
+    names.chain(others).any(|length| length > MAX_STRING_BYTES)
 }
 
-fn join(groups: &Groups, context: Context, client_id: &str, request: JoinGroupRequest) -> Join {
+fn join(groups: &GroupCoordinator, context: Context, client_id: &str, request: JoinGroupRequest) -> JoinRequest {
     let milliseconds = |ms: i32| Duration::from_millis(u64::try_from(ms).unwrap_or(0));
     // Version 0 uses the session timeout as the rebalance timeout.
     let rebalance = if context.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms };
@@ -61,7 +66,7 @@ fn join(groups: &Groups, context: Context, client_id: &str, request: JoinGroupRe
     } else {
         String::new()
     };
-    Join {
+    JoinRequest {
         ticket: 0,
         member: request.member_id.to_string(),
         new_id,
@@ -77,9 +82,9 @@ fn join(groups: &Groups, context: Context, client_id: &str, request: JoinGroupRe
     }
 }
 
-fn respond(context: Context, result: JoinAnswer) -> JoinGroupResponse {
+fn respond(context: Context, result: JoinGroupResult) -> JoinGroupResponse {
     let text = StrBytes::from_string;
-    let member = |it: crate::coordinator::groups::turn::JoinedMember| {
+    let member = |it: crate::coordinator::groups::context::JoinedMember| {
         JoinGroupResponseMember::default()
             .with_member_id(text(it.id))
             .with_group_instance_id(it.instance.map(text))

@@ -7,22 +7,22 @@ use wire::kafka::ErrorCode;
 use wire::kafka::messages::leave_group_response::MemberResponse;
 use wire::kafka::messages::{LeaveGroupRequest, LeaveGroupResponse};
 
-use crate::coordinator::groups::Groups;
-use crate::coordinator::groups::deciding::decide;
-use crate::coordinator::groups::requests::Leave;
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::requests::LeavingMember;
+use crate::coordinator::groups::runtime::update_group;
 use crate::request::{Context, Reply};
 use crate::util::code;
 
-pub fn handle(groups: &Rc<Groups>, context: Context, request: &LeaveGroupRequest) -> Reply {
+pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &LeaveGroupRequest) -> Reply {
     let mut cause = context.cause;
-    let leaving: Vec<Leave> = if context.version >= 3 {
-        let leave = |it: &wire::kafka::messages::leave_group_request::MemberIdentity| Leave {
+    let leaving: Vec<LeavingMember> = if context.version >= 3 {
+        let leave = |it: &wire::kafka::messages::leave_group_request::MemberIdentity| LeavingMember {
             member: it.member_id.to_string(),
             instance: it.group_instance_id.as_ref().map(ToString::to_string),
         };
         request.members.iter().map(leave).collect()
     } else {
-        vec![Leave { member: request.member_id.to_string(), instance: None }]
+        vec![LeavingMember { member: request.member_id.to_string(), instance: None }]
     };
     let result = leave(groups, &request.group_id, &leaving, &mut cause);
     let response = LeaveGroupResponse::default();
@@ -43,9 +43,9 @@ pub fn handle(groups: &Rc<Groups>, context: Context, request: &LeaveGroupRequest
 }
 
 fn leave(
-    groups: &Rc<Groups>,
+    groups: &Rc<GroupCoordinator>,
     group: &str,
-    leaving: &[Leave],
+    leaving: &[LeavingMember],
     cause: &mut EventId,
 ) -> Result<Vec<Result<(), ErrorCode>>, ErrorCode> {
     if group.is_empty() {
@@ -54,13 +54,15 @@ fn leave(
     let index = groups.shard_of(group)?;
     let mut results = Vec::new();
     for member in leaving {
-        let result = match decide(groups, index, group, *cause, |group, turn| group.leave(member, turn)) {
-            None => Err(ErrorCode::UnknownMemberId),
-            Some((result, event)) => {
-                *cause = event;
-                result
-            }
-        };
+        let result =
+            match update_group(groups, index, group, *cause, |group, group_context| group.leave(member, group_context))
+            {
+                None => Err(ErrorCode::UnknownMemberId),
+                Some((result, event)) => {
+                    *cause = event;
+                    result
+                }
+            };
         results.push(result);
     }
     Ok(results)

@@ -5,17 +5,17 @@ use wire::kafka::messages::{ListGroupsRequest, ListGroupsResponse};
 use wire::kafka::{ErrorCode, GroupId, StrBytes};
 
 use super::describe_groups::state_name;
-use crate::coordinator::groups::Groups;
+use crate::coordinator::groups::GroupCoordinator;
 
 /// The type of groups of the classic protocol (KIP-848).
 const CLASSIC: &str = "classic";
 
 /// Responds with the groups that match the state and type filters.
-pub fn handle(groups: &Groups, request: &ListGroupsRequest) -> ListGroupsResponse {
+pub fn handle(groups: &GroupCoordinator, request: &ListGroupsRequest) -> ListGroupsResponse {
     let among = |filter: &[StrBytes], value: &str| {
         filter.is_empty() || filter.iter().any(|wanted| wanted.eq_ignore_ascii_case(value))
     };
-    let listed = groups.look_at_all(|name, group| {
+    let listed = groups.map_groups(|name, group| {
         let state = state_name(group.state());
         let wanted = among(&request.states_filter, state) && among(&request.types_filter, CLASSIC);
         wanted.then(|| {

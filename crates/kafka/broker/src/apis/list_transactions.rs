@@ -4,11 +4,11 @@ use wire::kafka::messages::list_transactions_response::TransactionState;
 use wire::kafka::messages::{ListTransactionsRequest, ListTransactionsResponse};
 use wire::kafka::{ProducerId, StrBytes};
 
-use crate::coordinator::transactions::Transactions;
+use crate::coordinator::transactions::TransactionCoordinator;
 use crate::coordinator::transactions::transaction::{Phase, Transaction};
 
 /// Responds with the transactions that match every filter: state, producer id, and time open in ms.
-pub fn handle(transactions: &Transactions, request: &ListTransactionsRequest) -> ListTransactionsResponse {
+pub fn handle(transactions: &TransactionCoordinator, request: &ListTransactionsRequest) -> ListTransactionsResponse {
     let response = ListTransactionsResponse::default();
     let known = |name: &StrBytes| Phase::ALL.iter().any(|phase| phase.name() == name.as_str());
     let unknown = request.state_filters.iter().filter(|name| !known(name)).cloned().collect();
@@ -21,7 +21,7 @@ pub fn handle(transactions: &Transactions, request: &ListTransactionsRequest) ->
             && (request.producer_id_filters.is_empty() || of_producer)
             && (request.duration_filter < 0 || age > request.duration_filter)
     };
-    match transactions.all() {
+    match transactions.list() {
         Ok(all) => {
             let states = all.into_iter().filter(|(_, it)| passes(it)).map(|(id, it)| {
                 TransactionState::default()

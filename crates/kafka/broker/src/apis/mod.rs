@@ -61,27 +61,27 @@ use self::init_producer_id::ProducerIds;
 use self::loggers::{Loggers, alters_only_loggers};
 pub use self::topics::Topics;
 use crate::applier::MetadataApplier;
-use crate::coordinator::groups::Groups;
-use crate::coordinator::transactions::Transactions;
-use crate::metadata::store::Store;
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::transactions::TransactionCoordinator;
+use crate::metadata::store::MetadataStore;
 use crate::partitions::table::Partitions;
 use crate::request::{Context, Reply};
 
 /// The parts of a broker that its APIs need.
 pub struct Services {
     pub partitions: Rc<Partitions>,
-    groups: Rc<Groups>,
-    transactions: Rc<Transactions>,
+    groups: Rc<GroupCoordinator>,
+    transactions: Rc<TransactionCoordinator>,
     topics: Topics,
     producer_ids: ProducerIds,
     loggers: Loggers,
     quota_manager: ClientQuotaManager,
     fetch_sessions: FetchSessionCache,
-    store: Rc<dyn Store>,
+    store: Rc<dyn MetadataStore>,
 }
 
 impl Services {
-    pub fn new(applier: &MetadataApplier, store: Rc<dyn Store>) -> Services {
+    pub fn new(applier: &MetadataApplier, store: Rc<dyn MetadataStore>) -> Services {
         let (partitions, groups, transactions) =
             (applier.partitions.clone(), applier.groups.clone(), applier.transactions.clone());
         let topics = Topics { local: partitions.local.clone(), view: partitions.view.clone(), store: store.clone() };

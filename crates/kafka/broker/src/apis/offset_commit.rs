@@ -10,10 +10,10 @@ use wire::kafka::messages::offset_commit_response::{OffsetCommitResponsePartitio
 use wire::kafka::messages::{OffsetCommitRequest, OffsetCommitResponse};
 
 use crate::Flaw;
-use crate::coordinator::groups::Groups;
-use crate::coordinator::groups::deciding::decide;
-use crate::coordinator::groups::offsets::{Committed, Staged};
-use crate::coordinator::groups::records::{LONGEST_TEXT, OffsetValue};
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::offsets::{CommittedOffset, StagedOffset};
+use crate::coordinator::groups::records::{MAX_STRING_BYTES, OffsetValue};
+use crate::coordinator::groups::runtime::update_group;
 use crate::coordinator::groups::write_offsets;
 use crate::request::{Context, Reply};
 use crate::util::is_legal_topic;
@@ -26,7 +26,7 @@ pub(super) struct Part {
     pub result: Result<OffsetValue, ErrorCode>,
 }
 
-pub async fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetCommitRequest) -> Reply {
+pub async fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &OffsetCommitRequest) -> Reply {
     let (parts, cause) = commit_all(groups, context, request, None).await;
     (respond(request, &parts).into(), cause)
 }
@@ -34,7 +34,7 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetCommi
 /// Validates and writes the offsets, within the transaction of `producer` if given. Returns each partition's result and
 /// the last event.
 pub(super) async fn commit_all(
-    groups: &Rc<Groups>,
+    groups: &Rc<GroupCoordinator>,
     context: Context,
     request: &OffsetCommitRequest,
     producer: Option<(i64, i16)>,
@@ -57,7 +57,7 @@ pub(super) async fn commit_all(
     (parts, cause)
 }
 
-fn parts(groups: &Groups, request: &OffsetCommitRequest) -> Vec<Part> {
+fn parts(groups: &GroupCoordinator, request: &OffsetCommitRequest) -> Vec<Part> {
     let mut parts = Vec::new();
     for (topic, data) in request.topics.iter().enumerate() {
         let name = data.name.as_str();
@@ -73,13 +73,13 @@ fn parts(groups: &Groups, request: &OffsetCommitRequest) -> Vec<Part> {
 }
 
 fn value(
-    groups: &Groups,
+    groups: &GroupCoordinator,
     request: &OffsetCommitRequest,
     it: &OffsetCommitRequestPartition,
 ) -> Result<OffsetValue, ErrorCode> {
     let metadata = it.committed_metadata.as_deref().unwrap_or_default();
     let max_bytes = usize::try_from(groups.local.settings.offset_metadata_max_bytes).unwrap_or(usize::MAX);
-    if metadata.len() > max_bytes.min(LONGEST_TEXT) {
+    if metadata.len() > max_bytes.min(MAX_STRING_BYTES) {
         return Err(ErrorCode::OffsetMetadataTooLarge);
     }
     let commit_timestamp = groups.local.host.wall();
@@ -94,7 +94,7 @@ fn value(
 }
 
 async fn commit(
-    groups: &Rc<Groups>,
+    groups: &Rc<GroupCoordinator>,
     request: &OffsetCommitRequest,
     accepted: &[(Partition, OffsetValue)],
     producer: Option<(i64, i16)>,
@@ -103,30 +103,37 @@ async fn commit(
     let group = request.group_id.as_str();
     let (member, generation) = (request.member_id.as_str(), request.generation_id_or_member_epoch);
     let instance = request.group_instance_id.as_deref();
-    if group.len() > LONGEST_TEXT {
+    if group.len() > MAX_STRING_BYTES {
         return Err(ErrorCode::InvalidGroupId);
     }
     let index = groups.shard_of(group)?;
     if generation < 0 {
         // The group may use Kafka only to store offsets, without group membership.
-        groups.ensure(index, group);
+        groups.create_if_absent(index, group);
     }
     // One ticket per entry: a request may list a partition twice, and the last entry wins.
-    let tickets: Vec<_> = accepted.iter().map(|_| groups.ticket()).collect();
-    let checked = decide(groups, index, group, *cause, |group, turn| {
+    let tickets: Vec<_> = accepted.iter().map(|_| groups.next_ticket()).collect();
+    let checked = update_group(groups, index, group, *cause, |group, group_context| {
         // A producer may send only the group id, as all did before KIP-447.
         let is_unchecked = groups.local.flaws.has(Flaw::StaleGenerationCommit);
         let has_no_member = generation < 0 && member.is_empty() && instance.is_none();
         let is_anonymous = producer.is_some() && (has_no_member || is_unchecked);
         if !is_anonymous {
-            group.check_commit(member, instance, generation, turn)?;
+            group.check_commit(member, instance, generation, group_context)?;
         }
         if !accepted.is_empty() {
-            turn.emit(EventKind::OffsetCommitChecked { group: group.name, member: Name::bounded(member), generation });
+            group_context.emit(EventKind::OffsetCommitChecked {
+                group: group.name,
+                member: Name::bounded(member),
+                generation,
+            });
         }
-        accepted.iter().zip(&tickets).for_each(|((partition, _), ticket)| group.offsets.begin(*partition, *ticket));
+        accepted
+            .iter()
+            .zip(&tickets)
+            .for_each(|((partition, _), ticket)| group.offsets.begin_commit(*partition, *ticket));
         if let Some((producer_id, _)) = producer.filter(|_| !accepted.is_empty()) {
-            group.offsets.open(producer_id);
+            group.offsets.begin_transaction(producer_id);
         }
         Ok(())
     });
@@ -140,11 +147,11 @@ async fn commit(
     let (base, event) = match write_offsets(groups, index, group, accepted, producer, *cause).await {
         Ok(written) => written,
         Err(error) => {
-            decide(groups, index, group, *cause, |group, _| {
+            update_group(groups, index, group, *cause, |group, _| {
                 accepted
                     .iter()
                     .zip(&tickets)
-                    .for_each(|((it, _), ticket)| _ = group.offsets.finish(*it, *ticket, None));
+                    .for_each(|((it, _), ticket)| _ = group.offsets.finish_commit(*it, *ticket, None));
             });
             return Err(error);
         }
@@ -158,25 +165,25 @@ async fn commit(
     };
     // If the partition was reloaded meanwhile, the reloaded group does not know these tickets.
     let is_same = groups.load_of(index) == load;
-    let done = decide(groups, index, group, event, |group, turn| {
+    let done = update_group(groups, index, group, event, |group, group_context| {
         for (entry, (partition, value)) in accepted.iter().enumerate() {
-            let found = Committed { value: value.clone(), at: base + entry as i64 };
+            let found = CommittedOffset { value: value.clone(), at: base + entry as i64 };
             if let Some((producer_id, _)) = producer {
                 // After a reload, the group already has this offset from the log.
-                if is_same && group.offsets.finish(*partition, tickets[entry], None) {
-                    let staged = Staged { committed: found, member: Name::bounded(member), generation };
+                if is_same && group.offsets.finish_commit(*partition, tickets[entry], None) {
+                    let staged = StagedOffset { committed: found, member: Name::bounded(member), generation };
                     group.offsets.stage(producer_id, *partition, staged);
                 }
                 continue;
             }
             let counts = if is_same {
-                group.offsets.finish(*partition, tickets[entry], Some(found))
+                group.offsets.finish_commit(*partition, tickets[entry], Some(found))
             } else {
                 group.offsets.put(*partition, found);
                 true
             };
             if counts {
-                turn.emit(committed(entry));
+                group_context.emit(committed(entry));
             }
         }
     });

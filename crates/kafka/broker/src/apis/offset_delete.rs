@@ -8,12 +8,17 @@ use wire::kafka::ErrorCode;
 use wire::kafka::messages::offset_delete_response::{OffsetDeleteResponsePartition, OffsetDeleteResponseTopic};
 use wire::kafka::messages::{OffsetDeleteRequest, OffsetDeleteResponse};
 
-use crate::coordinator::groups::Groups;
-use crate::coordinator::groups::deciding::{decide, forget_in_log};
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::runtime::{delete_from_log, update_group};
 use crate::request::{Context, Reply};
 
 /// With KRaft (`has_quorum`), a group left without offsets stays until the next expiration check, as in Kafka 4.
-pub async fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetDeleteRequest, has_quorum: bool) -> Reply {
+pub async fn handle(
+    groups: &Rc<GroupCoordinator>,
+    context: Context,
+    request: &OffsetDeleteRequest,
+    has_quorum: bool,
+) -> Reply {
     let mut cause = context.cause;
     let known = |topic: &str, index: i32| groups.partitions.view.cache().partition(topic, index).is_some();
     let mut partitions = Vec::new();
@@ -38,17 +43,17 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetDelet
 }
 
 async fn delete(
-    groups: &Rc<Groups>,
+    groups: &Rc<GroupCoordinator>,
     group: &str,
     partitions: &[Partition],
     may_remove_group: bool,
     cause: &mut EventId,
 ) -> Result<Map<Partition, ErrorCode>, ErrorCode> {
     let index = groups.shard_of(group)?;
-    let decided = decide(groups, index, group, *cause, |group, turn| {
-        let results = group.delete_offsets(partitions, turn)?;
+    let decided = update_group(groups, index, group, *cause, |group, group_context| {
+        let results = group.delete_offsets(partitions, group_context)?;
         if may_remove_group {
-            group.die_if_useless(turn);
+            group.mark_dead_if_unused(group_context);
         }
         Ok(results)
     });
@@ -56,6 +61,6 @@ async fn delete(
     let results: Map<Partition, ErrorCode> = results?.into_iter().collect();
     *cause = event;
     let deleted: Vec<Partition> = results.iter().filter(|(_, error)| error.is_none()).map(|(it, _)| *it).collect();
-    forget_in_log(groups, index, group, &deleted, event).await?;
+    delete_from_log(groups, index, group, &deleted, event).await?;
     Ok(results)
 }

@@ -12,7 +12,7 @@ use wire::kafka::messages::{OffsetFetchRequest, OffsetFetchResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
 use crate::Flaw;
-use crate::coordinator::groups::Groups;
+use crate::coordinator::groups::GroupCoordinator;
 use crate::coordinator::groups::records::OffsetValue;
 use crate::request::{Context, Reply};
 use crate::util::{code, is_legal_topic, topic_name};
@@ -28,7 +28,7 @@ type FoundTopic = (String, Vec<(i32, OffsetResult)>);
 
 /// Handles one group, or several from version 8. With `require_stable`, an offset that an open transaction may change
 /// is refused, so that no consumer reprocesses that transaction's input (KIP-447).
-pub fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetFetchRequest) -> Reply {
+pub fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: &OffsetFetchRequest) -> Reply {
     let mut cause = context.cause;
     if context.version >= 8 {
         let groups = request.groups.iter().map(|requested| {
@@ -65,19 +65,19 @@ pub fn handle(groups: &Rc<Groups>, context: Context, request: &OffsetFetchReques
 }
 
 fn fetch(
-    groups: &Groups,
+    groups: &GroupCoordinator,
     context: Context,
     (group, stable): (&str, bool),
     requested_topics: RequestedTopics,
     cause: &mut EventId,
 ) -> Result<Vec<FoundTopic>, ErrorCode> {
-    let found = groups.look(group, |group| {
+    let found = groups.with_group(group, |group| {
         let value = |topic: &str, index: i32| -> OffsetResult {
             let group = group.filter(|_| is_legal_topic(topic));
             let Some((group, topic)) = group.zip(Name::known(topic)) else { return Ok(None) };
             let partition = Partition { topic, index };
             let stable = stable && !groups.local.flaws.has(Flaw::EosZombieByRebalance);
-            if stable && group.offsets.is_changing(partition) {
+            if stable && group.offsets.is_unstable(partition) {
                 return Err(ErrorCode::UnstableOffsetCommit);
             }
             Ok(group.offsets.get(partition).map(|committed| committed.value.clone()))

@@ -16,8 +16,8 @@ use super::Handled;
 use super::client_quota::ClientQuota;
 use super::transactional::{admission, downgrade_abortable};
 use crate::Flaw;
-use crate::coordinator::transactions::Transactions;
-use crate::coordinator::transactions::verifying::verify;
+use crate::coordinator::transactions::TransactionCoordinator;
+use crate::coordinator::transactions::verification::verify;
 use crate::partitions::append::{AppendInfo, Entry, transactional_producer};
 use crate::partitions::purgatory::DelayedProduce;
 use crate::partitions::replica::Replica;
@@ -59,7 +59,7 @@ impl Waiting {
 /// With acks=0 there is no response, and an error closes the connection.
 pub async fn handle(
     partitions: &Partitions,
-    transactions: &Rc<Transactions>,
+    transactions: &Rc<TransactionCoordinator>,
     quota: Option<ClientQuota>,
     context: Context,
     request: ProduceRequest,
@@ -92,7 +92,7 @@ fn size(request: &ProduceRequest) -> usize {
 
 async fn append<'a>(
     partitions: &Partitions,
-    transactions: &Rc<Transactions>,
+    transactions: &Rc<TransactionCoordinator>,
     context: Context,
     request: &'a ProduceRequest,
     acks: i16,
@@ -117,7 +117,7 @@ async fn append<'a>(
 /// Appends one partition's batch. Only a transactional batch involves the transaction coordinator, which verifies it first.
 async fn append_one(
     partitions: &Partitions,
-    transactions: &Rc<Transactions>,
+    transactions: &Rc<TransactionCoordinator>,
     context: Context,
     (topic, index): (&str, i32),
     (id, records): (Option<&str>, Bytes),

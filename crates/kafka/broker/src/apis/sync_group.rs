@@ -5,24 +5,24 @@ use std::rc::Rc;
 use wire::kafka::messages::{SyncGroupRequest, SyncGroupResponse};
 use wire::kafka::{ErrorCode, StrBytes};
 
-use crate::coordinator::groups::Groups;
-use crate::coordinator::groups::deciding;
-use crate::coordinator::groups::requests::Sync;
-use crate::coordinator::groups::turn::SyncAnswer;
+use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::groups::context::SyncGroupResult;
+use crate::coordinator::groups::requests::SyncRequest;
+use crate::coordinator::groups::runtime;
 use crate::request::{Context, Reply};
 
 /// Responds with the member's assignment.
-pub async fn handle(groups: &Rc<Groups>, context: Context, request: SyncGroupRequest) -> Reply {
+pub async fn handle(groups: &Rc<GroupCoordinator>, context: Context, request: SyncGroupRequest) -> Reply {
     let group = request.group_id.to_string();
     // From version 5 a member must send the protocol type and name.
     if context.version >= 5 && (request.protocol_type.is_none() || request.protocol_name.is_none()) {
-        let refused = SyncAnswer::refused(ErrorCode::InconsistentGroupProtocol);
+        let refused = SyncGroupResult::from_error(ErrorCode::InconsistentGroupProtocol);
         return (respond(refused).into(), context.cause);
     }
     if group.is_empty() {
-        return (respond(SyncAnswer::refused(ErrorCode::InvalidGroupId)).into(), context.cause);
+        return (respond(SyncGroupResult::from_error(ErrorCode::InvalidGroupId)).into(), context.cause);
     }
-    let sync = Sync {
+    let sync = SyncRequest {
         ticket: 0,
         member: request.member_id.to_string(),
         instance: request.group_instance_id.map(|it| it.to_string()),
@@ -31,11 +31,11 @@ pub async fn handle(groups: &Rc<Groups>, context: Context, request: SyncGroupReq
         protocol: request.protocol_name.map(|it| it.to_string()),
         assignments: request.assignments.into_iter().map(|it| (it.member_id.to_string(), it.assignment)).collect(),
     };
-    let (result, cause) = deciding::sync(groups, &group, sync, context.cause).await;
+    let (result, cause) = runtime::sync(groups, &group, sync, context.cause).await;
     (respond(result).into(), cause)
 }
 
-fn respond(result: SyncAnswer) -> SyncGroupResponse {
+fn respond(result: SyncGroupResult) -> SyncGroupResponse {
     SyncGroupResponse::default()
         .with_error_code(result.error.code())
         .with_protocol_type(result.protocol_type.map(StrBytes::from_string))

@@ -11,8 +11,8 @@ use crate::config::definitions::{Catalogue, catalogue};
 use crate::local::LocalNode;
 use crate::metadata::cache::Node;
 use crate::metadata::placement;
-use crate::metadata::store::{Assigned, NewTopic, Own, Store, StoreError};
-use crate::metadata::view::View;
+use crate::metadata::store::{ConfigOverrides, MetadataStore, NewTopic, ReplicaAssignment, StoreError};
+use crate::metadata::view::MetadataView;
 use crate::request::ApiError;
 use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
@@ -20,8 +20,8 @@ use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 pub struct Topics {
     pub local: Rc<LocalNode>,
     /// The node's copy of the cluster metadata.
-    pub view: Rc<View>,
-    pub store: Rc<dyn Store>,
+    pub view: Rc<MetadataView>,
+    pub store: Rc<dyn MetadataStore>,
 }
 
 /// How many partitions one request may create. This is KRaft's limit, and keeps a single request from exhausting the
@@ -45,7 +45,7 @@ impl Topics {
     ///
     /// # Errors
     /// If there are too few brokers, only some have a rack, or the partition count is not positive.
-    pub fn place(&self, partitions: i64, replication: i64) -> Result<Assigned, ApiError> {
+    pub fn place(&self, partitions: i64, replication: i64) -> Result<ReplicaAssignment, ApiError> {
         let count = usize::try_from(partitions).ok().filter(|count| *count > 0);
         let Some(count) = count else {
             return Err(ApiError::new(ErrorCode::InvalidPartitions, format!("{partitions} partitions")));
@@ -60,8 +60,10 @@ impl Topics {
         let racks: Map<i32, &str> = nodes.iter().filter_map(|(id, node)| Some((*id, node.rack.as_deref()?))).collect();
         let (start, shift) = self.local.draw_placement(brokers.len());
         let placed = match racks.len() {
-            0 => placement::place(&brokers, count, factor, start, shift),
-            named if named == brokers.len() => placement::place_over_racks(&racks, count, factor, start, shift),
+            0 => placement::assign_replicas(&brokers, count, factor, start, shift),
+            named if named == brokers.len() => {
+                placement::assign_replicas_rack_aware(&racks, count, factor, start, shift)
+            }
             _ => {
                 let message = "some brokers have a broker.rack and others have none";
                 return Err(ApiError::new(ErrorCode::UnknownServerError, message));
@@ -132,7 +134,7 @@ impl Topics {
         let settings = &self.local.settings;
         let segment_bytes = settings.offsets_topic_segment_bytes.to_string();
         let overrides = [("cleanup.policy", "compact".to_owned()), ("segment.bytes", segment_bytes)];
-        let overrides: Own = overrides.map(|(name, value)| (name.to_owned(), value)).into();
+        let overrides: ConfigOverrides = overrides.map(|(name, value)| (name.to_owned(), value)).into();
         let (partitions, replication) =
             (settings.offsets_topic_num_partitions, settings.offsets_topic_replication_factor);
         self.create_internally(OFFSETS_TOPIC, partitions, replication, overrides, cause).await
@@ -148,7 +150,7 @@ impl Topics {
             ("min.insync.replicas", settings.transaction_state_log_min_isr.to_string()),
             ("unclean.leader.election.enable", "false".to_owned()),
         ];
-        let overrides: Own = overrides.map(|(name, value)| (name.to_owned(), value)).into();
+        let overrides: ConfigOverrides = overrides.map(|(name, value)| (name.to_owned(), value)).into();
         let (partitions, replication) =
             (settings.transaction_state_log_num_partitions, settings.transaction_state_log_replication_factor);
         self.create_internally(TRANSACTIONS_TOPIC, partitions, replication, overrides, cause).await
@@ -161,7 +163,7 @@ impl Topics {
         name: &str,
         partitions: i64,
         replication: i64,
-        settings: Own,
+        settings: ConfigOverrides,
         cause: EventId,
     ) -> ErrorCode {
         if self.check_collisions(name).is_err() {

@@ -3,7 +3,7 @@
 use wire::kafka::versions::transactions_v2;
 use wire::kafka::{Api, ErrorCode};
 
-use crate::coordinator::transactions::joining::Admission;
+use crate::coordinator::transactions::add_partitions::Admission;
 use crate::request::Context;
 
 /// Replaces `PRODUCER_FENCED` with `INVALID_PRODUCER_EPOCH` for request versions before `since` (KIP-588).

@@ -12,13 +12,17 @@ use wire::kafka::{Api, ErrorCode};
 
 use super::offset_commit::commit_all;
 use super::transactional::{admission, downgrade_abortable};
-use crate::coordinator::transactions::Transactions;
-use crate::coordinator::transactions::verifying::verify;
+use crate::coordinator::transactions::TransactionCoordinator;
+use crate::coordinator::transactions::verification::verify;
 use crate::request::{Context, Reply};
 use crate::util::code;
 
 /// Validates and writes the offsets like OffsetCommit, with the producer's id and epoch.
-pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: &TxnOffsetCommitRequest) -> Reply {
+pub async fn handle(
+    transactions: &Rc<TransactionCoordinator>,
+    context: Context,
+    request: &TxnOffsetCommitRequest,
+) -> Reply {
     let producer = (request.producer_id.0, request.producer_epoch);
     let context = match verify_partition(transactions, context, request, producer).await {
         Ok(cause) => Context { cause, ..context },
@@ -38,7 +42,7 @@ pub async fn handle(transactions: &Rc<Transactions>, context: Context, request: 
 
 /// Verifies that the group's partition of `__consumer_offsets` is in the transaction, or adds it with version 2.
 async fn verify_partition(
-    transactions: &Rc<Transactions>,
+    transactions: &Rc<TransactionCoordinator>,
     context: Context,
     request: &TxnOffsetCommitRequest,
     producer: (i64, i16),

@@ -7,13 +7,17 @@ use wire::kafka::messages::write_txn_markers_response::{
 };
 use wire::kafka::messages::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
-use crate::coordinator::transactions::Transactions;
-use crate::coordinator::transactions::ending::mark;
+use crate::coordinator::transactions::TransactionCoordinator;
+use crate::coordinator::transactions::completion::write_marker;
 use crate::request::{Context, Reply};
 use crate::util::{code, join_all};
 
 /// Writes a transaction's markers to all its partitions at once, and responds when all are replicated.
-pub async fn handle(transactions: &Transactions, context: Context, request: &WriteTxnMarkersRequest) -> Reply {
+pub async fn handle(
+    transactions: &TransactionCoordinator,
+    context: Context,
+    request: &WriteTxnMarkersRequest,
+) -> Reply {
     let (mut cause, mut markers) = (context.cause, Vec::new());
     for requested in &request.markers {
         let kind = if requested.transaction_result { MarkerKind::Commit } else { MarkerKind::Abort };
@@ -23,7 +27,7 @@ pub async fn handle(transactions: &Transactions, context: Context, request: &Wri
             requested.topics.iter().flat_map(|topic| topic.partition_indexes.iter().map(move |index| (topic, *index)));
         let marking = indexes.map(|(topic, index)| async move {
             let replica = transactions.partitions.find_or_error(&topic.name, index)?;
-            mark(transactions, replica.partition, producer, marker, context.cause).await
+            write_marker(transactions, replica.partition, producer, marker, context.cause).await
         });
         let results = join_all(marking).await;
         cause = results.iter().flatten().copied().fold(cause, EventId::max);

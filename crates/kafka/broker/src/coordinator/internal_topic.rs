@@ -1,4 +1,4 @@
-//! A topic in which coordinators keep what they know: appended like any producer's batch, and replicated before it counts.
+//! Reads and writes the coordinators' internal topics. A write takes effect only once it is replicated.
 
 use std::time::Duration;
 
@@ -7,30 +7,28 @@ use trace::EventId;
 use wire::batch::{Batch, batches};
 use wire::kafka::ErrorCode;
 
-use crate::metadata::view::View;
+use crate::metadata::view::MetadataView;
 use crate::partitions::append::{AppendInfo, Entry};
 use crate::partitions::replica::Replica;
 use crate::partitions::table::Partitions;
 
-/// Where a batch goes, and how long it may take until it is replicated.
+/// The destination and the acknowledgement options of an append.
 #[derive(Clone, Copy, Debug)]
 pub struct Target<'a> {
-    /// The topic.
     pub topic: &'a str,
-    /// The partition's index.
     pub index: i32,
-    /// -1 to wait until all that are in sync have it.
+    /// -1 waits for all in-sync replicas.
     pub acks: i16,
-    /// How long to wait for them.
-    pub patience: Duration,
-    /// The leader epoch in which the batch was decided, if it must not be written in another.
+    /// How long to wait for replication.
+    pub timeout: Duration,
+    /// If set, the append fails in any other leader epoch.
     pub decided_in: Option<i32>,
 }
 
-/// Appends a batch and waits until it is replicated. Returns also the event that made it so.
+/// Appends a batch and, with `acks` -1, waits until it is replicated. Also returns the event that completed it.
 ///
 /// # Errors
-/// As Produce would answer.
+/// Those of Produce.
 pub async fn append(
     partitions: &Partitions,
     to: Target<'_>,
@@ -43,24 +41,24 @@ pub async fn append(
     if to.acks != -1 {
         return Ok((written, written.event));
     }
-    let hasty = host.buggify("broker/commit-times-out", cause);
-    let patience = if hasty { Duration::ZERO } else { to.patience };
-    Ok((written, await_replicas(partitions, &replica, written, patience).await?))
+    let force_timeout = host.buggify("broker/commit-times-out", cause);
+    let timeout = if force_timeout { Duration::ZERO } else { to.timeout };
+    Ok((written, await_replicas(partitions, &replica, written, timeout).await?))
 }
 
-/// Waits until what was written is replicated; returns the event that made it so.
+/// Waits until an append is replicated, and returns the event that completed it.
 ///
 /// # Errors
-/// `REQUEST_TIMED_OUT`, or as Produce would answer.
+/// `REQUEST_TIMED_OUT`, or those of Produce.
 pub async fn await_replicas(
     partitions: &Partitions,
     replica: &Replica,
     written: AppendInfo,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<EventId, ErrorCode> {
     let host = &partitions.local.host;
     let watch = partitions.produce_purgatory.watch(vec![replica.partition]);
-    let deadline = host.now() + patience;
+    let deadline = host.now() + timeout;
     let mut event = written.event;
     loop {
         match replica.ack_outcome(written.last_offset + 1, written.first_epoch) {
@@ -74,22 +72,22 @@ pub async fn await_replicas(
     }
 }
 
-/// Reads a partition from its start to its end, and gives `take` each batch; one that cannot be read is left out, as Kafka does. False if no
-/// one waits for it any more, or the disk failed.
+/// Reads a whole partition and calls `on_batch` for each batch. Skips unreadable batches, as Kafka does. Returns false
+/// if the load is obsolete or the disk failed.
 pub async fn read(
     partitions: &Partitions,
     replica: &Replica,
-    most: usize,
+    max_bytes: usize,
     cause: EventId,
-    is_awaited: impl Fn() -> bool,
-    mut take: impl FnMut(Batch),
+    is_current: impl Fn() -> bool,
+    mut on_batch: impl FnMut(Batch),
 ) -> bool {
     let host = &partitions.local.host;
     let mut from = 0;
     loop {
-        // Others have their turn between two reads; the log may be another broker's then.
+        // Lets other tasks run between reads. Leadership may move meanwhile.
         host.yield_now().await;
-        if !is_awaited() {
+        if !is_current() {
             return false;
         }
         let (start, end) = (replica.log_start(), replica.log_end());
@@ -97,7 +95,7 @@ pub async fn read(
         if from >= end {
             return true;
         }
-        let read = match replica.read(from, most, end, true) {
+        let read = match replica.read(from, max_bytes, end, true) {
             Ok(read) => read,
             Err(ErrorCode::OffsetOutOfRange) => return true,
             Err(_) => {
@@ -108,19 +106,19 @@ pub async fn read(
         let Some(last) = read.batches.last() else { return true };
         from = last.last_offset + 1;
         host.disk().admit(read.bytes.len()).await;
-        batches(read.bytes).filter_map(Result::ok).for_each(&mut take);
+        batches(read.bytes).filter_map(Result::ok).for_each(&mut on_batch);
     }
 }
 
 /// The number of a topic's partitions in the broker's metadata; none if the topic is not there.
-pub fn partition_count(view: &View, topic: &str) -> Option<i32> {
+pub fn partition_count(view: &MetadataView, topic: &str) -> Option<i32> {
     view.cache().topic(topic).map(|topic| i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX))
 }
 
-/// The partition of such a topic that keeps a key: Java's `abs(key.hashCode()) % partitions`.
+/// The partition that owns a group id or transactional id: Java's `abs(key.hashCode()) % partitions`.
 pub fn partition_for(key: &str, partitions: i32) -> i32 {
     let hash = key.encode_utf16().fold(0i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)));
-    // Kafka's Utils.abs: the sign bit is dropped for the one number that has no absolute value.
+    // Like Kafka's `Utils.abs`, which maps `i32::MIN` to 0.
     let positive = if hash == i32::MIN { 0 } else { hash.abs() };
     positive % partitions.max(1)
 }

@@ -1,4 +1,5 @@
-//! Coordinators: each keeps its state in an [internal topic](internal_topic), and is the leader of a partition there.
+//! The group and transaction coordinators. Each keeps its state in an [internal topic](internal_topic), and serves the
+//! partitions of it that this broker leads.
 
 pub mod groups;
 pub(crate) mod internal_topic;

@@ -1,43 +1,39 @@
-//! Who leads a partition: decisions about one partition, whatever stores them.
+//! Leader election and ISR changes for one partition under a ZooKeeper controller, without I/O.
 
 use uuid::Uuid;
 use wire::kafka::ErrorCode;
 
-/// A partition's leadership as it is stored.
+/// A partition's leader and ISR as stored in its state znode.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LeaderAndIsr {
     /// The leader's broker id, or -1.
     pub leader: i32,
-    /// The leader epoch.
     pub leader_epoch: i32,
     /// The in-sync replicas.
     pub isr: Vec<i32>,
-    /// Epoch of the controller that decided it.
+    /// The epoch of the controller that elected the leader.
     pub controller_epoch: i32,
-    /// The version it is stored as.
+    /// The version of the state znode.
     pub partition_epoch: i32,
 }
 
-/// Another ISR that a leader asks the controller for (KIP-497).
+/// The new ISR that a leader requests with AlterPartition (KIP-497).
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct WantedIsr {
-    /// Of which topic.
+pub struct RequestedIsr {
     pub topic: Uuid,
-    /// Of which partition.
     pub index: i32,
-    /// The leader epoch that the leader has.
+    /// The leader epoch known to the leader.
     pub leader_epoch: i32,
-    /// The ISR that it wants.
     pub isr: Vec<i32>,
-    /// The version that it knows.
+    /// The partition epoch that the change is based on.
     pub partition_epoch: i32,
 }
 
-/// Stands for no leader.
+/// The leader id of a partition without a leader.
 pub const NO_LEADER: i32 = -1;
 
 impl LeaderAndIsr {
-    /// The next epoch with this leader and ISR, decided by the controller of `controller_epoch`.
+    /// The state in the next leader epoch, with this leader and ISR.
     fn next(&self, leader: i32, isr: Vec<i32>, controller_epoch: i32) -> LeaderAndIsr {
         LeaderAndIsr {
             leader,
@@ -49,10 +45,9 @@ impl LeaderAndIsr {
     }
 }
 
-/// What is decided, to be stored where `partition_epoch` still is the version.
+/// An election's result. The write is conditional on `next.partition_epoch` still being the znode's version.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Decision {
-    /// The next leadership.
     pub next: LeaderAndIsr,
     /// Whether the leader comes from outside the ISR.
     pub unclean: bool,
@@ -64,16 +59,21 @@ impl Decision {
     }
 }
 
-/// A new partition's first leadership: the first live replica leads, all live ones are in sync. None if none lives.
-pub fn initial(replicas: &[i32], controller_epoch: i32, live: impl Fn(i32) -> bool) -> Option<LeaderAndIsr> {
+/// A new partition's state: the first live replica leads, and all live replicas are in the ISR. `None` if no replica is
+/// alive.
+pub fn initial_leader_and_isr(
+    replicas: &[i32],
+    controller_epoch: i32,
+    live: impl Fn(i32) -> bool,
+) -> Option<LeaderAndIsr> {
     let isr: Vec<i32> = replicas.iter().copied().filter(|id| live(*id)).collect();
     let leader = *isr.first()?;
     Some(LeaderAndIsr { leader, leader_epoch: 0, isr, controller_epoch, partition_epoch: 0 })
 }
 
-/// A leader for a partition that has none alive: the first live replica in the ISR; else, if `unclean` elections are
-/// allowed, the first live replica, which then is the whole ISR.
-pub fn offline(
+/// Elects a leader for an offline partition: the first live replica in the ISR. Failing that, an `unclean` election
+/// takes the first live replica, which becomes the whole ISR.
+pub fn elect_offline(
     replicas: &[i32],
     current: &LeaderAndIsr,
     controller_epoch: i32,
@@ -89,8 +89,8 @@ pub fn offline(
     Some(Decision { next: current.next(leader, vec![leader], controller_epoch), unclean: true })
 }
 
-/// The preferred leader, if it can lead and does not.
-pub fn preferred(
+/// Elects the preferred replica if it is alive, in the ISR and not yet the leader.
+pub fn elect_preferred(
     replicas: &[i32],
     current: &LeaderAndIsr,
     controller_epoch: i32,
@@ -101,8 +101,8 @@ pub fn preferred(
     eligible.then(|| Decision::clean(current.next(preferred, current.isr.clone(), controller_epoch)))
 }
 
-/// Leadership moves off a broker that is about to stop, to the first other live replica in the ISR.
-pub fn moved_off(
+/// Moves leadership from a broker that is shutting down to the first other live replica in the ISR.
+pub fn elect_for_controlled_shutdown(
     broker: i32,
     replicas: &[i32],
     current: &LeaderAndIsr,
@@ -115,9 +115,9 @@ pub fn moved_off(
     Some(Decision::clean(current.next(*leader, isr, controller_epoch)))
 }
 
-/// A broker leaves the ISR. The last member stays, and only it may lead again (KAFKA-5083). None if it is no member, or
-/// the last one of a partition that knows already that it has no leader.
-pub fn removed_from_isr(broker: i32, current: &LeaderAndIsr, controller_epoch: i32) -> Option<Decision> {
+/// Removes a broker from the ISR. The last member stays, so that only it can lead again (KAFKA-5083). `None` if nothing
+/// changes.
+pub fn remove_from_isr(broker: i32, current: &LeaderAndIsr, controller_epoch: i32) -> Option<Decision> {
     if !current.isr.contains(&broker) {
         return None;
     }
@@ -132,8 +132,8 @@ pub fn removed_from_isr(broker: i32, current: &LeaderAndIsr, controller_epoch: i
     Some(Decision::clean(current.next(leader, isr, controller_epoch)))
 }
 
-/// The replicas of a partition are these from now on: its leader and ISR are among them, in a new epoch. None if none of them can lead.
-pub fn placed(
+/// Restricts the leader and the ISR to the new `replicas` and bumps the leader epoch. `None` if none of them can lead.
+pub fn elect_for_reassignment(
     replicas: &[i32],
     current: &LeaderAndIsr,
     controller_epoch: i32,
@@ -145,51 +145,56 @@ pub fn placed(
     Some(Decision::clean(current.next(leader, isr, controller_epoch)))
 }
 
-/// What the controller stores for a leader that wants another ISR; none if that is stored already, by an earlier try.
+/// Validates an AlterPartition change and returns the state to store. `None` if an earlier attempt already stored it.
 ///
 /// # Errors
-/// `NOT_CONTROLLER` if the leader knows of a later epoch, `FENCED_LEADER_EPOCH` if it is not the leader any more,
-/// `INVALID_UPDATE_VERSION` if it does not know the last ISR, `INELIGIBLE_REPLICA` if a new member is not alive (KIP-841).
-pub fn altered(
+/// `NOT_CONTROLLER` if the leader knows a later epoch, `FENCED_LEADER_EPOCH` if it no longer leads,
+/// `INVALID_UPDATE_VERSION` if its partition epoch is stale, `INELIGIBLE_REPLICA` if a new member is not alive
+/// (KIP-841).
+pub fn alter_isr(
     broker: i32,
-    wanted: &WantedIsr,
+    requested: &RequestedIsr,
     current: &LeaderAndIsr,
     live: impl Fn(i32) -> bool,
 ) -> Result<Option<LeaderAndIsr>, ErrorCode> {
-    if wanted.leader_epoch > current.leader_epoch {
+    if requested.leader_epoch > current.leader_epoch {
         return Err(ErrorCode::NotController);
     }
-    if wanted.leader_epoch < current.leader_epoch || current.leader != broker {
+    if requested.leader_epoch < current.leader_epoch || current.leader != broker {
         return Err(ErrorCode::FencedLeaderEpoch);
     }
-    if wanted.isr == current.isr {
+    if requested.isr == current.isr {
         return Ok(None);
     }
-    if wanted.partition_epoch != current.partition_epoch {
+    if requested.partition_epoch != current.partition_epoch {
         return Err(ErrorCode::InvalidUpdateVersion);
     }
-    if !wanted.isr.iter().all(|id| current.isr.contains(id) || live(*id)) {
+    if !requested.isr.iter().all(|id| current.isr.contains(id) || live(*id)) {
         return Err(ErrorCode::IneligibleReplica);
     }
-    Ok(Some(LeaderAndIsr { isr: wanted.isr.clone(), ..current.clone() }))
+    Ok(Some(LeaderAndIsr { isr: requested.isr.clone(), ..current.clone() }))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn stored(leader: i32, isr: &[i32]) -> LeaderAndIsr {
+    fn leader_and_isr(leader: i32, isr: &[i32]) -> LeaderAndIsr {
         LeaderAndIsr { leader, leader_epoch: 4, isr: isr.to_vec(), controller_epoch: 1, partition_epoch: 9 }
     }
 
-    fn among(live: &[i32]) -> impl Fn(i32) -> bool + '_ {
+    fn live_among(live: &[i32]) -> impl Fn(i32) -> bool + '_ {
         |id| live.contains(&id)
     }
 
-    /// (leader, ISR, unclean) of a decision of controller epoch 2.
-    fn told(decision: Option<Decision>) -> Option<(i32, Vec<i32>, bool)> {
+    /// Checks a decision's epochs and returns its leader, its ISR and whether it is unclean.
+    fn summarize(decision: Option<Decision>) -> Option<(i32, Vec<i32>, bool)> {
         let decision = decision?;
-        assert_eq!((decision.next.leader_epoch, decision.next.controller_epoch), (5, 2), "a decision begins an epoch");
+        assert_eq!(
+            (decision.next.leader_epoch, decision.next.controller_epoch),
+            (5, 2),
+            "a decision bumps the leader epoch"
+        );
         assert_eq!(decision.next.partition_epoch, 9, "stored on condition of the version it came from");
         Some((decision.next.leader, decision.next.isr, decision.unclean))
     }
@@ -208,41 +213,43 @@ mod tests {
             (&[1, 2, 3], &[1], &[], true, None),
         ];
         for (replicas, isr, live, unclean, expected) in cases {
-            let decision = offline(replicas, &stored(1, isr), 2, *unclean, among(live));
-            assert_eq!(told(decision), *expected, "{replicas:?} isr {isr:?} live {live:?}");
+            let decision = elect_offline(replicas, &leader_and_isr(1, isr), 2, *unclean, live_among(live));
+            assert_eq!(summarize(decision), *expected, "{replicas:?} isr {isr:?} live {live:?}");
         }
     }
 
     #[test]
     fn a_new_partition_is_led_by_its_first_live_replica() {
-        let first = initial(&[1, 2, 3], 2, among(&[2, 3])).unwrap();
+        let first = initial_leader_and_isr(&[1, 2, 3], 2, live_among(&[2, 3])).unwrap();
         assert_eq!((first.leader, first.leader_epoch, first.isr), (2, 0, vec![2, 3]));
-        assert_eq!(initial(&[1], 2, among(&[2])), None);
+        assert_eq!(initial_leader_and_isr(&[1], 2, live_among(&[2])), None);
     }
 
     #[test]
     fn the_last_member_stays_in_the_isr() {
         let cases = [
-            (1, stored(1, &[1, 2, 3]), Some((-1, vec![2, 3], false))),
-            (2, stored(1, &[1, 2, 3]), Some((1, vec![1, 3], false))),
-            (1, stored(1, &[1]), Some((-1, vec![1], false))),
-            (1, stored(-1, &[1]), None),
-            (2, stored(1, &[1]), None),
+            (1, leader_and_isr(1, &[1, 2, 3]), Some((-1, vec![2, 3], false))),
+            (2, leader_and_isr(1, &[1, 2, 3]), Some((1, vec![1, 3], false))),
+            (1, leader_and_isr(1, &[1]), Some((-1, vec![1], false))),
+            (1, leader_and_isr(-1, &[1]), None),
+            (2, leader_and_isr(1, &[1]), None),
         ];
         for (broker, current, expected) in cases {
-            assert_eq!(told(removed_from_isr(broker, &current, 2)), expected, "{broker} from {current:?}");
+            assert_eq!(summarize(remove_from_isr(broker, &current, 2)), expected, "{broker} from {current:?}");
         }
     }
 
     #[test]
-    fn a_leader_gets_another_isr_only_for_the_state_that_it_knows() {
+    fn an_isr_change_is_accepted_only_with_current_epochs() {
         let wants = |leader_epoch, isr: &[i32], partition_epoch| {
-            let wanted = WantedIsr { topic: Uuid::nil(), index: 0, leader_epoch, isr: isr.to_vec(), partition_epoch };
-            altered(1, &wanted, &stored(1, &[1, 2]), among(&[1, 2, 3])).map(|next| next.map(|next| next.isr))
+            let requested =
+                RequestedIsr { topic: Uuid::nil(), index: 0, leader_epoch, isr: isr.to_vec(), partition_epoch };
+            alter_isr(1, &requested, &leader_and_isr(1, &[1, 2]), live_among(&[1, 2, 3]))
+                .map(|next| next.map(|next| next.isr))
         };
         assert_eq!(wants(4, &[1], 9), Ok(Some(vec![1])));
         assert_eq!(wants(4, &[1, 2, 3], 9), Ok(Some(vec![1, 2, 3])));
-        assert_eq!(wants(4, &[1, 2], 8), Ok(None), "an earlier try, whose answer was lost");
+        assert_eq!(wants(4, &[1, 2], 8), Ok(None), "a retry after a lost response");
         assert_eq!(wants(4, &[1], 8), Err(ErrorCode::InvalidUpdateVersion));
         assert_eq!(wants(3, &[1], 9), Err(ErrorCode::FencedLeaderEpoch));
         assert_eq!(wants(5, &[1], 9), Err(ErrorCode::NotController));
@@ -250,36 +257,39 @@ mod tests {
     }
 
     #[test]
-    fn the_preferred_leader_returns_only_in_sync() {
+    fn the_preferred_replica_is_elected_only_if_alive_and_in_sync() {
         let replicas = [1, 2, 3];
         type Case = (LeaderAndIsr, &'static [i32], Option<(i32, Vec<i32>, bool)>);
         let cases: &[Case] = &[
-            (stored(2, &[2, 1]), &[1, 2], Some((1, vec![2, 1], false))),
-            (stored(2, &[2, 3]), &[1, 2, 3], None),
-            (stored(2, &[2, 1]), &[2], None),
-            (stored(1, &[1]), &[1], None),
+            (leader_and_isr(2, &[2, 1]), &[1, 2], Some((1, vec![2, 1], false))),
+            (leader_and_isr(2, &[2, 3]), &[1, 2, 3], None),
+            (leader_and_isr(2, &[2, 1]), &[2], None),
+            (leader_and_isr(1, &[1]), &[1], None),
         ];
         for (current, live, expected) in cases {
-            assert_eq!(told(preferred(&replicas, current, 2, among(live))), *expected, "{current:?}");
+            assert_eq!(summarize(elect_preferred(&replicas, current, 2, live_among(live))), *expected, "{current:?}");
         }
     }
 
     #[test]
-    fn a_stopping_broker_hands_over_to_the_in_sync_only() {
+    fn controlled_shutdown_moves_leadership_only_within_the_isr() {
         let replicas = [1, 2, 3];
-        let handed = |isr: &[i32], live: &[i32]| told(moved_off(1, &replicas, &stored(1, isr), 2, among(live)));
+        let handed = |isr: &[i32], live: &[i32]| {
+            summarize(elect_for_controlled_shutdown(1, &replicas, &leader_and_isr(1, isr), 2, live_among(live)))
+        };
         assert_eq!(handed(&[1, 2, 3], &[1, 2, 3]), Some((2, vec![2, 3], false)));
         assert_eq!(handed(&[1, 3], &[1, 2, 3]), Some((3, vec![3], false)));
         assert_eq!(handed(&[1], &[1, 2, 3]), None, "no clean successor");
     }
 
     #[test]
-    fn a_leader_that_is_moved_away_hands_over_to_a_replica_in_sync() {
-        let current = stored(1, &[1, 2, 3]);
-        let after =
-            |replicas: &[i32]| placed(replicas, &current, 3, |id| id != 2).map(|it| (it.next.leader, it.next.isr));
-        assert_eq!(after(&[4, 1, 2]), Some((1, vec![1, 2])), "it stays if it can");
+    fn reassigning_the_leader_away_elects_an_in_sync_replica() {
+        let current = leader_and_isr(1, &[1, 2, 3]);
+        let after = |replicas: &[i32]| {
+            elect_for_reassignment(replicas, &current, 3, |id| id != 2).map(|it| (it.next.leader, it.next.isr))
+        };
+        assert_eq!(after(&[4, 1, 2]), Some((1, vec![1, 2])), "an eligible leader stays");
         assert_eq!(after(&[2, 3]), Some((3, vec![2, 3])));
-        assert_eq!(after(&[4, 2]), None, "no one can lead");
+        assert_eq!(after(&[4, 2]), None, "no replica can lead");
     }
 }

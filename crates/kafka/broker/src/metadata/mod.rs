@@ -1,12 +1,12 @@
-//! The cluster's metadata: who leads, who follows, which topics there are.
+//! Cluster metadata: brokers, topics, leaders and ISRs, and the two stores that keep them.
 //!
-//! The modules here decide and know nothing of where metadata is kept: [`image`] is the cluster as a controller sees it, and says
-//! what follows from each change; [`election`], [`placement`] and [`reassignment`] decide about one partition or one topic, [`quotas`]
-//! about one client. [`view`] is what one broker knows. [`store`] is what a broker asks of the place where metadata is kept; [`zookeeper`] and [`quorum`] are such places.
+//! [`election`], [`placement`] and [`reassignment`] decide about a partition or a topic, and [`quotas`] about a client,
+//! all without I/O. [`controller_context`] is the ZooKeeper controller's state. [`view`] and [`cache`] are one broker's
+//! copy of the metadata. [`store`] defines the interface that [`zookeeper`] and [`quorum`] implement.
 
 pub mod cache;
+pub mod controller_context;
 pub mod election;
-pub mod image;
 pub mod placement;
 pub mod quorum;
 pub mod quotas;
@@ -15,5 +15,5 @@ pub mod store;
 pub mod view;
 pub mod zookeeper;
 
-/// Stands for the leader of a partition whose topic is being deleted.
+/// The leader id of a partition whose topic is being deleted.
 pub const LEADER_DURING_DELETE: i32 = -2;

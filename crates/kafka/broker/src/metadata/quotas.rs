@@ -1,43 +1,43 @@
-//! How much clients may send and fetch (KIP-13, KIP-546).
+//! Client quotas: lookup, validation and changes (KIP-13, KIP-546).
 
 use sorted::Map;
 use wire::kafka::ErrorCode;
 
 use crate::request::ApiError;
 
-/// Whom quotas limit: names by their types, `user`, `client-id` or `ip`. None stands for everyone of a type without a quota of their own.
+/// A quota entity: a name for each of its types, `user`, `client-id` or `ip`. The name `None` is the type's default.
 pub type Entity = Map<String, Option<String>>;
 
-/// An entity's quotas by their names, such as `producer_byte_rate`.
+/// An entity's quotas by name, such as `producer_byte_rate`.
 pub type Limits = Map<String, f64>;
 
-/// Changes to an entity's quotas; none removes one.
+/// Changes to an entity's quotas. `None` removes a quota.
 pub type Changes = [(String, Option<f64>)];
 
-/// All quotas.
+/// The quotas of all entities.
 pub type Quotas = Map<Entity, Limits>;
 
-/// The type of an entity that names a user.
+/// The entity type of users.
 pub const USER: &str = "user";
-/// The type of an entity that names a client id.
+/// The entity type of client ids.
 pub const CLIENT_ID: &str = "client-id";
-/// The type of an entity that names an address.
+/// The entity type of IP addresses.
 pub const IP: &str = "ip";
 
-/// Who every client is without authentication.
+/// The user name of unauthenticated clients, which all clients here are.
 const ANONYMOUS: &str = "ANONYMOUS";
 
-/// What bytes per second a client may send or fetch.
+/// The quota that applies to a client.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Limit {
-    /// The rate.
+    /// Bytes per second.
     pub rate: f64,
-    /// Whether it is the user's, whose clients share it.
+    /// Whether this is a user quota, which all of the user's clients share.
     pub is_shared: bool,
 }
 
-/// The quota of this name that holds for a client: the most special one, as in Kafka's `ClientQuotaManager`.
-pub fn limit(quotas: &Quotas, name: &str, client_id: &str) -> Option<Limit> {
+/// Finds the most specific quota of this name that applies to a client, like Kafka's `ClientQuotaManager`.
+pub fn find_limit(quotas: &Quotas, name: &str, client_id: &str) -> Option<Limit> {
     if quotas.is_empty() {
         return None;
     }
@@ -53,11 +53,11 @@ pub fn limit(quotas: &Quotas, name: &str, client_id: &str) -> Option<Limit> {
     })
 }
 
-/// Whether there may be such quotas for such an entity.
+/// Validates an entity and the changes to its quotas.
 ///
 /// # Errors
-/// `INVALID_REQUEST`, with what is wrong.
-pub fn check(entity: &Entity, changes: &Changes) -> Result<(), ApiError> {
+/// `INVALID_REQUEST`, with the reason.
+pub fn validate(entity: &Entity, changes: &Changes) -> Result<(), ApiError> {
     let refused = |message: String| Err(ApiError::new(ErrorCode::InvalidRequest, message));
     if entity.is_empty() {
         return refused("a quota needs a user, a client id or an address".to_owned());
@@ -95,8 +95,7 @@ pub fn check(entity: &Entity, changes: &Changes) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Takes changes over.
-pub fn change(limits: &mut Limits, changes: &Changes) {
+pub fn apply_changes(limits: &mut Limits, changes: &Changes) {
     for (name, value) in changes {
         match value {
             Some(value) => drop(limits.insert(name.clone(), *value)),
@@ -115,10 +114,10 @@ mod tests {
     }
 
     #[test]
-    fn the_most_special_quota_holds() {
+    fn the_most_specific_quota_applies() {
         const RATE: &str = "producer_byte_rate";
         let mut quotas = Quotas::new();
-        assert_eq!(limit(&quotas, RATE, "billing"), None);
+        assert_eq!(find_limit(&quotas, RATE, "billing"), None);
         let steps = [
             (entity(None, Some(None)), false),
             (entity(None, Some(Some("billing"))), false),
@@ -127,17 +126,17 @@ mod tests {
             (entity(Some(Some("ANONYMOUS")), Some(None)), false),
             (entity(Some(Some("ANONYMOUS")), Some(Some("billing"))), false),
         ];
-        for (place, (entity, is_shared)) in steps.into_iter().enumerate() {
-            let rate = 100.0 + place as f64;
+        for (index, (entity, is_shared)) in steps.into_iter().enumerate() {
+            let rate = 100.0 + index as f64;
             quotas.insert(entity.clone(), Limits::from([(RATE.to_owned(), rate)]));
-            assert_eq!(limit(&quotas, RATE, "billing"), Some(Limit { rate, is_shared }), "{entity:?}");
+            assert_eq!(find_limit(&quotas, RATE, "billing"), Some(Limit { rate, is_shared }), "{entity:?}");
         }
-        assert_eq!(limit(&quotas, "consumer_byte_rate", "billing"), None);
-        assert_eq!(limit(&quotas, RATE, "another").map(|it| it.rate), Some(104.0));
+        assert_eq!(find_limit(&quotas, "consumer_byte_rate", "billing"), None);
+        assert_eq!(find_limit(&quotas, RATE, "another").map(|it| it.rate), Some(104.0));
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused_with_its_reason() {
+    fn invalid_quotas_are_rejected_with_a_reason() {
         let client = entity(None, Some(None));
         let ip = Entity::from([(IP.to_owned(), None)]);
         for (entity, name, value, reason) in [
@@ -148,10 +147,10 @@ mod tests {
             (&client, "producer_byte_rate", Some(1.5), "whole number"),
             (&ip, "producer_byte_rate", Some(1.0), "only connection_creation_rate"),
         ] {
-            let refused = check(entity, &[(name.to_owned(), value)]).unwrap_err();
+            let refused = validate(entity, &[(name.to_owned(), value)]).unwrap_err();
             assert!(refused.message.contains(reason), "{}", refused.message);
         }
-        assert_eq!(check(&client, &[("request_percentage".to_owned(), Some(12.5))]), Ok(()));
-        assert_eq!(check(&client, &[("producer_byte_rate".to_owned(), None)]), Ok(()));
+        assert_eq!(validate(&client, &[("request_percentage".to_owned(), Some(12.5))]), Ok(()));
+        assert_eq!(validate(&client, &[("producer_byte_rate".to_owned(), None)]), Ok(()));
     }
 }

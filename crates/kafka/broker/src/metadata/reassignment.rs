@@ -1,17 +1,17 @@
-//! A partition's replicas move to other brokers (KIP-455): the new ones come first, and the old ones go when those are in sync.
+//! Partition reassignment (KIP-455): adds the new replicas, and removes the old ones once the new ones are in sync.
 
 use wire::kafka::ErrorCode;
 
 use crate::request::ApiError;
 
-/// Where a partition's replicas are, and where they go.
+/// A partition's replicas and its reassignment in progress, like Kafka's `ReplicaAssignment`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Placement {
-    /// All replicas, preferred leader first. Those that go come last.
+    /// All replicas, preferred leader first and those being removed last.
     pub replicas: Vec<i32>,
-    /// Replicas that a reassignment brings.
+    /// Replicas that the reassignment adds.
     pub adding: Vec<i32>,
-    /// Replicas that go when the reassignment is over.
+    /// Replicas to remove when the reassignment completes.
     pub removing: Vec<i32>,
 }
 
@@ -20,18 +20,17 @@ fn without(ids: &[i32], others: &[i32]) -> Vec<i32> {
 }
 
 impl Placement {
-    /// Replicas that stay where they are.
+    /// A placement without a reassignment.
     pub fn new(replicas: Vec<i32>) -> Placement {
         Placement { replicas, ..Placement::default() }
     }
 
-    /// Whether a reassignment is under way.
-    pub fn is_moving(&self) -> bool {
+    pub fn is_reassigning(&self) -> bool {
         !self.adding.is_empty() || !self.removing.is_empty()
     }
 
-    /// On the way to `target`; a reassignment that is under way is given up for it.
-    pub fn towards(&self, target: &[i32]) -> Placement {
+    /// Starts a reassignment to `target`, replacing any that is in progress.
+    pub fn reassign_to(&self, target: &[i32]) -> Placement {
         let mut removing = without(&self.replicas, target);
         removing.sort_unstable();
         let replicas = [target, &removing].concat();
@@ -40,42 +39,42 @@ impl Placement {
         Placement { replicas, adding, removing }
     }
 
-    /// As before the reassignment that is under way.
-    pub fn reverted(&self) -> Placement {
+    /// The placement without the replicas that the reassignment was adding.
+    pub fn cancel_reassignment(&self) -> Placement {
         Placement::new(without(&self.replicas, &self.adding))
     }
 
-    /// The replicas and the ISR after the reassignment, if it is over with this ISR: all that stay are in sync.
-    pub fn settled(&self, isr: &[i32]) -> Option<(Placement, Vec<i32>)> {
+    /// The final placement and ISR if the reassignment can complete, which requires all target replicas to be in `isr`.
+    pub fn maybe_complete(&self, isr: &[i32]) -> Option<(Placement, Vec<i32>)> {
         let (replicas, isr) = (without(&self.replicas, &self.removing), without(isr, &self.removing));
         let is_over = !replicas.is_empty() && replicas.iter().all(|id| isr.contains(id));
-        (self.is_moving() && is_over).then(|| (Placement::new(replicas), isr))
+        (self.is_reassigning() && is_over).then(|| (Placement::new(replicas), isr))
     }
 }
 
-/// Where replicas are to be after an administrator's order: on the way to `target`, or back from a reassignment that is under way.
+/// Starts a reassignment to `target`, or cancels the one in progress if `target` is `None`.
 ///
 /// # Errors
 /// `INVALID_REPLICA_ASSIGNMENT`, `NO_REASSIGNMENT_IN_PROGRESS`.
-pub fn ordered(
+pub fn alter_reassignment(
     placement: &Placement,
     target: Option<&[i32]>,
     is_known: impl Fn(i32) -> bool,
 ) -> Result<Placement, ApiError> {
     match target {
-        Some(target) => check(target, is_known).map(|()| placement.towards(target)),
-        None if placement.is_moving() => Ok(placement.reverted()),
+        Some(target) => validate_target(target, is_known).map(|()| placement.reassign_to(target)),
+        None if placement.is_reassigning() => Ok(placement.cancel_reassignment()),
         None => Err(ApiError::new(ErrorCode::NoReassignmentInProgress, "no reassignment is under way")),
     }
 }
 
-fn check(target: &[i32], is_known: impl Fn(i32) -> bool) -> Result<(), ApiError> {
+fn validate_target(target: &[i32], is_known: impl Fn(i32) -> bool) -> Result<(), ApiError> {
     let refused = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     if target.is_empty() {
         return refused("the list of replicas is empty".into());
     }
-    for (place, id) in target.iter().enumerate() {
-        if target[..place].contains(id) {
+    for (index, id) in target.iter().enumerate() {
+        if target[..index].contains(id) {
             return refused(format!("broker {id} is named twice"));
         }
         if !is_known(*id) {
@@ -89,29 +88,29 @@ fn check(target: &[i32], is_known: impl Fn(i32) -> bool) -> Result<(), ApiError>
 mod tests {
     use super::*;
 
-    /// As Kafka 4.3.2 wrote it into its metadata log.
+    /// The expected values are from the metadata log of Kafka 4.3.2.
     #[test]
-    fn the_new_replicas_come_first_and_the_old_ones_go_when_all_are_in_sync() {
-        let moving = Placement::new(vec![1, 2]).towards(&[3, 1]);
+    fn old_replicas_are_removed_once_all_target_replicas_are_in_sync() {
+        let moving = Placement::new(vec![1, 2]).reassign_to(&[3, 1]);
         assert_eq!(moving, Placement { replicas: vec![3, 1, 2], adding: vec![3], removing: vec![2] });
-        assert_eq!(moving.settled(&[1, 2]), None);
-        assert_eq!(moving.settled(&[1, 2, 3]), Some((Placement::new(vec![3, 1]), vec![1, 3])));
-        assert_eq!(moving.reverted(), Placement::new(vec![1, 2]));
+        assert_eq!(moving.maybe_complete(&[1, 2]), None);
+        assert_eq!(moving.maybe_complete(&[1, 2, 3]), Some((Placement::new(vec![3, 1]), vec![1, 3])));
+        assert_eq!(moving.cancel_reassignment(), Placement::new(vec![1, 2]));
     }
 
     #[test]
-    fn another_order_needs_no_move_and_another_target_gives_up_the_first() {
-        let turned = Placement::new(vec![1, 2]).towards(&[2, 1]);
-        assert_eq!((turned.is_moving(), &turned.replicas[..]), (false, &[2, 1][..]));
-        let second = Placement::new(vec![1, 2]).towards(&[3, 2]).towards(&[4, 2]);
-        assert_eq!(second.settled(&[2, 4]).unwrap().0, Placement::new(vec![4, 2]));
-        assert_eq!(second.reverted().replicas, [2, 1]);
+    fn reordering_needs_no_reassignment_and_a_new_target_replaces_the_old_one() {
+        let turned = Placement::new(vec![1, 2]).reassign_to(&[2, 1]);
+        assert_eq!((turned.is_reassigning(), &turned.replicas[..]), (false, &[2, 1][..]));
+        let second = Placement::new(vec![1, 2]).reassign_to(&[3, 2]).reassign_to(&[4, 2]);
+        assert_eq!(second.maybe_complete(&[2, 4]).unwrap().0, Placement::new(vec![4, 2]));
+        assert_eq!(second.cancel_reassignment().replicas, [2, 1]);
     }
 
     #[test]
-    fn a_target_names_brokers_that_there_are_and_each_once() {
+    fn an_empty_target_or_one_with_unknown_or_duplicate_brokers_is_rejected() {
         for (target, fits) in [(&[2, 1][..], true), (&[], false), (&[1, 1], false), (&[1, 9], false), (&[-1], false)] {
-            assert_eq!(check(target, |id| (1..=3).contains(&id)).is_ok(), fits, "{target:?}");
+            assert_eq!(validate_target(target, |id| (1..=3).contains(&id)).is_ok(), fits, "{target:?}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What a broker asks of the place where the cluster's metadata is kept, whichever that is.
+//! Defines [`MetadataStore`], through which the client APIs read and change metadata in ZooKeeper or KRaft.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,177 +16,185 @@ use crate::config::{Settings, TopicSettings};
 use crate::request::{ApiError, Context, Reply};
 use crate::util::{BROKER_RESOURCE, TOPIC_RESOURCE};
 
-/// The settings that a topic or brokers have of their own, by their names.
-pub type Own = BTreeMap<String, String>;
+/// Dynamic settings of a topic or of brokers, by name.
+pub type ConfigOverrides = BTreeMap<String, String>;
 
 /// Replicas of each partition, preferred leader first.
-pub type Assigned = Map<i32, Vec<i32>>;
+pub type ReplicaAssignment = Map<i32, Vec<i32>>;
 
-/// Whose settings.
+/// The owner of dynamic settings.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Owner<'a> {
-    /// A topic's own.
+pub enum ConfigResource<'a> {
     Topic(&'a str),
-    /// Those that were changed for all brokers while the cluster ran.
-    Brokers,
-    /// Those that were changed for one.
+    /// The cluster-wide default for brokers.
+    AllBrokers,
+    /// One broker.
     Broker(i32),
 }
 
-impl Owner<'_> {
-    /// Kafka's code for its kind, and its name.
-    pub fn resource(self) -> (i8, String) {
+impl ConfigResource<'_> {
+    /// Kafka's resource type and resource name.
+    pub fn key(self) -> (i8, String) {
         match self {
-            Owner::Topic(name) => (TOPIC_RESOURCE, name.to_owned()),
-            Owner::Brokers => (BROKER_RESOURCE, String::new()),
-            Owner::Broker(id) => (BROKER_RESOURCE, id.to_string()),
+            ConfigResource::Topic(name) => (TOPIC_RESOURCE, name.to_owned()),
+            ConfigResource::AllBrokers => (BROKER_RESOURCE, String::new()),
+            ConfigResource::Broker(id) => (BROKER_RESOURCE, id.to_string()),
         }
     }
 
-    /// Whether these may be its settings in a Kafka with this catalogue, where topics inherit from `brokers`.
+    /// Validates overrides for this resource against a Kafka release's `catalogue`. Topics inherit from `brokers`.
     ///
     /// # Errors
-    /// If they may not.
-    pub fn check(self, own: &Own, brokers: &Settings, catalogue: &Catalogue) -> Result<(), ApiError> {
-        let is_topic = matches!(self, Owner::Topic(_));
+    /// `INVALID_CONFIG` for a topic and `INVALID_REQUEST` for brokers, with Kafka's message.
+    pub fn validate(
+        self,
+        overrides: &ConfigOverrides,
+        brokers: &Settings,
+        catalogue: &Catalogue,
+    ) -> Result<(), ApiError> {
+        let is_topic = matches!(self, ConfigResource::Topic(_));
         let (all, error) = match is_topic {
             true => (&catalogue.topics, ErrorCode::InvalidConfig),
             false => (&catalogue.brokers, ErrorCode::InvalidRequest),
         };
-        let refused = |why: String| Err(ApiError::new(error, why));
-        for (name, value) in own {
-            // What another release has is taken too: a scenario may run on both kinds of cluster.
+        let refused = |reason: String| Err(ApiError::new(error, reason));
+        for (name, value) in overrides {
+            // Also accepts topic settings of the other release, because a scenario may run on both ZooKeeper and KRaft.
             let known = all.get(name.as_str()).or_else(|| find_topic_key(name).filter(|_| is_topic));
             match known {
                 None if is_topic => return refused(format!("Unknown topic config name: {name}")),
-                // Brokers take settings of any name: plugins may read them.
+                // Brokers accept unknown settings, because plugins may read them.
                 None => {}
                 Some(known) if !is_topic && !known.is_dynamic => {
                     return refused(format!("Cannot update these configs dynamically: {}", catalogue.format_set(name)));
                 }
-                Some(_) if matches!(self, Owner::Brokers) && is_per_broker(name) => {
+                Some(_) if matches!(self, ConfigResource::AllBrokers) && is_per_broker(name) => {
                     let names = catalogue.format_set(name);
-                    let why = "Cannot update these configs at default cluster level, broker id must be specified";
-                    return refused(format!("{why}: {names}"));
+                    let reason = "Cannot update these configs at default cluster level, broker id must be specified";
+                    return refused(format!("{reason}: {names}"));
                 }
                 Some(known) if known.check(value).is_err() => return refused(known.error_message(value)),
                 Some(_) if !is_topic && name == "listeners" => {
                     if let Some(wrong) = value.split(',').map(str::trim).find(|it| !is_listener(it)) {
                         let shown = if catalogue.has_quorum { format!("[{value}]") } else { value.clone() };
-                        let why = format!("Unable to parse {wrong} to a broker endpoint");
-                        return refused(format!("Error creating broker listeners from '{shown}': {why}"));
+                        let reason = format!("Unable to parse {wrong} to a broker endpoint");
+                        return refused(format!("Error creating broker listeners from '{shown}': {reason}"));
                     }
                 }
                 Some(_) => {}
             }
         }
         if is_topic {
-            TopicSettings::parse(brokers, own).map_err(|it| ApiError::new(error, it.to_string()))?;
+            TopicSettings::parse(brokers, overrides).map_err(|it| ApiError::new(error, it.to_string()))?;
         }
         Ok(())
     }
 }
 
-/// Changes settings, or says why not.
-pub type Edit<'a> = &'a dyn Fn(&mut Own) -> Result<(), ApiError>;
+/// Edits overrides in place, or rejects the change.
+pub type ConfigEdit<'a> = &'a dyn Fn(&mut ConfigOverrides) -> Result<(), ApiError>;
 
 /// A topic to be created.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NewTopic {
-    /// Its name.
     pub name: String,
-    /// Its id.
     pub id: Uuid,
-    /// Its replicas.
-    pub partitions: Assigned,
-    /// Its own settings.
-    pub settings: Own,
+    pub partitions: ReplicaAssignment,
+    pub settings: ConfigOverrides,
 }
 
-/// What became of each partition that something was ordered for.
-pub type Outcomes = Vec<Result<(), ApiError>>;
+/// One result for each partition of a request, in the request's order.
+pub type PartitionResults = Vec<Result<(), ApiError>>;
 
-/// Why the store did not do what it was asked for.
+/// A failed operation on a topic.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum StoreError {
-    /// It is there already.
+    /// The topic already exists.
     Exists,
-    /// It cannot now; the text says why.
+    /// Any other failure, with its reason.
     Failed(String),
 }
 
-/// The store of the cluster's metadata, as brokers use it for their clients.
-pub trait Store {
-    /// Whether this broker changes topics for clients; others answer `NOT_CONTROLLER`.
-    fn changes_topics(&self) -> bool;
+/// The operations on cluster metadata that the client APIs need.
+pub trait MetadataStore {
+    /// Whether this node accepts requests that change topics. Other nodes return `NOT_CONTROLLER`.
+    fn accepts_topic_changes(&self) -> bool;
 
-    /// Whether a quorum of controllers keeps the metadata.
+    /// Whether the cluster uses KRaft.
     fn has_quorum(&self) -> bool {
         false
     }
 
-    /// Passes on what only the controller can do; none if this broker does it itself.
+    /// Forwards a request that only the controller can handle. `None` if this node handles it itself.
     fn forward<'a>(&'a self, _context: Context, _request: &'a Request) -> Option<BoxFuture<'a, Option<Reply>>> {
         None
     }
 
-    /// Whether there is a topic, as the store has it now.
+    /// Whether the topic exists in the store.
     fn has_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<bool, StoreError>>;
 
-    /// Stores a new topic; the controller then gives it leaders.
+    /// Stores a new topic. The controller then elects its leaders.
     fn create_topic(&self, topic: NewTopic, cause: EventId) -> BoxFuture<'_, Result<EventId, StoreError>>;
 
-    /// Marks a topic as one to be deleted.
+    /// Marks a topic for deletion.
     fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<EventId, StoreError>>;
 
-    /// Stores a topic's additional partitions; the controller then gives them leaders.
-    fn add_partitions(&self, topic: Name, added: Assigned, cause: EventId)
-    -> BoxFuture<'_, Result<EventId, ErrorCode>>;
+    /// Stores a topic's additional partitions. The controller then elects their leaders.
+    fn add_partitions(
+        &self,
+        topic: Name,
+        added: ReplicaAssignment,
+        cause: EventId,
+    ) -> BoxFuture<'_, Result<EventId, ErrorCode>>;
 
-    /// Elects the preferred leaders of these partitions; with `unclean` any leader, for those that have none.
+    /// Elects the preferred leaders of these partitions or, with `unclean`, any replica for those without a leader.
     fn elect_leaders(
         &self,
         partitions: Vec<Partition>,
         unclean: bool,
         cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>>;
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>>;
 
-    /// Begins to move partitions' replicas to these brokers; none takes back the reassignment that is under way.
+    /// Starts reassigning partitions to these brokers. `None` cancels the reassignment in progress.
     fn reassign(
         &self,
-        wanted: Vec<(Partition, Option<Vec<i32>>)>,
+        requested: Vec<(Partition, Option<Vec<i32>>)>,
         cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>>;
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>>;
 
-    /// The reassignments that are under way.
+    /// Lists the reassignments in progress.
     fn reassignments(&self, cause: EventId) -> BoxFuture<'_, Result<Map<Partition, Placement>, ErrorCode>>;
 
-    /// The settings that a topic or brokers have of their own; this broker uses them from then on.
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>>;
+    /// Reads a resource's dynamic settings, which this broker applies from then on.
+    fn settings<'a>(
+        &'a self,
+        owner: ConfigResource<'a>,
+        cause: EventId,
+    ) -> BoxFuture<'a, Result<ConfigOverrides, ApiError>>;
 
-    /// Changes such settings in all brokers that they concern, or only checks the change.
+    /// Changes a resource's dynamic settings on all affected brokers, or only validates the change.
     fn change_settings<'a>(
         &'a self,
-        of: Owner<'a>,
-        edit: Edit<'a>,
-        only_check: bool,
+        owner: ConfigResource<'a>,
+        edit: ConfigEdit<'a>,
+        validate_only: bool,
         cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>>;
 
-    /// What clients may send and fetch; this broker limits them by that from then on.
+    /// Reads all client quotas, which this broker enforces from then on.
     fn quotas(&self, cause: EventId) -> BoxFuture<'_, Result<Quotas, ApiError>>;
 
-    /// Changes what these clients may send and fetch, in all brokers.
+    /// Changes an entity's quotas on all brokers.
     fn change_quotas<'a>(
         &'a self,
-        of: &'a Entity,
+        owner: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>>;
 
-    /// Ids for idempotent producers that no other broker hands out.
-    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>>;
+    /// Allocates a block of producer ids that no other broker hands out.
+    fn allocate_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>>;
 
-    /// Handles what brokers and controllers ask of each other; none for a request that is not of that kind.
+    /// Handles a control request between brokers and the controller. `None` for any other request.
     fn handle_control(&self, context: Context, request: Request) -> BoxFuture<'_, Option<Reply>>;
 }

@@ -1,4 +1,4 @@
-//! What one broker knows of the cluster, and news of it for requests that wait.
+//! Holds one node's copy of the metadata and dynamic settings, and wakes the requests that wait for changes.
 
 use std::cell::{Cell, Ref, RefCell, RefMut};
 use std::rc::Rc;
@@ -9,37 +9,37 @@ use trace::EventId;
 
 use super::cache::MetadataCache;
 use super::quotas::Quotas;
-use super::store::{Own, Owner};
+use super::store::{ConfigOverrides, ConfigResource};
 use crate::config::{Settings, TopicSettings};
 
-/// The cluster as this broker knows it.
-pub struct View {
-    /// The broker's settings as it was started, and with what was changed since.
+/// One node's copy of the cluster metadata.
+pub struct MetadataView {
+    /// The static settings that the broker started with. `settings` adds the dynamic ones.
     configured: Rc<Settings>,
     settings: RefCell<Rc<Settings>>,
-    /// What was changed for all brokers, and for this one.
-    changed: RefCell<(Own, Own)>,
+    /// Dynamic broker settings: the cluster-wide defaults and this broker's own.
+    changed: RefCell<(ConfigOverrides, ConfigOverrides)>,
     cache: RefCell<MetadataCache>,
-    news: Notify,
+    change_notify: Notify,
     cause: Cell<EventId>,
     topics: RefCell<Map<String, Rc<TopicSettings>>>,
-    own: RefCell<Map<String, Own>>,
+    overrides: RefCell<Map<String, ConfigOverrides>>,
     quotas: RefCell<Quotas>,
     cluster_id: RefCell<Option<String>>,
 }
 
-impl View {
-    /// Nothing is known yet; topics have the broker's defaults.
-    pub fn new(settings: Rc<Settings>) -> View {
-        View {
+impl MetadataView {
+    /// An empty view, in which topics have the broker's defaults.
+    pub fn new(settings: Rc<Settings>) -> MetadataView {
+        MetadataView {
             configured: settings.clone(),
             settings: RefCell::new(settings),
             changed: RefCell::default(),
             cache: RefCell::default(),
-            news: Notify::new(),
+            change_notify: Notify::new(),
             cause: Cell::new(EventId::ROOT),
             topics: RefCell::default(),
-            own: RefCell::default(),
+            overrides: RefCell::default(),
             quotas: RefCell::default(),
             cluster_id: RefCell::default(),
         }
@@ -50,110 +50,106 @@ impl View {
         self.cache.borrow()
     }
 
-    /// Brokers, topics and leaders, to be changed. [`View::announce`] then wakes the requests that wait.
+    /// Borrows the cache for a change. Call [`MetadataView::notify_changed`] afterwards.
     pub fn cache_mut(&self) -> RefMut<'_, MetadataCache> {
         self.cache.borrow_mut()
     }
 
-    /// Wakes the requests that wait for other metadata.
-    pub fn announce(&self, cause: EventId) {
+    /// Wakes the requests that wait for a metadata change.
+    pub fn notify_changed(&self, cause: EventId) {
         self.cause.set(cause);
-        self.news.notify_waiters();
+        self.change_notify.notify_waiters();
     }
 
     /// Waits until the metadata changes; returns the event that changed it.
     pub async fn changed(&self) -> EventId {
-        self.news.notified().await;
+        self.change_notify.notified().await;
         self.cause.get()
     }
 
-    /// A topic's settings, as far as they were loaded.
+    /// A topic's settings, or the defaults if they are not loaded.
     pub fn topic_settings(&self, topic: &str) -> Rc<TopicSettings> {
         let loaded = self.topics.borrow().get(topic).cloned();
         loaded.unwrap_or_else(|| Rc::new(self.settings().topic_defaults()))
     }
 
-    /// The broker's settings, with what was changed since its start: topics inherit from them.
+    /// The broker's settings including dynamic ones. Topics inherit from them.
     pub fn settings(&self) -> Rc<Settings> {
         self.settings.borrow().clone()
     }
 
-    /// What was changed since the start: for all brokers, and for this one.
-    pub fn changed_settings(&self) -> Ref<'_, (Own, Own)> {
+    /// Dynamic broker settings: the cluster-wide defaults and this broker's own.
+    pub fn broker_overrides(&self) -> Ref<'_, (ConfigOverrides, ConfigOverrides)> {
         self.changed.borrow()
     }
 
-    /// A rate in bytes a second that was set while the broker ran, such as `leader.replication.throttled.rate`.
+    /// A dynamically set rate in bytes per second, such as `leader.replication.throttled.rate`.
     pub fn rate(&self, name: &str) -> Option<u64> {
         let changed = self.changed.borrow();
         changed.1.get(name).or(changed.0.get(name))?.trim().parse().ok()
     }
 
-    /// Takes over what was changed for all brokers, or for this one. Returns whether that is news.
-    pub fn change_settings(&self, of: Owner<'_>, own: Own) -> bool {
+    /// Replaces the cluster-wide or this broker's dynamic settings. Returns whether they changed.
+    pub fn set_broker_overrides(&self, owner: ConfigResource<'_>, overrides: ConfigOverrides) -> bool {
         let mut changed = self.changed.borrow_mut();
-        let place = if of == Owner::Brokers { &mut changed.0 } else { &mut changed.1 };
-        if *place == own {
+        let slot = if owner == ConfigResource::AllBrokers { &mut changed.0 } else { &mut changed.1 };
+        if *slot == overrides {
             return false;
         }
-        *place = own;
+        *slot = overrides;
         self.settings.replace(Rc::new(self.configured.with_overrides(&changed.0).with_overrides(&changed.1)));
         drop(changed);
         let known: Vec<String> = self.topics.borrow().keys().cloned().collect();
         for topic in known {
-            self.set_topic_settings(&topic, Rc::new(self.parse(&self.own_settings(&topic))));
+            self.set_topic_settings(&topic, Rc::new(self.resolve_topic_settings(&self.topic_overrides(&topic))));
         }
         true
     }
 
-    /// A topic's settings, given its own. What cannot be read counts as the defaults, as at a broker's start.
-    pub fn parse(&self, own: &Own) -> TopicSettings {
+    /// Combines a topic's overrides with the broker's settings. Invalid overrides yield the defaults, as at a broker's
+    /// start.
+    pub fn resolve_topic_settings(&self, overrides: &ConfigOverrides) -> TopicSettings {
         let settings = self.settings();
-        TopicSettings::parse(&settings, own).unwrap_or_else(|_| settings.topic_defaults())
+        TopicSettings::parse(&settings, overrides).unwrap_or_else(|_| settings.topic_defaults())
     }
 
     /// Whether a topic's settings were loaded.
-    pub fn knows_settings(&self, topic: &str) -> bool {
+    pub fn has_topic_settings(&self, topic: &str) -> bool {
         self.topics.borrow().contains_key(topic)
     }
 
-    /// Takes over a topic's settings.
     pub fn set_topic_settings(&self, topic: &str, settings: Rc<TopicSettings>) {
         self.topics.borrow_mut().insert(topic.to_owned(), settings);
     }
 
-    /// A topic's own settings as they were set, where the broker keeps them.
-    pub fn own_settings(&self, topic: &str) -> Own {
-        self.own.borrow().get(topic).cloned().unwrap_or_default()
+    /// A topic's overrides, unparsed.
+    pub fn topic_overrides(&self, topic: &str) -> ConfigOverrides {
+        self.overrides.borrow().get(topic).cloned().unwrap_or_default()
     }
 
-    /// Keeps a topic's own settings as they were set.
-    pub fn set_own_settings(&self, topic: &str, own: Own) {
-        self.own.borrow_mut().insert(topic.to_owned(), own);
+    pub fn set_topic_overrides(&self, topic: &str, overrides: ConfigOverrides) {
+        self.overrides.borrow_mut().insert(topic.to_owned(), overrides);
     }
 
-    /// Forgets a deleted topic's settings.
-    pub fn forget_topic_settings(&self, topic: &str) {
+    /// Removes a deleted topic's settings.
+    pub fn remove_topic_settings(&self, topic: &str) {
         self.topics.borrow_mut().remove(topic);
-        self.own.borrow_mut().remove(topic);
+        self.overrides.borrow_mut().remove(topic);
     }
 
-    /// What clients may send and fetch.
     pub fn quotas(&self) -> Ref<'_, Quotas> {
         self.quotas.borrow()
     }
 
-    /// Takes over what clients may send and fetch.
     pub fn set_quotas(&self, quotas: Quotas) {
         self.quotas.replace(quotas);
     }
 
-    /// The cluster's id, as far as it is known.
+    /// The cluster id, once it is known.
     pub fn cluster_id(&self) -> Option<String> {
         self.cluster_id.borrow().clone()
     }
 
-    /// Takes over the cluster's id.
     pub fn set_cluster_id(&self, id: Option<String>) {
         self.cluster_id.replace(id);
     }

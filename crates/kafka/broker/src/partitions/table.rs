@@ -23,13 +23,13 @@ use crate::Flaw;
 use crate::config::TopicSettings;
 use crate::fatal::FatalError;
 use crate::local::LocalNode;
-use crate::metadata::view::View;
+use crate::metadata::view::MetadataView;
 
 /// The replicas of a broker, like Kafka's `ReplicaManager`.
 pub struct Partitions {
     pub local: Rc<LocalNode>,
     /// The broker's copy of the cluster metadata.
-    pub view: Rc<View>,
+    pub view: Rc<MetadataView>,
     pub(super) canary: Canary,
     /// The replication rates of throttled replicas.
     pub(super) throttles: Throttles,
@@ -73,7 +73,7 @@ impl Partitions {
     pub fn new(
         local: Rc<LocalNode>,
         data: String,
-        view: Rc<View>,
+        view: Rc<MetadataView>,
     ) -> (Rc<Partitions>, mpsc::UnboundedReceiver<Proposal>) {
         let (isr_changes, proposals) = mpsc::unbounded_channel();
         let paths = directories::paths(&data, local.settings.log_dirs.len());
@@ -178,7 +178,7 @@ impl Partitions {
     }
 
     fn is_alive(&self, broker: i32) -> bool {
-        self.view.cache().joins_isrs(broker) || self.local.flaws.has(Flaw::FencedJoinsIsr)
+        self.view.cache().is_isr_eligible(broker) || self.local.flaws.has(Flaw::FencedJoinsIsr)
     }
 
     /// Applies new topic settings to a replica and its log.

@@ -1,5 +1,5 @@
-//! A group of the classic protocol: its members, its generation, and how one generation follows another. What single
-//! requests do is in [`requests`](super::requests).
+//! A group of the classic protocol: its members, generations and rebalances. The request handlers are in
+//! [`requests`](super::requests).
 
 use std::time::Duration;
 
@@ -9,17 +9,16 @@ use sorted::{Map, Set};
 use trace::{EventId, EventKind, GroupState, Name, Partition};
 use wire::kafka::ErrorCode;
 
+use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, JoinedMember, Replacement, SyncGroupResult};
 use super::member::Member;
 use super::offsets::Offsets;
 use super::protocol::{self, CONSUMER};
 use super::records::{GroupValue, OffsetValue};
-use super::turn::{Effect, JoinAnswer, JoinedMember, Replacement, SyncAnswer, Then, Turn};
 use crate::Flaw;
 
-/// A group.
+/// A classic group, like Kafka's `ClassicGroup`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Group {
-    /// Its name.
     pub name: Name,
     pub(super) state: GroupState,
     pub(super) generation: i32,
@@ -29,28 +28,28 @@ pub struct Group {
     pub(super) members: Map<String, Member>,
     /// Member ids that were handed out and have not joined yet (KIP-394), and when they expire.
     pub(super) pending: Map<String, Time>,
-    /// Which member id holds a `group.instance.id`.
+    /// The member id of each `group.instance.id`.
     pub(super) instances: Map<String, String>,
-    /// When it came into its state, in ms since 1970; none if unknown.
+    /// The time of the last state change in ms since 1970, if known.
     pub(super) state_since: Option<i64>,
     pub(super) rebalance: Option<Rebalance>,
-    /// Whether a member joined since the first rebalance was last put off.
+    /// Whether a member has joined since the initial rebalance was last delayed.
     pub(super) has_grown: bool,
-    /// Members that were told their generation and have not sent SyncGroup.
+    /// Members that got their JoinGroup response and have not sent SyncGroup yet.
     pub(super) unsynced: Set<String>,
     pub(super) sync_due: Option<Time>,
-    /// Its offsets.
     pub offsets: Offsets,
-    /// The last event about it: what it does by itself follows from that.
+    /// The group's last event, which is the cause of its timeouts.
     pub last_event: EventId,
 }
 
 /// A rebalance that waits for members.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Rebalance {
-    /// When it no longer waits.
+    /// The deadline for joining.
     due: Time,
-    /// The first of an empty group waits for its time to pass whoever has joined; how much longer may it?
+    /// For the initial rebalance of an empty group, which waits until `due` even if all have joined: how much longer it
+    /// may still be delayed.
     extendable: Option<Duration>,
 }
 
@@ -77,7 +76,7 @@ impl Group {
         }
     }
 
-    /// A group from its record: stable if it has members, whose sessions begin anew.
+    /// Restores a group from its record. A group with members is stable, and their sessions restart.
     pub fn restore(name: &str, value: GroupValue, now: Time) -> Group {
         let mut group = Group::new(name);
         group.generation = value.generation;
@@ -99,33 +98,30 @@ impl Group {
         group
     }
 
-    /// Its state.
     pub fn state(&self) -> GroupState {
         self.state
     }
 
-    /// Its generation; 0 if it never had members.
+    /// The generation id; 0 if the group never had members.
     pub fn generation(&self) -> i32 {
         self.generation
     }
 
-    /// Its protocol type.
     pub fn protocol_type(&self) -> Option<&str> {
         self.protocol_type.as_deref()
     }
 
-    /// The protocol chosen.
+    /// The selected protocol, such as `range`.
     pub fn protocol(&self) -> Option<&str> {
         self.protocol.as_deref()
     }
 
-    /// Its members.
     pub fn members(&self) -> impl Iterator<Item = &Member> {
         self.members.values()
     }
 
-    /// The event that tells its state.
-    pub fn state_changed(&self) -> EventKind {
+    /// A `GroupStateChanged` event with the current state.
+    pub fn state_event(&self) -> EventKind {
         EventKind::GroupStateChanged {
             group: self.name,
             state: self.state,
@@ -134,98 +130,99 @@ impl Group {
         }
     }
 
-    pub(super) fn become_(&mut self, state: GroupState, turn: &mut Turn) {
+    pub(super) fn transition_to(&mut self, state: GroupState, context: &mut GroupContext) {
         self.state = state;
-        self.state_since = Some(turn.wall);
-        turn.emit(self.state_changed());
+        self.state_since = Some(context.wall);
+        context.emit(self.state_event());
     }
 
-    /// When the group next has something to do by itself.
+    /// The time of the group's next timeout.
     pub fn deadline(&self) -> Option<Time> {
         let sessions = self.members.values().filter_map(Member::deadline);
         let rebalance = self.rebalance.map(|it| it.due);
         sessions.chain(self.pending.values().copied()).chain(self.sync_due).chain(rebalance).min()
     }
 
-    /// Does what is due.
-    pub fn expire(&mut self, turn: &mut Turn) {
-        let now = turn.now;
+    /// Handles the session, sync and rebalance timeouts that are due.
+    pub fn expire(&mut self, context: &mut GroupContext) {
+        let now = context.now;
         self.pending.retain(|_, due| *due > now);
-        self.try_complete(turn);
+        self.try_complete_join(context);
         let is_over = |member: &&Member| member.deadline().is_some_and(|at| at <= now);
-        let silent: Vec<String> = self.members.values().filter(is_over).map(|it| it.id.clone()).collect();
-        for id in silent {
-            self.remove(&id, "session-timeout", turn);
-            self.after_removal(turn);
+        let expired: Vec<String> = self.members.values().filter(is_over).map(|it| it.id.clone()).collect();
+        for id in expired {
+            self.remove(&id, "session-timeout", context);
+            self.after_removal(context);
         }
         if self.sync_due.is_some_and(|at| at <= now) {
             self.sync_due = None;
             let missing = std::mem::take(&mut self.unsynced);
             if !missing.is_empty() {
-                missing.iter().for_each(|id| self.remove(id, "rebalance-timeout", turn));
-                self.prepare_rebalance(turn);
+                missing.iter().for_each(|id| self.remove(id, "rebalance-timeout", context));
+                self.prepare_rebalance(context);
             }
         }
         if let Some(rebalance) = self.rebalance.filter(|it| it.due <= now) {
             match rebalance.extendable.filter(|rest| self.has_grown && !rest.is_zero()) {
                 Some(rest) => {
                     self.has_grown = false;
-                    let delay = turn.rules.initial_rebalance_delay.min(rest);
+                    let delay = context.config.initial_rebalance_delay.min(rest);
                     self.rebalance = Some(Rebalance { due: now + delay, extendable: Some(rest - delay) });
                 }
-                None => self.complete_join(turn),
+                None => self.complete_join(context),
             }
         }
     }
 
-    /// The longest time that a member wants to have for joining again.
+    /// The largest rebalance timeout among the members.
     fn rebalance_timeout(&self) -> Duration {
         self.members.values().map(|it| it.rebalance_timeout).max().unwrap_or_default()
     }
 
-    pub(super) fn maybe_prepare_rebalance(&mut self, turn: &mut Turn) {
+    pub(super) fn maybe_prepare_rebalance(&mut self, context: &mut GroupContext) {
         if matches!(self.state, GroupState::Empty | GroupState::Stable | GroupState::CompletingRebalance) {
-            self.prepare_rebalance(turn);
+            self.prepare_rebalance(context);
         }
     }
 
-    /// All members are asked to join again: by refused syncs, and by the answers to their heartbeats.
-    pub(super) fn prepare_rebalance(&mut self, turn: &mut Turn) {
+    /// Starts a rebalance. Members learn of it from `REBALANCE_IN_PROGRESS` in SyncGroup and Heartbeat responses.
+    pub(super) fn prepare_rebalance(&mut self, context: &mut GroupContext) {
         if self.state == GroupState::CompletingRebalance {
-            self.refuse_assignments(ErrorCode::RebalanceInProgress, turn);
+            self.reset_assignments(ErrorCode::RebalanceInProgress, context);
         }
         self.sync_due = None;
         self.unsynced.clear();
         let timeout = self.rebalance_timeout();
         let (delay, extendable) = match self.state {
             GroupState::Empty => {
-                let delay = turn.rules.initial_rebalance_delay;
+                let delay = context.config.initial_rebalance_delay;
                 (delay, Some(timeout.saturating_sub(delay)))
             }
             _ => (timeout, None),
         };
         self.has_grown = false;
-        self.rebalance = Some(Rebalance { due: turn.now + delay, extendable });
-        self.become_(GroupState::PreparingRebalance, turn);
-        self.try_complete(turn);
+        self.rebalance = Some(Rebalance { due: context.now + delay, extendable });
+        self.transition_to(GroupState::PreparingRebalance, context);
+        self.try_complete_join(context);
     }
 
-    /// Begins the next generation if nobody is missing.
-    pub(super) fn try_complete(&mut self, turn: &mut Turn) {
+    /// Starts the next generation if all members have joined.
+    pub(super) fn try_complete_join(&mut self, context: &mut GroupContext) {
         let waits = self.rebalance.is_some_and(|it| it.extendable.is_none());
         if waits && self.pending.is_empty() && self.members.values().all(|it| it.joining.is_some()) {
-            self.complete_join(turn);
+            self.complete_join(context);
         }
     }
 
-    /// Waits no longer: who has not joined again is out, but for static members, whose session decides.
-    fn complete_join(&mut self, turn: &mut Turn) {
+    /// Ends the join phase. Removes the dynamic members that have not rejoined; static members stay until their
+    /// sessions expire.
+    fn complete_join(&mut self, context: &mut GroupContext) {
         let late = |it: &&Member| it.joining.is_none() && it.instance.is_none();
         let late: Vec<String> = self.members.values().filter(late).map(|it| it.id.clone()).collect();
-        late.iter().for_each(|id| self.remove(id, "rebalance-timeout", turn));
+        late.iter().for_each(|id| self.remove(id, "rebalance-timeout", context));
         if !self.elect_joined_leader() && !self.members.is_empty() {
-            // Only silent static members: their sessions will end.
-            let due = turn.now + self.rebalance_timeout().max(Duration::from_secs(1));
+            // Only static members that have not rejoined are left, so waits for their sessions to expire.
+            let due = context.now + self.rebalance_timeout().max(Duration::from_secs(1));
             self.rebalance = Some(Rebalance { due, extendable: None });
             return;
         }
@@ -234,28 +231,28 @@ impl Group {
         self.unsynced.clear();
         if self.members.is_empty() {
             self.protocol = None;
-            self.become_(GroupState::Empty, turn);
-            turn.effects.push(Effect::Store(self.value(&Map::new()), Then::Nothing));
+            self.transition_to(GroupState::Empty, context);
+            context.effects.push(Effect::Store(self.to_record(&Map::new()), AfterStore::Nothing));
             return;
         }
         self.protocol = self.select_protocol();
-        self.become_(GroupState::CompletingRebalance, turn);
+        self.transition_to(GroupState::CompletingRebalance, context);
         for id in self.members.keys().cloned().collect::<Vec<_>>() {
-            let answer = self.join_answer(&id, self.leads(&id));
-            let member = self.members.get_mut(&id).expect("a member");
+            let result = self.join_result(&id, self.is_leader(&id));
+            let member = self.members.get_mut(&id).expect("the member exists");
             if let Some(ticket) = member.joining.take() {
-                turn.joined(ticket, answer);
+                context.complete_join(ticket, result);
             }
             member.is_new = false;
-            member.heard(turn.now);
+            member.renew_session(context.now);
             self.unsynced.insert(id);
         }
-        if !turn.rules.flaws.has(Flaw::SyncNeverArrives) {
-            self.sync_due = Some(turn.now + self.rebalance_timeout());
+        if !context.config.flaws.has(Flaw::SyncNeverArrives) {
+            self.sync_due = Some(context.now + self.rebalance_timeout());
         }
     }
 
-    /// Sees to it that the leader is one who has joined; whether there is one.
+    /// Makes a member that has joined the leader. Returns false if none has.
     fn elect_joined_leader(&mut self) -> bool {
         let has_joined = |id: &String| self.members.get(id).is_some_and(|it| it.joining.is_some());
         if self.leader.as_ref().is_some_and(has_joined) {
@@ -267,18 +264,18 @@ impl Group {
         found
     }
 
-    pub(super) fn leads(&self, id: &str) -> bool {
+    pub(super) fn is_leader(&self, id: &str) -> bool {
         self.leader.as_deref() == Some(id)
     }
 
-    /// The protocols that all members can do. Members may name very many.
+    /// The protocols that all members support. Uses sets, because a member may list very many.
     pub(super) fn common_protocols(&self) -> Set<&str> {
         let protocols = self.members.values().map(|it| &it.protocols);
         let names = protocols.map(|all| all.iter().map(|(name, _)| name.as_str()).collect::<Set<_>>());
         names.reduce(|common, own| common.intersection(&own).copied().collect()).unwrap_or_default()
     }
 
-    /// The protocol that most members like best among those that all can do.
+    /// The protocol that most members prefer among those that all support.
     pub(super) fn select_protocol(&self) -> Option<String> {
         let common = self.common_protocols();
         let mut votes: Map<&str, usize> = Map::new();
@@ -286,19 +283,19 @@ impl Group {
             let best = member.protocols.iter().map(|(name, _)| name.as_str()).find(|name| common.contains(name));
             *votes.entry(best?).or_default() += 1;
         }
-        let most = votes.values().max().copied()?;
-        votes.into_iter().find(|(_, count)| *count == most).map(|(name, _)| name.to_owned())
+        let max_votes = votes.values().max().copied()?;
+        votes.into_iter().find(|(_, count)| *count == max_votes).map(|(name, _)| name.to_owned())
     }
 
-    /// The answer to a member's JoinGroup, as things stand.
-    pub(super) fn join_answer(&self, id: &str, with_members: bool) -> JoinAnswer {
+    /// A member's JoinGroup result for the current generation.
+    pub(super) fn join_result(&self, id: &str, with_members: bool) -> JoinGroupResult {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         let described = |it: &Member| JoinedMember {
             id: it.id.clone(),
             instance: it.instance.clone(),
             metadata: it.metadata(protocol).cloned().unwrap_or_default(),
         };
-        JoinAnswer {
+        JoinGroupResult {
             error: ErrorCode::None,
             generation: self.generation,
             protocol_type: self.protocol_type.clone(),
@@ -310,8 +307,8 @@ impl Group {
         }
     }
 
-    pub(super) fn sync_answer(&self, id: &str) -> SyncAnswer {
-        SyncAnswer {
+    pub(super) fn sync_result(&self, id: &str) -> SyncGroupResult {
+        SyncGroupResult {
             error: ErrorCode::None,
             protocol_type: self.protocol_type.clone(),
             protocol: self.protocol.clone(),
@@ -319,52 +316,52 @@ impl Group {
         }
     }
 
-    /// Who waits for an assignment gets an error; nobody owns anything.
-    pub(super) fn refuse_assignments(&mut self, error: ErrorCode, turn: &mut Turn) {
+    /// Clears all assignments and fails the waiting SyncGroup requests.
+    pub(super) fn reset_assignments(&mut self, error: ErrorCode, context: &mut GroupContext) {
         for member in self.members.values_mut() {
             member.assignment = Bytes::new();
             if let Some(ticket) = member.syncing.take() {
-                turn.synced(ticket, SyncAnswer::refused(error));
-                member.heard(turn.now);
+                context.complete_sync(ticket, SyncGroupResult::from_error(error));
+                member.renew_session(context.now);
             }
         }
     }
 
-    /// Takes a member out. The group may have to go on: see [`Group::after_removal`].
-    pub(super) fn remove(&mut self, id: &str, reason: &str, turn: &mut Turn) {
+    /// Removes a member. Call [`Group::after_removal`] afterwards if a rebalance should follow.
+    pub(super) fn remove(&mut self, id: &str, reason: &str, context: &mut GroupContext) {
         self.pending.remove(id);
         self.unsynced.remove(id);
         let Some(mut member) = self.members.remove(id) else { return };
-        member.refuse(ErrorCode::UnknownMemberId, turn);
+        member.fail_requests(ErrorCode::UnknownMemberId, context);
         if let Some(instance) = &member.instance
             && self.instances.get(instance).is_some_and(|holder| holder == id)
         {
             self.instances.remove(instance);
         }
-        if self.leads(id) {
+        if self.is_leader(id) {
             self.leader = self.members.keys().next().cloned();
         }
-        self.left(id, reason, turn);
+        self.emit_member_left(id, reason, context);
     }
 
-    pub(super) fn left(&self, id: &str, reason: &str, turn: &mut Turn) {
+    pub(super) fn emit_member_left(&self, id: &str, reason: &str, context: &mut GroupContext) {
         let (group, member, reason) = (self.name, Name::bounded(id), Name::new(reason));
-        turn.emit(EventKind::MemberLeft { group, member, reason, generation: self.generation });
+        context.emit(EventKind::MemberLeft { group, member, reason, generation: self.generation });
     }
 
-    /// Goes on without a member that was removed.
-    pub(super) fn after_removal(&mut self, turn: &mut Turn) {
+    /// Starts or advances a rebalance after a member was removed.
+    pub(super) fn after_removal(&mut self, context: &mut GroupContext) {
         match self.state {
-            GroupState::Stable | GroupState::CompletingRebalance => self.prepare_rebalance(turn),
-            GroupState::PreparingRebalance => self.try_complete(turn),
+            GroupState::Stable | GroupState::CompletingRebalance => self.prepare_rebalance(context),
+            GroupState::PreparingRebalance => self.try_complete_join(context),
             GroupState::Empty | GroupState::Dead => {}
         }
     }
 
     /// The group's record, with these assignments.
-    pub(super) fn value(&self, assignments: &Map<String, Bytes>) -> GroupValue {
+    pub(super) fn to_record(&self, assignments: &Map<String, Bytes>) -> GroupValue {
         let protocol = self.protocol.as_deref();
-        let member = |it: &Member| it.value(protocol, assignments.get(&it.id).cloned().unwrap_or_default());
+        let member = |it: &Member| it.to_record(protocol, assignments.get(&it.id).cloned().unwrap_or_default());
         GroupValue {
             protocol_type: self.protocol_type.clone().unwrap_or_default(),
             generation: self.generation,
@@ -375,46 +372,52 @@ impl Group {
         }
     }
 
-    /// The group's record is in the log, or (an error) it is not.
-    pub fn stored(&mut self, then: Then, error: ErrorCode, turn: &mut Turn) {
+    /// Continues after the write of the group's record has succeeded or failed.
+    pub fn on_stored(&mut self, then: AfterStore, error: ErrorCode, context: &mut GroupContext) {
         match then {
-            Then::Nothing => {}
-            Then::Assign { generation, assignments } => self.assign(generation, &assignments, error, turn),
-            Then::Replace(replacement) if error.is_none() => self.tell_replaced(&replacement, turn),
-            Then::Replace(replacement) => self.undo_replacement(*replacement, error, turn),
+            AfterStore::Nothing => {}
+            AfterStore::Assign { generation, assignments } => self.assign(generation, &assignments, error, context),
+            AfterStore::Replace(replacement) if error.is_none() => self.complete_replacement(&replacement, context),
+            AfterStore::Replace(replacement) => self.undo_replacement(*replacement, error, context),
         }
     }
 
-    fn assign(&mut self, generation: i32, assignments: &Map<String, Bytes>, error: ErrorCode, turn: &mut Turn) {
-        // Another member may have come meanwhile.
+    fn assign(
+        &mut self,
+        generation: i32,
+        assignments: &Map<String, Bytes>,
+        error: ErrorCode,
+        context: &mut GroupContext,
+    ) {
+        // Another rebalance may have started during the write.
         if self.state != GroupState::CompletingRebalance || self.generation != generation {
             return;
         }
         if !error.is_none() {
-            self.refuse_assignments(error, turn);
-            return self.prepare_rebalance(turn);
+            self.reset_assignments(error, context);
+            return self.prepare_rebalance(context);
         }
-        self.become_(GroupState::Stable, turn);
+        self.transition_to(GroupState::Stable, context);
         for id in self.members.keys().cloned().collect::<Vec<_>>() {
-            let member = self.members.get_mut(&id).expect("a member");
+            let member = self.members.get_mut(&id).expect("the member exists");
             member.assignment = assignments.get(&id).cloned().unwrap_or_default();
-            self.assigned(&id, turn);
+            self.emit_member_assigned(&id, context);
         }
         for id in self.members.keys().cloned().collect::<Vec<_>>() {
-            let answer = self.sync_answer(&id);
-            let member = self.members.get_mut(&id).expect("a member");
+            let result = self.sync_result(&id);
+            let member = self.members.get_mut(&id).expect("the member exists");
             if let Some(ticket) = member.syncing.take() {
-                turn.synced(ticket, answer);
-                member.heard(turn.now);
+                context.complete_sync(ticket, result);
+                member.renew_session(context.now);
             }
         }
     }
 
-    /// Records what a consumer owns.
-    fn assigned(&self, id: &str, turn: &mut Turn) {
+    /// Emits `MemberAssigned` for a consumer.
+    fn emit_member_assigned(&self, id: &str, context: &mut GroupContext) {
         let Some(member) = self.members.get(id).filter(|_| self.protocol_type() == Some(CONSUMER)) else { return };
         if let Ok(partitions) = protocol::assigned_partitions(&member.assignment) {
-            turn.emit(EventKind::MemberAssigned {
+            context.emit(EventKind::MemberAssigned {
                 group: self.name,
                 member: Name::bounded(id),
                 generation: self.generation,
@@ -423,72 +426,73 @@ impl Group {
         }
     }
 
-    /// A static member that came back in a stable group gets to know its new id. Before version 9 it is told that its
-    /// former self leads, lest it assigns partitions that nobody would hear of; later it is told not to (KIP-814).
-    pub(super) fn tell_replaced(&mut self, replacement: &Replacement, turn: &mut Turn) {
+    /// Sends a static member that rejoined a stable group its new id. A leader must not compute an assignment, which
+    /// would be ignored. So before version 9 the response names its old id as the leader, and later versions set
+    /// `skip_assignment` (KIP-814).
+    pub(super) fn complete_replacement(&mut self, replacement: &Replacement, context: &mut GroupContext) {
         let id = &replacement.new;
-        // If the group rebalances meanwhile, its JoinGroup is part of that.
+        // If a rebalance has started meanwhile, it completes this JoinGroup.
         if self.state != GroupState::Stable || !self.members.contains_key(id) {
             return;
         }
-        self.assigned(id, turn);
-        let leads = replacement.can_skip && self.leads(id);
-        let mut answer = self.join_answer(id, leads);
-        answer.skip_assignment = leads;
+        self.emit_member_assigned(id, context);
+        let leads = replacement.can_skip && self.is_leader(id);
+        let mut result = self.join_result(id, leads);
+        result.skip_assignment = leads;
         if !replacement.can_skip {
-            answer.leader = replacement.leader.clone();
+            result.leader = replacement.leader.clone();
         }
-        let member = self.members.get_mut(id).expect("a member");
+        let member = self.members.get_mut(id).expect("the member exists");
         if let Some(ticket) = member.joining.take() {
-            turn.joined(ticket, answer);
-            member.heard(turn.now);
+            context.complete_join(ticket, result);
+            member.renew_session(context.now);
         }
     }
 
-    fn undo_replacement(&mut self, replacement: Replacement, error: ErrorCode, turn: &mut Turn) {
+    fn undo_replacement(&mut self, replacement: Replacement, error: ErrorCode, context: &mut GroupContext) {
         let Replacement { instance, old, new, client, protocols, session_timeout, rebalance_timeout, .. } = replacement;
         let Some(member) = self.members.get_mut(&new).filter(|_| self.state == GroupState::Stable) else { return };
         member.protocols = protocols;
         (member.session_timeout, member.rebalance_timeout) = (session_timeout, rebalance_timeout);
         let ticket = member.joining.take();
-        self.rename(&instance, (&new, &old), client, turn);
+        self.change_member_id(&instance, (&new, &old), client, context);
         if let Some(ticket) = ticket {
-            turn.joined(ticket, JoinAnswer { error, ..self.join_answer("", false) });
+            context.complete_join(ticket, JoinGroupResult { error, ..self.join_result("", false) });
         }
     }
 
-    /// A static member goes on under another member id, on this client; whatever waits under the old one is fenced. Returns the client
-    /// id and host that it had.
-    pub(super) fn rename(
+    /// Gives a static member a new member id and client, and fences the requests that wait under the old id. Returns
+    /// the previous client id and host.
+    pub(super) fn change_member_id(
         &mut self,
         instance: &str,
         (old, new): (&str, &str),
         (client_id, client_host): (String, String),
-        turn: &mut Turn,
+        context: &mut GroupContext,
     ) -> (String, String) {
-        let mut member = self.members.remove(old).expect("a static member's id is a member's");
-        member.refuse(ErrorCode::FencedInstanceId, turn);
+        let mut member = self.members.remove(old).expect("a static member's id belongs to a member");
+        member.fail_requests(ErrorCode::FencedInstanceId, context);
         member.id = new.to_owned();
         let client = (
             std::mem::replace(&mut member.client_id, client_id),
             std::mem::replace(&mut member.client_host, client_host),
         );
-        member.heard(turn.now);
-        if self.leads(old) {
+        member.renew_session(context.now);
+        if self.is_leader(old) {
             self.leader = Some(new.to_owned());
         }
         if self.unsynced.remove(old) {
             self.unsynced.insert(new.to_owned());
         }
-        self.left(old, "replaced", turn);
-        self.came(&member, turn);
+        self.emit_member_left(old, "replaced", context);
+        self.emit_member_joined(&member, context);
         self.instances.insert(instance.to_owned(), new.to_owned());
         self.members.insert(new.to_owned(), member);
         client
     }
 
-    pub(super) fn came(&self, member: &Member, turn: &mut Turn) {
-        turn.emit(EventKind::MemberJoined {
+    pub(super) fn emit_member_joined(&self, member: &Member, context: &mut GroupContext) {
+        context.emit(EventKind::MemberJoined {
             group: self.name,
             member: Name::bounded(&member.id),
             instance: Name::bounded(member.instance.as_deref().unwrap_or_default()),
@@ -497,16 +501,16 @@ impl Group {
         });
     }
 
-    /// The coordinator is another one: who waits is sent there.
-    pub fn unload(&mut self, turn: &mut Turn) {
+    /// Fails the waiting requests with `NOT_COORDINATOR`, because the group has moved to another broker.
+    pub fn unload(&mut self, context: &mut GroupContext) {
         for member in self.members.values_mut() {
-            member.refuse(ErrorCode::NotCoordinator, turn);
+            member.fail_requests(ErrorCode::NotCoordinator, context);
         }
         self.state = GroupState::Dead;
     }
 
-    /// Whether a member reads this topic; yes if nobody can tell.
-    pub(super) fn subscribes(&self, topic: &str) -> bool {
+    /// Whether any member subscribes to this topic. True if the subscriptions cannot be decoded.
+    pub(super) fn is_subscribed_to(&self, topic: &str) -> bool {
         let (Some(protocol), Some(CONSUMER)) = (&self.protocol, self.protocol_type()) else {
             return !self.members.is_empty();
         };
@@ -515,12 +519,12 @@ impl Group {
         topics.any(|topics| topics.map_or(true, |topics| topics.contains(topic)))
     }
 
-    /// Offsets that nobody has used for `offsets.retention.minutes`: of an empty group counted from when it became empty,
-    /// of one that is not managed here from each commit, of a stable one only in topics that nobody reads (KIP-211).
-    pub(super) fn expired_offsets(&self, turn: &Turn) -> Vec<Partition> {
-        let (wall, retention) = (turn.wall, turn.rules.offsets_retention_ms);
+    /// The offsets unused for `offsets.retention.minutes` (KIP-211). The time counts from when an empty group became
+    /// empty, and otherwise from each commit. A stable group's offsets expire only in topics without a subscriber.
+    pub(super) fn expired_offsets(&self, context: &GroupContext) -> Vec<Partition> {
+        let (wall, retention) = (context.wall, context.config.offsets_retention_ms);
         let committed = |it: &OffsetValue| it.commit_timestamp;
-        let is_managed = self.protocol_type.is_some() && !turn.rules.flaws.has(Flaw::OffsetsExpireWhileLive);
+        let is_managed = self.protocol_type.is_some() && !context.config.flaws.has(Flaw::OffsetsExpireWhileLive);
         match self.state {
             _ if !is_managed => self.offsets.expired(wall, retention, committed, |_| false),
             GroupState::Empty => {
@@ -528,7 +532,7 @@ impl Group {
                 self.offsets.expired(wall, retention, |it| since.unwrap_or(it.commit_timestamp), |_| false)
             }
             GroupState::Stable if self.protocol_type() == Some(CONSUMER) => {
-                self.offsets.expired(wall, retention, committed, |it| self.subscribes(it.topic.as_str()))
+                self.offsets.expired(wall, retention, committed, |it| self.is_subscribed_to(it.topic.as_str()))
             }
             _ => Vec::new(),
         }

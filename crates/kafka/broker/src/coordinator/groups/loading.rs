@@ -1,5 +1,4 @@
-//! How a broker becomes the coordinator of a partition's groups, by reading it from its start to its end, and how it
-//! ceases to be.
+//! Loads a partition's groups when this broker becomes its leader, and unloads them when it resigns.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -11,28 +10,28 @@ use wire::batch::{Batch, EndTransactionMarker, MarkerKind, Record, records};
 use wire::codec::Malformed;
 
 use super::classic::Group;
-use super::deciding::perform;
-use super::offsets::{Committed, Staged};
+use super::context::GroupContext;
+use super::coordinator::{GroupCoordinator, Shard};
+use super::offsets::{CommittedOffset, StagedOffset};
 use super::records::{GroupValue, Key, OffsetValue};
-use super::table::{Groups, Shard};
+use super::runtime::perform_effects;
 use super::timers::{run_group_timers, run_offset_expiration};
-use super::turn::Turn;
 use crate::Flaw;
 use crate::coordinator::internal_topic;
 use crate::partitions::replica::Replica;
 use crate::util::{OFFSETS_TOPIC, is_legal_topic};
 
-/// What a partition of `__consumer_offsets` says, read so far.
+/// The state replayed so far from a partition of `__consumer_offsets`.
 #[derive(Default)]
-struct Contents {
+struct LoadedState {
     groups: Map<String, GroupValue>,
-    offsets: Map<(String, Partition), Committed>,
+    offsets: Map<(String, Partition), CommittedOffset>,
     /// Offsets committed within open transactions, by producer.
-    staged: Map<i64, Map<(String, Partition), Committed>>,
+    staged: Map<i64, Map<(String, Partition), CommittedOffset>>,
 }
 
-impl Contents {
-    fn take(&mut self, batch: &Batch) {
+impl LoadedState {
+    fn replay_batch(&mut self, batch: &Batch) {
         let header = &batch.header;
         let found = records(&batch.bytes).unwrap_or_default();
         if header.is_control() {
@@ -43,10 +42,10 @@ impl Contents {
             }
             return;
         }
-        // What is written within a transaction are offsets alone.
+        // Transactional batches contain only offsets.
         let before = header.is_transactional().then(|| std::mem::take(&mut self.offsets));
         for record in found {
-            // A record that cannot be read is left out, as Kafka does.
+            // Skips unreadable records, as Kafka does.
             let _ = self.apply(record);
         }
         if let Some(before) = before {
@@ -71,7 +70,7 @@ impl Contents {
                     None => self.offsets.remove(&key),
                     Some(value) => {
                         let value = OffsetValue::decode(value)?;
-                        self.offsets.insert(key, Committed { value, at: record.offset })
+                        self.offsets.insert(key, CommittedOffset { value, at: record.offset })
                     }
                 };
             }
@@ -79,7 +78,7 @@ impl Contents {
         Ok(())
     }
 
-    fn groups(self, now: Time) -> Map<String, Group> {
+    fn into_groups(self, now: Time) -> Map<String, Group> {
         let restore = |(name, value): (String, GroupValue)| {
             let group = Group::restore(&name, value, now);
             (name, group)
@@ -92,9 +91,9 @@ impl Contents {
         for (producer, staged) in self.staged {
             for ((name, partition), committed) in staged {
                 let group = groups.entry(name).or_insert_with_key(|name| Group::new(name));
-                // Who committed it is not in the log.
-                let staged = Staged { committed, member: Name::new(""), generation: -1 };
-                group.offsets.open(producer);
+                // The log does not record which member committed.
+                let staged = StagedOffset { committed, member: Name::new(""), generation: -1 };
+                group.offsets.begin_transaction(producer);
                 group.offsets.stage(producer, partition, staged);
             }
         }
@@ -102,23 +101,23 @@ impl Contents {
     }
 }
 
-/// The broker leads a partition of `__consumer_offsets` from here on.
-pub fn elected(groups: &Rc<Groups>, replica: &Rc<Replica>, cause: EventId) {
+/// Starts loading a partition of `__consumer_offsets` that this broker now leads.
+pub fn on_election(groups: &Rc<GroupCoordinator>, replica: &Rc<Replica>, cause: EventId) {
     let (index, leader_epoch) = (replica.partition.index, replica.leader_epoch());
     let led_in = groups.shards.borrow().get(&index).map(|shard| shard.leader_epoch);
     match led_in {
-        // It led in the epoch before: what it knows is still so.
+        // This broker also led the previous epoch, so its state is still current.
         Some(before) if leader_epoch <= before + 1 => {
-            groups.shards.borrow_mut().get_mut(&index).expect("just seen").leader_epoch = leader_epoch;
+            groups.shards.borrow_mut().get_mut(&index).expect("the shard was just found").leader_epoch = leader_epoch;
             return;
         }
-        // Others led in between, and this broker was not told.
-        Some(_) => resigned(groups, index, leader_epoch, cause),
+        // Other brokers led in between without this broker noticing.
+        Some(_) => on_resignation(groups, index, leader_epoch, cause),
         None => {}
     }
     let mut shards = groups.shards.borrow_mut();
     let load = groups.next_load();
-    // A broker that coordinates nothing needs no timers.
+    // Starts the timers only when the broker first becomes a coordinator.
     if load == 1 {
         groups.local.host.spawn("group-timers", run_group_timers(groups.clone()));
         groups.local.host.spawn("offset-expiration", run_offset_expiration(groups.clone()));
@@ -127,8 +126,8 @@ pub fn elected(groups: &Rc<Groups>, replica: &Rc<Replica>, cause: EventId) {
     groups.local.host.spawn("group-load", run_load(groups.clone(), replica.clone(), load, cause));
 }
 
-/// The broker leads a partition of `__consumer_offsets` no more: who waits is told.
-pub fn resigned(groups: &Rc<Groups>, index: i32, leader_epoch: i32, cause: EventId) {
+/// Unloads a partition of `__consumer_offsets` that this broker no longer leads, and fails its waiting requests.
+pub fn on_resignation(groups: &Rc<GroupCoordinator>, index: i32, leader_epoch: i32, cause: EventId) {
     let Some(shard) = groups.shards.borrow_mut().remove(&index) else { return };
     if !shard.loaded {
         return;
@@ -137,9 +136,9 @@ pub fn resigned(groups: &Rc<Groups>, index: i32, leader_epoch: i32, cause: Event
     let unloaded = groups.local.host.emit(cause, EventKind::CoordinatorUnloaded { partition, leader_epoch });
     let mut left = Vec::new();
     for (name, mut group) in shard.groups {
-        let mut turn = Turn::new(&groups.rules, groups.local.host.now(), groups.local.host.wall());
-        group.unload(&mut turn);
-        perform(groups, index, shard.load, &name, turn.effects, unloaded);
+        let mut context = GroupContext::new(&groups.config, groups.local.host.now(), groups.local.host.wall());
+        group.unload(&mut context);
+        perform_effects(groups, index, shard.load, &name, context.effects, unloaded);
         let offsets = group.offsets.all().iter();
         left.extend(offsets.map(|(partition, committed)| (name.clone(), *partition, committed.clone())));
     }
@@ -148,12 +147,12 @@ pub fn resigned(groups: &Rc<Groups>, index: i32, leader_epoch: i32, cause: Event
     }
 }
 
-async fn run_load(groups: Rc<Groups>, replica: Rc<Replica>, load: u64, cause: EventId) {
+async fn run_load(groups: Rc<GroupCoordinator>, replica: Rc<Replica>, load: u64, cause: EventId) {
     let host = &groups.local.host;
     host.buggify_delay("broker/coordinator-loads-late", Duration::from_secs(2), cause).await;
-    let Some(contents) = read(&groups, &replica, load, cause).await else { return };
+    let Some(state) = read(&groups, &replica, load, cause).await else { return };
     let index = replica.partition.index;
-    let mut restored = contents.groups(host.now());
+    let mut restored = state.into_groups(host.now());
     for (name, partition, committed) in groups.stale.borrow_mut().remove(&index).unwrap_or_default() {
         let group = restored.entry(name).or_insert_with_key(|name| Group::new(name));
         group.offsets.remove(partition);
@@ -169,22 +168,23 @@ async fn run_load(groups: Rc<Groups>, replica: Rc<Replica>, load: u64, cause: Ev
     };
     let loaded = host.emit(cause, loaded);
     for group in restored.values_mut() {
-        group.last_event = host.emit(loaded, group.state_changed());
+        group.last_event = host.emit(loaded, group.state_event());
     }
     if let Some(shard) = groups.shards.borrow_mut().get_mut(&index) {
         (shard.groups, shard.loaded) = (restored, true);
     }
-    groups.earlier.notify_one();
+    groups.deadline_moved.notify_one();
 }
 
-/// Reads a partition from its start to its end; none if no one waits for it any more.
-async fn read(groups: &Rc<Groups>, replica: &Rc<Replica>, load: u64, cause: EventId) -> Option<Contents> {
-    let is_awaited = || groups.load_of(replica.partition.index) == Some(load);
-    let most = usize::try_from(groups.local.settings.offsets_load_buffer_size).unwrap_or(usize::MAX);
-    let mut contents = Contents::default();
-    let read =
-        internal_topic::read(&groups.partitions, replica, most, cause, is_awaited, |batch| contents.take(&batch));
-    read.await.then_some(contents)
+/// Replays a whole partition. `None` if the load is obsolete or the disk failed.
+async fn read(groups: &Rc<GroupCoordinator>, replica: &Rc<Replica>, load: u64, cause: EventId) -> Option<LoadedState> {
+    let is_current = || groups.load_of(replica.partition.index) == Some(load);
+    let max_bytes = usize::try_from(groups.local.settings.offsets_load_buffer_size).unwrap_or(usize::MAX);
+    let mut state = LoadedState::default();
+    let read = internal_topic::read(&groups.partitions, replica, max_bytes, cause, is_current, |batch| {
+        state.replay_batch(&batch)
+    });
+    read.await.then_some(state)
 }
 
 #[cfg(test)]
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_record_of_a_key_counts() {
+    fn loading_keeps_the_last_record_of_each_key() {
         let group = |group: &str| Key::Group { group: group.to_owned() };
         let offset = |topic: &str| Key::Offset { group: "mail".to_owned(), topic: topic.to_owned(), partition: 0 };
         let value = |offset| {
@@ -206,7 +206,7 @@ mod tests {
             Some(OffsetValue { offset, leader_epoch, metadata, commit_timestamp, expire_timestamp }.encode())
         };
         let generation = |generation| Some(GroupValue { generation, ..GroupValue::default() }.encode());
-        let mut contents = Contents::default();
+        let mut contents = LoadedState::default();
         for (at, (key, value)) in [
             (offset("orders"), value(5)),
             (group("mail"), generation(1)),
@@ -223,7 +223,7 @@ mod tests {
         {
             contents.apply(record(at as i64, &key, value)).unwrap();
         }
-        let groups = contents.groups(Time::ZERO);
+        let groups = contents.into_groups(Time::ZERO);
         assert_eq!(groups.keys().collect::<Vec<_>>(), ["mail"]);
         let mail = &groups["mail"];
         assert_eq!((mail.generation(), mail.state()), (2, GroupState::Empty));

@@ -1,4 +1,4 @@
-//! A member of a group.
+//! A group member's state: its session, its protocols and its waiting requests.
 
 use std::time::Duration;
 
@@ -6,81 +6,76 @@ use bytes::Bytes;
 use host::Time;
 use wire::kafka::ErrorCode;
 
+use super::context::{GroupContext, JoinGroupResult, SyncGroupResult, Ticket};
 use super::records::MemberValue;
-use super::turn::{JoinAnswer, SyncAnswer, Ticket, Turn};
 
 /// A member of a group.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Member {
-    /// Its member id.
     pub id: String,
-    /// Its `group.instance.id`, if it is static (KIP-345).
+    /// The `group.instance.id` of a static member (KIP-345).
     pub instance: Option<String>,
-    /// Its client id.
     pub client_id: String,
-    /// Where it runs.
     pub client_host: String,
-    /// How long a rebalance waits for it.
+    /// How long a rebalance waits for the member to rejoin.
     pub rebalance_timeout: Duration,
-    /// How long it may be silent.
+    /// How long the member may go without a heartbeat.
     pub session_timeout: Duration,
-    /// The protocols it can do, best first, each with what it says of itself under it.
+    /// The supported protocols in order of preference, each with the member's metadata.
     pub protocols: Vec<(String, Bytes)>,
-    /// What it owns.
     pub assignment: Bytes,
-    /// Whether its first JoinGroup is unanswered.
+    /// Whether the member's first JoinGroup is still waiting.
     pub is_new: bool,
-    /// Its JoinGroup that waits.
+    /// The waiting JoinGroup request.
     pub joining: Option<Ticket>,
-    /// Its SyncGroup that waits.
+    /// The waiting SyncGroup request.
     pub syncing: Option<Ticket>,
-    /// When its session ends, unless it is heard of.
+    /// The time at which the session expires without a heartbeat.
     pub expires: Time,
 }
 
 impl Member {
-    /// What it says of itself under a protocol.
+    /// The member's metadata for a protocol.
     pub fn metadata(&self, protocol: &str) -> Option<&Bytes> {
         self.protocols.iter().find(|(name, _)| name == protocol).map(|(_, metadata)| metadata)
     }
 
-    /// Its session begins anew.
-    pub fn heard(&mut self, now: Time) {
+    pub fn renew_session(&mut self, now: Time) {
         self.expires = now + self.session_timeout;
     }
 
-    /// When its session ends, if that can happen now: one whose request waits cannot send heartbeats. A new member's can
-    /// always, since a client that is gone may have left its first JoinGroup behind.
+    /// The session's deadline. `None` while a request waits, because the member cannot send heartbeats then. A new
+    /// member always has one, because its client may have died and left its first JoinGroup behind.
     pub fn deadline(&self) -> Option<Time> {
         (self.is_new || (self.joining.is_none() && self.syncing.is_none())).then_some(self.expires)
     }
 
-    /// Its JoinGroup waits from here on; an older one is told to try again.
-    pub fn wait_to_join(&mut self, ticket: Ticket, turn: &mut Turn) {
+    /// Parks a JoinGroup. An older one fails with `REBALANCE_IN_PROGRESS`.
+    pub fn wait_to_join(&mut self, ticket: Ticket, context: &mut GroupContext) {
         if let Some(older) = self.joining.replace(ticket) {
-            turn.joined(older, JoinAnswer::refused(&self.id, ErrorCode::RebalanceInProgress));
+            context.complete_join(older, JoinGroupResult::from_error(&self.id, ErrorCode::RebalanceInProgress));
         }
     }
 
-    /// Its SyncGroup waits from here on; an older one is told to try again.
-    pub fn wait_to_sync(&mut self, ticket: Ticket, turn: &mut Turn) {
+    /// Parks a SyncGroup. An older one fails with `REBALANCE_IN_PROGRESS`.
+    pub fn wait_to_sync(&mut self, ticket: Ticket, context: &mut GroupContext) {
         if let Some(older) = self.syncing.replace(ticket) {
-            turn.synced(older, SyncAnswer::refused(ErrorCode::RebalanceInProgress));
+            context.complete_sync(older, SyncGroupResult::from_error(ErrorCode::RebalanceInProgress));
         }
     }
 
-    /// Refuses whatever it waits for.
-    pub fn refuse(&mut self, error: ErrorCode, turn: &mut Turn) {
+    /// Fails the member's waiting requests.
+    pub fn fail_requests(&mut self, error: ErrorCode, context: &mut GroupContext) {
         if let Some(ticket) = self.joining.take() {
-            turn.joined(ticket, JoinAnswer::refused(&self.id, error));
+            context.complete_join(ticket, JoinGroupResult::from_error(&self.id, error));
         }
         if let Some(ticket) = self.syncing.take() {
-            turn.synced(ticket, SyncAnswer::refused(error));
+            context.complete_sync(ticket, SyncGroupResult::from_error(error));
         }
     }
 
-    /// For the group's record.
-    pub fn value(&self, protocol: Option<&str>, assignment: Bytes) -> MemberValue {
+    /// The member's entry in the group's record.
+    pub fn to_record(&self, protocol: Option<&str>, assignment: Bytes) -> MemberValue {
         let milliseconds = |duration: Duration| i32::try_from(duration.as_millis()).unwrap_or(i32::MAX);
         MemberValue {
             id: self.id.clone(),
@@ -94,7 +89,7 @@ impl Member {
         }
     }
 
-    /// From the group's record, with a fresh session.
+    /// Restores a member from the group's record, with a new session.
     pub fn restore(value: MemberValue, protocol: &str, now: Time) -> Member {
         let duration = |ms: i32| Duration::from_millis(u64::try_from(ms).unwrap_or(0));
         let session_timeout = duration(value.session_timeout_ms);

@@ -1,25 +1,25 @@
-//! The coordinator of consumer groups. Each group belongs to the leader of one partition of `__consumer_offsets`, which holds its
-//! committed offsets and its members.
+//! The group coordinator. Each group belongs to the leader of one partition of `__consumer_offsets`, which stores its
+//! members and committed offsets.
 //!
-//! [`classic`], [`requests`], [`member`], [`offsets`] and [`turn`] decide, without I/O. [`records`] and [`protocol`] are formats.
-//! [`table`] holds the groups, [`deciding`] carries out what they decide; [`loading`], [`store`] and [`timers`] are the rest of the
-//! shell.
+//! [`classic`], [`requests`], [`member`], [`offsets`] and [`context`] are the state machine, without I/O. [`records`]
+//! and [`protocol`] are formats. [`coordinator`] holds the groups, and [`runtime`] runs their operations and effects.
+//! [`loading`], [`store`] and [`timers`] read the log, write it and handle timeouts.
 
 pub mod classic;
-pub mod deciding;
+pub mod context;
+pub mod coordinator;
 pub mod loading;
 pub mod member;
 pub mod offsets;
 pub mod protocol;
 pub mod records;
 pub mod requests;
+pub mod runtime;
 mod store;
-pub mod table;
 #[cfg(test)]
 mod tests;
 pub mod timers;
 pub mod transactional;
-pub mod turn;
 
+pub use coordinator::GroupCoordinator;
 pub use store::write_offsets;
-pub use table::Groups;

@@ -1,4 +1,4 @@
-//! What consumers write in their subscriptions and assignments, as far as a coordinator looks into it.
+//! Decodes the parts of consumers' subscriptions and assignments that the coordinator needs.
 
 use bytes::Bytes;
 use sorted::Set;
@@ -20,7 +20,7 @@ pub fn subscribed_topics(subscription: &Bytes) -> Result<Set<String>, Malformed>
     Ok(subscription.topics.iter().map(ToString::to_string).collect())
 }
 
-/// The partitions that a consumer is assigned, for events to tell of; none if it is empty.
+/// The partitions assigned to a consumer, for trace events. Empty bytes mean no partitions.
 ///
 /// # Errors
 /// If the bytes are malformed.
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn topics_and_partitions_are_found_whatever_follows() {
+    fn topics_and_partitions_are_decoded_and_trailing_fields_ignored() {
         let subscription = Bytes::from_static(b"\0\x01\0\0\0\x02\0\x01b\0\x01a\xff\xff\xff\xff\0\0\0\0");
         assert_eq!(subscribed_topics(&subscription), Ok(Set::from(["a".to_owned(), "b".to_owned()])));
         let assignment = Bytes::from_static(b"\0\0\0\0\0\x01\0\x01a\0\0\0\x02\0\0\0\x01\0\0\0\x04\xff\xff\xff\xff");

@@ -1,27 +1,16 @@
-//! The records of `__consumer_offsets`, in Kafka's own format: keys say what a record is about, values what is so from
-//! here on, and a missing value that it is no more.
+//! Encodes and decodes the records of `__consumer_offsets` in Kafka's format. A record without a value is a tombstone.
 
 use bytes::Bytes;
 use wire::codec::{Malformed, Reader, Writer};
 use wire::kafka::StrBytes;
 
-/// What a record is about.
+/// A record's key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Key {
     /// A committed offset (OffsetCommitKey).
-    Offset {
-        /// The group.
-        group: String,
-        /// The topic.
-        topic: String,
-        /// The partition.
-        partition: i32,
-    },
+    Offset { group: String, topic: String, partition: i32 },
     /// A group and its members (GroupMetadataKey).
-    Group {
-        /// The group.
-        group: String,
-    },
+    Group { group: String },
 }
 
 /// A committed offset (OffsetCommitValue).
@@ -31,65 +20,56 @@ pub struct OffsetValue {
     pub offset: i64,
     /// The leader epoch of the last record read, -1 if unknown.
     pub leader_epoch: i32,
-    /// What the client wrote beside it.
+    /// The client's metadata string.
     pub metadata: String,
-    /// When it was committed, in ms since 1970.
+    /// The time of the commit in ms since 1970.
     pub commit_timestamp: i64,
-    /// When it expires, as old clients could ask (version 1).
+    /// An explicit expiry time, which old clients can request (value version 1).
     pub expire_timestamp: Option<i64>,
 }
 
 /// A group (GroupMetadataValue).
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct GroupValue {
-    /// `consumer`, or what else its members agree on; empty if only offsets were committed.
+    /// The members' protocol type, such as `consumer`. Empty for a group that only commits offsets.
     pub protocol_type: String,
-    /// The generation.
     pub generation: i32,
-    /// The protocol that was chosen.
+    /// The selected protocol.
     pub protocol: Option<String>,
     /// The leader's member id.
     pub leader: Option<String>,
-    /// When the group came into its state, in ms since 1970; -1 if unknown.
+    /// The time of the last state change in ms since 1970, or -1.
     pub state_since: i64,
-    /// Its members.
     pub members: Vec<MemberValue>,
 }
 
 /// A member of a group.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct MemberValue {
-    /// Its member id.
     pub id: String,
-    /// Its `group.instance.id`.
+    /// The `group.instance.id`.
     pub instance: Option<String>,
-    /// Its client id.
     pub client_id: String,
-    /// Where it runs.
     pub client_host: String,
-    /// Its rebalance timeout in ms.
     pub rebalance_timeout_ms: i32,
-    /// Its session timeout in ms.
     pub session_timeout_ms: i32,
-    /// What it said of itself under the chosen protocol.
+    /// The member's metadata for the selected protocol.
     pub subscription: Bytes,
-    /// What it was assigned.
     pub assignment: Bytes,
 }
 
-/// The longest text that is taken into a record: lengths have 15 bits.
-pub const LONGEST_TEXT: usize = 32_000;
+/// The maximum length in bytes of a string in a record, whose length field is an `i16`.
+pub const MAX_STRING_BYTES: usize = 32_000;
 
-/// The newest versions we write, which Kafka 3 reads and writes.
+/// The versions written, which are those of Kafka 3.
 const OFFSET_KEY: i16 = 1;
 const GROUP_KEY: i16 = 2;
 const OFFSET_VALUE: i16 = 3;
-/// Version 1 is still written for an offset that expires at a given time: later ones have no room for it.
+/// An offset with an explicit expiry time is written as version 1, because later versions lack the field.
 const EXPIRING_OFFSET_VALUE: i16 = 1;
 const GROUP_VALUE: i16 = 3;
 
 impl Key {
-    /// As bytes.
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::default();
         match self {
@@ -107,7 +87,7 @@ impl Key {
         writer.bytes.into()
     }
 
-    /// From bytes; none if it is of a kind that we do not know (Kafka skips those, too).
+    /// Decodes a key. `None` for an unknown type, which Kafka also skips.
     ///
     /// # Errors
     /// If the bytes are malformed.
@@ -125,7 +105,6 @@ impl Key {
 }
 
 impl OffsetValue {
-    /// As bytes.
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::default();
         let version = if self.expire_timestamp.is_some() { EXPIRING_OFFSET_VALUE } else { OFFSET_VALUE };
@@ -142,7 +121,7 @@ impl OffsetValue {
         writer.bytes.into()
     }
 
-    /// From bytes.
+    /// Decodes a value of versions 0 to 3.
     ///
     /// # Errors
     /// If they are malformed or of an unknown version.
@@ -160,7 +139,6 @@ impl OffsetValue {
 }
 
 impl GroupValue {
-    /// As bytes.
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::default();
         writer.i16(GROUP_VALUE);
@@ -183,7 +161,7 @@ impl GroupValue {
         writer.bytes.into()
     }
 
-    /// From bytes.
+    /// Decodes a value of versions 0 to 3.
     ///
     /// # Errors
     /// If they are malformed or of an unknown version.
@@ -290,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn keys_and_values_round_trip() {
         for key in [
             Key::Offset { group: "g".to_owned(), topic: "t".to_owned(), partition: 3 },
             Key::Group { group: "mail".to_owned() },
@@ -306,7 +284,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_are_kafkas() {
+    fn the_encoding_matches_kafka() {
         let key = Key::Offset { group: "g".to_owned(), topic: "tt".to_owned(), partition: 3 };
         assert_eq!(&key.encode()[..], b"\0\x01\0\x01g\0\x02tt\0\0\0\x03");
         assert_eq!(&Key::Group { group: "g".to_owned() }.encode()[..], b"\0\x02\0\x01g");
@@ -335,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_record_of_ours_is_told_apart() {
+    fn unknown_keys_are_skipped_and_malformed_records_rejected() {
         assert_eq!(Key::decode(Bytes::from_static(b"\0\x03\0\x01g")), Ok(None), "KIP-848's group metadata");
         assert!(Key::decode(Bytes::from_static(b"\0\x02\0\x09g")).is_err());
         assert!(OffsetValue::decode(Bytes::from_static(b"\0\x09")).is_err());

@@ -1,4 +1,4 @@
-//! What single requests do to a group, as Kafka 3's coordinator answers them.
+//! Handles JoinGroup, SyncGroup, Heartbeat, LeaveGroup, commits and deletions on one group, like Kafka 3's coordinator.
 
 use std::time::Duration;
 
@@ -8,108 +8,108 @@ use trace::{EventKind, GroupState, Name, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
+use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, Replacement, SyncGroupResult, Ticket};
 use super::member::Member;
 use super::protocol::CONSUMER;
-use super::turn::{Effect, JoinAnswer, Replacement, SyncAnswer, Then, Ticket, Turn};
 use crate::{Flaw, Flaws};
 
-/// How long a new member may wait for its first generation: it cannot send heartbeats yet.
+/// How long a new member may wait for its first generation, during which it cannot send heartbeats.
 const NEW_MEMBER_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 
-/// A JoinGroup.
+/// The fields of a JoinGroup request.
 #[derive(Clone, Debug)]
-pub struct Join {
-    /// The request, to be answered.
+pub struct JoinRequest {
+    /// Identifies the request for its response.
     pub ticket: Ticket,
-    /// Its member id; empty for a new member.
+    /// The member id; empty for a new member.
     pub member: String,
     /// The member id that a new member would get.
     pub new_id: String,
-    /// Its `group.instance.id`.
+    /// The `group.instance.id`.
     pub instance: Option<String>,
-    /// Its client id.
     pub client_id: String,
-    /// The node it comes from.
     pub client_host: String,
-    /// Its session timeout.
     pub session_timeout: Duration,
-    /// Its rebalance timeout.
     pub rebalance_timeout: Duration,
-    /// `consumer`, or something else.
+    /// For example `consumer`.
     pub protocol_type: String,
-    /// The protocols it can do, best first.
+    /// The supported protocols in order of preference.
     pub protocols: Vec<(String, Bytes)>,
-    /// Whether a new member must come again with its id (KIP-394).
+    /// Whether a new member must rejoin with its assigned id (KIP-394).
     pub needs_id: bool,
-    /// Whether it understands `skip_assignment` (KIP-814).
+    /// Whether the client supports `skip_assignment` (KIP-814).
     pub can_skip: bool,
 }
 
-/// A SyncGroup.
+/// The fields of a SyncGroup request.
 #[derive(Clone, Debug)]
-pub struct Sync {
-    /// The request, to be answered.
+pub struct SyncRequest {
+    /// Identifies the request for its response.
     pub ticket: Ticket,
-    /// Its member id.
     pub member: String,
-    /// Its `group.instance.id`.
+    /// The `group.instance.id`.
     pub instance: Option<String>,
-    /// Its generation.
     pub generation: i32,
-    /// The protocol type, if it says.
+    /// The protocol type, from version 5 on.
     pub protocol_type: Option<String>,
-    /// The protocol, if it says.
+    /// The protocol, from version 5 on.
     pub protocol: Option<String>,
-    /// The leader's: what each member shall own.
+    /// Each member's assignment. Only the leader sends these.
     pub assignments: Map<String, Bytes>,
 }
 
-/// A member that leaves, or is to be removed.
+/// One member in a LeaveGroup request.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Leave {
-    /// Its member id; empty if an administrator names an instance alone.
+pub struct LeavingMember {
+    /// The member id; empty if an administrator removes a static member by its instance id.
     pub member: String,
-    /// Its `group.instance.id`.
+    /// The `group.instance.id`.
     pub instance: Option<String>,
 }
 
 impl Group {
     /// Handles a JoinGroup.
-    pub fn join(&mut self, join: Join, turn: &mut Turn) {
-        if !self.has_room(&join.member, turn) {
-            self.remove(&join.member, "removed", turn);
-            turn.joined(join.ticket, JoinAnswer::refused("", ErrorCode::GroupMaxSizeReached));
+    pub fn join(&mut self, join: JoinRequest, context: &mut GroupContext) {
+        if !self.has_room(&join.member, context) {
+            self.remove(&join.member, "removed", context);
+            context.complete_join(join.ticket, JoinGroupResult::from_error("", ErrorCode::GroupMaxSizeReached));
         } else if self.state == GroupState::Dead {
-            turn.joined(join.ticket, JoinAnswer::refused(&join.member, ErrorCode::CoordinatorNotAvailable));
+            context.complete_join(
+                join.ticket,
+                JoinGroupResult::from_error(&join.member, ErrorCode::CoordinatorNotAvailable),
+            );
         } else if !self.supports(&join) {
-            turn.joined(join.ticket, JoinAnswer::refused(&join.member, ErrorCode::InconsistentGroupProtocol));
+            context.complete_join(
+                join.ticket,
+                JoinGroupResult::from_error(&join.member, ErrorCode::InconsistentGroupProtocol),
+            );
         } else if join.member.is_empty() {
-            self.join_new(join, turn);
+            self.join_new(join, context);
         } else if self.pending.contains_key(&join.member) {
-            self.add(join.member.clone(), join, turn);
+            self.add_member(join.member.clone(), join, context);
         } else {
-            self.join_again(join, turn);
+            self.rejoin(join, context);
         }
         if self.state == GroupState::PreparingRebalance {
-            self.try_complete(turn);
+            self.try_complete_join(context);
         }
     }
 
-    fn has_room(&self, member: &str, turn: &Turn) -> bool {
+    fn has_room(&self, member: &str, context: &GroupContext) -> bool {
         let known = self.members.get(member);
         match self.state {
             GroupState::Empty | GroupState::Dead => true,
             GroupState::PreparingRebalance => {
                 let waiting = self.members.values().filter(|it| it.joining.is_some()).count();
-                known.is_some_and(|it| it.joining.is_some()) || waiting < turn.rules.max_size
+                known.is_some_and(|it| it.joining.is_some()) || waiting < context.config.max_size
             }
             GroupState::CompletingRebalance | GroupState::Stable => {
-                known.is_some() || self.members.len() < turn.rules.max_size
+                known.is_some() || self.members.len() < context.config.max_size
             }
         }
     }
 
-    fn supports(&self, join: &Join) -> bool {
+    fn supports(&self, join: &JoinRequest) -> bool {
         if self.state == GroupState::Empty {
             return !join.protocol_type.is_empty() && !join.protocols.is_empty();
         }
@@ -119,24 +119,25 @@ impl Group {
         fits && join.protocols.iter().any(|(name, _)| is_common(name))
     }
 
-    /// Which member holds an instance id.
-    fn holder(&self, instance: &str, flaws: Flaws) -> Option<&String> {
+    /// The member id that holds a `group.instance.id`.
+    fn static_member_id(&self, instance: &str, flaws: Flaws) -> Option<&String> {
         self.instances.get(instance).filter(|_| !flaws.has(Flaw::StaticDuplicateInstance))
     }
 
-    fn join_new(&mut self, join: Join, turn: &mut Turn) {
-        let holder = join.instance.as_ref().and_then(|it| self.holder(it, turn.rules.flaws)).cloned();
+    fn join_new(&mut self, join: JoinRequest, context: &mut GroupContext) {
+        let holder = join.instance.as_ref().and_then(|it| self.static_member_id(it, context.config.flaws)).cloned();
         match holder {
-            Some(old) => self.replace(old, join, turn),
+            Some(old) => self.replace_static_member(old, join, context),
             None if join.instance.is_none() && join.needs_id => {
-                self.pending.insert(join.new_id.clone(), turn.now + join.session_timeout);
-                turn.joined(join.ticket, JoinAnswer::refused(&join.new_id, ErrorCode::MemberIdRequired));
+                self.pending.insert(join.new_id.clone(), context.now + join.session_timeout);
+                context
+                    .complete_join(join.ticket, JoinGroupResult::from_error(&join.new_id, ErrorCode::MemberIdRequired));
             }
-            None => self.add(join.new_id.clone(), join, turn),
+            None => self.add_member(join.new_id.clone(), join, context),
         }
     }
 
-    fn add(&mut self, id: String, join: Join, turn: &mut Turn) {
+    fn add_member(&mut self, id: String, join: JoinRequest, context: &mut GroupContext) {
         self.pending.remove(&id);
         if self.state == GroupState::PreparingRebalance && self.generation == 0 {
             self.has_grown = true;
@@ -162,51 +163,52 @@ impl Group {
             is_new: true,
             joining: Some(join.ticket),
             syncing: None,
-            expires: turn.now + NEW_MEMBER_TIMEOUT,
+            expires: context.now + NEW_MEMBER_TIMEOUT,
         };
-        self.came(&member, turn);
+        self.emit_member_joined(&member, context);
         self.members.insert(id, member);
-        self.maybe_prepare_rebalance(turn);
+        self.maybe_prepare_rebalance(context);
     }
 
-    /// A member that is known already. If nothing changed for a follower of a stable group, or for one whose answer may
-    /// have been lost, it hears of its generation again; else all join again.
-    fn join_again(&mut self, join: Join, turn: &mut Turn) {
+    /// Handles a known member's JoinGroup. If its protocols are unchanged, and it is a follower in a stable group or
+    /// may have lost its response, it gets the current generation. Otherwise the group rebalances.
+    fn rejoin(&mut self, join: JoinRequest, context: &mut GroupContext) {
         if let Err(error) = self.check_member(&join.member, join.instance.as_deref()) {
-            return turn.joined(join.ticket, JoinAnswer::refused(&join.member, error));
+            return context.complete_join(join.ticket, JoinGroupResult::from_error(&join.member, error));
         }
         let id = join.member.clone();
         let unchanged = self.members[&id].protocols == join.protocols;
         match self.state {
             GroupState::CompletingRebalance if unchanged => {
-                turn.joined(join.ticket, self.join_answer(&id, self.leads(&id)));
+                context.complete_join(join.ticket, self.join_result(&id, self.is_leader(&id)));
             }
-            GroupState::Stable if unchanged && !self.leads(&id) => {
-                turn.joined(join.ticket, self.join_answer(&id, false));
+            GroupState::Stable if unchanged && !self.is_leader(&id) => {
+                context.complete_join(join.ticket, self.join_result(&id, false));
             }
             GroupState::Empty | GroupState::Dead => {
-                turn.joined(join.ticket, JoinAnswer::refused(&id, ErrorCode::UnknownMemberId));
+                context.complete_join(join.ticket, JoinGroupResult::from_error(&id, ErrorCode::UnknownMemberId));
             }
             GroupState::PreparingRebalance | GroupState::CompletingRebalance | GroupState::Stable => {
-                self.update(&id, &join, turn);
-                self.maybe_prepare_rebalance(turn);
+                self.update_member(&id, &join, context);
+                self.maybe_prepare_rebalance(context);
             }
         }
     }
 
-    fn update(&mut self, id: &str, join: &Join, turn: &mut Turn) {
-        let member = self.members.get_mut(id).expect("a member");
+    fn update_member(&mut self, id: &str, join: &JoinRequest, context: &mut GroupContext) {
+        let member = self.members.get_mut(id).expect("the member exists");
         member.protocols = join.protocols.clone();
         (member.session_timeout, member.rebalance_timeout) = (join.session_timeout, join.rebalance_timeout);
-        member.wait_to_join(join.ticket, turn);
+        member.wait_to_join(join.ticket, context);
     }
 
-    /// A static member came back and does not know its member id: it gets a new one (KIP-345).
-    fn replace(&mut self, old: String, join: Join, turn: &mut Turn) {
+    /// Gives a new member id to a static member that rejoined without one (KIP-345).
+    fn replace_static_member(&mut self, old: String, join: JoinRequest, context: &mut GroupContext) {
         let instance = join.instance.clone().expect("only static members are replaced");
         let new = join.new_id.clone();
         let leader = self.leader.clone().unwrap_or_default();
-        let client = self.rename(&instance, (&old, &new), (join.client_id.clone(), join.client_host.clone()), turn);
+        let client =
+            self.change_member_id(&instance, (&old, &new), (join.client_id.clone(), join.client_host.clone()), context);
         let member = &self.members[&new];
         let replacement = Replacement {
             instance,
@@ -219,31 +221,33 @@ impl Group {
             leader,
             can_skip: join.can_skip,
         };
-        self.update(&new, &join, turn);
+        self.update_member(&new, &join, context);
         match self.state {
-            GroupState::Stable if self.select_protocol() == self.protocol => self.keep(replacement, turn),
-            GroupState::Stable => self.prepare_rebalance(turn),
-            // The leader may be assigning to the old id: all join again (KAFKA-9801).
-            GroupState::CompletingRebalance if turn.rules.flaws.has(Flaw::StaticJoinDuringCompleting) => {
-                let answer = JoinAnswer { leader: replacement.leader, ..self.join_answer(&new, false) };
-                self.members.get_mut(&new).expect("a member").joining = None;
-                turn.joined(join.ticket, answer);
+            GroupState::Stable if self.select_protocol() == self.protocol => {
+                self.store_replacement(replacement, context)
             }
-            GroupState::CompletingRebalance => self.prepare_rebalance(turn),
+            GroupState::Stable => self.prepare_rebalance(context),
+            // The leader may be assigning to the old id, so the group must rebalance (KAFKA-9801).
+            GroupState::CompletingRebalance if context.config.flaws.has(Flaw::StaticJoinDuringCompleting) => {
+                let result = JoinGroupResult { leader: replacement.leader, ..self.join_result(&new, false) };
+                self.members.get_mut(&new).expect("the member exists").joining = None;
+                context.complete_join(join.ticket, result);
+            }
+            GroupState::CompletingRebalance => self.prepare_rebalance(context),
             GroupState::PreparingRebalance | GroupState::Empty | GroupState::Dead => {}
         }
     }
 
-    /// A static member's new id changes nothing for the others, but must be known to the next coordinator (KAFKA-10284).
-    fn keep(&mut self, replacement: Replacement, turn: &mut Turn) {
-        if turn.rules.flaws.has(Flaw::StaticRejoinNotPersisted) {
-            return self.tell_replaced(&replacement, turn);
+    /// Stores a static member's new id without a rebalance, so that the next coordinator knows it (KAFKA-10284).
+    fn store_replacement(&mut self, replacement: Replacement, context: &mut GroupContext) {
+        if context.config.flaws.has(Flaw::StaticRejoinNotPersisted) {
+            return self.complete_replacement(&replacement, context);
         }
         let assignments = self.members.iter().map(|(id, it)| (id.clone(), it.assignment.clone())).collect();
-        turn.effects.push(Effect::Store(self.value(&assignments), Then::Replace(Box::new(replacement))));
+        context.effects.push(Effect::Store(self.to_record(&assignments), AfterStore::Replace(Box::new(replacement))));
     }
 
-    /// Whether there is such a member, and no other one holds its instance id.
+    /// Checks that the member exists and that no other member holds its instance id.
     fn check_member(&self, member: &str, instance: Option<&str>) -> Result<(), ErrorCode> {
         let known = self.members.get(member);
         let Some(instance) = instance else { return known.map(|_| ()).ok_or(ErrorCode::UnknownMemberId) };
@@ -263,21 +267,21 @@ impl Group {
     }
 
     /// Handles a SyncGroup.
-    pub fn sync(&mut self, sync: Sync, turn: &mut Turn) {
+    pub fn sync(&mut self, sync: SyncRequest, context: &mut GroupContext) {
         match self.check_sync(&sync) {
-            Err(error) => turn.synced(sync.ticket, SyncAnswer::refused(error)),
-            Ok(()) if self.state == GroupState::CompletingRebalance => self.sync_completing(sync, turn),
+            Err(error) => context.complete_sync(sync.ticket, SyncGroupResult::from_error(error)),
+            Ok(()) if self.state == GroupState::CompletingRebalance => self.sync_completing(sync, context),
             Ok(()) => {
-                self.has_synced(&sync.member, turn);
-                turn.synced(sync.ticket, self.sync_answer(&sync.member));
-                self.heard(&sync.member, turn);
+                self.mark_synced(&sync.member, context);
+                context.complete_sync(sync.ticket, self.sync_result(&sync.member));
+                self.renew_session(&sync.member, context);
             }
         }
     }
 
-    fn check_sync(&self, sync: &Sync) -> Result<(), ErrorCode> {
+    fn check_sync(&self, sync: &SyncRequest) -> Result<(), ErrorCode> {
         self.check_generation(&sync.member, sync.instance.as_deref(), sync.generation)?;
-        let differs = |asked: &Option<String>, own: &Option<String>| asked.is_some() && asked != own;
+        let differs = |requested: &Option<String>, own: &Option<String>| requested.is_some() && requested != own;
         if differs(&sync.protocol_type, &self.protocol_type) || differs(&sync.protocol, &self.protocol) {
             return Err(ErrorCode::InconsistentGroupProtocol);
         }
@@ -288,20 +292,20 @@ impl Group {
         }
     }
 
-    fn sync_completing(&mut self, sync: Sync, turn: &mut Turn) {
-        self.members.get_mut(&sync.member).expect("a member").wait_to_sync(sync.ticket, turn);
-        self.has_synced(&sync.member, turn);
-        if self.leads(&sync.member) {
-            // Stored before anybody hears of it, so that the next coordinator knows who owns what.
-            let value = self.value(&sync.assignments);
-            let then = Then::Assign { generation: self.generation, assignments: sync.assignments };
-            turn.effects.push(Effect::Store(value, then));
+    fn sync_completing(&mut self, sync: SyncRequest, context: &mut GroupContext) {
+        self.members.get_mut(&sync.member).expect("the member exists").wait_to_sync(sync.ticket, context);
+        self.mark_synced(&sync.member, context);
+        if self.is_leader(&sync.member) {
+            // Stores the assignment before any member receives it, so that the next coordinator knows it.
+            let value = self.to_record(&sync.assignments);
+            let then = AfterStore::Assign { generation: self.generation, assignments: sync.assignments };
+            context.effects.push(Effect::Store(value, then));
         }
     }
 
-    fn has_synced(&mut self, member: &str, turn: &mut Turn) {
+    fn mark_synced(&mut self, member: &str, context: &mut GroupContext) {
         if self.unsynced.remove(member) {
-            turn.emit(EventKind::MemberSynced { group: self.name, member: Name::bounded(member) });
+            context.emit(EventKind::MemberSynced { group: self.name, member: Name::bounded(member) });
         }
     }
 
@@ -311,10 +315,10 @@ impl Group {
         member: &str,
         instance: Option<&str>,
         generation: i32,
-        turn: &mut Turn,
+        context: &mut GroupContext,
     ) -> Result<(), ErrorCode> {
         self.check_generation(member, instance, generation)?;
-        self.heard(member, turn);
+        self.renew_session(member, context);
         match self.state {
             GroupState::PreparingRebalance => Err(ErrorCode::RebalanceInProgress),
             GroupState::Empty | GroupState::Dead => Err(ErrorCode::UnknownMemberId),
@@ -322,38 +326,39 @@ impl Group {
         }
     }
 
-    fn heard(&mut self, member: &str, turn: &Turn) {
+    fn renew_session(&mut self, member: &str, context: &GroupContext) {
         if let Some(member) = self.members.get_mut(member) {
-            member.heard(turn.now);
+            member.renew_session(context.now);
         }
     }
 
     /// Handles one member of a LeaveGroup.
-    pub fn leave(&mut self, leave: &Leave, turn: &mut Turn) -> Result<(), ErrorCode> {
+    pub fn leave(&mut self, leave: &LeavingMember, context: &mut GroupContext) -> Result<(), ErrorCode> {
         if self.state == GroupState::Dead {
             return Err(ErrorCode::CoordinatorNotAvailable);
         }
         let instance = leave.instance.as_deref();
         if leave.member.is_empty() {
             let holder = instance.and_then(|it| self.instances.get(it)).cloned();
-            self.remove(&holder.ok_or(ErrorCode::UnknownMemberId)?, "removed", turn);
+            self.remove(&holder.ok_or(ErrorCode::UnknownMemberId)?, "removed", context);
         } else if self.pending.remove(&leave.member).is_none() {
             self.check_member(&leave.member, instance)?;
-            self.remove(&leave.member, "left", turn);
+            self.remove(&leave.member, "left", context);
         } else if self.state != GroupState::PreparingRebalance {
             return Ok(());
         }
-        self.after_removal(turn);
+        self.after_removal(context);
         Ok(())
     }
 
-    /// Whether a commit is to be accepted: of a member in its generation, or, if there are no members, from outside.
+    /// Checks that a commit comes from a member of the current generation or, in an empty group, from a standalone
+    /// client.
     pub fn check_commit(
         &mut self,
         member: &str,
         instance: Option<&str>,
         generation: i32,
-        turn: &mut Turn,
+        context: &mut GroupContext,
     ) -> Result<(), ErrorCode> {
         if self.state == GroupState::Dead {
             return Err(ErrorCode::CoordinatorNotAvailable);
@@ -361,30 +366,31 @@ impl Group {
         if generation < 0 && self.state == GroupState::Empty {
             return Ok(());
         }
-        if self.is_forgiven(generation, turn) {
+        if self.accepts_previous_generation(generation, context) {
             return self.check_member(member, instance);
         }
         self.check_generation(member, instance, generation)?;
         if self.state == GroupState::CompletingRebalance {
             return Err(ErrorCode::RebalanceInProgress);
         }
-        self.heard(member, turn);
+        self.renew_session(member, context);
         Ok(())
     }
 
-    /// The flaw `former-generation-commits`.
-    fn is_forgiven(&self, generation: i32, turn: &Turn) -> bool {
-        let is_fresh = self.state_since.is_some_and(|since| turn.wall < since.saturating_add(2_000));
+    /// The flaw `former-generation-commits`: accepts the previous generation for 2 s after a state change.
+    fn accepts_previous_generation(&self, generation: i32, context: &GroupContext) -> bool {
+        let is_fresh = self.state_since.is_some_and(|since| context.wall < since.saturating_add(2_000));
         is_fresh
             && generation.checked_add(1) == Some(self.generation)
-            && turn.rules.flaws.has(Flaw::FormerGenerationCommits)
+            && context.config.flaws.has(Flaw::FormerGenerationCommits)
     }
 
-    /// Forgets the offsets of these partitions, unless a member reads their topics; what to answer for each.
+    /// Deletes these partitions' offsets unless a member subscribes to their topics. Returns each partition's error
+    /// code.
     pub fn delete_offsets(
         &mut self,
         partitions: &[Partition],
-        turn: &mut Turn,
+        context: &mut GroupContext,
     ) -> Result<Vec<(Partition, ErrorCode)>, ErrorCode> {
         let is_consumer = self.protocol_type() == Some(CONSUMER);
         match self.state {
@@ -393,57 +399,57 @@ impl Group {
             _ if is_consumer => {}
             _ => return Err(ErrorCode::NonEmptyGroup),
         }
-        let mut answers = Vec::new();
+        let mut results = Vec::new();
         for partition in partitions {
-            let used = self.state != GroupState::Empty && self.subscribes(partition.topic.as_str());
+            let used = self.state != GroupState::Empty && self.is_subscribed_to(partition.topic.as_str());
             if !used {
-                self.forget(*partition, "deleted", turn);
+                self.remove_offset(*partition, "deleted", context);
             }
-            answers.push((*partition, if used { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None }));
+            results.push((*partition, if used { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None }));
         }
-        Ok(answers)
+        Ok(results)
     }
 
-    /// Forgets a partition's offset, and commits on their way; whether there is something that the log must forget too.
-    pub fn forget(&mut self, partition: Partition, reason: &str, turn: &mut Turn) -> bool {
-        let is_known = self.offsets.knows(partition);
+    /// Removes a partition's offset and pending commits. Returns whether the log needs a tombstone.
+    pub fn remove_offset(&mut self, partition: Partition, reason: &str, context: &mut GroupContext) -> bool {
+        let is_known = self.offsets.contains(partition);
         if let Some(forgotten) = self.offsets.remove(partition) {
             let (group, offset, reason) = (self.name, forgotten.value.offset, Name::new(reason));
-            turn.emit(EventKind::OffsetForgotten { group, partition, offset, reason });
+            context.emit(EventKind::OffsetForgotten { group, partition, offset, reason });
         }
         is_known
     }
 
-    /// Deletes an empty group with all its offsets; which partitions had some.
-    pub fn delete(&mut self, turn: &mut Turn) -> Result<Vec<Partition>, ErrorCode> {
+    /// Deletes an empty group with all its offsets. Returns the partitions that had offsets.
+    pub fn delete(&mut self, context: &mut GroupContext) -> Result<Vec<Partition>, ErrorCode> {
         match self.state {
             GroupState::Empty => {}
             GroupState::Dead => return Err(ErrorCode::GroupIdNotFound),
             _ => return Err(ErrorCode::NonEmptyGroup),
         }
-        // Also those whose commits are on their way: they must not come back.
+        // Includes pending commits, which must not restore an offset later.
         let partitions = self.offsets.partitions();
         for partition in &partitions {
-            self.forget(*partition, "deleted", turn);
+            self.remove_offset(*partition, "deleted", context);
         }
-        self.become_(GroupState::Dead, turn);
+        self.transition_to(GroupState::Dead, context);
         Ok(partitions)
     }
 
-    /// Forgets expired offsets; which. An empty group without offsets dies.
-    pub fn clean_up(&mut self, turn: &mut Turn) -> Vec<Partition> {
-        let expired = self.expired_offsets(turn);
+    /// Removes expired offsets and returns their partitions. An empty group without offsets becomes dead.
+    pub fn clean_up(&mut self, context: &mut GroupContext) -> Vec<Partition> {
+        let expired = self.expired_offsets(context);
         for partition in &expired {
-            self.forget(*partition, "expired", turn);
+            self.remove_offset(*partition, "expired", context);
         }
-        self.die_if_useless(turn);
+        self.mark_dead_if_unused(context);
         expired
     }
 
-    /// An empty group without offsets dies.
-    pub fn die_if_useless(&mut self, turn: &mut Turn) {
+    /// Marks the group as dead if it has no members and no offsets.
+    pub fn mark_dead_if_unused(&mut self, context: &mut GroupContext) {
         if self.state == GroupState::Empty && self.pending.is_empty() && self.offsets.is_empty() {
-            self.become_(GroupState::Dead, turn);
+            self.transition_to(GroupState::Dead, context);
         }
     }
 }

@@ -1,41 +1,43 @@
-//! What groups write to `__consumer_offsets`.
+//! Writes offsets, group records and tombstones to `__consumer_offsets`.
 
 use bytes::Bytes;
 use trace::{EventId, Partition};
 use wire::batch::{BatchBuilder, NO_SEQUENCE};
 use wire::kafka::ErrorCode;
 
+use super::coordinator::GroupCoordinator;
 use super::records::{GroupValue, Key, OffsetValue};
-use super::table::Groups;
 use crate::Flaw;
 use crate::config::milliseconds;
 use crate::coordinator::internal_topic::{self, Target};
 use crate::partitions::append::AppendInfo;
 use crate::util::OFFSETS_TOPIC;
 
-/// Appends a batch to a partition of `__consumer_offsets` (`offsets.commit.required.acks`, `offsets.commit.timeout.ms`).
+/// Appends a batch to a partition of `__consumer_offsets` (`offsets.commit.required.acks`,
+/// `offsets.commit.timeout.ms`).
 async fn append(
-    groups: &Groups,
+    groups: &GroupCoordinator,
     index: i32,
     batch: Bytes,
     acks: i16,
     cause: EventId,
 ) -> Result<(AppendInfo, EventId), ErrorCode> {
-    let patience = milliseconds(groups.local.settings.offsets_commit_timeout_ms);
-    let to = Target { topic: OFFSETS_TOPIC, index, acks, patience, decided_in: None };
+    let timeout = milliseconds(groups.local.settings.offsets_commit_timeout_ms);
+    let to = Target { topic: OFFSETS_TOPIC, index, acks, timeout, decided_in: None };
     internal_topic::append(&groups.partitions, to, batch, cause).await
 }
 
-fn required_acks(groups: &Groups) -> i16 {
+fn required_acks(groups: &GroupCoordinator) -> i16 {
     i16::try_from(groups.local.settings.offsets_commit_required_acks).unwrap_or(-1)
 }
 
-/// Writes committed offsets, perhaps as part of this producer's transaction; returns the offset of the first one's record and the event that made it replicated.
+/// Writes committed offsets, within the transaction of `producer` if given. Returns the first record's offset and the
+/// event that completed the write.
 ///
 /// # Errors
-/// What the client is told.
+/// The error code for the client's response.
 pub async fn write_offsets(
-    groups: &Groups,
+    groups: &GroupCoordinator,
     index: i32,
     group: &str,
     commits: &[(Partition, OffsetValue)],
@@ -53,16 +55,16 @@ pub async fn write_offsets(
     let acks = if groups.local.flaws.has(Flaw::CommitAckedUnreplicated) { 1 } else { required_acks(groups) };
     let written = append(groups, index, batch.build(0, -1), acks, cause).await;
     let (written, event) = written.map_err(|error| match error {
-        // The client may wonder for itself whether it was stored.
+        // The commit may or may not have been stored.
         ErrorCode::RequestTimedOut => ErrorCode::RequestTimedOut,
         other => group_error(other, ErrorCode::InvalidCommitOffsetSize),
     })?;
     Ok((written.base_offset, event))
 }
 
-/// Writes a group's record; returns what the group is told of it, and the event that made it so.
+/// Writes a group's record. Returns the error code for the group, and the event that completed the write.
 pub(super) async fn write_group(
-    groups: &Groups,
+    groups: &GroupCoordinator,
     index: i32,
     name: &str,
     value: &GroupValue,
@@ -77,13 +79,13 @@ pub(super) async fn write_group(
     }
 }
 
-/// What a client is told when the log refuses what its group wants to write: where to look for the coordinator, or `too_large`.
+/// Maps an append error to the error for the client. Size errors become `too_large`.
 fn group_error(error: ErrorCode, too_large: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::UnknownTopicOrPartition | ErrorCode::NotEnoughReplicas | ErrorCode::NotEnoughReplicasAfterAppend => {
             ErrorCode::CoordinatorNotAvailable
         }
-        // The coordinator is well: members shall join again, not look for another.
+        // The coordinator is healthy, so members should rejoin instead of looking for another.
         ErrorCode::RequestTimedOut => ErrorCode::RebalanceInProgress,
         ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge | ErrorCode::InvalidFetchSize => too_large,
@@ -91,9 +93,9 @@ fn group_error(error: ErrorCode, too_large: ErrorCode) -> ErrorCode {
     }
 }
 
-/// Writes that offsets, and perhaps their group, are no more.
+/// Writes tombstones for offsets and, with `group`, for the group.
 pub(super) async fn write_tombstones(
-    groups: &Groups,
+    groups: &GroupCoordinator,
     index: i32,
     name: &str,
     partitions: &[Partition],

@@ -1,4 +1,4 @@
-//! Groups as data: a script of requests and passing time, and what the group says to each.
+//! Tests the group state machine with scripts of requests and elapsed time, each with its expected effects.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -10,39 +10,39 @@ use trace::{EventKind, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
-use super::offsets::Committed;
+use super::context::{AfterStore, Effect, GroupConfig, GroupContext, JoinGroupResult, SyncGroupResult, Ticket};
+use super::offsets::CommittedOffset;
 use super::records::OffsetValue;
-use super::requests::{Join, Leave, Sync};
-use super::turn::{Effect, JoinAnswer, Rules, SyncAnswer, Then, Ticket, Turn};
+use super::requests::{JoinRequest, LeavingMember, SyncRequest};
 use crate::{Flaw, Flaws};
 
 struct Script {
     group: Group,
-    rules: Rules,
+    config: GroupConfig,
     now: Time,
-    /// Who sent the request of a ticket.
+    /// The sender of each request, indexed by ticket.
     tickets: Vec<String>,
-    writes: VecDeque<Then>,
+    writes: VecDeque<AfterStore>,
 }
 
-/// Runs a script of `(command, what is said)`. Commands:
+/// Runs a script of `(command, expected effects)`. Commands:
 ///
-/// - `join ID`: a new member, which gets this id; `join4 ID`: likewise from version 4 on; `rejoin ID`: a known one;
-///   each with `i=INSTANCE`, `p=PROTOCOLS` (best first), `v9`.
-/// - `sync ID GENERATION`, `lead ID GENERATION` (each member is assigned its own id), `beat ID GENERATION`,
-///   `commit ID GENERATION`, `leave ID`, each with `i=INSTANCE`; `-` stands for no id.
-/// - `stored`, `failed`: the oldest write is replicated, or not. `+MS`: time passes. `moved`: another broker coordinates.
-fn check(flaws: Flaws, script: &[(&str, &str)]) -> Group {
-    let rules = Rules {
+/// - `join ID`: a new member joins and gets this id. `join4 ID` uses version 4, and `rejoin ID` is a known member.
+///   Options: `i=INSTANCE`, `p=PROTOCOLS` (in order of preference), `v9`.
+/// - `sync ID GENERATION`, `lead ID GENERATION` (assigns each member its own id), `beat ID GENERATION`, `commit ID
+///   GENERATION` and `leave ID`. Option: `i=INSTANCE`. The id `-` is empty.
+/// - `stored`, `failed`: the oldest write succeeds or fails. `+MS`: time passes. `moved`: the group is unloaded.
+fn assert_script(flaws: Flaws, script: &[(&str, &str)]) -> Group {
+    let config = GroupConfig {
         initial_rebalance_delay: Duration::from_millis(3_000),
         max_size: 3,
         offsets_retention_ms: 100_000,
         flaws,
     };
     let group = Group::new("g");
-    let mut it = Script { group, rules, now: Time::from_millis(1), tickets: Vec::new(), writes: VecDeque::new() };
-    for (place, (command, expected)) in script.iter().enumerate() {
-        assert_eq!(it.run(command), *expected, "step {place}: {command}");
+    let mut it = Script { group, config, now: Time::from_millis(1), tickets: Vec::new(), writes: VecDeque::new() };
+    for (index, (command, expected)) in script.iter().enumerate() {
+        assert_eq!(it.run(command), *expected, "step {index}: {command}");
     }
     it.group
 }
@@ -50,17 +50,17 @@ fn check(flaws: Flaws, script: &[(&str, &str)]) -> Group {
 impl Script {
     fn run(&mut self, command: &str) -> String {
         if let Some(ms) = command.strip_prefix('+') {
-            return self.pass(Duration::from_millis(ms.parse().unwrap()));
+            return self.advance(Duration::from_millis(ms.parse().unwrap()));
         }
-        let words: Vec<&str> = command.split(' ').collect();
-        let option = |name: &str| words.iter().find_map(|it| it.strip_prefix(name)).map(str::to_owned);
-        let id = words.get(1).copied().filter(|it| *it != "-").unwrap_or_default().to_owned();
-        let generation = words.get(2).and_then(|it| it.parse().ok()).unwrap_or(-1);
+        let tokens: Vec<&str> = command.split(' ').collect();
+        let option = |name: &str| tokens.iter().find_map(|it| it.strip_prefix(name)).map(str::to_owned);
+        let id = tokens.get(1).copied().filter(|it| *it != "-").unwrap_or_default().to_owned();
+        let generation = tokens.get(2).and_then(|it| it.parse().ok()).unwrap_or(-1);
         let instance = option("i=");
         let assignments = self.group.members().map(|it| (it.id.clone(), Bytes::from(it.id.clone()))).collect();
         let ticket = self.tickets.len() as Ticket;
         self.tickets.push(id.clone());
-        let join = |member: &str, needs_id| Join {
+        let join = |member: &str, needs_id| JoinRequest {
             ticket,
             member: member.to_owned(),
             new_id: id.clone(),
@@ -76,9 +76,9 @@ impl Script {
                 .map(|name| (name.to_owned(), Bytes::from(name.to_owned())))
                 .collect(),
             needs_id,
-            can_skip: words.contains(&"v9"),
+            can_skip: tokens.contains(&"v9"),
         };
-        let sync = |assignments: Map<String, Bytes>| Sync {
+        let sync = |assignments: Map<String, Bytes>| SyncRequest {
             ticket,
             member: id.clone(),
             instance: instance.clone(),
@@ -87,58 +87,62 @@ impl Script {
             protocol: None,
             assignments,
         };
-        let leave = Leave { member: id.clone(), instance: instance.clone() };
-        let (group, mut turn) = (&mut self.group, Turn::new(&self.rules, self.now, 0));
-        let mut answer = None;
-        match words[0] {
-            "join" => group.join(join("", false), &mut turn),
-            "join4" => group.join(join("", instance.is_none()), &mut turn),
-            "rejoin" => group.join(join(&id, false), &mut turn),
-            "sync" => group.sync(sync(Map::new()), &mut turn),
-            "lead" => group.sync(sync(assignments), &mut turn),
-            "beat" => answer = Some(group.heartbeat(&id, instance.as_deref(), generation, &mut turn)),
-            "commit" => answer = Some(group.check_commit(&id, instance.as_deref(), generation, &mut turn)),
-            "leave" => answer = Some(group.leave(&leave, &mut turn)),
-            "stored" => group.stored(self.writes.pop_front().unwrap(), ErrorCode::None, &mut turn),
+        let leave = LeavingMember { member: id.clone(), instance: instance.clone() };
+        let (group, mut context) = (&mut self.group, GroupContext::new(&self.config, self.now, 0));
+        let mut result = None;
+        match tokens[0] {
+            "join" => group.join(join("", false), &mut context),
+            "join4" => group.join(join("", instance.is_none()), &mut context),
+            "rejoin" => group.join(join(&id, false), &mut context),
+            "sync" => group.sync(sync(Map::new()), &mut context),
+            "lead" => group.sync(sync(assignments), &mut context),
+            "beat" => result = Some(group.heartbeat(&id, instance.as_deref(), generation, &mut context)),
+            "commit" => result = Some(group.check_commit(&id, instance.as_deref(), generation, &mut context)),
+            "leave" => result = Some(group.leave(&leave, &mut context)),
+            "stored" => group.on_stored(self.writes.pop_front().unwrap(), ErrorCode::None, &mut context),
             "failed" => {
                 let then = self.writes.pop_front().unwrap();
-                group.stored(then, ErrorCode::CoordinatorNotAvailable, &mut turn);
+                group.on_stored(then, ErrorCode::CoordinatorNotAvailable, &mut context);
             }
-            "moved" => group.unload(&mut turn),
+            "moved" => group.unload(&mut context),
             other => panic!("no command {other}"),
         }
-        let effects = turn.effects;
-        let mut said = self.say(effects);
-        said.extend(answer.map(|it| it.map_or_else(|error| error.name().to_owned(), |()| "ok".to_owned())));
-        said.join("; ")
+        let effects = context.effects;
+        let mut output = self.render(effects);
+        output.extend(result.map(|it| it.map_or_else(|error| error.name().to_owned(), |()| "ok".to_owned())));
+        output.join("; ")
     }
 
-    fn pass(&mut self, duration: Duration) -> String {
-        let (end, mut said) = (self.now + duration, Vec::new());
+    fn advance(&mut self, duration: Duration) -> String {
+        let (end, mut output) = (self.now + duration, Vec::new());
         while let Some(due) = self.group.deadline().filter(|due| *due <= end) {
             self.now = self.now.max(due);
-            let mut turn = Turn::new(&self.rules, self.now, 0);
-            self.group.expire(&mut turn);
-            let effects = turn.effects;
-            said.append(&mut self.say(effects));
+            let mut context = GroupContext::new(&self.config, self.now, 0);
+            self.group.expire(&mut context);
+            let effects = context.effects;
+            output.append(&mut self.render(effects));
         }
         self.now = end;
-        said.join("; ")
+        output.join("; ")
     }
 
-    fn say(&mut self, effects: Vec<Effect>) -> Vec<String> {
-        let mut said = Vec::new();
+    fn render(&mut self, effects: Vec<Effect>) -> Vec<String> {
+        let mut output = Vec::new();
         for effect in effects {
-            said.push(match effect {
+            output.push(match effect {
                 Effect::Emit(EventKind::GroupStateChanged { state, generation, .. }) => {
                     format!("{state:?} {generation}")
                 }
                 Effect::Emit(EventKind::MemberJoined { member, .. }) => format!("+{member}"),
                 Effect::Emit(EventKind::MemberLeft { member, reason, .. }) => format!("-{member} {reason}"),
-                Effect::Emit(EventKind::MemberSynced { .. }) => continue, // as the script says itself
+                Effect::Emit(EventKind::MemberSynced { .. }) => continue, // implied by the `sync` command
                 Effect::Emit(other) => panic!("{other:?}"),
-                Effect::Joined(ticket, answer) => format!("{}: {}", self.tickets[ticket as usize], joined(&answer)),
-                Effect::Synced(ticket, answer) => format!("{}: {}", self.tickets[ticket as usize], synced(&answer)),
+                Effect::Joined(ticket, result) => {
+                    format!("{}: {}", self.tickets[ticket as usize], render_join(&result))
+                }
+                Effect::Synced(ticket, result) => {
+                    format!("{}: {}", self.tickets[ticket as usize], render_sync(&result))
+                }
                 Effect::Store(value, then) => {
                     self.writes.push_back(then);
                     let members: Vec<String> = value.members.into_iter().map(|it| it.id).collect();
@@ -146,23 +150,23 @@ impl Script {
                 }
             });
         }
-        said
+        output
     }
 }
 
-fn joined(answer: &JoinAnswer) -> String {
-    if !answer.error.is_none() {
-        return answer.error.name().to_owned();
+fn render_join(result: &JoinGroupResult) -> String {
+    if !result.error.is_none() {
+        return result.error.name().to_owned();
     }
-    let members: Vec<&str> = answer.members.iter().map(|it| it.id.as_str()).collect();
-    let protocol = answer.protocol.as_deref().unwrap_or("-");
-    let skip = if answer.skip_assignment { " skips" } else { "" };
-    format!("in {} {protocol} under {} [{}]{skip}", answer.generation, answer.leader, members.join(" "))
+    let members: Vec<&str> = result.members.iter().map(|it| it.id.as_str()).collect();
+    let protocol = result.protocol.as_deref().unwrap_or("-");
+    let skip = if result.skip_assignment { " skips" } else { "" };
+    format!("in {} {protocol} under {} [{}]{skip}", result.generation, result.leader, members.join(" "))
 }
 
-fn synced(answer: &SyncAnswer) -> String {
-    match answer.error {
-        ErrorCode::None => format!("owns {}", String::from_utf8_lossy(&answer.assignment)),
+fn render_sync(result: &SyncGroupResult) -> String {
+    match result.error {
+        ErrorCode::None => format!("owns {}", String::from_utf8_lossy(&result.assignment)),
         error => error.name().to_owned(),
     }
 }
@@ -187,17 +191,17 @@ const STATIC: &[(&str, &str)] = &[
     ("sync b 1 i=y", "b: owns b"),
 ];
 
-fn check_after(before: &[(&str, &str)], script: &[(&str, &str)]) -> Group {
-    check_flawed(Flaws::NONE, before, script)
+fn assert_script_after(before: &[(&str, &str)], script: &[(&str, &str)]) -> Group {
+    assert_script_with_flaws(Flaws::NONE, before, script)
 }
 
-fn check_flawed(flaws: Flaws, before: &[(&str, &str)], script: &[(&str, &str)]) -> Group {
-    check(flaws, &[before, script].concat())
+fn assert_script_with_flaws(flaws: Flaws, before: &[(&str, &str)], script: &[(&str, &str)]) -> Group {
+    assert_script(flaws, &[before, script].concat())
 }
 
 #[test]
-fn an_empty_group_waits_for_more_members_as_long_as_they_come() {
-    check(
+fn the_initial_rebalance_is_delayed_while_members_keep_joining() {
+    assert_script(
         Flaws::NONE,
         &[
             ("join a", "+a; PreparingRebalance 0"),
@@ -216,7 +220,7 @@ fn an_empty_group_waits_for_more_members_as_long_as_they_come() {
 
 #[test]
 fn a_new_member_joins_when_all_others_have_joined_again() {
-    check_after(
+    assert_script_after(
         TWO,
         &[
             ("beat b 1", "ok"),
@@ -240,8 +244,8 @@ fn a_new_member_joins_when_all_others_have_joined_again() {
 }
 
 #[test]
-fn who_does_not_join_again_in_time_is_out_and_another_one_leads() {
-    check_after(
+fn a_member_that_does_not_rejoin_is_removed_and_a_new_leader_chosen() {
+    assert_script_after(
         TWO,
         &[
             ("rejoin a", "PreparingRebalance 1"),
@@ -261,10 +265,10 @@ fn who_does_not_join_again_in_time_is_out_and_another_one_leads() {
 #[test]
 fn a_rebalance_waits_no_longer_than_its_timeout() {
     let mut script = vec![("rejoin b p=range,more", "PreparingRebalance 1")];
-    // The leader is there, but does not join.
+    // The leader sends heartbeats but does not rejoin.
     script.extend([("+9000", ""), ("beat a 1", "REBALANCE_IN_PROGRESS")].repeat(6));
     script.push(("+6000", "-a rebalance-timeout; CompletingRebalance 2; b: in 2 range under b [b]"));
-    check_after(TWO, &script);
+    assert_script_after(TWO, &script);
 }
 
 #[test]
@@ -278,17 +282,17 @@ fn a_member_that_never_syncs_is_removed_after_the_rebalance_timeout() {
     let mut beats = Vec::new();
     beats.extend([("+9000", ""), ("beat a 1", "ok")].repeat(6));
     let removed = ("+6000", "-a rebalance-timeout; b: REBALANCE_IN_PROGRESS; PreparingRebalance 1");
-    check_after(
+    assert_script_after(
         &half,
         &[&beats[..], &[removed, ("rejoin b", "CompletingRebalance 2; b: in 2 range under b [b]")]].concat(),
     );
     let flawed = Flaws::NONE.with(Flaw::SyncNeverArrives);
-    check_flawed(flawed, &half, &[&beats[..], &[("+6000", ""), ("beat a 1", "ok")], &beats[..]].concat());
+    assert_script_with_flaws(flawed, &half, &[&beats[..], &[("+6000", ""), ("beat a 1", "ok")], &beats[..]].concat());
 }
 
 #[test]
 fn the_last_member_leaves_an_empty_group() {
-    let group = check_after(
+    let group = assert_script_after(
         TWO,
         &[
             ("leave b", "-b left; PreparingRebalance 1; ok"),
@@ -305,8 +309,8 @@ fn the_last_member_leaves_an_empty_group() {
 }
 
 #[test]
-fn a_new_member_comes_again_with_the_id_it_was_given() {
-    check(
+fn a_new_member_must_rejoin_with_its_assigned_id() {
+    assert_script(
         Flaws::NONE,
         &[
             ("join4 a", "a: MEMBER_ID_REQUIRED"),
@@ -323,8 +327,8 @@ fn a_new_member_comes_again_with_the_id_it_was_given() {
 }
 
 #[test]
-fn the_protocol_is_one_that_all_can_do_and_most_like() {
-    check(
+fn the_most_preferred_common_protocol_is_selected() {
+    assert_script(
         Flaws::NONE,
         &[
             ("join a p=new,sticky,range", "+a; PreparingRebalance 0"),
@@ -340,8 +344,8 @@ fn the_protocol_is_one_that_all_can_do_and_most_like() {
 }
 
 #[test]
-fn an_assignment_that_cannot_be_stored_is_nobodys() {
-    check_after(
+fn an_assignment_that_is_not_stored_is_not_delivered() {
+    assert_script_after(
         &TWO[..5],
         &[
             ("failed", "a: COORDINATOR_NOT_AVAILABLE; b: COORDINATOR_NOT_AVAILABLE; PreparingRebalance 1"),
@@ -349,21 +353,21 @@ fn an_assignment_that_cannot_be_stored_is_nobodys() {
             ("rejoin b", "CompletingRebalance 2; a: in 2 range under a [a b]; b: in 2 range under a []"),
         ],
     );
-    check_after(
+    assert_script_after(
         &TWO[..5],
         &[("join c", "+c; a: REBALANCE_IN_PROGRESS; b: REBALANCE_IN_PROGRESS; PreparingRebalance 1"), ("stored", "")],
     );
 }
 
 #[test]
-fn who_waits_when_the_coordinator_moves_is_sent_there() {
-    check_after(&TWO[..4], &[("moved", "b: NOT_COORDINATOR")]);
-    check_after(&TWO[..2], &[("moved", "a: NOT_COORDINATOR; b: NOT_COORDINATOR")]);
+fn waiting_requests_get_not_coordinator_when_the_group_is_unloaded() {
+    assert_script_after(&TWO[..4], &[("moved", "b: NOT_COORDINATOR")]);
+    assert_script_after(&TWO[..2], &[("moved", "a: NOT_COORDINATOR; b: NOT_COORDINATOR")]);
 }
 
 #[test]
-fn a_static_member_comes_back_under_a_new_id_without_a_rebalance() {
-    check_after(
+fn a_static_member_rejoins_with_a_new_id_without_a_rebalance() {
+    assert_script_after(
         STATIC,
         &[
             ("join b2 i=y", "-b replaced; +b2; store 1 [a b2]"),
@@ -385,7 +389,7 @@ fn a_static_member_comes_back_under_a_new_id_without_a_rebalance() {
 
 #[test]
 fn a_static_member_whose_new_id_cannot_be_stored_keeps_the_old_one() {
-    check_after(
+    assert_script_after(
         STATIC,
         &[
             ("join b2 i=y", "-b replaced; +b2; store 1 [a b2]"),
@@ -395,28 +399,28 @@ fn a_static_member_whose_new_id_cannot_be_stored_keeps_the_old_one() {
         ],
     );
     let unwritten = Flaws::NONE.with(Flaw::StaticRejoinNotPersisted);
-    check_flawed(unwritten, STATIC, &[("join b2 i=y", "-b replaced; +b2; b2: in 1 range under a []")]);
+    assert_script_with_flaws(unwritten, STATIC, &[("join b2 i=y", "-b replaced; +b2; b2: in 1 range under a []")]);
 }
 
 #[test]
-fn a_static_member_that_comes_back_while_the_leader_assigns_makes_all_join_again() {
+fn a_static_member_that_rejoins_during_assignment_triggers_a_rebalance() {
     let back = "-b replaced; +b2; ";
     let before = [&STATIC[..3], &[("sync b 1 i=y", "")]].concat();
     let again = format!("b: FENCED_INSTANCE_ID; {back}PreparingRebalance 1");
-    check_after(&before, &[("join b2 i=y", &again), ("lead a 1 i=x", "a: REBALANCE_IN_PROGRESS")]);
+    assert_script_after(&before, &[("join b2 i=y", &again), ("lead a 1 i=x", "a: REBALANCE_IN_PROGRESS")]);
     let flawed = Flaws::NONE.with(Flaw::StaticJoinDuringCompleting);
-    let told = format!("b: FENCED_INSTANCE_ID; {back}b2: in 1 range under a []");
-    check_flawed(flawed, &before, &[("join b2 i=y", &told)]);
+    let expected = format!("b: FENCED_INSTANCE_ID; {back}b2: in 1 range under a []");
+    assert_script_with_flaws(flawed, &before, &[("join b2 i=y", &expected)]);
 }
 
 #[test]
-fn a_second_member_of_the_same_instance_is_fenced_but_for_a_flaw() {
-    check_after(
+fn a_duplicate_instance_id_fences_the_old_member_unless_flawed() {
+    assert_script_after(
         &STATIC[..2],
         &[("join b2 i=y", "b: FENCED_INSTANCE_ID; -b replaced; +b2"), ("leave b i=y", "FENCED_INSTANCE_ID")],
     );
     let flawed = Flaws::NONE.with(Flaw::StaticDuplicateInstance);
-    check_flawed(
+    assert_script_with_flaws(
         flawed,
         STATIC,
         &[("join b2 i=y", "+b2; PreparingRebalance 1"), ("beat b 1 i=y", "REBALANCE_IN_PROGRESS")],
@@ -424,8 +428,8 @@ fn a_second_member_of_the_same_instance_is_fenced_but_for_a_flaw() {
 }
 
 #[test]
-fn a_static_member_that_is_away_stays_until_its_session_ends() {
-    check_after(
+fn an_absent_static_member_stays_until_its_session_expires() {
+    assert_script_after(
         STATIC,
         &[
             ("rejoin a i=x", "PreparingRebalance 1"),
@@ -436,84 +440,92 @@ fn a_static_member_that_is_away_stays_until_its_session_ends() {
 }
 
 #[test]
-fn a_group_comes_back_from_its_record_with_fresh_sessions() {
-    let group = check_after(TWO, &[]);
+fn a_group_restored_from_its_record_has_new_sessions() {
+    let group = assert_script_after(TWO, &[]);
     let assignments = group.members().map(|it| (it.id.clone(), it.assignment.clone())).collect();
-    let mut restored = Group::restore("g", group.value(&assignments), Time::from_millis(500_000));
+    let mut restored = Group::restore("g", group.to_record(&assignments), Time::from_millis(500_000));
     assert_eq!(restored.deadline(), Some(Time::from_millis(510_000)));
-    let rules =
-        Rules { initial_rebalance_delay: Duration::ZERO, max_size: 9, offsets_retention_ms: 1, flaws: Flaws::NONE };
-    let mut turn = Turn::new(&rules, Time::from_millis(500_000), 0);
-    assert_eq!(restored.heartbeat("b", None, 1, &mut turn), Ok(()));
-    assert_eq!(restored.join_answer("a", true), group.join_answer("a", true));
-    assert_eq!(restored.sync_answer("b"), group.sync_answer("b"));
+    let config = GroupConfig {
+        initial_rebalance_delay: Duration::ZERO,
+        max_size: 9,
+        offsets_retention_ms: 1,
+        flaws: Flaws::NONE,
+    };
+    let mut context = GroupContext::new(&config, Time::from_millis(500_000), 0);
+    assert_eq!(restored.heartbeat("b", None, 1, &mut context), Ok(()));
+    assert_eq!(restored.join_result("a", true), group.join_result("a", true));
+    assert_eq!(restored.sync_result("b"), group.sync_result("b"));
 }
 
 fn commit(group: &mut Group, topic: &str, commit_timestamp: i64) {
     let (offset, leader_epoch, metadata, expire_timestamp) = (7, -1, String::new(), None);
     let value = OffsetValue { offset, leader_epoch, metadata, commit_timestamp, expire_timestamp };
-    group.offsets.put(Partition::new(topic, 0), Committed { value, at: commit_timestamp });
+    group.offsets.put(Partition::new(topic, 0), CommittedOffset { value, at: commit_timestamp });
 }
 
-/// What of `orders` (committed at 0) and `mail` (at 50 s) a group forgets at `wall`, 100 s being allowed.
-fn check_expiry(group: &Group, flaws: Flaws, wall: i64, expected: &[&str]) -> Group {
+/// Asserts which of `orders` (committed at 0 s) and `mail` (at 50 s) have expired at `wall`, with a retention of 100 s.
+fn assert_expired(group: &Group, flaws: Flaws, wall: i64, expected: &[&str]) -> Group {
     let mut group = group.clone();
     commit(&mut group, "orders", 0);
     commit(&mut group, "mail", 50_000);
     let initial_rebalance_delay = Duration::ZERO;
-    let rules = Rules { initial_rebalance_delay, max_size: 9, offsets_retention_ms: 100_000, flaws };
-    let mut turn = Turn::new(&rules, Time::ZERO, wall);
-    let expired = group.clean_up(&mut turn);
+    let config = GroupConfig { initial_rebalance_delay, max_size: 9, offsets_retention_ms: 100_000, flaws };
+    let mut context = GroupContext::new(&config, Time::ZERO, wall);
+    let expired = group.clean_up(&mut context);
     let topics: Vec<&str> = expired.iter().map(|partition| partition.topic.as_str()).collect();
     assert_eq!(topics, expected, "at {wall}");
     group
 }
 
 #[test]
-fn offsets_expire_when_nobody_can_use_them_any_more() {
+fn offsets_of_a_group_without_members_expire_after_the_retention() {
     let alone = Group::new("g");
-    check_expiry(&alone, Flaws::NONE, 99_999, &[]);
-    check_expiry(&alone, Flaws::NONE, 100_000, &["orders"]);
-    let dead = check_expiry(&alone, Flaws::NONE, 150_000, &["mail", "orders"]);
+    assert_expired(&alone, Flaws::NONE, 99_999, &[]);
+    assert_expired(&alone, Flaws::NONE, 100_000, &["orders"]);
+    let dead = assert_expired(&alone, Flaws::NONE, 150_000, &["mail", "orders"]);
     assert_eq!(dead.state(), trace::GroupState::Dead);
     // A group that became empty at 60 s: nothing expires before 160 s, then everything does.
-    let mut empty = check_after(
+    let mut empty = assert_script_after(
         TWO,
         &[("leave a", "-a left; PreparingRebalance 1; ok"), ("leave b", "-b left; Empty 2; store 2 []; ok")],
     );
     empty.state_since = Some(60_000);
-    check_expiry(&empty, Flaws::NONE, 159_999, &[]);
-    check_expiry(&empty, Flaws::NONE, 160_000, &["mail", "orders"]);
+    assert_expired(&empty, Flaws::NONE, 159_999, &[]);
+    assert_expired(&empty, Flaws::NONE, 160_000, &["mail", "orders"]);
 }
 
 #[test]
-fn offsets_of_topics_that_a_member_reads_do_not_expire_but_for_a_flaw() {
-    let mut live = check_after(TWO, &[]);
+fn offsets_of_subscribed_topics_do_not_expire_unless_flawed() {
+    let mut live = assert_script_after(TWO, &[]);
     let subscription = Bytes::from_static(b"\0\0\0\0\0\x01\0\x04mail\xff\xff\xff\xff");
     for member in live.members.values_mut() {
         member.protocols = vec![("range".to_owned(), subscription.clone())];
     }
-    check_expiry(&live, Flaws::NONE, 1_000_000, &["orders"]);
-    check_expiry(&live, Flaws::NONE.with(Flaw::OffsetsExpireWhileLive), 1_000_000, &["mail", "orders"]);
-    // What they read cannot be told: it may be anything.
-    check_expiry(&check_after(TWO, &[]), Flaws::NONE, 1_000_000, &[]);
+    assert_expired(&live, Flaws::NONE, 1_000_000, &["orders"]);
+    assert_expired(&live, Flaws::NONE.with(Flaw::OffsetsExpireWhileLive), 1_000_000, &["mail", "orders"]);
+    // The subscriptions cannot be decoded, so they may include any topic.
+    assert_expired(&assert_script_after(TWO, &[]), Flaws::NONE, 1_000_000, &[]);
 }
 
 #[test]
-fn only_what_nobody_uses_can_be_deleted() {
-    let mut live = check_after(TWO, &[]);
+fn only_unsubscribed_offsets_and_empty_groups_can_be_deleted() {
+    let mut live = assert_script_after(TWO, &[]);
     commit(&mut live, "orders", 0);
-    let rules =
-        Rules { initial_rebalance_delay: Duration::ZERO, max_size: 9, offsets_retention_ms: 1, flaws: Flaws::NONE };
-    let mut turn = Turn::new(&rules, Time::ZERO, 0);
+    let config = GroupConfig {
+        initial_rebalance_delay: Duration::ZERO,
+        max_size: 9,
+        offsets_retention_ms: 1,
+        flaws: Flaws::NONE,
+    };
+    let mut context = GroupContext::new(&config, Time::ZERO, 0);
     let orders = Partition::new("orders", 0);
     let used = vec![(orders, ErrorCode::GroupSubscribedToTopic)];
-    assert_eq!(live.delete_offsets(&[orders], &mut turn), Ok(used));
-    assert_eq!(live.delete(&mut turn), Err(ErrorCode::NonEmptyGroup));
+    assert_eq!(live.delete_offsets(&[orders], &mut context), Ok(used));
+    assert_eq!(live.delete(&mut context), Err(ErrorCode::NonEmptyGroup));
     let mut alone = Group::new("g");
     commit(&mut alone, "orders", 0);
-    alone.offsets.begin(Partition::new("mail", 0), 1);
+    alone.offsets.begin_commit(Partition::new("mail", 0), 1);
     let both = vec![Partition::new("mail", 0), orders];
-    assert_eq!(alone.delete(&mut turn), Ok(both), "also what is on its way");
-    assert_eq!(alone.delete(&mut turn), Err(ErrorCode::GroupIdNotFound));
+    assert_eq!(alone.delete(&mut context), Ok(both), "pending commits are included");
+    assert_eq!(alone.delete(&mut context), Err(ErrorCode::GroupIdNotFound));
 }

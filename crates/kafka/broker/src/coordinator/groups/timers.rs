@@ -1,4 +1,4 @@
-//! What groups do by themselves when their time comes, and the cleaning up of offsets.
+//! Runs the groups' timeouts, and removes the offsets that have expired or whose partitions were deleted.
 
 use std::rc::Rc;
 
@@ -6,62 +6,62 @@ use host::Time;
 use trace::EventId;
 
 use super::classic::Group;
-use super::deciding::{decide, forget_in_log};
-use super::table::Groups;
+use super::coordinator::GroupCoordinator;
+use super::runtime::{delete_from_log, update_group};
 use crate::config::milliseconds;
 
-/// Lets groups do what is due: sessions that end, rebalances that wait no longer.
-pub async fn run_group_timers(groups: Rc<Groups>) {
+/// Expires sessions and rebalances at their deadlines.
+pub async fn run_group_timers(groups: Rc<GroupCoordinator>) {
     loop {
-        let due = groups.look_at_all(|_, group| group.deadline()).into_iter().flatten().min();
+        let due = groups.map_groups(|_, group| group.deadline()).into_iter().flatten().min();
         groups.next_due.set(due.unwrap_or(Time::NEVER));
         let Some(due) = due else {
-            groups.earlier.notified().await;
+            groups.deadline_moved.notified().await;
             continue;
         };
         let rest = due - groups.local.host.now();
-        if !rest.is_zero() && groups.local.host.timeout(rest, groups.earlier.notified()).await.is_ok() {
+        if !rest.is_zero() && groups.local.host.timeout(rest, groups.deadline_moved.notified()).await.is_ok() {
             continue;
         }
         let now = groups.local.host.now();
         let is_due = |group: &Group| group.deadline().is_some_and(|due| due <= now);
-        for (index, name, cause) in chosen(&groups, is_due) {
-            decide(&groups, index, &name, cause, |group, turn| group.expire(turn));
+        for (index, name, cause) in matching_groups(&groups, is_due) {
+            update_group(&groups, index, &name, cause, |group, context| group.expire(context));
         }
     }
 }
 
-/// Groups of a kind: the partition, the name, and the event to cite.
-fn chosen(groups: &Groups, is_chosen: impl Fn(&Group) -> bool) -> Vec<(i32, String, EventId)> {
-    let found = groups.look_at_all(|name, group| is_chosen(group).then(|| (name.to_owned(), group.last_event)));
-    let place = |(name, last): (String, EventId)| (groups.partition_for(&name).index, name, last);
-    found.into_iter().flatten().map(place).collect()
+/// The partition index, name and last event of each matching group.
+fn matching_groups(groups: &GroupCoordinator, is_chosen: impl Fn(&Group) -> bool) -> Vec<(i32, String, EventId)> {
+    let found = groups.map_groups(|name, group| is_chosen(group).then(|| (name.to_owned(), group.last_event)));
+    let with_index = |(name, last): (String, EventId)| (groups.partition_for(&name).index, name, last);
+    found.into_iter().flatten().map(with_index).collect()
 }
 
-/// Forgets expired offsets and useless groups every `offsets.retention.check.interval.ms`.
-pub async fn run_offset_expiration(groups: Rc<Groups>) {
+/// Removes expired offsets and unused groups every `offsets.retention.check.interval.ms`.
+pub async fn run_offset_expiration(groups: Rc<GroupCoordinator>) {
     let interval = milliseconds(groups.local.settings.offsets_retention_check_interval_ms);
     loop {
         groups.local.host.sleep(interval).await;
-        for (index, name, cause) in chosen(&groups, |_| true) {
-            let cleaned = decide(&groups, index, &name, cause, |group, turn| group.clean_up(turn));
+        for (index, name, cause) in matching_groups(&groups, |_| true) {
+            let cleaned = update_group(&groups, index, &name, cause, |group, context| group.clean_up(context));
             let Some((partitions, event)) = cleaned else { continue };
-            // What is not written now is expired again at the next check.
-            let _ = forget_in_log(&groups, index, &name, &partitions, event).await;
+            // If the write fails, the offsets remain in the log and expire again after the next load.
+            let _ = delete_from_log(&groups, index, &name, &partitions, event).await;
         }
     }
 }
 
-/// Forgets the offsets of partitions that no longer exist.
-pub async fn forget_partitions(groups: Rc<Groups>, gone: Vec<trace::Partition>, cause: EventId) {
-    let reads = |group: &Group| gone.iter().any(|partition| group.offsets.knows(*partition));
-    for (index, name, _) in chosen(&groups, reads) {
-        let forgotten = decide(&groups, index, &name, cause, |group, turn| {
-            let forgotten = gone.iter().copied().filter(|it| group.forget(*it, "deleted", turn)).collect();
-            group.die_if_useless(turn);
+/// Removes the offsets of deleted partitions.
+pub async fn remove_deleted_partitions(groups: Rc<GroupCoordinator>, gone: Vec<trace::Partition>, cause: EventId) {
+    let reads = |group: &Group| gone.iter().any(|partition| group.offsets.contains(*partition));
+    for (index, name, _) in matching_groups(&groups, reads) {
+        let forgotten = update_group(&groups, index, &name, cause, |group, context| {
+            let forgotten = gone.iter().copied().filter(|it| group.remove_offset(*it, "deleted", context)).collect();
+            group.mark_dead_if_unused(context);
             forgotten
         });
         let Some((partitions, event)): Option<(Vec<_>, _)> = forgotten else { continue };
-        let _ = forget_in_log(&groups, index, &name, &partitions, event).await;
+        let _ = delete_from_log(&groups, index, &name, &partitions, event).await;
     }
 }

@@ -1,4 +1,4 @@
-//! How a broker becomes the coordinator of a partition's transactions, by reading it from its start to its end, and how it ceases to be.
+//! Loads a partition's transactions when this broker becomes its leader, and unloads them when it resigns.
 
 use std::rc::Rc;
 
@@ -7,69 +7,73 @@ use trace::EventId;
 use wire::batch::{Batch, Record, records};
 use wire::codec::Malformed;
 
-use super::ending::{run_ending, run_expirations, run_timeouts};
+use super::completion::{run_completion, run_expirations, run_timeouts};
+use super::coordinator::{Entry, Shard, TransactionCoordinator, stored_event};
 use super::records::decode_key;
-use super::table::{Entry, Shard, Transactions, stored};
 use super::transaction::Transaction;
 use crate::coordinator::internal_topic;
 use crate::partitions::replica::Replica;
 
-/// The broker leads a partition of `__transaction_state` from here on.
-pub fn elected(all: &Rc<Transactions>, replica: &Rc<Replica>, cause: EventId) {
+/// Starts loading a partition of `__transaction_state` that this broker now leads.
+pub fn on_election(coordinator: &Rc<TransactionCoordinator>, replica: &Rc<Replica>, cause: EventId) {
     let (index, leader_epoch) = (replica.partition.index, replica.leader_epoch());
-    if all.clings.get()
-        && let Some(kept) = all.shards.borrow_mut().get_mut(&index)
+    if coordinator.never_resigns.get()
+        && let Some(kept) = coordinator.shards.borrow_mut().get_mut(&index)
     {
         kept.loaded = false;
         return;
     }
-    let load = all.loads.get() + 1;
-    // A broker that coordinates nothing needs no timers.
+    let load = coordinator.loads.get() + 1;
+    // Starts the timers only when the broker first becomes a coordinator.
     if load == 1 {
-        all.local.host.spawn("transaction-timeouts", run_timeouts(all.clone()));
-        all.local.host.spawn("transaction-expirations", run_expirations(all.clone()));
+        coordinator.local.host.spawn("transaction-timeouts", run_timeouts(coordinator.clone()));
+        coordinator.local.host.spawn("transaction-expirations", run_expirations(coordinator.clone()));
     }
-    all.loads.set(load);
+    coordinator.loads.set(load);
     let empty = Shard { leader_epoch, load, loaded: false, entries: Map::new() };
-    all.shards.borrow_mut().insert(index, empty);
-    all.local.host.spawn("transaction-load", run_load(all.clone(), replica.clone(), load, cause));
+    coordinator.shards.borrow_mut().insert(index, empty);
+    coordinator.local.host.spawn("transaction-load", run_load(coordinator.clone(), replica.clone(), load, cause));
 }
 
-/// The broker leads a partition of `__transaction_state` no more.
-pub fn resigned(all: &Transactions, index: i32) {
-    if all.clings.get() {
+/// Unloads a partition of `__transaction_state` that this broker no longer leads.
+pub fn on_resignation(coordinator: &TransactionCoordinator, index: i32) {
+    if coordinator.never_resigns.get() {
         return;
     }
-    all.shards.borrow_mut().remove(&index);
+    coordinator.shards.borrow_mut().remove(&index);
 }
 
-async fn run_load(all: Rc<Transactions>, replica: Rc<Replica>, load: u64, cause: EventId) {
+async fn run_load(coordinator: Rc<TransactionCoordinator>, replica: Rc<Replica>, load: u64, cause: EventId) {
     let index = replica.partition.index;
     let mut found = Map::new();
-    let is_awaited = || all.epoch(index, load).is_some();
-    let most = usize::try_from(all.local.settings.transaction_state_log_load_buffer_size).unwrap_or(usize::MAX);
-    if !internal_topic::read(&all.partitions, &replica, most, cause, is_awaited, |batch| take(&mut found, &batch)).await
+    let is_current = || coordinator.coordinator_epoch(index, load).is_some();
+    let max_bytes =
+        usize::try_from(coordinator.local.settings.transaction_state_log_load_buffer_size).unwrap_or(usize::MAX);
+    if !internal_topic::read(&coordinator.partitions, &replica, max_bytes, cause, is_current, |batch| {
+        replay_batch(&mut found, &batch)
+    })
+    .await
     {
         return;
     }
     let open = found.iter().filter(|(_, it)| it.is_open());
     let open: Vec<(String, Transaction)> = open.map(|(id, it)| (id.clone(), it.clone())).collect();
-    if let Some(shard) = all.shards.borrow_mut().get_mut(&index) {
-        let entry = |(id, now)| (id, Entry { now: Some(now), busy: false });
+    if let Some(shard) = coordinator.shards.borrow_mut().get_mut(&index) {
+        let entry = |(id, current)| (id, Entry { current: Some(current), busy: false });
         (shard.entries, shard.loaded) = (found.into_iter().map(entry).collect(), true);
     }
     for (id, transaction) in open {
-        // The former coordinator may have died before it could say what it stored, or had told every partition how its transaction ends.
-        let event = all.local.host.emit(cause, stored(&id, &transaction));
-        if transaction.phase.ending().is_some() {
-            let ending = run_ending(all.clone(), (index, load), id, transaction, event);
-            all.local.host.spawn("transaction-ending", ending);
+        // The previous coordinator may have died before it traced this state or sent all markers.
+        let event = coordinator.local.host.emit(cause, stored_event(&id, &transaction));
+        if transaction.phase.prepared_result().is_some() {
+            let task = run_completion(coordinator.clone(), (index, load), id, transaction, event);
+            coordinator.local.host.spawn("transaction-ending", task);
         }
     }
 }
 
-/// Takes in a batch. A record that cannot be read is left out, as Kafka does.
-fn take(found: &mut Map<String, Transaction>, batch: &Batch) {
+/// Replays a batch. Skips unreadable records, as Kafka does.
+fn replay_batch(found: &mut Map<String, Transaction>, batch: &Batch) {
     if batch.header.is_control() {
         return;
     }

@@ -1,16 +1,17 @@
-//! The coordinator of transactions (KIP-98). Each transactional id belongs to the leader of one partition of `__transaction_state`, which
-//! holds how far its producer's transaction has come.
+//! The transaction coordinator (KIP-98). Each transactional id belongs to the leader of one partition of
+//! `__transaction_state`, which stores the state of its transaction.
 //!
-//! [`transaction`] decides, without I/O; [`records`] is a format. [`table`] holds the transactions and writes each step before it counts;
-//! [`loading`] reads them again, [`joining`] takes partitions into them, [`ending`] writes markers into those. [`verifying`] is what leaders of
-//! partitions ask their coordinator.
+//! [`transaction`] is the state machine, without I/O, and [`records`] its format. [`coordinator`] holds the
+//! transactions and writes each transition before it takes effect. [`loading`] reads them back, [`add_partitions`] adds
+//! partitions, and [`completion`] writes markers. [`verification`] runs on partition leaders and queries the
+//! coordinator.
 
-pub mod ending;
-pub mod joining;
+pub mod add_partitions;
+pub mod completion;
+pub mod coordinator;
 pub mod loading;
 pub mod records;
-pub mod table;
 pub mod transaction;
-pub mod verifying;
+pub mod verification;
 
-pub use table::Transactions;
+pub use coordinator::TransactionCoordinator;

@@ -1,4 +1,5 @@
-//! The records of `__transaction_state`, in Kafka's own format: the key is a transactional id, the value how far it has come.
+//! Encodes and decodes the records of `__transaction_state` in Kafka's format. The key is a transactional id, and the
+//! value its state.
 
 use bytes::Bytes;
 use sorted::Set;
@@ -10,13 +11,13 @@ use crate::util::{by_topic, is_legal_topic};
 
 const KEY: i16 = 0;
 const VALUE: i16 = 0;
-/// The version of a value that says more, in tagged fields: the producer id before this one, the one after it, and that the client speaks
-/// transactions version 2.
+/// The value version with tagged fields for the previous producer id, the next producer id and the client's transaction
+/// version.
 const VALUE_WITH_TAGS: i16 = 1;
 const CLIENT_VERSION: i16 = 2;
 
 impl Phase {
-    /// All there are, by Kafka's codes.
+    /// All phases, indexed by Kafka's state code.
     pub const ALL: [Phase; 6] = [
         Phase::Empty,
         Phase::Ongoing,
@@ -31,7 +32,7 @@ impl Phase {
     }
 
     fn code(self) -> i8 {
-        Phase::ALL.iter().position(|phase| *phase == self).expect("all are listed") as i8
+        Phase::ALL.iter().position(|phase| *phase == self).expect("Phase::ALL lists every phase") as i8
     }
 }
 
@@ -43,7 +44,7 @@ pub fn encode_key(id: &str) -> Bytes {
     writer.bytes.into()
 }
 
-/// The transactional id in a key; none in one of another kind.
+/// Decodes the transactional id in a key. `None` for a key of another type.
 ///
 /// # Errors
 /// If the bytes are malformed.
@@ -56,12 +57,11 @@ pub fn decode_key(bytes: Bytes) -> Result<Option<String>, Malformed> {
 }
 
 impl Transaction {
-    /// As bytes.
     pub fn encode(&self) -> Bytes {
-        // Kafka writes so only what a client of version 2 has ended.
-        let ended_as = self.before.filter(|_| !matches!(self.phase, Phase::Empty | Phase::Ongoing));
-        if let Some(before) = ended_as {
-            return self.encode_with_tags(before.0);
+        // Kafka uses the tagged format only for transactions that a version 2 client has ended.
+        let ended_as = self.previous_producer.filter(|_| !matches!(self.phase, Phase::Empty | Phase::Ongoing));
+        if let Some(previous_producer) = ended_as {
+            return self.encode_with_tags(previous_producer.0);
         }
         let topics = by_topic(&self.partitions);
         let mut writer = Writer::default();
@@ -135,15 +135,16 @@ impl Transaction {
             }
         }
         let has_ended = version >= CLIENT_VERSION && !matches!(phase, Phase::Empty | Phase::Ongoing);
-        let before = match producer {
+        let previous_producer = match producer {
             (_, 0) => (previous_id, LAST_EPOCH),
             (id, epoch) => (id, epoch - 1),
         };
-        let (before, next_id) = (has_ended.then_some(before), Some(next_id).filter(|id| *id >= 0));
-        Ok(Transaction { producer, timeout_ms, phase, partitions, started, updated, before, next_id })
+        let (previous_producer, next_id) =
+            (has_ended.then_some(previous_producer), Some(next_id).filter(|id| *id >= 0));
+        Ok(Transaction { producer, timeout_ms, phase, partitions, started, updated, previous_producer, next_id })
     }
 
-    /// From bytes.
+    /// Decodes a value of version 0 or 1.
     ///
     /// # Errors
     /// If they are malformed or of an unknown version.
@@ -168,7 +169,16 @@ impl Transaction {
             }
         }
         let (updated, started) = (reader.i64()?, reader.i64()?);
-        Ok(Transaction { producer, timeout_ms, phase, partitions, started, updated, before: None, next_id: None })
+        Ok(Transaction {
+            producer,
+            timeout_ms,
+            phase,
+            partitions,
+            started,
+            updated,
+            previous_producer: None,
+            next_id: None,
+        })
     }
 }
 
@@ -184,13 +194,13 @@ mod tests {
             partitions: Set::from([Partition::new("t", 1), Partition::new("t", 2)]),
             started: 5,
             updated: 6,
-            before: None,
+            previous_producer: None,
             next_id: None,
         }
     }
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn keys_and_values_round_trip() {
         for phase in Phase::ALL {
             let partitions = if phase == Phase::Empty { Set::new() } else { transaction().partitions };
             let written = Transaction { phase, partitions, ..transaction() };
@@ -198,7 +208,7 @@ mod tests {
         }
         for next_id in [None, Some(259)] {
             let phase = Phase::PrepareCommit;
-            let ended = Transaction { phase, before: Some((258, 2)), next_id, ..transaction() };
+            let ended = Transaction { phase, previous_producer: Some((258, 2)), next_id, ..transaction() };
             assert_eq!(Transaction::decode(ended.encode()), Ok(ended));
         }
         assert_eq!(decode_key(encode_key("payments-1")), Ok(Some("payments-1".to_owned())));
@@ -207,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_are_kafkas() {
+    fn the_encoding_matches_kafka() {
         assert_eq!(&encode_key("p")[..], b"\0\0\0\x01p");
         assert_eq!(
             &transaction().encode()[..],

@@ -1,55 +1,61 @@
-//! Word to the active controller which replicas were in log directories that have failed, and which are back (KIP-858).
+//! Reports to the active controller which replicas are in failed log directories, and which are back online (KIP-858).
 //!
-//! Kafka names a failed directory in its heartbeat, and the controller knows what was in there. Here a broker names the replicas.
+//! A Kafka broker lists failed directories in its heartbeat, and the controller knows their replicas. Here the broker
+//! lists the replicas.
 
 use std::rc::Rc;
 
 use uuid::Uuid;
 use wire::kafka::Response;
 
-use super::member::Member;
-use super::way::Way;
-use super::whereabouts::request;
+use super::controller_channel::ControllerChannel;
+use super::directory_assignments::build_request;
+use super::kraft_broker::KRaftBroker;
 use crate::config::milliseconds;
 
-/// Gives up what was in a directory that fails, and names to the controller what is lost and what was found.
-pub async fn run_directory_reports(member: Rc<Member>) {
-    let (local, way) = (&member.local, Way::new(member.journal.clone(), "directories"));
-    let directories = &member.applier.partitions.directories;
+/// Stops the replicas in failed log directories, and sends AssignReplicasToDirs until the controller has accepted all
+/// changes.
+pub async fn run_directory_reports(broker: Rc<KRaftBroker>) {
+    let (local, channel) = (&broker.local, ControllerChannel::new(broker.metadata_log.clone(), "directories"));
+    let directories = &broker.applier.partitions.directories;
     let (pause, timeout) = (
         milliseconds(local.settings.broker_heartbeat_interval_ms),
         milliseconds(local.settings.controller_socket_timeout_ms),
     );
     let mut cause = local.started;
     loop {
-        for (replica, failure) in member.applier.stop_offline_replicas() {
+        for (replica, failure) in broker.applier.stop_offline_replicas() {
             let partition = (replica.topic_id.get(), replica.partition.index);
-            member.whereabouts.borrow_mut().insert(partition, true);
+            broker.directory_assignments.borrow_mut().insert(partition, true);
             cause = failure;
         }
-        let told = member.whereabouts.borrow().clone();
-        if told.is_empty() || local.epoch.get() < 0 {
+        let assignments = broker.directory_assignments.borrow().clone();
+        if assignments.is_empty() || local.epoch.get() < 0 {
             let wait = directories.changed.notified();
-            // Its registration may come without another word.
+            // Registration does not notify this task, so it polls.
             let _ = local.host.timeout(pause, wait).await;
             continue;
         }
-        let answer = way.ask(cause, &request(local.id, local.epoch.get(), &told), 0, timeout, timeout).await;
-        if let Some(answer) = answer
-            && let Response::AssignReplicasToDirs(response) = answer.response
+        let reply =
+            channel.send(cause, &build_request(local.id, local.epoch.get(), &assignments), 0, timeout, timeout).await;
+        if let Some(reply) = reply
+            && let Response::AssignReplicasToDirs(response) = reply.response
             && response.error_code == 0
         {
-            member.whereabouts.borrow_mut().retain(|partition, lost| told.get(partition) != Some(lost));
+            broker
+                .directory_assignments
+                .borrow_mut()
+                .retain(|partition, lost| assignments.get(partition) != Some(lost));
         } else {
             local.host.sleep(pause).await;
         }
     }
 }
 
-impl Member {
-    /// A replica is lost, or is back, while the metadata log says otherwise.
-    pub(super) fn correct_whereabouts(&self, topic: Uuid, index: i32, lost: bool) {
-        self.whereabouts.borrow_mut().insert((topic, index), lost);
+impl KRaftBroker {
+    /// Queues a report that a replica is lost or back online, because the metadata log says the opposite.
+    pub(super) fn queue_directory_assignment(&self, topic: Uuid, index: i32, lost: bool) {
+        self.directory_assignments.borrow_mut().insert((topic, index), lost);
         self.applier.partitions.directories.changed.notify_one();
     }
 }

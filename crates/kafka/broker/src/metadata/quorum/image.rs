@@ -1,4 +1,4 @@
-//! The cluster that the metadata log describes, up to some offset.
+//! Builds the cluster's state by replaying metadata records, like Kafka's `MetadataImage`.
 
 use host::Address;
 use sorted::{Map, Set};
@@ -8,54 +8,49 @@ use wire::metadata::{LOST, MetadataRecord, PartitionChange, RegisterBroker, UNAS
 
 use crate::metadata::quotas::{self, Entity, Quotas};
 use crate::metadata::reassignment::Placement;
-use crate::metadata::store::{Own, Owner};
+use crate::metadata::store::{ConfigOverrides, ConfigResource};
 
-/// Stands for no leader.
+/// The leader id of a partition without a leader.
 pub const NO_LEADER: i32 = -1;
 
 /// A broker's registration.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Registration {
-    /// The process that registered.
+pub struct BrokerRegistration {
+    /// Identifies the process that registered.
     pub incarnation: Uuid,
-    /// Its broker epoch.
     pub epoch: i64,
-    /// Where it is reached.
     pub address: Address,
-    /// Its rack.
     pub rack: Option<String>,
-    /// Whether it may lead nothing and be in no ISR.
+    /// A fenced broker may neither lead nor be in an ISR.
     pub fenced: bool,
-    /// Whether it has begun a controlled shutdown.
+    /// Whether the broker is in controlled shutdown.
     pub stopping: bool,
 }
 
-/// A partition as it is stored.
+/// A partition's state in the metadata log.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Stored {
-    /// Its replicas.
+pub struct PartitionRegistration {
     pub placement: Placement,
-    /// The in-sync replicas. Empty once a partition has lost its last one.
+    /// The in-sync replicas. With ELR the list can become empty.
     pub isr: Vec<i32>,
-    /// Replicas outside the ISR that have all that is committed (KIP-966).
+    /// Eligible leader replicas: outside the ISR, but with all committed records (KIP-966).
     pub eligible: Vec<i32>,
-    /// The last leader of a partition that no one may lead.
+    /// The last leader, once the ISR has become empty.
     pub last_known: Vec<i32>,
-    /// Its leader, or -1.
+    /// The leader's broker id, or -1.
     pub leader: i32,
-    /// Its leader epoch.
     pub leader_epoch: i32,
-    /// How often it was changed.
+    /// Increases with every change.
     pub partition_epoch: i32,
     /// Whether the leader was elected from outside the ISR, and no other replica has joined it since.
     pub recovering: bool,
-    /// Brokers that have their replica in a log directory that has failed.
+    /// Brokers whose replica is in a failed log directory.
     pub lost: Vec<i32>,
 }
 
-impl Stored {
+impl PartitionRegistration {
     /// The partition after a change.
-    pub fn changed(&self, change: &PartitionChange) -> Stored {
+    pub fn merge(&self, change: &PartitionChange) -> PartitionRegistration {
         let mut next = self.clone();
         next.partition_epoch += 1;
         if let Some(leader) = change.leader {
@@ -75,108 +70,100 @@ impl Stored {
         take(&change.last_known, &mut next.last_known);
         next.recovering = change.recovering.unwrap_or(next.recovering);
         match &change.directories {
-            Some(directories) => next.lost = lost(&next.placement.replicas, directories),
+            Some(directories) => next.lost = lost_replicas(&next.placement.replicas, directories),
             None => next.lost.retain(|id| next.placement.replicas.contains(id)),
         }
         next
     }
 
-    /// The directory of each replica as the log has it, once these brokers have lost theirs.
+    /// The directory id of each replica as records carry it: `LOST` for the brokers in `lost`, otherwise `UNASSIGNED`.
     pub fn directories(&self, lost: &[i32]) -> Vec<Uuid> {
         let directory = |id: &i32| if lost.contains(id) { LOST } else { UNASSIGNED };
         self.placement.replicas.iter().map(directory).collect()
     }
 }
 
-fn lost(replicas: &[i32], directories: &[Uuid]) -> Vec<i32> {
+fn lost_replicas(replicas: &[i32], directories: &[Uuid]) -> Vec<i32> {
     replicas.iter().zip(directories).filter(|(_, directory)| **directory == LOST).map(|(id, _)| *id).collect()
 }
 
-/// A topic.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Topic {
-    /// Its name.
+pub struct TopicImage {
     pub name: Name,
-    /// Its partitions.
-    pub partitions: Map<i32, Stored>,
+    pub partitions: Map<i32, PartitionRegistration>,
 }
 
 /// The cluster at an offset of the metadata log.
 #[derive(Clone, PartialEq, Debug, Default)]
-pub struct Image {
+pub struct MetadataImage {
     /// Registered brokers, fenced ones too.
-    pub brokers: Map<i32, Registration>,
-    /// All topics.
-    pub topics: Map<Uuid, Topic>,
-    /// Their ids.
+    pub brokers: Map<i32, BrokerRegistration>,
+    pub topics: Map<Uuid, TopicImage>,
+    /// Topic ids by name.
     pub ids: Map<String, Uuid>,
-    /// The settings that topics and brokers have of their own, by Kafka's code for the kind of their owner and its name.
-    pub settings: Map<(i8, String), Own>,
-    /// What clients may send and fetch.
+    /// Dynamic settings by resource type and name.
+    pub settings: Map<(i8, String), ConfigOverrides>,
     pub quotas: Quotas,
-    /// The first producer id that no one has.
+    /// The first unallocated producer id.
     pub next_producer_id: i64,
 }
 
-/// What a record is about.
+/// The part of the image that a record changed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Subject {
-    /// This broker.
+pub enum Delta {
     Broker(i32),
-    /// This partition of this topic.
+    /// A partition, with its topic's id.
     Partition(Uuid, Partition),
-    /// A topic that is gone, with these partitions.
-    Gone(Uuid, Set<Partition>),
-    /// The settings of the owner of this kind and name.
+    /// A deleted topic's id and partitions.
+    TopicRemoved(Uuid, Set<Partition>),
+    /// The settings of the resource with this type and name.
     Settings(i8, String),
-    /// What clients may send and fetch.
     Quotas,
     /// Nothing that a broker acts on.
     Nothing,
 }
 
-impl Image {
+impl MetadataImage {
     /// Whether the broker may lead and join ISRs.
     pub fn is_active(&self, broker: i32) -> bool {
         self.brokers.get(&broker).is_some_and(|it| !it.fenced && !it.stopping)
     }
 
-    /// A topic's partition.
-    pub fn partition(&self, topic: Uuid, index: i32) -> Option<&Stored> {
+    pub fn partition(&self, topic: Uuid, index: i32) -> Option<&PartitionRegistration> {
         self.topics.get(&topic)?.partitions.get(&index)
     }
 
-    /// The partition that a record changes, as it is before.
-    pub fn concerned(&self, record: &MetadataRecord) -> Option<&Stored> {
+    /// The current state of the partition that a `PartitionChange` record refers to.
+    pub fn changed_partition(&self, record: &MetadataRecord) -> Option<&PartitionRegistration> {
         match record {
             MetadataRecord::PartitionChange(change) => self.partition(change.topic, change.index),
             _ => None,
         }
     }
 
-    /// The settings that a topic or brokers have of their own.
-    pub fn own_settings(&self, of: Owner<'_>) -> Own {
-        self.settings.get(&of.resource()).cloned().unwrap_or_default()
+    /// A resource's dynamic settings.
+    pub fn overrides(&self, owner: ConfigResource<'_>) -> ConfigOverrides {
+        self.settings.get(&owner.key()).cloned().unwrap_or_default()
     }
 
-    /// The reassignments that are under way.
-    pub fn moves(&self) -> impl Iterator<Item = (Partition, Placement)> + '_ {
+    /// The reassignments in progress.
+    pub fn reassignments(&self) -> impl Iterator<Item = (Partition, Placement)> + '_ {
         self.topics.values().flat_map(|topic| {
-            let moving = topic.partitions.iter().filter(|(_, stored)| stored.placement.is_moving());
-            moving.map(|(index, stored)| (Partition { topic: topic.name, index: *index }, stored.placement.clone()))
+            let moving = topic.partitions.iter().filter(|(_, state)| state.placement.is_reassigning());
+            moving.map(|(index, state)| (Partition { topic: topic.name, index: *index }, state.placement.clone()))
         })
     }
 
     /// All partitions with their topics' ids.
-    pub fn partitions(&self) -> impl Iterator<Item = (Uuid, i32, &Stored)> {
+    pub fn partitions(&self) -> impl Iterator<Item = (Uuid, i32, &PartitionRegistration)> {
         self.topics.iter().flat_map(|(id, topic)| {
             let id = *id;
-            topic.partitions.iter().map(move |(index, stored)| (id, *index, stored))
+            topic.partitions.iter().map(move |(index, state)| (id, *index, state))
         })
     }
 
-    /// Takes a record in, and says what it is about.
-    pub fn apply(&mut self, record: &MetadataRecord) -> Subject {
+    /// Replays a record and returns what it changed.
+    pub fn apply(&mut self, record: &MetadataRecord) -> Delta {
         match record {
             MetadataRecord::RegisterBroker(it) => self.register(it),
             MetadataRecord::BrokerRegistrationChange { broker, broker_epoch, fenced, stopping } => {
@@ -185,17 +172,17 @@ impl Image {
                     known.fenced = fenced.unwrap_or(known.fenced);
                     known.stopping |= stopping;
                 }
-                Subject::Broker(*broker)
+                Delta::Broker(*broker)
             }
             MetadataRecord::Topic { name, id } => {
                 self.ids.insert(name.clone(), *id);
-                self.topics.insert(*id, Topic { name: Name::new(name), partitions: Map::new() });
-                Subject::Nothing
+                self.topics.insert(*id, TopicImage { name: Name::new(name), partitions: Map::new() });
+                Delta::Nothing
             }
             MetadataRecord::Partition(it) => {
                 let (replicas, adding, removing) = (it.replicas.clone(), it.adding.clone(), it.removing.clone());
-                let stored = Stored {
-                    lost: lost(&it.replicas, &it.directories),
+                let state = PartitionRegistration {
+                    lost: lost_replicas(&it.replicas, &it.directories),
                     placement: Placement { replicas, adding, removing },
                     isr: it.isr.clone(),
                     leader: it.leader,
@@ -205,50 +192,50 @@ impl Image {
                     eligible: it.eligible.clone(),
                     last_known: it.last_known.clone(),
                 };
-                let Some(topic) = self.topics.get_mut(&it.topic) else { return Subject::Nothing };
-                topic.partitions.insert(it.index, stored);
-                Subject::Partition(it.topic, Partition { topic: topic.name, index: it.index })
+                let Some(topic) = self.topics.get_mut(&it.topic) else { return Delta::Nothing };
+                topic.partitions.insert(it.index, state);
+                Delta::Partition(it.topic, Partition { topic: topic.name, index: it.index })
             }
             MetadataRecord::PartitionChange(change) => {
-                let Some(topic) = self.topics.get_mut(&change.topic) else { return Subject::Nothing };
-                let Some(stored) = topic.partitions.get_mut(&change.index) else { return Subject::Nothing };
-                *stored = stored.changed(change);
-                Subject::Partition(change.topic, Partition { topic: topic.name, index: change.index })
+                let Some(topic) = self.topics.get_mut(&change.topic) else { return Delta::Nothing };
+                let Some(state) = topic.partitions.get_mut(&change.index) else { return Delta::Nothing };
+                *state = state.merge(change);
+                Delta::Partition(change.topic, Partition { topic: topic.name, index: change.index })
             }
             MetadataRecord::RemoveTopic { id } => {
-                let Some(topic) = self.topics.remove(id) else { return Subject::Nothing };
+                let Some(topic) = self.topics.remove(id) else { return Delta::Nothing };
                 self.ids.remove(topic.name.as_str());
-                self.settings.remove(&Owner::Topic(topic.name.as_str()).resource());
+                self.settings.remove(&ConfigResource::Topic(topic.name.as_str()).key());
                 let partition = |index: &i32| Partition { topic: topic.name, index: *index };
-                Subject::Gone(*id, topic.partitions.keys().map(partition).collect())
+                Delta::TopicRemoved(*id, topic.partitions.keys().map(partition).collect())
             }
             MetadataRecord::Config { resource_type, resource_name, name, value } => {
-                let own = self.settings.entry((*resource_type, resource_name.clone())).or_default();
+                let overrides = self.settings.entry((*resource_type, resource_name.clone())).or_default();
                 match value {
-                    Some(value) => drop(own.insert(name.clone(), value.clone())),
-                    None => drop(own.remove(name)),
+                    Some(value) => drop(overrides.insert(name.clone(), value.clone())),
+                    None => drop(overrides.remove(name)),
                 }
-                Subject::Settings(*resource_type, resource_name.clone())
+                Delta::Settings(*resource_type, resource_name.clone())
             }
             MetadataRecord::ClientQuota { entity, name, value } => {
                 let entity: Entity = entity.iter().cloned().collect();
                 let limits = self.quotas.entry(entity.clone()).or_default();
-                quotas::change(limits, &[(name.clone(), *value)]);
+                quotas::apply_changes(limits, &[(name.clone(), *value)]);
                 if limits.is_empty() {
                     self.quotas.remove(&entity);
                 }
-                Subject::Quotas
+                Delta::Quotas
             }
             MetadataRecord::ProducerIds { next, .. } => {
                 self.next_producer_id = *next;
-                Subject::Nothing
+                Delta::Nothing
             }
-            _ => Subject::Nothing,
+            _ => Delta::Nothing,
         }
     }
 
-    fn register(&mut self, it: &RegisterBroker) -> Subject {
-        let registration = Registration {
+    fn register(&mut self, it: &RegisterBroker) -> Delta {
+        let registration = BrokerRegistration {
             incarnation: it.incarnation,
             epoch: it.broker_epoch,
             address: Address::new(it.host.as_str(), it.port),
@@ -257,12 +244,12 @@ impl Image {
             stopping: it.stopping,
         };
         self.brokers.insert(it.broker, registration);
-        Subject::Broker(it.broker)
+        Delta::Broker(it.broker)
     }
 
-    /// Records that make this cluster of an empty one.
+    /// The records that rebuild this image from an empty one.
     pub fn records(&self) -> Vec<MetadataRecord> {
-        let broker = |(id, it): (&i32, &Registration)| {
+        let broker = |(id, it): (&i32, &BrokerRegistration)| {
             MetadataRecord::RegisterBroker(RegisterBroker {
                 broker: *id,
                 incarnation: it.incarnation,
@@ -274,8 +261,8 @@ impl Image {
                 stopping: it.stopping,
             })
         };
-        let topic = |(id, topic): (&Uuid, &Topic)| MetadataRecord::Topic { name: topic.name.to_string(), id: *id };
-        let partition = |(topic, index, it): (Uuid, i32, &Stored)| {
+        let topic = |(id, topic): (&Uuid, &TopicImage)| MetadataRecord::Topic { name: topic.name.to_string(), id: *id };
+        let partition = |(topic, index, it): (Uuid, i32, &PartitionRegistration)| {
             MetadataRecord::Partition(wire::metadata::Partition {
                 index,
                 topic,
@@ -292,14 +279,13 @@ impl Image {
                 directories: if it.lost.is_empty() { Vec::new() } else { it.directories(&it.lost) },
             })
         };
-        let settings = self
-            .settings
-            .iter()
-            .flat_map(|(owner, own)| own.iter().map(|(name, value)| setting(owner, name, Some(value.clone()))));
+        let settings = self.settings.iter().flat_map(|(owner, overrides)| {
+            overrides.iter().map(|(name, value)| config_record(owner, name, Some(value.clone())))
+        });
         let quotas = self
             .quotas
             .iter()
-            .flat_map(|(entity, limits)| limits.iter().map(|(name, value)| quota(entity, name, Some(*value))));
+            .flat_map(|(entity, limits)| limits.iter().map(|(name, value)| quota_record(entity, name, Some(*value))));
         let ids = MetadataRecord::ProducerIds { broker: -1, broker_epoch: -1, next: self.next_producer_id };
         let (brokers, topics) = (self.brokers.iter().map(broker), self.topics.iter().map(topic));
         brokers
@@ -311,29 +297,29 @@ impl Image {
             .collect()
     }
 
-    /// Records that make `other` of this cluster.
-    pub fn becoming(&self, other: &Image) -> Vec<MetadataRecord> {
+    /// The records that turn this image into `other`.
+    pub fn records_to_reach(&self, other: &MetadataImage) -> Vec<MetadataRecord> {
         let gone = self.topics.keys().filter(|id| !other.topics.contains_key(id));
         let gone = gone.map(|id| MetadataRecord::RemoveTopic { id: *id });
-        let unset = self.settings.iter().flat_map(|(owner, own)| {
-            let kept = |name: &str| other.settings.get(owner).is_some_and(|own| own.contains_key(name));
-            own.keys().filter(move |name| !kept(name)).map(|name| setting(owner, name, None))
+        let removed_settings = self.settings.iter().flat_map(|(owner, overrides)| {
+            let kept = |name: &str| other.settings.get(owner).is_some_and(|overrides| overrides.contains_key(name));
+            overrides.keys().filter(move |name| !kept(name)).map(|name| config_record(owner, name, None))
         });
-        let lifted = self.quotas.iter().flat_map(|(entity, limits)| {
+        let removed_quotas = self.quotas.iter().flat_map(|(entity, limits)| {
             let kept = |name: &str| other.quotas.get(entity).is_some_and(|limits| limits.contains_key(name));
-            limits.keys().filter(move |name| !kept(name)).map(|name| quota(entity, name, None))
+            limits.keys().filter(move |name| !kept(name)).map(|name| quota_record(entity, name, None))
         });
-        gone.chain(unset).chain(lifted).chain(other.records()).collect()
+        gone.chain(removed_settings).chain(removed_quotas).chain(other.records()).collect()
     }
 }
 
-/// A setting of this owner has this value, or none of its own.
-pub fn setting((kind, owner): &(i8, String), name: &str, value: Option<String>) -> MetadataRecord {
+/// A record that sets or, with `None`, removes a dynamic setting.
+pub fn config_record((kind, owner): &(i8, String), name: &str, value: Option<String>) -> MetadataRecord {
     MetadataRecord::Config { resource_type: *kind, resource_name: owner.clone(), name: name.to_owned(), value }
 }
 
-/// A quota of this entity has this value, or none.
-pub fn quota(entity: &Entity, name: &str, value: Option<f64>) -> MetadataRecord {
+/// A record that sets or, with `None`, removes a quota.
+pub fn quota_record(entity: &Entity, name: &str, value: Option<f64>) -> MetadataRecord {
     let entity = entity.iter().map(|(kind, name)| (kind.clone(), name.clone())).collect();
     MetadataRecord::ClientQuota { entity, name: name.to_owned(), value }
 }
@@ -346,7 +332,7 @@ mod tests {
     use super::*;
     use crate::metadata::quorum::snapshot::Snapshot;
 
-    fn cluster(topic: u128, name: &str) -> Image {
+    fn cluster(topic: u128, name: &str) -> MetadataImage {
         let (id, replicas) = (Uuid::from_u128(topic), vec![1, 2, 3]);
         let broker = RegisterBroker {
             broker: 1,
@@ -366,19 +352,19 @@ mod tests {
             MetadataRecord::RegisterBroker(broker),
             MetadataRecord::Topic { name: name.into(), id },
             MetadataRecord::Partition(partition),
-            setting(&Owner::Topic(name).resource(), "retention.ms", Some("5".into())),
-            quota(&Entity::from([("user".into(), Some(name.into()))]), "producer_byte_rate", Some(1_024.0)),
+            config_record(&ConfigResource::Topic(name).key(), "retention.ms", Some("5".into())),
+            quota_record(&Entity::from([("user".into(), Some(name.into()))]), "producer_byte_rate", Some(1_024.0)),
             MetadataRecord::ProducerIds { broker: 1, broker_epoch: 7, next: 3_000 },
         ];
-        let mut image = Image::default();
+        let mut image = MetadataImage::default();
         records.iter().for_each(|record| drop(image.apply(record)));
         image
     }
 
     #[test]
-    fn a_snapshot_holds_the_whole_cluster_and_a_damaged_one_nothing() {
+    fn a_snapshot_round_trips_and_a_corrupt_one_is_rejected() {
         let image = cluster(5, "orders");
-        let snapshot = Snapshot::of(&image, OffsetAndEpoch { epoch: 3, offset: 90 }, 1_000);
+        let snapshot = Snapshot::from_image(&image, OffsetAndEpoch { epoch: 3, offset: 90 }, 1_000);
         assert_eq!(snapshot.image().as_ref(), Some(&image));
         for damaged in [snapshot.bytes.len() - 1, 200] {
             let mut bytes = snapshot.bytes.to_vec();
@@ -390,12 +376,12 @@ mod tests {
     }
 
     #[test]
-    fn a_replica_that_is_behind_becomes_what_the_snapshot_says() {
+    fn records_to_reach_turn_a_stale_image_into_the_target() {
         let (mut old, new) = (cluster(5, "orders"), cluster(6, "invoices"));
-        for record in old.becoming(&new) {
+        for record in old.records_to_reach(&new) {
             old.apply(&record);
         }
-        old.settings.retain(|_, own| !own.is_empty());
+        old.settings.retain(|_, overrides| !overrides.is_empty());
         assert_eq!(old, new);
     }
 }

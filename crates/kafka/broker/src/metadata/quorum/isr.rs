@@ -1,4 +1,5 @@
-//! ISR changes that leaders ask the active controller for. Without one they keep their ISRs, and writes with acks=all wait.
+//! Sends leaders' ISR changes to the active controller. While there is none, ISRs stay as they are and acks=all writes
+//! wait.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -6,19 +7,19 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use wire::kafka::{Api, Response};
 
-use super::member::Member;
-use super::way::Way;
+use super::controller_channel::ControllerChannel;
+use super::kraft_broker::KRaftBroker;
 use crate::config::milliseconds;
 use crate::partitions::alter_partition;
 use crate::partitions::proposal::Proposal;
 use crate::util::FOREVER;
 
-/// Before a change is asked for again.
-const RETRY: Duration = Duration::from_millis(50);
+/// The pause before AlterPartition is retried.
+const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
-/// Asks for one set of changes after the other, each until it is answered.
-pub async fn run_isr_writer(member: Rc<Member>, mut proposals: mpsc::UnboundedReceiver<Proposal>) {
-    let (local, way) = (&member.local, Way::new(member.journal.clone(), "alter-partition"));
+/// Sends the pending changes in one AlterPartition request at a time, and retries until each has a result.
+pub async fn run_isr_writer(broker: Rc<KRaftBroker>, mut proposals: mpsc::UnboundedReceiver<Proposal>) {
+    let (local, channel) = (&broker.local, ControllerChannel::new(broker.metadata_log.clone(), "alter-partition"));
     while let Some(first) = proposals.recv().await {
         local.host.buggify_delay("broker/isr-stored-late", Duration::from_secs(1), first.event).await;
         let mut waiting = vec![first];
@@ -31,18 +32,17 @@ pub async fn run_isr_writer(member: Rc<Member>, mut proposals: mpsc::UnboundedRe
             let version = Api::AlterPartition.range().maximum;
             let request = alter_partition::build_request(local.id, local.epoch.get(), &waiting, version).into();
             let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
-            let answer = way.ask(cause, &request, version, timeout, FOREVER).await;
-            if let Some(answer) = answer
-                && let Response::AlterPartition(response) = answer.response
+            let reply = channel.send(cause, &request, version, timeout, FOREVER).await;
+            if let Some(reply) = reply
+                && let Response::AlterPartition(response) = reply.response
                 && response.error_code == 0
             {
-                waiting =
-                    alter_partition::handle_response(&member.applier.partitions, waiting, &response, answer.cause);
+                waiting = alter_partition::handle_response(&broker.applier.partitions, waiting, &response, reply.cause);
             }
             if waiting.is_empty() {
                 break;
             }
-            local.host.sleep(RETRY).await;
+            local.host.sleep(RETRY_BACKOFF).await;
         }
     }
 }

@@ -1,30 +1,31 @@
-//! Metadata in a log of its own, with a quorum of controllers, as in Kafka since version 4 (KRaft).
+//! Stores metadata in a replicated log under a quorum of controllers (KRaft), as in Kafka 4.
 //!
-//! [`journal`] is a node's replica of the log; [`elections`], [`follow`] and [`answers`] are its part in the quorum, decided by crate
-//! `quorum`. [`serving`] is what others read of the log, [`snapshot`] what takes the place of its beginning. [`image`] is the cluster that
-//! the log describes, [`election`] decides about one partition. [`controller`] writes the log while its node leads.
+//! [`metadata_log`] is a node's replica of the log. [`elections`], [`follower`] and [`voter`] run the Raft protocol of
+//! the crate `quorum`. [`log_server`] serves the log to other nodes, and [`snapshot`] replaces its prefix. [`image`] is
+//! the cluster that the log describes, and [`partition_change`] elects a partition's leader. [`controller`] writes the
+//! log while its node leads.
 //!
-//! A broker follows the log as well: [`member`] is what its parts share, [`registration`] keeps it known to the controller, [`apply`]
-//! carries out what the log says, [`isr`] asks for other ISRs and [`directories`] names lost replicas ([`whereabouts`]), over a [`way`] to the active
-//! controller.
+//! Brokers follow the log too. [`kraft_broker`] is their shared state, [`registration`] registers and sends heartbeats,
+//! and [`apply`] applies committed records. [`isr`] requests ISR changes and [`directories`] reports offline replicas,
+//! each over a [`controller_channel`].
 
-pub mod answers;
 pub mod apply;
+pub mod clean_shutdown;
 pub mod controller;
+mod controller_channel;
 pub mod directories;
-mod election;
+pub mod directory_assignments;
 pub mod elections;
-pub mod follow;
+pub mod follower;
 pub mod image;
 pub mod isr;
-pub mod journal;
-pub mod member;
+pub mod kraft_broker;
+pub mod log_server;
+pub mod metadata_log;
+mod partition_change;
 mod publish;
+mod quorum_state;
 mod records;
 pub mod registration;
-pub mod serving;
 pub mod snapshot;
-pub mod stopped;
-mod stored;
-mod way;
-pub mod whereabouts;
+pub mod voter;

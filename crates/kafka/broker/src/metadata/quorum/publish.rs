@@ -1,38 +1,39 @@
-//! The metadata log as a node's view of the cluster: what it answers clients with.
+//! Publishes changes of the metadata image to the node's [`MetadataView`], from which clients are served.
 
 use trace::Partition;
 use uuid::Uuid;
 
-use super::image::{Image, Stored, Subject};
+use super::image::{Delta, MetadataImage, PartitionRegistration};
 use crate::metadata::cache::{Node, PartitionView};
-use crate::metadata::view::View;
+use crate::metadata::view::MetadataView;
 
-/// Shows in `view` what a record has changed. Clients send what is for the controller to the broker `controller`: brokers pass it on.
-pub fn show(image: &Image, subject: &Subject, controller: Option<i32>, view: &View) {
-    match subject {
-        Subject::Broker(id) => {
-            show_brokers(image, controller, view);
-            // Whether a replica is offline is told with each partition.
-            for (topic, index, stored) in
-                image.partitions().filter(|(_, _, stored)| stored.placement.replicas.contains(id))
+/// Copies what a record changed into `view`. `controller` is the id that Metadata responses advertise: a broker, which
+/// forwards requests to the real controller.
+pub fn publish(image: &MetadataImage, delta: &Delta, controller: Option<i32>, view: &MetadataView) {
+    match delta {
+        Delta::Broker(id) => {
+            publish_brokers(image, controller, view);
+            // Each partition lists its offline replicas, which depend on the broker's state.
+            for (topic, index, state) in
+                image.partitions().filter(|(_, _, state)| state.placement.replicas.contains(id))
             {
-                show_partition(image, topic, index, stored, view);
+                publish_partition(image, topic, index, state, view);
             }
         }
-        Subject::Partition(topic, partition) => {
-            if let Some(stored) = image.partition(*topic, partition.index) {
-                show_partition(image, *topic, partition.index, stored, view);
+        Delta::Partition(topic, partition) => {
+            if let Some(state) = image.partition(*topic, partition.index) {
+                publish_partition(image, *topic, partition.index, state, view);
             }
         }
-        Subject::Gone(_, partitions) => {
+        Delta::TopicRemoved(_, partitions) => {
             let mut cache = view.cache_mut();
             partitions.iter().for_each(|Partition { topic, index }| cache.remove(topic.as_str(), *index));
         }
-        Subject::Settings(..) | Subject::Quotas | Subject::Nothing => {}
+        Delta::Settings(..) | Delta::Quotas | Delta::Nothing => {}
     }
 }
 
-fn show_brokers(image: &Image, controller: Option<i32>, view: &View) {
+fn publish_brokers(image: &MetadataImage, controller: Option<i32>, view: &MetadataView) {
     let nodes = |fenced: bool| {
         let some = image.brokers.iter().filter(move |(_, it)| it.fenced == fenced);
         some.map(|(id, it)| (*id, Node { address: it.address, rack: it.rack.clone() }))
@@ -43,17 +44,23 @@ fn show_brokers(image: &Image, controller: Option<i32>, view: &View) {
     cache.set_stopping(image.brokers.iter().filter(|(_, it)| it.stopping).map(|(id, _)| *id));
 }
 
-fn show_partition(image: &Image, topic: Uuid, index: i32, stored: &Stored, view: &View) {
+fn publish_partition(
+    image: &MetadataImage,
+    topic: Uuid,
+    index: i32,
+    state: &PartitionRegistration,
+    view: &MetadataView,
+) {
     let Some(name) = image.topics.get(&topic).map(|topic| topic.name) else { return };
-    let offline = |id: &i32| stored.lost.contains(id) || image.brokers.get(id).is_none_or(|it| it.fenced);
+    let offline = |id: &i32| state.lost.contains(id) || image.brokers.get(id).is_none_or(|it| it.fenced);
     let shown = PartitionView {
-        leader: stored.leader,
-        leader_epoch: stored.leader_epoch,
-        isr: stored.isr.clone(),
-        replicas: stored.placement.replicas.clone(),
-        offline: stored.placement.replicas.iter().copied().filter(offline).collect(),
-        eligible: stored.eligible.clone(),
-        last_known: stored.last_known.clone(),
+        leader: state.leader,
+        leader_epoch: state.leader_epoch,
+        isr: state.isr.clone(),
+        replicas: state.placement.replicas.clone(),
+        offline: state.placement.replicas.iter().copied().filter(offline).collect(),
+        eligible: state.eligible.clone(),
+        last_known: state.last_known.clone(),
     };
     view.cache_mut().set_partition(name.as_str(), topic, index, shown);
 }

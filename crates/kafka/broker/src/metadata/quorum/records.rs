@@ -1,4 +1,4 @@
-//! Metadata records in batches of the log.
+//! Encodes and decodes the record batches of the metadata log and its snapshots.
 
 use bytes::Bytes;
 use kafka_protocol::protocol::Encodable;
@@ -8,12 +8,11 @@ use wire::kafka::messages::leader_change_message::Voter;
 use wire::kafka::messages::{LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord};
 use wire::metadata::MetadataRecord;
 
-/// Types of control records, as their keys name them.
+/// Control record types, as encoded in the record's key.
 const LEADER_CHANGE: u8 = 2;
 const SNAPSHOT_HEADER: u8 = 3;
 const SNAPSHOT_FOOTER: u8 = 4;
 
-/// A batch with these records.
 pub(super) fn batch(records: &[MetadataRecord], wall_ms: i64) -> Bytes {
     let mut builder = BatchBuilder::default();
     for record in records {
@@ -22,7 +21,7 @@ pub(super) fn batch(records: &[MetadataRecord], wall_ms: i64) -> Bytes {
     builder.build(0, -1)
 }
 
-/// The first batch of an epoch: it says who leads.
+/// The first batch of an epoch, which names the leader.
 pub(super) fn leader_change(leader: i32, voters: &[i32], wall_ms: i64) -> Bytes {
     let voters = voters.iter().map(|id| Voter::default().with_voter_id(*id)).collect();
     let message = LeaderChangeMessage::default().with_version(0).with_leader_id(BrokerId(leader)).with_voters(voters);
@@ -35,7 +34,7 @@ pub(super) fn snapshot_header(wall_ms: i64) -> Bytes {
     control(SNAPSHOT_HEADER, &message, wall_ms)
 }
 
-/// The last batch of a snapshot: without it the file is not whole.
+/// The last batch of a snapshot. A file without it is incomplete.
 pub(super) fn snapshot_footer(wall_ms: i64) -> Bytes {
     control(SNAPSHOT_FOOTER, &SnapshotFooterRecord::default(), wall_ms)
 }
@@ -49,7 +48,7 @@ fn control(kind: u8, message: &impl Encodable, wall_ms: i64) -> Bytes {
     builder.build(0, -1)
 }
 
-/// The records of a snapshot; none if a batch is damaged, or the footer missing.
+/// Decodes a snapshot. `None` if a batch is corrupt or the footer is missing.
 pub(super) fn read_snapshot(bytes: &Bytes) -> Option<Vec<MetadataRecord>> {
     let (mut found, mut is_whole) = (Vec::new(), false);
     for batch in batch::batches(bytes.clone()) {
@@ -66,7 +65,7 @@ pub(super) fn read_snapshot(bytes: &Bytes) -> Option<Vec<MetadataRecord>> {
     is_whole.then_some(found)
 }
 
-/// The records of whole batches from an offset on, with their offsets, and the offset after the last.
+/// Decodes the records from offset `from` on. Returns them with their offsets, and the offset after the last batch.
 pub(super) fn read(bytes: Bytes, from: i64) -> (Vec<(i64, MetadataRecord)>, i64) {
     let (mut records, mut end) = (Vec::new(), from);
     for batch in batch::batches(bytes).map_while(Result::ok) {
@@ -76,7 +75,7 @@ pub(super) fn read(bytes: Bytes, from: i64) -> (Vec<(i64, MetadataRecord)>, i64)
         }
         for record in batch::records(&batch.bytes).unwrap_or_default() {
             let value = record.value.filter(|_| record.offset >= from);
-            // A record of a kind that is not known here says nothing about what is.
+            // Skips records of unknown types.
             if let Some(Ok(decoded)) = value.map(MetadataRecord::decode) {
                 records.push((record.offset, decoded));
             }

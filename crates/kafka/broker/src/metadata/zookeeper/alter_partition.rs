@@ -1,5 +1,5 @@
-//! ISR changes that leaders ask the controller for (KIP-497). A leader that cannot reach it keeps its ISR, and writes with acks=all
-//! wait as long as that lasts.
+//! Sends leaders' ISR changes to the controller with AlterPartition (KIP-497). While the controller is unreachable,
+//! ISRs stay as they are and acks=all writes wait.
 
 use std::time::Duration;
 
@@ -13,14 +13,15 @@ use crate::partitions::alter_partition;
 use crate::partitions::proposal::Proposal;
 use crate::rpc::Rpc;
 
-/// It names replicas by their ids alone: a controller with ZooKeeper checks no more, also where leaders could say more (KIP-903).
+/// Version 2 has no broker epochs for the ISR's members. A ZooKeeper controller ignores them even in later versions
+/// (KIP-903).
 const VERSION: i16 = 2;
 
-/// Before a request is sent again.
-const RETRY: Duration = Duration::from_millis(50);
+/// The pause before AlterPartition is retried.
+const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
-/// Asks for one set of changes after the other, each until it is answered.
-pub(super) async fn ask_controller(zookeeper: &ZooKeeper, mut proposals: mpsc::UnboundedReceiver<Proposal>) {
+/// Sends the pending changes in one request at a time, and retries until each has a result.
+pub(super) async fn send_to_controller(zookeeper: &ZooKeeper, mut proposals: mpsc::UnboundedReceiver<Proposal>) {
     let local = &zookeeper.local;
     let mut connection: Option<(Address, Rpc)> = None;
     while let Some(first) = proposals.recv().await {
@@ -43,23 +44,23 @@ pub(super) async fn ask_controller(zookeeper: &ZooKeeper, mut proposals: mpsc::U
                 };
                 let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
                 let request = alter_partition::build_request(local.id, zookeeper.broker_epoch.get(), &waiting, VERSION);
-                let answer = rpc.call_at_version(cause, &request.into(), VERSION, timeout).await;
-                if let Ok(answer) = answer
-                    && let Response::AlterPartition(response) = answer.response
+                let reply = rpc.call_at_version(cause, &request.into(), VERSION, timeout).await;
+                if let Ok(reply) = reply
+                    && let Response::AlterPartition(response) = reply.response
                     && response.error_code == 0
                 {
                     waiting = alter_partition::handle_response(
                         &zookeeper.applier.partitions,
                         waiting,
                         &response,
-                        answer.cause,
+                        reply.cause,
                     );
                 }
             }
             if waiting.is_empty() {
                 break;
             }
-            local.host.sleep(RETRY).await;
+            local.host.sleep(RETRY_BACKOFF).await;
         }
     }
 }

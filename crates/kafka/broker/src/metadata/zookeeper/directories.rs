@@ -1,4 +1,5 @@
-//! Word to the controller that a log directory has failed (KIP-112). It asks which replicas are gone by ordering the leaderships again.
+//! Notifies the controller of a failed log directory (KIP-112). The controller then resends LeaderAndIsr to find the
+//! offline replicas.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,20 +9,20 @@ use zookeeper::CreateMode;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, LogDirEvent};
 
-/// Before the word is sent again.
-const RETRY: Duration = Duration::from_millis(100);
+/// The pause before the notification is retried.
+const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 
-/// Gives up what was in a directory that fails, and sends word of it.
+/// Stops the replicas in failed log directories, and creates a notification znode.
 pub async fn run_directory_notifier(zookeeper: Rc<ZooKeeper>) {
     let path = format!("{}/log_dir_event_", znodes::LOG_DIR_EVENTS);
     loop {
         zookeeper.applier.partitions.directories.changed.notified().await;
         let Some((_, cause)) = zookeeper.applier.stop_offline_replicas().pop() else { continue };
         let event = LogDirEvent { version: 1, broker: zookeeper.local.id, event: 1 };
-        // Sent twice does no harm: a lost answer is answered by another try.
+        // Retrying after a lost response is safe, because a duplicate notification is harmless.
         let create = || zookeeper.client.create(cause, &path, event.encode(), CreateMode::PersistentSequential);
         while create().await.is_err() {
-            zookeeper.local.host.sleep(RETRY).await;
+            zookeeper.local.host.sleep(RETRY_BACKOFF).await;
         }
     }
 }

@@ -1,9 +1,10 @@
-//! Metadata in ZooKeeper, with a controller among the brokers, as in Kafka before version 4.
+//! Stores metadata in ZooKeeper, with one broker as the controller, as in Kafka before version 4.
 //!
-//! [`shared`] is what the parts here have in common. [`znodes`] are paths and contents. [`session`] registers the broker;
-//! [`controller`] elects leaders while this broker is the controller, and sends [`control`] requests, which each broker handles
-//! here too. [`isr`] stores what leaders propose, [`topics`], [`settings`] and [`producer_ids`] what clients ask for.
-//! [`startup`] reads the stored settings, [`shutdown`] hands leaderships over, [`directories`] reports a failed log directory.
+//! [`shared`] is the state that these modules share, and [`znodes`] defines paths and contents. [`session`] registers
+//! the broker. [`controller`] elects leaders and sends control requests, which [`control`] handles on each broker.
+//! [`isr`] stores leaders' ISR changes. [`topics`], [`settings`], [`quotas`] and [`producer_ids`] serve the client
+//! APIs. [`startup`] reads the stored settings, [`shutdown`] runs the controlled shutdown, and [`directories`] reports
+//! failed log directories.
 
 mod alter_partition;
 pub mod control;

@@ -1,4 +1,4 @@
-//! Ids for idempotent producers: brokers take them in blocks of a thousand.
+//! Allocates producer ids from ZooKeeper in blocks of 1,000.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -11,25 +11,25 @@ use zookeeper::{CreateMode, ZkError};
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, ProducerIdBlock};
 
-/// How many ids a block has.
-const BLOCK: i64 = 1_000;
+const BLOCK_SIZE: i64 = 1_000;
 
-/// Takes the next block. A block whose write may or may not have happened is left alone: ids must be unique, not dense.
-pub(super) async fn take_block(zookeeper: &ZooKeeper, cause: &mut EventId) -> Result<Range<i64>, ErrorCode> {
+/// Allocates the next block. A block whose write has an unknown outcome is skipped: ids must be unique, but may have
+/// gaps.
+pub(super) async fn allocate_block(zookeeper: &ZooKeeper, cause: &mut EventId) -> Result<Range<i64>, ErrorCode> {
     const TRIES: usize = 50;
-    const RETRY: Duration = Duration::from_millis(100);
+    const RETRY_BACKOFF: Duration = Duration::from_millis(100);
     for _ in 0..TRIES {
-        match try_block(zookeeper, cause).await {
+        match try_allocate_block(zookeeper, cause).await {
             Ok(Some(block)) => return Ok(block),
             Ok(None) => {}
-            Err(_) => zookeeper.local.host.sleep(RETRY).await,
+            Err(_) => zookeeper.local.host.sleep(RETRY_BACKOFF).await,
         }
     }
     Err(ErrorCode::CoordinatorLoadInProgress)
 }
 
-/// One try; none if another broker was faster.
-async fn try_block(zookeeper: &ZooKeeper, cause: &mut EventId) -> Result<Option<Range<i64>>, ZkError> {
+/// Makes one attempt. `None` if another broker took the block first.
+async fn try_allocate_block(zookeeper: &ZooKeeper, cause: &mut EventId) -> Result<Option<Range<i64>>, ZkError> {
     let client = &zookeeper.client;
     let (start, version) = match client.get_data(*cause, znodes::PRODUCER_IDS, false).await {
         Ok(reply) => {
@@ -41,7 +41,7 @@ async fn try_block(zookeeper: &ZooKeeper, cause: &mut EventId) -> Result<Option<
         Err(ZkError::NoNode) => (0, None),
         Err(error) => return Err(error),
     };
-    let Some(end) = start.checked_add(BLOCK) else { return Ok(None) };
+    let Some(end) = start.checked_add(BLOCK_SIZE) else { return Ok(None) };
     let block = ProducerIdBlock {
         version: 1,
         broker: zookeeper.local.id,

@@ -1,4 +1,4 @@
-//! What clients may send and fetch, where Kafka keeps it in ZooKeeper: `/config/users/U`, `/config/clients/C`, `/config/users/U/clients/C`,
+//! Stores client quotas at Kafka's paths: `/config/users/U`, `/config/clients/C`, `/config/users/U/clients/C` and
 //! `/config/ips/A`.
 
 use bytes::Bytes;
@@ -7,61 +7,65 @@ use trace::EventId;
 use wire::kafka::messages::DescribeClientQuotasRequest;
 use zookeeper::{CreateMode, ZkError};
 
-use super::settings::{announce, stored, unreachable_zookeeper, write};
+use super::settings::{broadcast, read_znode, to_api_error, write};
 use super::shared::ZooKeeper;
 use super::znodes;
 use crate::metadata::quotas::{self, CLIENT_ID, Changes, Entity, IP, Limits, Quotas, USER};
-use crate::metadata::store::{Own, Owner};
+use crate::metadata::store::{ConfigOverrides, ConfigResource};
 use crate::request::ApiError;
 
-/// What Kafka's `Sanitizer` leaves as it is in the name of a node.
+/// The characters that Kafka's `Sanitizer` escapes in a znode's name.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_').remove(b'~');
-/// Stands for everyone without a node of their own.
+/// The znode name of a default entity.
 const DEFAULT: &str = "<default>";
 
-/// The folder of each type's entities.
+/// The parent znode of each entity type.
 const FOLDERS: [(&str, &str); 3] = [(USER, "/config/users"), (CLIENT_ID, "/config/clients"), (IP, "/config/ips")];
-/// The folder of a user's client ids, below that user's node.
+/// The parent of a user's client ids, below that user's znode.
 const CLIENTS: &str = "clients";
 
-fn node(name: Option<&str>) -> String {
+fn znode_name(name: Option<&str>) -> String {
     name.map_or_else(|| DEFAULT.to_owned(), |name| utf8_percent_encode(name, ESCAPED).to_string())
 }
 
-fn named(node: &str) -> Option<String> {
+fn entity_name(node: &str) -> Option<String> {
     (node != DEFAULT).then(|| percent_decode_str(node).decode_utf8_lossy().into_owned())
 }
 
-/// The nodes that lead to an entity's quotas, the one with the quotas last.
+/// The znodes on the path to an entity's quotas, ending with the one that holds them.
 fn path(entity: &Entity) -> Vec<String> {
     let mut nodes: Vec<String> = Vec::new();
     for (kind, folder) in FOLDERS {
         let Some(name) = entity.get(kind) else { continue };
         let folder = nodes.last().map_or_else(|| folder.to_owned(), |user| format!("{user}/{CLIENTS}"));
-        let own = format!("{folder}/{}", node(name.as_deref()));
-        nodes.extend([folder, own]);
+        let entity_path = format!("{folder}/{}", znode_name(name.as_deref()));
+        nodes.extend([folder, entity_path]);
     }
     nodes
 }
 
-/// Reads all quotas, and limits clients by them from now on.
+/// Reads all quotas, and enforces them from now on.
 ///
 /// # Errors
-/// If ZooKeeper does not answer.
+/// If ZooKeeper is unavailable.
 pub async fn read(zookeeper: &ZooKeeper, cause: EventId) -> Result<Quotas, ApiError> {
     let mut found = Quotas::new();
     for (kind, folder) in FOLDERS {
         for name in children(zookeeper, folder, cause).await? {
-            let entity = Entity::from([(kind.to_owned(), named(&name))]);
-            let own = format!("{folder}/{name}");
-            let clients =
-                if kind == USER { children(zookeeper, &format!("{own}/{CLIENTS}"), cause).await? } else { vec![] };
+            let entity = Entity::from([(kind.to_owned(), entity_name(&name))]);
+            let entity_path = format!("{folder}/{name}");
+            let clients = if kind == USER {
+                children(zookeeper, &format!("{entity_path}/{CLIENTS}"), cause).await?
+            } else {
+                vec![]
+            };
             for client in clients {
                 let mut entity = entity.clone();
-                entity.insert(CLIENT_ID.to_owned(), named(&client));
-                found.insert(entity, limits(zookeeper, &format!("{own}/{CLIENTS}/{client}"), cause).await?);
+                entity.insert(CLIENT_ID.to_owned(), entity_name(&client));
+                found
+                    .insert(entity, read_limits(zookeeper, &format!("{entity_path}/{CLIENTS}/{client}"), cause).await?);
             }
-            found.insert(entity, limits(zookeeper, &own, cause).await?);
+            found.insert(entity, read_limits(zookeeper, &entity_path, cause).await?);
         }
     }
     found.retain(|_, limits| !limits.is_empty());
@@ -73,58 +77,59 @@ async fn children(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<V
     match zookeeper.client.get_children(cause, path, false).await {
         Ok(reply) => Ok(reply.value.0),
         Err(ZkError::NoNode) => Ok(Vec::new()),
-        Err(error) => Err(unreachable_zookeeper(error)),
+        Err(error) => Err(to_api_error(error)),
     }
 }
 
-async fn limits(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<Limits, ApiError> {
-    Ok(parse(&stored(zookeeper, path, cause).await?.0))
+async fn read_limits(zookeeper: &ZooKeeper, path: &str, cause: EventId) -> Result<Limits, ApiError> {
+    Ok(parse(&read_znode(zookeeper, path, cause).await?.0))
 }
 
-fn parse(own: &Own) -> Limits {
-    own.iter().filter_map(|(name, value)| Some((name.clone(), value.trim().parse().ok()?))).collect()
+fn parse(overrides: &ConfigOverrides) -> Limits {
+    overrides.iter().filter_map(|(name, value)| Some((name.clone(), value.trim().parse().ok()?))).collect()
 }
 
-/// Changes an entity's quotas, here and in all other brokers.
+/// Changes an entity's quotas on this broker and all others.
 ///
 /// # Errors
-/// If ZooKeeper does not answer.
+/// If ZooKeeper is unavailable.
 pub async fn change(
     zookeeper: &ZooKeeper,
-    of: &Entity,
+    entity: &Entity,
     changes: &Changes,
     cause: EventId,
 ) -> Result<EventId, ApiError> {
-    let mut nodes = path(of);
-    let own = nodes.pop().expect("an entity names someone");
+    let mut nodes = path(entity);
+    let entity_path = nodes.pop().expect("a validated quota entity is not empty");
     for parent in nodes {
         create(zookeeper, &parent, Bytes::new(), cause).await?;
     }
-    // A broker that starts looks for quotas only where settings were changed for all brokers: most clusters have neither.
-    let empty = znodes::Content::encode(&znodes::TopicConfig { version: 1, config: Own::new() });
-    create(zookeeper, &znodes::config(Owner::Brokers), empty, cause).await?;
+    // A starting broker reads quotas only if the znode of cluster-wide settings exists, since most clusters have
+    // neither.
+    let empty = znodes::Content::encode(&znodes::TopicConfig { version: 1, config: ConfigOverrides::new() });
+    create(zookeeper, &znodes::config(ConfigResource::AllBrokers), empty, cause).await?;
     loop {
-        let (before, version, cause) = stored(zookeeper, &own, cause).await?;
+        let (before, version, cause) = read_znode(zookeeper, &entity_path, cause).await?;
         let mut limits = parse(&before);
-        quotas::change(&mut limits, changes);
-        // Without a fraction where there is none: `1024`, as Kafka writes it.
+        quotas::apply_changes(&mut limits, changes);
+        // Whole numbers have no decimal point (`1024`), as in Kafka.
         let after = limits.iter().map(|(name, value)| (name.clone(), value.to_string())).collect();
-        if let Some(cause) = write(zookeeper, &own, &after, version, cause).await? {
+        if let Some(cause) = write(zookeeper, &entity_path, &after, version, cause).await? {
             let mut all = zookeeper.view.quotas().clone();
-            all.insert(of.clone(), limits);
+            all.insert(entity.clone(), limits);
             all.retain(|_, limits| !limits.is_empty());
             zookeeper.view.set_quotas(all);
-            announce(zookeeper, DescribeClientQuotasRequest::default().into(), cause);
+            broadcast(zookeeper, DescribeClientQuotasRequest::default().into(), cause);
             return Ok(cause);
         }
     }
 }
 
-/// Creates a node, unless it is there.
+/// Creates a znode unless it exists.
 async fn create(zookeeper: &ZooKeeper, path: &str, data: Bytes, cause: EventId) -> Result<(), ApiError> {
     match zookeeper.client.create(cause, path, data, CreateMode::Persistent).await {
         Ok(_) | Err(ZkError::NodeExists) => Ok(()),
-        Err(error) => Err(unreachable_zookeeper(error)),
+        Err(error) => Err(to_api_error(error)),
     }
 }
 
@@ -133,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quotas_lie_where_kafka_keeps_them() {
+    fn quota_paths_match_kafka() {
         let named = |kind: &str, name: Option<&str>| (kind.to_owned(), name.map(str::to_owned));
         let paths = |entity: &[(String, Option<String>)]| path(&entity.iter().cloned().collect());
         assert_eq!(paths(&[named(CLIENT_ID, Some("app 1"))]), ["/config/clients", "/config/clients/app%201"]);
@@ -147,6 +152,6 @@ mod tests {
             format!("{user}/clients/<default>"),
         ];
         assert_eq!(both, expected);
-        assert_eq!(super::named("CN%3Da%2Fb%2A").as_deref(), Some("CN=a/b*"));
+        assert_eq!(super::entity_name("CN%3Da%2Fb%2A").as_deref(), Some("CN=a/b*"));
     }
 }

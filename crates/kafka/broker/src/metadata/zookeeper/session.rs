@@ -1,4 +1,4 @@
-//! `/brokers/ids/N`: how a broker is known to live.
+//! Keeps the broker registered at `/brokers/ids/N`, and passes session and watch events to the controller.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -7,17 +7,19 @@ use host::Task;
 use trace::{EventId, EventKind};
 use zookeeper::{ClientEvent, CreateMode, ZkError};
 
-use super::controller::event::Event;
+use super::controller::event::ControllerEvent;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, Registration};
 use crate::Flaw;
 use crate::fatal::FatalError;
 
-/// Creates the registration in the current session. While the node of an earlier incarnation lives that fails: that session will
-/// expire, and no one else may delete its node (KAFKA-1387). Kafka's process ends then; with a supervisor it is back after a pause. The creating transaction's id becomes the
-/// broker epoch (KIP-380). None if the session ended first: the next one registers again.
+/// Creates the registration in this session; its czxid becomes the broker epoch (KIP-380). Returns `None` if the
+/// session ends first, and the next session registers again.
+///
+/// Creation fails while the previous incarnation's znode exists, which only its session's expiry may delete
+/// (KAFKA-1387). Kafka then exits, and a supervisor restarts it after a pause.
 async fn register(zookeeper: &ZooKeeper, session: u64, cause: EventId) -> Option<EventId> {
-    const RETRY: Duration = Duration::from_millis(500);
+    const RETRY_BACKOFF: Duration = Duration::from_millis(500);
     let path = znodes::broker(zookeeper.local.id);
     let is_first = zookeeper.broker_epoch.get() < 0;
     let mut cause = cause;
@@ -52,27 +54,27 @@ async fn register(zookeeper: &ZooKeeper, session: u64, cause: EventId) -> Option
             zookeeper.has_registered.notify_waiters();
             return Some(zookeeper.local.host.emit(cause, EventKind::BrokerRegistered { broker_epoch, session }));
         }
-        zookeeper.local.host.sleep(RETRY).await;
+        zookeeper.local.host.sleep(RETRY_BACKOFF).await;
     }
     None
 }
 
-/// The czxid of the registration, if this session created it: by a request whose answer was lost.
+/// The registration's czxid if this session created it, with a request whose response was lost.
 async fn own_registration(zookeeper: &ZooKeeper, path: &str, session: u64, cause: &mut EventId) -> Option<u64> {
     let reply = zookeeper.client.exists(*cause, path, false).await.ok()?;
     *cause = reply.cause;
-    let mistaken = zookeeper.local.flaws.has(Flaw::EphemeralConflict);
-    let stat = reply.value.filter(|stat| mistaken || stat.ephemeral_owner == session)?;
+    let ignores_owner = zookeeper.local.flaws.has(Flaw::EphemeralConflict);
+    let stat = reply.value.filter(|stat| ignores_owner || stat.ephemeral_owner == session)?;
     Some(stat.czxid)
 }
 
-async fn register_and_stand(zookeeper: Rc<ZooKeeper>, session: u64, cause: EventId) {
+async fn register_and_notify_controller(zookeeper: Rc<ZooKeeper>, session: u64, cause: EventId) {
     if let Some(cause) = register(&zookeeper, session, cause).await {
-        zookeeper.queue(Event::Registered { cause });
+        zookeeper.enqueue(ControllerEvent::Registered { cause });
     }
 }
 
-/// Follows the session: registers in each new one, and passes on what ZooKeeper says.
+/// Registers in each new session, and turns ZooKeeper's events into controller events.
 pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
     let mut registering: Option<Task> = None;
     loop {
@@ -81,21 +83,25 @@ pub async fn run_session(zookeeper: Rc<ZooKeeper>) {
                 if let Some(task) = registering.take() {
                     task.cancel();
                 }
-                let task = register_and_stand(zookeeper.clone(), session, cause);
+                let task = register_and_notify_controller(zookeeper.clone(), session, cause);
                 registering = Some(zookeeper.local.host.spawn("register", task));
             }
             ClientEvent::Connected { .. } | ClientEvent::Disconnected { .. } => {}
             ClientEvent::SessionExpired { cause, .. } => {
-                zookeeper.applier.transactions.clings.set(zookeeper.local.flaws.has(Flaw::PartialBecomeFollower));
-                zookeeper.queue(Event::SessionExpired { cause });
+                zookeeper
+                    .applier
+                    .transactions
+                    .never_resigns
+                    .set(zookeeper.local.flaws.has(Flaw::PartialBecomeFollower));
+                zookeeper.enqueue(ControllerEvent::SessionExpired { cause });
             }
             ClientEvent::Watch { path, cause, .. } => match path.as_str() {
-                znodes::CONTROLLER => zookeeper.queue(Event::ControllerChanged { cause }),
-                znodes::BROKER_IDS => zookeeper.queue(Event::BrokersChanged { cause }),
-                znodes::TOPICS => zookeeper.queue(Event::TopicsChanged { cause }),
-                znodes::ISR_CHANGES => zookeeper.queue(Event::IsrsChanged { cause }),
-                znodes::LOG_DIR_EVENTS => zookeeper.queue(Event::DirectoriesFailed { cause }),
-                znodes::DELETE_TOPICS => zookeeper.queue(Event::DeletionsChanged { cause }),
+                znodes::CONTROLLER => zookeeper.enqueue(ControllerEvent::ControllerChanged { cause }),
+                znodes::BROKER_IDS => zookeeper.enqueue(ControllerEvent::BrokersChanged { cause }),
+                znodes::TOPICS => zookeeper.enqueue(ControllerEvent::TopicsChanged { cause }),
+                znodes::ISR_CHANGES => zookeeper.enqueue(ControllerEvent::IsrsChanged { cause }),
+                znodes::LOG_DIR_EVENTS => zookeeper.enqueue(ControllerEvent::DirectoriesFailed { cause }),
+                znodes::DELETE_TOPICS => zookeeper.enqueue(ControllerEvent::DeletionsChanged { cause }),
                 _ => {}
             },
         }

@@ -1,8 +1,8 @@
-//! Settings of topics and brokers that change while brokers run: read and written in ZooKeeper, applied to replicas, made known.
+//! Reads and writes dynamic topic and broker settings in ZooKeeper, applies them, and propagates changes.
 //!
-//! Kafka's brokers watch `/config/changes`, where whoever alters settings leaves a note. Ours keep no such watch, which every
-//! simulated cluster would pay for with frames at each start: a broker applies what it reads when it is asked to describe
-//! a topic's settings, and the broker that altered them asks all others to, until each has answered or is gone.
+//! Kafka's brokers watch `/config/changes` for notifications. These brokers do not, because the watch would add frames
+//! to the start of every simulated cluster. Instead a broker applies the settings that it reads for DescribeConfigs,
+//! and the broker that changed them sends DescribeConfigs to all others until each has responded or died.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -13,68 +13,74 @@ use wire::kafka::messages::describe_configs_request::DescribeConfigsResource;
 use wire::kafka::{ErrorCode, Request, StrBytes};
 use zookeeper::{CreateMode, ZkError};
 
-use super::controller::event::Event;
+use super::controller::event::ControllerEvent;
 use super::shared::ZooKeeper;
 use super::znodes::{self, Content, TopicConfig};
 use crate::config::definitions::catalogue;
 use crate::config::milliseconds;
 use crate::local::LocalNode;
-use crate::metadata::store::{Edit, Own, Owner};
-use crate::metadata::view::View;
+use crate::metadata::store::{ConfigEdit, ConfigOverrides, ConfigResource};
+use crate::metadata::view::MetadataView;
 use crate::request::ApiError;
 use crate::rpc::Rpc;
 use crate::util::check_topic_name;
 
-/// Reads the settings of a topic or of brokers, and applies them if they are not what is known.
+/// Reads a resource's dynamic settings, and applies them if they changed.
 ///
 /// # Errors
-/// If there is no such topic, or ZooKeeper does not answer.
-pub async fn read(zookeeper: &ZooKeeper, of: Owner<'_>, cause: EventId) -> Result<Own, ApiError> {
-    check(zookeeper, of)?;
-    let (own, _, cause) = stored(zookeeper, &znodes::config(of), cause).await?;
-    apply(zookeeper, of, &own, cause);
-    Ok(own)
+/// If the topic does not exist or ZooKeeper is unavailable.
+pub async fn read(
+    zookeeper: &ZooKeeper,
+    owner: ConfigResource<'_>,
+    cause: EventId,
+) -> Result<ConfigOverrides, ApiError> {
+    check_exists(zookeeper, owner)?;
+    let (overrides, _, cause) = read_znode(zookeeper, &znodes::config(owner), cause).await?;
+    apply(zookeeper, owner, &overrides, cause);
+    Ok(overrides)
 }
 
-/// Changes such settings by `edit`, unless they only are to be checked; applies them here and tells the others.
+/// Edits a resource's dynamic settings, applies them and notifies the other brokers. With `validate_only`, stores
+/// nothing.
 ///
 /// # Errors
-/// If there is no such topic, `edit` refuses, the settings are invalid, or ZooKeeper does not answer.
+/// If the topic does not exist, `edit` fails, the settings are invalid or ZooKeeper is unavailable.
 pub async fn change(
     zookeeper: &ZooKeeper,
-    of: Owner<'_>,
-    edit: Edit<'_>,
-    only_check: bool,
+    owner: ConfigResource<'_>,
+    edit: ConfigEdit<'_>,
+    validate_only: bool,
     cause: EventId,
 ) -> Result<EventId, ApiError> {
-    check(zookeeper, of)?;
-    let path = znodes::config(of);
+    check_exists(zookeeper, owner)?;
+    let path = znodes::config(owner);
     loop {
-        let (mut own, version, cause) = stored(zookeeper, &path, cause).await?;
-        edit(&mut own)?;
-        of.check(&own, &zookeeper.view.settings(), catalogue(false))
-            .map_err(|refused| in_zookeepers_words(of, refused))?;
-        if only_check {
+        let (mut overrides, version, cause) = read_znode(zookeeper, &path, cause).await?;
+        edit(&mut overrides)?;
+        owner
+            .validate(&overrides, &zookeeper.view.settings(), catalogue(false))
+            .map_err(|refused| add_resource_to_error(owner, refused))?;
+        if validate_only {
             return Ok(cause);
         }
-        if let Some(cause) = write(zookeeper, &path, &own, version, cause).await? {
-            apply(zookeeper, of, &own, cause);
-            announce_settings(zookeeper, of, cause);
+        if let Some(cause) = write(zookeeper, &path, &overrides, version, cause).await? {
+            apply(zookeeper, owner, &overrides, cause);
+            propagate_settings(zookeeper, owner, cause);
             return Ok(cause);
         }
     }
 }
 
-/// Writes settings where [`stored`] found this version of them, or none. Returns none if another writer was faster: then the change starts
-/// again from what is stored now.
+/// Writes settings if the znode still has the `version` from [`read_znode`]. Returns `None` on a conflict, after which
+/// the caller starts over.
 pub(super) async fn write(
     zookeeper: &ZooKeeper,
     path: &str,
-    own: &Own,
+    overrides: &ConfigOverrides,
     version: Option<i32>,
     cause: EventId,
 ) -> Result<Option<EventId>, ApiError> {
-    let data = TopicConfig { version: 1, config: own.clone() }.encode();
+    let data = TopicConfig { version: 1, config: overrides.clone() }.encode();
     let written = match version {
         Some(version) => zookeeper.client.set_data(cause, path, data, version).await.map(|it| it.cause),
         None => zookeeper.client.create(cause, path, data, CreateMode::Persistent).await.map(|it| it.cause),
@@ -82,13 +88,13 @@ pub(super) async fn write(
     match written {
         Ok(cause) => Ok(Some(cause)),
         Err(ZkError::BadVersion | ZkError::NodeExists | ZkError::NoNode) => Ok(None),
-        Err(error) => Err(unreachable_zookeeper(error)),
+        Err(error) => Err(to_api_error(error)),
     }
 }
 
-/// A broker that keeps its metadata in ZooKeeper names the topic first if a value of its settings is wrong.
-fn in_zookeepers_words(of: Owner<'_>, refused: ApiError) -> ApiError {
-    let Owner::Topic(topic) = of else { return refused };
+/// Prefixes an invalid-value error with the topic, as Kafka does in ZooKeeper mode.
+fn add_resource_to_error(owner: ConfigResource<'_>, refused: ApiError) -> ApiError {
+    let ConfigResource::Topic(topic) = owner else { return refused };
     if !refused.message.starts_with("Invalid value") {
         return refused;
     }
@@ -96,11 +102,11 @@ fn in_zookeepers_words(of: Owner<'_>, refused: ApiError) -> ApiError {
     ApiError { message: format!("Invalid config value for resource {resource}: {}", refused.message), ..refused }
 }
 
-fn check(zookeeper: &ZooKeeper, of: Owner<'_>) -> Result<(), ApiError> {
-    match of {
-        Owner::Topic(topic) => {
+fn check_exists(zookeeper: &ZooKeeper, owner: ConfigResource<'_>) -> Result<(), ApiError> {
+    match owner {
+        ConfigResource::Topic(topic) => {
             check_topic_name(topic)?;
-            // Kafka's controller gives no text here.
+            // Kafka returns no error message here.
             let is_known = zookeeper.view.cache().topic(topic).is_some();
             if is_known { Ok(()) } else { Err(ErrorCode::UnknownTopicOrPartition.into()) }
         }
@@ -108,51 +114,54 @@ fn check(zookeeper: &ZooKeeper, of: Owner<'_>) -> Result<(), ApiError> {
     }
 }
 
-/// Settings as they are stored, and the version of their node if there is one.
-pub(super) async fn stored(
+/// Reads the stored settings, and the znode's version if it exists.
+pub(super) async fn read_znode(
     zookeeper: &ZooKeeper,
     path: &str,
     cause: EventId,
-) -> Result<(Own, Option<i32>, EventId), ApiError> {
+) -> Result<(ConfigOverrides, Option<i32>, EventId), ApiError> {
     match zookeeper.client.get_data(cause, path, false).await {
         Ok(reply) => {
             let (data, stat) = reply.value;
-            let own = TopicConfig::decode(&data).map(|it| it.config).unwrap_or_default();
-            Ok((own, Some(stat.version), reply.cause))
+            let overrides = TopicConfig::decode(&data).map(|it| it.config).unwrap_or_default();
+            Ok((overrides, Some(stat.version), reply.cause))
         }
-        Err(ZkError::NoNode) => Ok((Own::new(), None, cause)),
-        Err(error) => Err(unreachable_zookeeper(error)),
+        Err(ZkError::NoNode) => Ok((ConfigOverrides::new(), None, cause)),
+        Err(error) => Err(to_api_error(error)),
     }
 }
 
-pub(super) fn unreachable_zookeeper(error: ZkError) -> ApiError {
+pub(super) fn to_api_error(error: ZkError) -> ApiError {
     ApiError::new(ErrorCode::UnknownServerError, format!("ZooKeeper: {error:?}"))
 }
 
-/// Uses these settings from now on.
-fn apply(zookeeper: &ZooKeeper, of: Owner<'_>, own: &Own, cause: EventId) {
-    let Owner::Topic(topic) = of else { return zookeeper.applier.apply_broker_settings(of, own.clone(), cause) };
-    zookeeper.view.set_own_settings(topic, own.clone());
-    if zookeeper.applier.apply_topic_settings(topic, zookeeper.view.parse(own), cause) {
-        zookeeper.queue(Event::SettingsChanged { topic: Name::new(topic), cause });
+/// Applies the settings on this broker.
+fn apply(zookeeper: &ZooKeeper, owner: ConfigResource<'_>, overrides: &ConfigOverrides, cause: EventId) {
+    let ConfigResource::Topic(topic) = owner else {
+        return zookeeper.applier.apply_broker_settings(owner, overrides.clone(), cause);
+    };
+    zookeeper.view.set_topic_overrides(topic, overrides.clone());
+    if zookeeper.applier.apply_topic_settings(topic, zookeeper.view.resolve_topic_settings(overrides), cause) {
+        zookeeper.enqueue(ControllerEvent::SettingsChanged { topic: Name::new(topic), cause });
     }
 }
 
-/// Asks every other broker to look at what was changed. What concerns one broker is changed by that broker.
-fn announce_settings(zookeeper: &ZooKeeper, of: Owner<'_>, cause: EventId) {
-    if let Owner::Broker(_) = of {
+/// Makes all other brokers reload the settings. A single broker's settings are changed on that broker and need no
+/// notification.
+fn propagate_settings(zookeeper: &ZooKeeper, owner: ConfigResource<'_>, cause: EventId) {
+    if let ConfigResource::Broker(_) = owner {
         return;
     }
-    let (kind, name) = of.resource();
+    let (kind, name) = owner.key();
     let resource = DescribeConfigsResource::default()
         .with_resource_type(kind)
         .with_resource_name(StrBytes::from_string(name))
         .with_configuration_keys(Some(Vec::new()));
-    announce(zookeeper, DescribeConfigsRequest::default().with_resources(vec![resource]).into(), cause);
+    broadcast(zookeeper, DescribeConfigsRequest::default().with_resources(vec![resource]).into(), cause);
 }
 
-/// Asks every other broker to describe what was changed, and so to look at it.
-pub(super) fn announce(zookeeper: &ZooKeeper, request: Request, cause: EventId) {
+/// Sends a describe request to all other brokers, which makes them reload from ZooKeeper.
+pub(super) fn broadcast(zookeeper: &ZooKeeper, request: Request, cause: EventId) {
     let request = Rc::new(request);
     let (local, view) = (&zookeeper.local, &zookeeper.view);
     let others: Vec<i32> = view.cache().alive().keys().copied().filter(|id| *id != local.id).collect();
@@ -161,9 +170,9 @@ pub(super) fn announce(zookeeper: &ZooKeeper, request: Request, cause: EventId) 
     }
 }
 
-/// Asks one broker, until it answers or is gone: a broker that starts again reads all settings by itself.
-async fn send(local: Rc<LocalNode>, view: Rc<View>, id: i32, request: Rc<Request>, cause: EventId) {
-    const RETRY: Duration = Duration::from_millis(500);
+/// Retries until the broker responds or dies. A restarted broker reads all settings anyway.
+async fn send(local: Rc<LocalNode>, view: Rc<MetadataView>, id: i32, request: Rc<Request>, cause: EventId) {
+    const RETRY_BACKOFF: Duration = Duration::from_millis(500);
     let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
     loop {
         let address = view.cache().alive().get(&id).map(|node| node.address);
@@ -172,6 +181,6 @@ async fn send(local: Rc<LocalNode>, view: Rc<View>, id: i32, request: Rc<Request
         if rpc.call(cause, &request, timeout).await.is_ok() {
             return;
         }
-        local.host.sleep(RETRY).await;
+        local.host.sleep(RETRY_BACKOFF).await;
     }
 }

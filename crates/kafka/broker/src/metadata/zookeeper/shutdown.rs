@@ -1,4 +1,4 @@
-//! A broker that stops on request: its leaderships go to others first (controlled shutdown).
+//! Runs a broker's controlled shutdown, which moves its leaderships to other brokers before it exits.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use super::shared::ZooKeeper;
 use crate::config::milliseconds;
 use crate::rpc::Rpc;
 
-/// How long a broker that ends waits for the ensemble to close its session.
-const FAREWELL: Duration = Duration::from_secs(2);
+/// How long an exiting broker waits for ZooKeeper to close its session.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl ZooKeeper {
-    /// Asks the controller to move leaderships elsewhere, a few times.
-    pub async fn hand_over(&self, cause: EventId) {
+    /// Sends ControlledShutdown until no leadership is left, at most `controlled.shutdown.max.retries` times.
+    pub async fn controlled_shutdown(&self, cause: EventId) {
         let local = &self.local;
         let request = ControlledShutdownRequest { broker_id: local.id, broker_epoch: self.broker_epoch.get() }.into();
         for _ in 0..local.settings.controlled_shutdown_max_retries {
@@ -23,8 +23,8 @@ impl ZooKeeper {
             if let Some(address) = controller {
                 let mut rpc = Rpc::new(local.host.clone(), format!("broker-{}", local.id), address);
                 let timeout = milliseconds(local.settings.controller_socket_timeout_ms);
-                if let Ok(answer) = rpc.call(cause, &request, timeout).await
-                    && let Response::ControlledShutdown(response) = answer.response
+                if let Ok(reply) = rpc.call(cause, &request, timeout).await
+                    && let Response::ControlledShutdown(response) = reply.response
                     && response.error_code == 0
                     && response.remaining_partitions.is_empty()
                 {
@@ -35,10 +35,10 @@ impl ZooKeeper {
         }
     }
 
-    /// Closes the session, so that the registration goes at once.
-    pub async fn leave(&self) {
+    /// Closes the session, which deletes the registration at once.
+    pub async fn close_session(&self) {
         self.client.close();
-        // Without an answer the session expires by itself, and so does the registration.
-        let _ = self.local.host.timeout(FAREWELL, self.client.ended()).await;
+        // Without a response, the session and the registration expire later.
+        let _ = self.local.host.timeout(CLOSE_TIMEOUT, self.client.ended()).await;
     }
 }

@@ -7,7 +7,7 @@ use zookeeper::CreateMode;
 use super::shared::ZooKeeper;
 use super::znodes::{self, ClusterId, Content, TopicAssignment};
 use super::{quotas, settings};
-use crate::metadata::store::Owner;
+use crate::metadata::store::ConfigResource;
 use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
 impl ZooKeeper {
@@ -16,26 +16,31 @@ impl ZooKeeper {
         let cause = self.local.started;
         for path in znodes::PERSISTENT {
             let create = || self.client.create(cause, path, Bytes::new(), CreateMode::Persistent);
-            // That it exists is as good.
-            let _ = self.persistently(create).await;
+            // The znode may already exist.
+            let _ = self.retry_until_connected(create).await;
         }
-        let own = ClusterId { version: "1".to_owned(), id: znodes::id_to_text(self.local.new_id("cluster-id")) };
-        let create = || self.client.create(cause, znodes::CLUSTER_ID, own.encode(), CreateMode::Persistent);
-        let _ = self.persistently(create).await;
-        let stored = self.persistently(|| self.client.get_data(cause, znodes::CLUSTER_ID, false)).await;
+        let proposed = ClusterId { version: "1".to_owned(), id: znodes::id_to_text(self.local.new_id("cluster-id")) };
+        let create = || self.client.create(cause, znodes::CLUSTER_ID, proposed.encode(), CreateMode::Persistent);
+        let _ = self.retry_until_connected(create).await;
+        let stored = self.retry_until_connected(|| self.client.get_data(cause, znodes::CLUSTER_ID, false)).await;
         let id = stored.ok().and_then(|reply| ClusterId::decode(&reply.value.0)).map(|stored| stored.id);
         self.view.set_cluster_id(id);
-        let changed = self.persistently(|| self.client.get_children(cause, znodes::BROKER_CONFIGS, false)).await;
+        let changed =
+            self.retry_until_connected(|| self.client.get_children(cause, znodes::BROKER_CONFIGS, false)).await;
         for name in changed.map_or(Vec::new(), |reply| reply.value.0) {
-            let of = if name == znodes::ALL_BROKERS { Owner::Brokers } else { Owner::Broker(self.local.id) };
-            if znodes::config(of) == format!("{}/{name}", znodes::BROKER_CONFIGS) {
-                let _ = settings::read(self, of, cause).await;
+            let owner = if name == znodes::ALL_BROKERS {
+                ConfigResource::AllBrokers
+            } else {
+                ConfigResource::Broker(self.local.id)
+            };
+            if znodes::config(owner) == format!("{}/{name}", znodes::BROKER_CONFIGS) {
+                let _ = settings::read(self, owner, cause).await;
             }
-            if of == Owner::Brokers {
+            if owner == ConfigResource::AllBrokers {
                 let _ = quotas::read(self, cause).await;
             }
         }
-        let topics = self.persistently(|| self.client.get_children(cause, znodes::TOPIC_CONFIGS, false)).await;
+        let topics = self.retry_until_connected(|| self.client.get_children(cause, znodes::TOPIC_CONFIGS, false)).await;
         for topic in topics.map_or(Vec::new(), |reply| reply.value.0) {
             self.load_topic_settings(&topic, cause).await;
             if topic == OFFSETS_TOPIC {
@@ -48,9 +53,9 @@ impl ZooKeeper {
 
     async fn count_offsets_partitions(&self, cause: EventId) {
         let path = znodes::topic(OFFSETS_TOPIC);
-        let stored = self.persistently(|| self.client.get_data(cause, &path, false)).await;
+        let stored = self.retry_until_connected(|| self.client.get_data(cause, &path, false)).await;
         if let Some(topic) = stored.ok().and_then(|reply| TopicAssignment::decode(&reply.value.0)) {
-            self.applier.groups.found_partitions(topic.partitions.len() as i32);
+            self.applier.groups.set_partition_count(topic.partitions.len() as i32);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! ZooKeeper as the [`Store`] that brokers use for their clients.
+//! Implements [`MetadataStore`] on ZooKeeper.
 
 use std::ops::Range;
 
@@ -8,30 +8,33 @@ use tokio::sync::oneshot;
 use trace::{EventId, Name, Partition};
 use wire::kafka::{ErrorCode, Request};
 
-use super::controller::event::Event;
+use super::controller::event::ControllerEvent;
 use super::shared::ZooKeeper;
 use super::{control, producer_ids, quotas, settings, topics};
 use crate::metadata::quotas::{Changes, Entity, Quotas};
 use crate::metadata::reassignment::Placement;
-use crate::metadata::store::{Assigned, Edit, NewTopic, Outcomes, Own, Owner, Store, StoreError};
+use crate::metadata::store::{
+    ConfigEdit, ConfigOverrides, ConfigResource, MetadataStore, NewTopic, PartitionResults, ReplicaAssignment,
+    StoreError,
+};
 use crate::request::{ApiError, Context, Reply};
 
 impl ZooKeeper {
-    /// Puts an event in the queue of this broker's controller, which answers it.
-    fn order<T: 'static>(
+    /// Queues an event for this broker's controller and waits for its result.
+    fn call_controller<T: 'static>(
         &self,
-        event: impl FnOnce(oneshot::Sender<Result<T, ErrorCode>>) -> Event,
+        event: impl FnOnce(oneshot::Sender<Result<T, ErrorCode>>) -> ControllerEvent,
     ) -> BoxFuture<'_, Result<T, ErrorCode>> {
-        let (answer, answered) = oneshot::channel();
-        self.queue(event(answer));
-        // An event that no one handles is dropped: this broker is not the controller any more.
-        Box::pin(async { answered.await.unwrap_or(Err(ErrorCode::NotController)) })
+        let (respond_to, receiver) = oneshot::channel();
+        self.enqueue(event(respond_to));
+        // A broker that is no longer the controller drops the event.
+        Box::pin(async { receiver.await.unwrap_or(Err(ErrorCode::NotController)) })
     }
 }
 
-impl Store for ZooKeeper {
-    fn changes_topics(&self) -> bool {
-        self.controlling.get()
+impl MetadataStore for ZooKeeper {
+    fn accepts_topic_changes(&self) -> bool {
+        self.is_controller.get()
     }
 
     fn has_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<bool, StoreError>> {
@@ -46,14 +49,14 @@ impl Store for ZooKeeper {
         Box::pin(topics::delete(self, name, cause))
     }
 
-    /// The controller stores them itself: no other writer and no watch on every topic is needed.
+    /// The controller writes the partitions itself, so the topic's znode needs no watch and has no other writer.
     fn add_partitions(
         &self,
         topic: Name,
-        added: Assigned,
+        added: ReplicaAssignment,
         cause: EventId,
     ) -> BoxFuture<'_, Result<EventId, ErrorCode>> {
-        self.order(|answer| Event::AddPartitions { topic, added, answer, cause })
+        self.call_controller(|respond_to| ControllerEvent::AddPartitions { topic, added, respond_to, cause })
     }
 
     fn elect_leaders(
@@ -61,34 +64,38 @@ impl Store for ZooKeeper {
         partitions: Vec<Partition>,
         unclean: bool,
         cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
-        self.order(|answer| Event::ElectLeaders { partitions, unclean, answer, cause })
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>> {
+        self.call_controller(|respond_to| ControllerEvent::ElectLeaders { partitions, unclean, respond_to, cause })
     }
 
     fn reassign(
         &self,
-        wanted: Vec<(Partition, Option<Vec<i32>>)>,
+        requested: Vec<(Partition, Option<Vec<i32>>)>,
         cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
-        self.order(|answer| Event::Reassign { wanted, answer, cause })
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>> {
+        self.call_controller(|respond_to| ControllerEvent::Reassign { requested, respond_to, cause })
     }
 
     fn reassignments(&self, cause: EventId) -> BoxFuture<'_, Result<Map<Partition, Placement>, ErrorCode>> {
-        self.order(|answer| Event::ListMoves { answer, cause })
+        self.call_controller(|respond_to| ControllerEvent::ListReassignments { respond_to, cause })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>> {
-        Box::pin(settings::read(self, of, cause))
+    fn settings<'a>(
+        &'a self,
+        owner: ConfigResource<'a>,
+        cause: EventId,
+    ) -> BoxFuture<'a, Result<ConfigOverrides, ApiError>> {
+        Box::pin(settings::read(self, owner, cause))
     }
 
     fn change_settings<'a>(
         &'a self,
-        of: Owner<'a>,
-        edit: Edit<'a>,
-        only_check: bool,
+        owner: ConfigResource<'a>,
+        edit: ConfigEdit<'a>,
+        validate_only: bool,
         cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>> {
-        Box::pin(settings::change(self, of, edit, only_check, cause))
+        Box::pin(settings::change(self, owner, edit, validate_only, cause))
     }
 
     fn quotas(&self, cause: EventId) -> BoxFuture<'_, Result<Quotas, ApiError>> {
@@ -97,15 +104,15 @@ impl Store for ZooKeeper {
 
     fn change_quotas<'a>(
         &'a self,
-        of: &'a Entity,
+        entity: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>> {
-        Box::pin(quotas::change(self, of, changes, cause))
+        Box::pin(quotas::change(self, entity, changes, cause))
     }
 
-    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
-        Box::pin(producer_ids::take_block(self, cause))
+    fn allocate_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
+        Box::pin(producer_ids::allocate_block(self, cause))
     }
 
     fn handle_control(&self, context: Context, request: Request) -> BoxFuture<'_, Option<Reply>> {

@@ -1,4 +1,4 @@
-//! Topics that clients create and delete: written to ZooKeeper, where the controller sees them.
+//! Writes topic creations and deletions to ZooKeeper, where the controller watches for them.
 
 use bytes::Bytes;
 use sorted::Map;
@@ -9,13 +9,12 @@ use super::shared::ZooKeeper;
 use super::znodes::{self, Content, TopicAssignment, TopicConfig};
 use crate::metadata::store::{NewTopic, StoreError};
 
-/// Whether there is a topic.
 pub(super) async fn exists(zookeeper: &ZooKeeper, name: &str, cause: EventId) -> Result<bool, StoreError> {
     let found = zookeeper.client.exists(cause, &znodes::topic(name), false).await;
     found.map(|reply| reply.value.is_some()).map_err(store_error)
 }
 
-/// Stores settings and assignment of a topic that is not there, in this order: who sees the topic can read its settings.
+/// Stores a new topic's settings before its assignment, so that a broker that sees the topic can read its settings.
 pub(super) async fn create(zookeeper: &ZooKeeper, topic: NewTopic, cause: EventId) -> Result<EventId, StoreError> {
     write(zookeeper, topic, cause).await.map_err(store_error)
 }
@@ -40,7 +39,7 @@ async fn write(zookeeper: &ZooKeeper, topic: NewTopic, cause: EventId) -> Result
     }
 }
 
-/// Marks a topic as one to be deleted; that it is marked already is as good.
+/// Marks a topic for deletion. Succeeds if it is already marked.
 pub(super) async fn delete(zookeeper: &ZooKeeper, name: &str, cause: EventId) -> Result<EventId, StoreError> {
     let path = znodes::delete_topic(name);
     match zookeeper.client.create(cause, &path, Bytes::new(), CreateMode::Persistent).await {

@@ -10,9 +10,9 @@ use trace::Partition;
 use uuid::Uuid;
 
 use crate::metadata::reassignment::Placement;
-use crate::metadata::store::Owner;
+use crate::metadata::store::ConfigResource;
 
-/// `/controller`: who is the controller; ephemeral.
+/// The ephemeral znode that the controller holds.
 pub const CONTROLLER: &str = "/controller";
 /// `/controller_epoch`: the controller epoch, in decimal.
 pub const CONTROLLER_EPOCH: &str = "/controller_epoch";
@@ -20,21 +20,20 @@ pub const CONTROLLER_EPOCH: &str = "/controller_epoch";
 pub const BROKER_IDS: &str = "/brokers/ids";
 /// `/brokers/topics`: topics and their partitions' states.
 pub const TOPICS: &str = "/brokers/topics";
-/// `/isr_change_notification`: leaders tell the controller here which ISRs they changed.
+/// Leaders notify the controller of ISR changes here.
 pub const ISR_CHANGES: &str = "/isr_change_notification";
-/// `/log_dir_event_notification`: brokers tell the controller here that a log directory has failed.
+/// Brokers notify the controller of failed log directories here.
 pub const LOG_DIR_EVENTS: &str = "/log_dir_event_notification";
 /// `/admin/delete_topics`: topics to be deleted.
 pub const DELETE_TOPICS: &str = "/admin/delete_topics";
-/// `/config/topics`: the topics' own settings.
+/// The parent of the topics' dynamic settings.
 pub const TOPIC_CONFIGS: &str = "/config/topics";
-/// `/config/brokers`: settings that were changed while brokers ran.
+/// The parent of the brokers' dynamic settings.
 pub const BROKER_CONFIGS: &str = "/config/brokers";
-/// Stands for all brokers under [`BROKER_CONFIGS`].
+/// The name of the cluster-wide default under [`BROKER_CONFIGS`].
 pub const ALL_BROKERS: &str = "<default>";
 /// `/latest_producer_id_block`: the last block of producer ids handed to a broker.
 pub const PRODUCER_IDS: &str = "/latest_producer_id_block";
-/// `/cluster/id`.
 pub const CLUSTER_ID: &str = "/cluster/id";
 
 /// Nodes that every broker creates at start if they are missing, parents first.
@@ -84,12 +83,12 @@ pub fn topic_config(topic: &str) -> String {
     format!("{TOPIC_CONFIGS}/{topic}")
 }
 
-/// Where the settings are that a topic or brokers have of their own: `/config/topics/T`, `/config/brokers/N`.
-pub fn config(of: Owner<'_>) -> String {
-    match of {
-        Owner::Topic(topic) => topic_config(topic),
-        Owner::Brokers => format!("{BROKER_CONFIGS}/{ALL_BROKERS}"),
-        Owner::Broker(id) => format!("{BROKER_CONFIGS}/{id}"),
+/// The path of a resource's dynamic settings: `/config/topics/T` or `/config/brokers/N`.
+pub fn config(owner: ConfigResource<'_>) -> String {
+    match owner {
+        ConfigResource::Topic(topic) => topic_config(topic),
+        ConfigResource::AllBrokers => format!("{BROKER_CONFIGS}/{ALL_BROKERS}"),
+        ConfigResource::Broker(id) => format!("{BROKER_CONFIGS}/{id}"),
     }
 }
 
@@ -100,12 +99,12 @@ pub fn delete_topic(topic: &str) -> String {
 
 /// The content of a znode.
 pub trait Content: Serialize + for<'a> Deserialize<'a> {
-    /// As Kafka would write it.
+    /// Encodes as JSON, as Kafka does.
     fn encode(&self) -> Bytes {
-        serde_json::to_vec(self).expect("plain data becomes JSON").into()
+        serde_json::to_vec(self).expect("plain data serializes to JSON").into()
     }
 
-    /// None if it is no such content.
+    /// Decodes JSON. `None` if the bytes are malformed.
     fn decode(bytes: &[u8]) -> Option<Self> {
         serde_json::from_slice(bytes).ok()
     }
@@ -114,30 +113,27 @@ pub trait Content: Serialize + for<'a> Deserialize<'a> {
 /// `/controller`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Controller {
-    /// 1.
+    /// Always 1.
     pub version: i32,
     /// The controller's broker id.
     pub brokerid: i32,
-    /// When it was elected, ms since the epoch by its own clock.
+    /// The time of the election in ms since 1970, by the broker's clock.
     pub timestamp: String,
 }
 
 /// `/brokers/ids/N`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Registration {
-    /// 5.
+    /// Always 5.
     pub version: i32,
-    /// Where it listens.
     pub host: String,
-    /// Its port.
     pub port: u16,
     /// `LISTENER://HOST:PORT`.
     pub endpoints: Vec<String>,
     /// Listener to security protocol.
     pub listener_security_protocol_map: BTreeMap<String, String>,
-    /// When it registered, ms since the epoch by its own clock.
+    /// The time of the registration in ms since 1970, by the broker's clock.
     pub timestamp: String,
-    /// Its rack.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<String>,
     /// -1: no JMX.
@@ -145,7 +141,6 @@ pub struct Registration {
 }
 
 impl Registration {
-    /// A broker's registration.
     pub fn new(address: Address, rack: Option<String>, wall_ms: i64) -> Registration {
         Registration {
             version: 5,
@@ -159,7 +154,6 @@ impl Registration {
         }
     }
 
-    /// The address it is reached by.
     pub fn address(&self) -> Address {
         Address::new(self.host.as_str(), self.port)
     }
@@ -168,7 +162,7 @@ impl Registration {
 /// `/brokers/topics/T`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TopicAssignment {
-    /// 3.
+    /// Always 3.
     pub version: i32,
     /// The topic id in Kafka's base64.
     #[serde(with = "topic_id")]
@@ -184,7 +178,7 @@ pub struct TopicAssignment {
 }
 
 impl TopicAssignment {
-    /// Where the replicas of each partition are.
+    /// Each partition's replicas, with its reassignment in progress.
     pub fn placements(self) -> Map<i32, Placement> {
         let TopicAssignment { partitions, mut adding_replicas, mut removing_replicas, .. } = self;
         let placement = |(index, replicas)| {
@@ -195,8 +189,8 @@ impl TopicAssignment {
         partitions.into_iter().map(placement).collect()
     }
 
-    /// Places one partition's replicas so.
-    pub fn place(&mut self, index: i32, placement: &Placement) {
+    /// Replaces one partition's replicas and reassignment.
+    pub fn set_placement(&mut self, index: i32, placement: &Placement) {
         let set = |map: &mut Map<i32, Vec<i32>>, ids: &[i32]| match ids {
             [] => drop(map.remove(&index)),
             ids => drop(map.insert(index, ids.to_vec())),
@@ -210,13 +204,12 @@ impl TopicAssignment {
 /// `/brokers/topics/T/partitions/P/state`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PartitionState {
-    /// Epoch of the controller that made the leader.
+    /// The epoch of the controller that elected the leader.
     pub controller_epoch: i32,
     /// The leader's broker id, or -1.
     pub leader: i32,
-    /// 1.
+    /// Always 1.
     pub version: i32,
-    /// The leader epoch.
     pub leader_epoch: i32,
     /// The in-sync replicas.
     pub isr: Vec<i32>,
@@ -225,58 +218,56 @@ pub struct PartitionState {
 /// `/isr_change_notification/isr_change_*`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IsrChangeNotification {
-    /// 1.
+    /// Always 1.
     pub version: i32,
-    /// Whose ISR changed.
+    /// The partitions whose ISR changed.
     pub partitions: Vec<TopicPartition>,
 }
 
 /// `/log_dir_event_notification/log_dir_event_*`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LogDirEvent {
-    /// 1.
+    /// Always 1.
     pub version: i32,
-    /// Whose directory.
+    /// The broker whose directory failed.
     pub broker: i32,
-    /// 1: it has failed.
+    /// Always 1, for a failure.
     pub event: i32,
 }
 
 /// A partition in a notification.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct TopicPartition {
-    /// Its topic.
     pub topic: String,
-    /// Its index.
     pub partition: i32,
 }
 
 /// `/config/topics/T`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TopicConfig {
-    /// 1.
+    /// Always 1.
     pub version: i32,
-    /// The topic's own settings.
+    /// The dynamic settings.
     pub config: BTreeMap<String, String>,
 }
 
 /// `/latest_producer_id_block`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ProducerIdBlock {
-    /// 1.
+    /// Always 1.
     pub version: i32,
-    /// Who took the block.
+    /// The broker that took the block.
     pub broker: i32,
-    /// Its first id, in decimal.
+    /// The first id, in decimal.
     pub block_start: String,
-    /// Its last id, in decimal.
+    /// The last id, in decimal.
     pub block_end: String,
 }
 
 /// `/cluster/id`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterId {
-    /// "1".
+    /// Always "1".
     pub version: String,
     /// The id in Kafka's base64.
     pub id: String,
@@ -297,23 +288,23 @@ const BASE64: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz
 /// An id as Kafka prints it: its 16 bytes in URL-safe base64 without padding, 22 characters.
 pub fn id_to_text(id: Uuid) -> String {
     let number = u128::from_be_bytes(*id.as_bytes());
-    let digit = |place: u32| {
-        let shift = 122 - 6 * place as i32;
+    let digit = |index: u32| {
+        let shift = 122 - 6 * index as i32;
         let bits = if shift >= 0 { number >> shift } else { number << -shift };
         char::from(BASE64[(bits & 63) as usize])
     };
     (0..22).map(digit).collect()
 }
 
-/// Reads what [`id_to_text`] writes.
+/// Parses the output of [`id_to_text`].
 pub fn id_from_text(text: &str) -> Option<Uuid> {
     if text.len() != 22 {
         return None;
     }
     let mut number = 0u128;
-    for (place, byte) in text.bytes().enumerate() {
+    for (index, byte) in text.bytes().enumerate() {
         let bits = BASE64.iter().position(|digit| *digit == byte)? as u128;
-        let shift = 122 - 6 * place as i32;
+        let shift = 122 - 6 * index as i32;
         number |= if shift >= 0 { bits << shift } else { bits >> -shift };
     }
     Some(Uuid::from_bytes(number.to_be_bytes()))
@@ -338,13 +329,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn contents_are_kafkas_json() {
+    fn znode_contents_match_kafkas_json() {
         let state = PartitionState { controller_epoch: 1, leader: 2, version: 1, leader_epoch: 0, isr: vec![2, 3] };
         let json = r#"{"controller_epoch":1,"leader":2,"version":1,"leader_epoch":0,"isr":[2,3]}"#;
         assert_eq!(state.encode(), json);
         assert_eq!(PartitionState::decode(json.as_bytes()), Some(state));
         assert_eq!(PartitionState::decode(b"{}"), None);
-        // As a 3.9 broker wrote it.
+        // Written by a Kafka 3.9 broker.
         let topic = br#"{"removing_replicas":{},"partitions":{"0":[1,2]},"topic_id":"8KgcNG5nTYGzlMR9ZZr4XA","adding_replicas":{},"version":3}"#;
         let topic = TopicAssignment::decode(topic).unwrap();
         assert_eq!(topic.partitions[&0], [1, 2]);
@@ -352,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn topic_ids_survive_their_text() {
+    fn topic_ids_round_trip_through_base64() {
         for number in [0, 1, u128::MAX, 0x0123_4567_89ab_cdef_0011_2233_4455_6677] {
             let id = Uuid::from_u128(number);
             assert_eq!(id_from_text(&id_to_text(id)), Some(id));

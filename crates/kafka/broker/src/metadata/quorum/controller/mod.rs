@@ -1,10 +1,11 @@
-//! The active controller: the leader of the metadata log decides, and what it writes counts once it is committed.
+//! The KRaft controller. The leader of the metadata log is the active controller, and its decisions take effect once
+//! committed.
 //!
-//! [`decisions`] is the whole of what it decides, without I/O. [`active`] puts that into the log, one batch after the other, while this
-//! node leads; [`requests`] is what brokers ask of it, [`store`] what administrators do.
+//! [`state`] makes all decisions, without I/O. [`active`] appends them to the log in order, and [`events`] traces them.
+//! [`requests`] handles requests from brokers, and [`store`] those from administrators.
 
 pub mod active;
-pub mod decisions;
-mod narration;
+mod events;
 pub mod requests;
+pub mod state;
 pub mod store;

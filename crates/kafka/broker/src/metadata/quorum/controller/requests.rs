@@ -1,4 +1,4 @@
-//! What brokers ask of the active controller.
+//! Handles brokers' requests to the active controller.
 
 use host::Address;
 use wire::kafka::messages::alter_partition_request::BrokerState;
@@ -10,93 +10,103 @@ use wire::kafka::messages::{
 };
 use wire::kafka::{BrokerId, ErrorCode, ProducerId, Request};
 
-use super::active::Controller;
-use super::decisions::Decisions;
-use super::decisions::brokers::{Applicant, Heartbeat};
+use super::active::QuorumController;
+use super::state::ControllerState;
+use super::state::brokers::{Heartbeat, RegistrationRequest};
 use crate::Flaw;
-use crate::metadata::election::WantedIsr;
-use crate::metadata::quorum::image::Stored;
-use crate::metadata::quorum::whereabouts;
+use crate::metadata::election::RequestedIsr;
+use crate::metadata::quorum::directory_assignments;
+use crate::metadata::quorum::image::PartitionRegistration;
 use crate::partitions::alter_partition::requested_isr;
 use crate::request::{Context, Reply};
 
-/// Handles a broker's request; none for any other.
-pub async fn handle(controller: &Controller, context: Context, request: &Request) -> Option<Reply> {
+/// Handles a broker's request. `None` for any other request.
+pub async fn handle(controller: &QuorumController, context: Context, request: &Request) -> Option<Reply> {
     Some(match request {
-        Request::BrokerRegistration(request) => register(controller, context, request).await,
-        Request::BrokerHeartbeat(request) => heartbeat(controller, context, request).await,
-        Request::AlterPartition(request) => alter_partition(controller, context, request).await,
-        Request::AllocateProducerIds(request) => allocate_producer_ids(controller, context, request).await,
-        Request::AssignReplicasToDirs(request) => assign_to_directories(controller, context, request).await,
+        Request::BrokerRegistration(request) => handle_registration(controller, context, request).await,
+        Request::BrokerHeartbeat(request) => handle_heartbeat(controller, context, request).await,
+        Request::AlterPartition(request) => handle_alter_partition(controller, context, request).await,
+        Request::AllocateProducerIds(request) => handle_allocate_producer_ids(controller, context, request).await,
+        Request::AssignReplicasToDirs(request) => handle_assign_replicas_to_dirs(controller, context, request).await,
         _ => return None,
     })
 }
 
-async fn register(controller: &Controller, context: Context, request: &BrokerRegistrationRequest) -> Reply {
+async fn handle_registration(
+    controller: &QuorumController,
+    context: Context,
+    request: &BrokerRegistrationRequest,
+) -> Reply {
     let listener = request.listeners.first();
-    let applicant = Applicant {
+    let incoming = RegistrationRequest {
         broker: request.broker_id.0,
         incarnation: request.incarnation_id,
         address: listener.map_or(Address::new("", 0), |it| Address::new(it.host.as_str(), it.port)),
         rack: request.rack.as_ref().map(ToString::to_string),
         previous_epoch: request.previous_broker_epoch,
     };
-    let now = controller.journal.host.now();
-    let registered = controller.carry_out(context.cause, |it, next| it.register(&applicant, next, now)).await;
+    let now = controller.metadata_log.host.now();
+    let registered = controller.execute(context.cause, |it, next| it.register(&incoming, next, now)).await;
     match registered {
         Ok((epoch, event)) => (BrokerRegistrationResponse::default().with_broker_epoch(epoch).into(), event),
         Err(error) => (BrokerRegistrationResponse::default().with_error_code(error.code()).into(), context.cause),
     }
 }
 
-async fn heartbeat(controller: &Controller, context: Context, request: &BrokerHeartbeatRequest) -> Reply {
-    let beat = Heartbeat {
+async fn handle_heartbeat(controller: &QuorumController, context: Context, request: &BrokerHeartbeatRequest) -> Reply {
+    let heartbeat = Heartbeat {
         broker: request.broker_id.0,
         epoch: request.broker_epoch,
         applied: request.current_metadata_offset,
         wants_fence: request.want_fence,
         wants_stop: request.want_shut_down,
     };
-    let now = controller.journal.host.now();
-    let taken = controller.carry_out(context.cause, |it, next| it.heartbeat(&beat, now, context.cause, next)).await;
+    let now = controller.metadata_log.host.now();
+    let taken =
+        controller.execute(context.cause, |it, next| it.handle_heartbeat(&heartbeat, now, context.cause, next)).await;
     match taken {
-        Ok((standing, event)) => {
+        Ok((reply, event)) => {
             let response = BrokerHeartbeatResponse::default()
-                .with_is_caught_up(standing.caught_up)
-                .with_is_fenced(standing.fenced)
-                .with_should_shut_down(standing.may_stop);
+                .with_is_caught_up(reply.caught_up)
+                .with_is_fenced(reply.fenced)
+                .with_should_shut_down(reply.may_stop);
             (response.into(), event)
         }
         Err(error) => (BrokerHeartbeatResponse::default().with_error_code(error.code()).into(), context.cause),
     }
 }
 
-async fn alter_partition(controller: &Controller, context: Context, request: &AlterPartitionRequest) -> Reply {
+async fn handle_alter_partition(
+    controller: &QuorumController,
+    context: Context,
+    request: &AlterPartitionRequest,
+) -> Reply {
     let refused =
         |error: ErrorCode| (AlterPartitionResponse::default().with_error_code(error.code()).into(), context.cause);
     let any_epoch = controller.flaws.has(Flaw::StaleBrokerEpochIsr);
-    let altered = controller.carry_out(context.cause, |it, _| {
-        if !it.knows(request.broker_id.0, request.broker_epoch) {
+    let altered = controller.execute(context.cause, |it, _| {
+        if !it.is_registered(request.broker_id.0, request.broker_epoch) {
             return Err(ErrorCode::StaleBrokerEpoch);
         }
         let (mut records, mut topics) = (Vec::new(), Vec::new());
         for topic in &request.topics {
             let mut partitions = Vec::new();
-            for asked in &topic.partitions {
-                let wanted = WantedIsr {
+            for requested in &topic.partitions {
+                let change = RequestedIsr {
                     topic: topic.topic_id,
-                    index: asked.partition_index,
-                    leader_epoch: asked.leader_epoch,
-                    isr: requested_isr(asked),
-                    partition_epoch: asked.partition_epoch,
+                    index: requested.partition_index,
+                    leader_epoch: requested.leader_epoch,
+                    isr: requested_isr(requested),
+                    partition_epoch: requested.partition_epoch,
                 };
-                let current = any_epoch || asked.new_isr_with_epochs.iter().all(|member| is_current(it, member));
+                let current =
+                    any_epoch || requested.new_isr_with_epochs.iter().all(|member| has_current_epoch(it, member));
                 let (changes, stored) = match current {
-                    true => it.alter_isr(request.broker_id.0, &wanted),
+                    true => it.alter_isr(request.broker_id.0, &change),
                     false => (Vec::new(), Err(ErrorCode::IneligibleReplica)),
                 };
                 records.extend(changes);
-                partitions.push(respond(asked.partition_index, stored));
+                partitions.push(partition_response(requested.partition_index, stored));
             }
             topics.push(TopicData::default().with_topic_id(topic.topic_id).with_partitions(partitions));
         }
@@ -108,12 +118,12 @@ async fn alter_partition(controller: &Controller, context: Context, request: &Al
     }
 }
 
-/// Whether the broker that caught up is the one that is registered now, as far as the leader knows (KIP-903).
-fn is_current(decisions: &Decisions, member: &BrokerState) -> bool {
-    member.broker_epoch < 0 || decisions.knows(member.broker_id.0, member.broker_epoch)
+/// Whether a proposed ISR member's broker epoch is current, or unknown to the leader (KIP-903).
+fn has_current_epoch(state: &ControllerState, member: &BrokerState) -> bool {
+    member.broker_epoch < 0 || state.is_registered(member.broker_id.0, member.broker_epoch)
 }
 
-fn respond(index: i32, stored: Result<Stored, ErrorCode>) -> PartitionData {
+fn partition_response(index: i32, stored: Result<PartitionRegistration, ErrorCode>) -> PartitionData {
     let data = PartitionData::default().with_partition_index(index);
     match stored {
         Err(error) => data.with_error_code(error.code()),
@@ -125,14 +135,15 @@ fn respond(index: i32, stored: Result<Stored, ErrorCode>) -> PartitionData {
     }
 }
 
-async fn assign_to_directories(
-    controller: &Controller,
+async fn handle_assign_replicas_to_dirs(
+    controller: &QuorumController,
     context: Context,
     request: &AssignReplicasToDirsRequest,
 ) -> Reply {
-    let (broker, epoch, named) = (request.broker_id.0, request.broker_epoch, whereabouts::named(request));
-    let taken = controller.carry_out(context.cause, |it, _| match it.knows(broker, epoch) {
-        true => Ok((it.locate(broker, &named), ())),
+    let (broker, epoch, assignments) =
+        (request.broker_id.0, request.broker_epoch, directory_assignments::parse_request(request));
+    let taken = controller.execute(context.cause, |it, _| match it.is_registered(broker, epoch) {
+        true => Ok((it.assign_directories(broker, &assignments), ())),
         false => Err(ErrorCode::StaleBrokerEpoch),
     });
     match taken.await {
@@ -141,14 +152,14 @@ async fn assign_to_directories(
     }
 }
 
-async fn allocate_producer_ids(
-    controller: &Controller,
+async fn handle_allocate_producer_ids(
+    controller: &QuorumController,
     context: Context,
     request: &AllocateProducerIdsRequest,
 ) -> Reply {
     let (broker, epoch) = (request.broker_id.0, request.broker_epoch);
-    let taken = controller.carry_out(context.cause, |it, _| match it.knows(broker, epoch) {
-        true => Ok(it.take_producer_ids(broker, epoch)),
+    let taken = controller.execute(context.cause, |it, _| match it.is_registered(broker, epoch) {
+        true => Ok(it.allocate_producer_ids(broker, epoch)),
         false => Err(ErrorCode::StaleBrokerEpoch),
     });
     match taken.await {

@@ -1,4 +1,4 @@
-//! The active controller as the [`Store`] that the APIs for administrators use.
+//! Implements [`MetadataStore`] on the active controller, for the admin APIs.
 
 use std::ops::Range;
 use std::rc::Rc;
@@ -10,19 +10,22 @@ use uuid::Uuid;
 use wire::kafka::{ErrorCode, Request};
 use wire::metadata::MetadataRecord;
 
-use super::active::Controller;
-use super::decisions::{Decisions, keeps_min_isr};
+use super::active::QuorumController;
+use super::state::{ControllerState, validate_min_isr_change};
 use crate::config::definitions::catalogue;
 use crate::metadata::quotas::{Changes, Entity, Quotas};
 use crate::metadata::reassignment::Placement;
-use crate::metadata::store::{Assigned, Edit, NewTopic, Outcomes, Own, Owner, Store, StoreError};
+use crate::metadata::store::{
+    ConfigEdit, ConfigOverrides, ConfigResource, MetadataStore, NewTopic, PartitionResults, ReplicaAssignment,
+    StoreError,
+};
 use crate::request::{ApiError, Context, Reply};
 
-/// The store, on the node whose controller it is.
-pub struct ActiveStore(pub Rc<Controller>);
+/// The store of a controller node.
+pub struct QuorumStore(pub Rc<QuorumController>);
 
-impl Store for ActiveStore {
-    fn changes_topics(&self) -> bool {
+impl MetadataStore for QuorumStore {
+    fn accepts_topic_changes(&self) -> bool {
         self.0.is_active()
     }
 
@@ -36,7 +39,7 @@ impl Store for ActiveStore {
 
     fn create_topic(&self, topic: NewTopic, cause: EventId) -> BoxFuture<'_, Result<EventId, StoreError>> {
         Box::pin(async move {
-            let created = self.0.carry_out(cause, |it, _| Ok((it.create_topic(&topic)?, ()))).await;
+            let created = self.0.execute(cause, |it, _| Ok((it.create_topic(&topic)?, ()))).await;
             created.map(|(_, event)| event).map_err(|error| match error {
                 ErrorCode::TopicAlreadyExists => StoreError::Exists,
                 error => StoreError::Failed(error.name().to_owned()),
@@ -46,7 +49,7 @@ impl Store for ActiveStore {
 
     fn delete_topic<'a>(&'a self, name: &'a str, cause: EventId) -> BoxFuture<'a, Result<EventId, StoreError>> {
         Box::pin(async move {
-            let deleted = self.0.carry_out(cause, |it, _| Ok((it.delete_topic(name)?, ()))).await;
+            let deleted = self.0.execute(cause, |it, _| Ok((it.delete_topic(name)?, ()))).await;
             deleted.map(|(_, event)| event).map_err(|error| StoreError::Failed(error.name().to_owned()))
         })
     }
@@ -54,11 +57,11 @@ impl Store for ActiveStore {
     fn add_partitions(
         &self,
         topic: Name,
-        added: Assigned,
+        added: ReplicaAssignment,
         cause: EventId,
     ) -> BoxFuture<'_, Result<EventId, ErrorCode>> {
         Box::pin(async move {
-            let grown = self.0.carry_out(cause, |it, _| Ok((it.add_partitions(topic.as_str(), &added)?, ()))).await;
+            let grown = self.0.execute(cause, |it, _| Ok((it.add_partitions(topic.as_str(), &added)?, ()))).await;
             grown.map(|(_, event)| event)
         })
     }
@@ -68,71 +71,79 @@ impl Store for ActiveStore {
         partitions: Vec<Partition>,
         unclean: bool,
         cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>> {
         Box::pin(async move {
-            let asked = partitions.iter().map(|partition| (*partition, ()));
-            self.for_each(asked, cause, |it, place, ()| Ok(it.elect_one(place, unclean)?)).await
+            let requested = partitions.iter().map(|partition| (*partition, ()));
+            self.for_each_partition(requested, cause, |it, id, ()| Ok(it.elect_leader(id, unclean)?)).await
         })
     }
 
     fn reassign(
         &self,
-        wanted: Vec<(Partition, Option<Vec<i32>>)>,
+        requested: Vec<(Partition, Option<Vec<i32>>)>,
         cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
-        Box::pin(self.for_each(wanted.into_iter(), cause, |it, place, target| it.reassign(place, target.as_deref())))
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>> {
+        Box::pin(
+            self.for_each_partition(requested.into_iter(), cause, |it, id, target| it.reassign(id, target.as_deref())),
+        )
     }
 
     fn reassignments(&self, cause: EventId) -> BoxFuture<'_, Result<Map<Partition, Placement>, ErrorCode>> {
-        Box::pin(async move { Ok(self.0.decide(cause, |it, _| Ok((Vec::new(), it.image.moves().collect())))?.0) })
+        Box::pin(
+            async move { Ok(self.0.submit(cause, |it, _| Ok((Vec::new(), it.image.reassignments().collect())))?.0) },
+        )
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>> {
-        Box::pin(async move { self.own(of, cause) })
+    fn settings<'a>(
+        &'a self,
+        owner: ConfigResource<'a>,
+        cause: EventId,
+    ) -> BoxFuture<'a, Result<ConfigOverrides, ApiError>> {
+        Box::pin(async move { self.read_overrides(owner, cause) })
     }
 
     fn change_settings<'a>(
         &'a self,
-        of: Owner<'a>,
-        edit: Edit<'a>,
-        only_check: bool,
+        owner: ConfigResource<'a>,
+        edit: ConfigEdit<'a>,
+        validate_only: bool,
         cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async move {
-            let before = self.own(of, cause)?;
-            let mut own = before.clone();
-            edit(&mut own)?;
-            if self.0.journal.settings.has_eligible_leader_replicas() {
-                keeps_min_isr(of, &before, &own)?;
+            let before = self.read_overrides(owner, cause)?;
+            let mut overrides = before.clone();
+            edit(&mut overrides)?;
+            if self.0.metadata_log.settings.has_eligible_leader_replicas() {
+                validate_min_isr_change(owner, &before, &overrides)?;
             }
-            of.check(&own, &self.0.journal.settings, catalogue(true))?;
-            if only_check {
+            owner.validate(&overrides, &self.0.metadata_log.settings, catalogue(true))?;
+            if validate_only {
                 return Ok(cause);
             }
-            let stored = self.0.carry_out(cause, |it, _| Ok((it.configure(of, &own), ()))).await;
+            let stored = self.0.execute(cause, |it, _| Ok((it.alter_configs(owner, &overrides), ()))).await;
             stored.map(|(_, event)| event).map_err(|error| ApiError::new(error, "not stored"))
         })
     }
 
-    /// Brokers know them from the metadata log.
+    /// Unsupported here: brokers serve quotas from their own copy of the metadata log.
     fn quotas(&self, _cause: EventId) -> BoxFuture<'_, Result<Quotas, ApiError>> {
         Box::pin(async { Err(ErrorCode::InvalidRequest.into()) })
     }
 
     fn change_quotas<'a>(
         &'a self,
-        of: &'a Entity,
+        entity: &'a Entity,
         changes: &'a Changes,
         cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async move {
-            let stored = self.0.carry_out(cause, |it, _| Ok((it.limit(of, changes), ()))).await;
+            let stored = self.0.execute(cause, |it, _| Ok((it.alter_quotas(entity, changes), ()))).await;
             stored.map(|(_, event)| event).map_err(|error| ApiError::new(error, "not stored"))
         })
     }
 
-    /// Brokers ask for them by a request of their own.
-    fn take_producer_ids<'a>(&'a self, _cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
+    /// Unsupported here: brokers send AllocateProducerIds.
+    fn allocate_producer_ids<'a>(&'a self, _cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
         Box::pin(async { Err(ErrorCode::InvalidRequest) })
     }
 
@@ -141,39 +152,39 @@ impl Store for ActiveStore {
     }
 }
 
-impl ActiveStore {
-    /// Decides about partitions one after the other, and waits until all of it is committed.
-    async fn for_each<T>(
+impl QuorumStore {
+    /// Runs `decide` for each partition in order, and waits until all records are committed.
+    async fn for_each_partition<T>(
         &self,
-        asked: impl Iterator<Item = (Partition, T)>,
+        requested: impl Iterator<Item = (Partition, T)>,
         cause: EventId,
-        decide: impl Fn(&mut Decisions, (Uuid, i32), T) -> Result<Vec<MetadataRecord>, ApiError>,
-    ) -> Result<(Outcomes, EventId), ErrorCode> {
-        let all = |it: &mut Decisions, _| {
+        decide: impl Fn(&mut ControllerState, (Uuid, i32), T) -> Result<Vec<MetadataRecord>, ApiError>,
+    ) -> Result<(PartitionResults, EventId), ErrorCode> {
+        let all = |it: &mut ControllerState, _| {
             let (mut records, mut outcomes) = (Vec::new(), Vec::new());
-            for (Partition { topic, index }, what) in asked {
+            for (Partition { topic, index }, argument) in requested {
                 let unknown = || ErrorCode::UnknownTopicOrPartition.into();
                 let id = it.image.ids.get(topic.as_str()).copied().ok_or_else(unknown);
-                let decided = id.and_then(|id| decide(it, (id, index), what));
+                let decided = id.and_then(|id| decide(it, (id, index), argument));
                 outcomes.push(decided.map(|more| records.extend(more)));
             }
             Ok((records, outcomes))
         };
-        self.0.carry_out(cause, all).await
+        self.0.execute(cause, all).await
     }
 
-    /// Settings as they were decided last.
-    fn own(&self, of: Owner<'_>, cause: EventId) -> Result<Own, ApiError> {
-        let read = self.0.decide(cause, |it, _| {
-            let unknown = match of {
-                Owner::Topic(topic) if !it.image.ids.contains_key(topic) => Some(topic),
+    /// A resource's dynamic settings, including uncommitted changes.
+    fn read_overrides(&self, owner: ConfigResource<'_>, cause: EventId) -> Result<ConfigOverrides, ApiError> {
+        let read = self.0.submit(cause, |it, _| {
+            let unknown = match owner {
+                ConfigResource::Topic(topic) if !it.image.ids.contains_key(topic) => Some(topic),
                 _ => None,
             };
-            Ok((Vec::new(), unknown.map_or_else(|| Ok(it.image.own_settings(of)), Err)))
+            Ok((Vec::new(), unknown.map_or_else(|| Ok(it.image.overrides(owner)), Err)))
         });
-        let (own, _) = read.map_err(|error| ApiError::new(error, "this controller is not active"))?;
+        let (overrides, _) = read.map_err(|error| ApiError::new(error, "this controller is not active"))?;
         let refused =
             |topic| ApiError::new(ErrorCode::UnknownTopicOrPartition, format!("The topic '{topic}' does not exist."));
-        own.map_err(refused)
+        overrides.map_err(refused)
     }
 }

@@ -1,20 +1,25 @@
-//! ControlledShutdown: a broker asks the controller to move its leaderships before it stops.
+//! ControlledShutdown: the controller moves a broker's leaderships before the broker stops.
 
 use tokio::sync::oneshot;
 use wire::control::{ControlledShutdownRequest, ControlledShutdownResponse, RemainingPartition};
 use wire::kafka::ErrorCode;
 
-use crate::metadata::zookeeper::controller::event::Event;
+use crate::metadata::zookeeper::controller::event::ControllerEvent;
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::request::{Context, Reply};
 use crate::util::topic_name;
 
-/// Puts the wish in the controller's queue and waits for what came of it.
+/// Queues the request for the controller and waits for the result.
 pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &ControlledShutdownRequest) -> Reply {
-    let (answer, answered) = oneshot::channel();
+    let (respond_to, receiver) = oneshot::channel();
     let (id, epoch) = (request.broker_id, request.broker_epoch);
-    zookeeper.queue(Event::Relieve { broker: id, broker_epoch: epoch, answer, cause: context.cause });
-    let result = answered.await.unwrap_or(Err(ErrorCode::NotController));
+    zookeeper.enqueue(ControllerEvent::ControlledShutdown {
+        broker: id,
+        broker_epoch: epoch,
+        respond_to,
+        cause: context.cause,
+    });
+    let result = receiver.await.unwrap_or(Err(ErrorCode::NotController));
     let response = match result {
         Err(error) => ControlledShutdownResponse { error_code: error.code(), ..Default::default() },
         Ok(remaining) => ControlledShutdownResponse {

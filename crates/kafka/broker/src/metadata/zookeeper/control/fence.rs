@@ -1,23 +1,23 @@
-//! Which control requests a broker carries out.
+//! Rejects control requests with a stale controller epoch or broker epoch.
 
 use wire::kafka::ErrorCode;
 
 use crate::{Flaw, Flaws};
 
-/// Lets control requests pass, except those of an older controller than one that passed before.
+/// Remembers the highest controller epoch seen, to reject requests from older controllers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ControlFence {
     controller_epoch: i32,
 }
 
 impl ControlFence {
-    /// The highest controller epoch that passed so far, 0 before the first.
+    /// The highest controller epoch accepted so far, or 0.
     pub fn controller_epoch(&self) -> i32 {
         self.controller_epoch
     }
 
-    /// Checks a control request, and remembers its controller epoch if it passes. A *larger* broker epoch than
-    /// the own passes: the controller may learn of a registration before its broker does (KAFKA-9839).
+    /// Checks a control request, and remembers its controller epoch if it passes. A *larger* broker epoch than this
+    /// broker's passes, because the controller may learn of a registration before the broker does (KAFKA-9839).
     ///
     /// # Errors
     /// `STALE_BROKER_EPOCH` if the request is for an earlier incarnation (KIP-380), `STALE_CONTROLLER_EPOCH` if it is
@@ -46,14 +46,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn control_requests_of_the_past_are_refused_and_of_the_future_pass() {
+    fn stale_epochs_are_rejected_and_a_future_broker_epoch_is_accepted() {
         let mut fence = ControlFence::default();
         assert_eq!(fence.admit(3, 100, 100, Flaws::NONE), Ok(()));
         assert_eq!(fence.admit(2, 100, 100, Flaws::NONE), Err(ErrorCode::StaleControllerEpoch));
         assert_eq!(fence.admit(3, 99, 100, Flaws::NONE), Err(ErrorCode::StaleBrokerEpoch));
         assert_eq!(fence.admit(3, 101, 100, Flaws::NONE), Ok(()), "KAFKA-9839");
         assert_eq!(fence.admit(9, 99, 100, Flaws::NONE), Err(ErrorCode::StaleBrokerEpoch));
-        assert_eq!(fence.controller_epoch(), 3, "a refused request leaves no trace");
+        assert_eq!(fence.controller_epoch(), 3, "a rejected request does not change the epoch");
         let future = Flaws::NONE.with(Flaw::FutureEpochReject);
         assert_eq!(fence.admit(3, 101, 100, future), Err(ErrorCode::StaleBrokerEpoch));
         assert_eq!(fence.admit(2, 100, 100, Flaws::NONE.with(Flaw::StaleLeaderAndIsr)), Ok(()));

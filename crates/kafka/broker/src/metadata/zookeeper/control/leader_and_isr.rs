@@ -1,4 +1,4 @@
-//! LeaderAndIsr: the controller says which partitions this broker leads and follows.
+//! LeaderAndIsr: makes this broker the leader or a follower of partitions.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -20,8 +20,8 @@ use crate::partitions::replica::Replica;
 use crate::request::Context;
 use crate::util::is_legal_topic;
 
-/// Carries the request out, unless it is from the past. All that must wait comes first: no other control request can come between
-/// one partition's change and the next.
+/// Applies the request unless it is stale. All awaits come first, so that no other control request runs between the
+/// changes of two partitions.
 pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &LeaderAndIsrRequest) -> LeaderAndIsrResponse {
     for topic in &request.topic_states {
         zookeeper.load_topic_settings(topic.topic_name.as_str(), context.cause).await;
@@ -37,10 +37,10 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &LeaderAnd
     for leader in &request.live_leaders {
         if let Ok(port) = u16::try_from(leader.port) {
             let address = Address::new(leader.host_name.as_str(), port);
-            zookeeper.view.cache_mut().learn_address(leader.broker_id, address);
+            zookeeper.view.cache_mut().set_address(leader.broker_id, address);
         }
     }
-    let replicas = create_new(zookeeper, request, event).await;
+    let replicas = get_or_create_replicas(zookeeper, request, event).await;
     start_cleaner(&applier.partitions);
     if zookeeper.fence.borrow().controller_epoch() > request.controller_epoch {
         let error_code = ErrorCode::StaleControllerEpoch.code();
@@ -66,8 +66,8 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &LeaderAnd
     LeaderAndIsrResponse { error_code: 0, topics: topics.collect() }
 }
 
-/// The replicas of all partitions named that this broker is to have, created where they are new.
-async fn create_new<'a>(
+/// Gets or creates this broker's replicas of the request's partitions.
+async fn get_or_create_replicas<'a>(
     zookeeper: &ZooKeeper,
     request: &'a LeaderAndIsrRequest,
     cause: EventId,

@@ -1,4 +1,4 @@
-//! What the controller and the brokers ask of each other. A broker carries nothing out that comes from the past.
+//! Handles control requests between the controller and the brokers, and rejects stale ones.
 
 mod alter_partition;
 mod controlled_shutdown;
@@ -15,7 +15,7 @@ use crate::Flaw;
 use crate::framing::api_name;
 use crate::request::{Context, Reply};
 
-/// Handles a control request; none for any other.
+/// Handles a control request. `None` for any other request.
 pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: Request) -> Option<Reply> {
     let response = match request {
         Request::LeaderAndIsr(request) => leader_and_isr::handle(zookeeper, context, &request).await.into(),
@@ -32,8 +32,8 @@ pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: Request) -
     Some((response, context.cause))
 }
 
-/// Whether a control request is to be carried out; known when this incarnation is registered. The event says what was decided; what
-/// follows is caused by it.
+/// Waits until this incarnation is registered, then checks a control request's epochs. Returns the `ControlApplied`
+/// event, which is the cause of all that the request does.
 async fn admit(
     zookeeper: &ZooKeeper,
     context: Context,
@@ -42,14 +42,14 @@ async fn admit(
     broker_epoch: i64,
 ) -> Result<EventId, ErrorCode> {
     let (host, flaws) = (&zookeeper.local.host, zookeeper.local.flaws);
-    let meant_for = if flaws.has(Flaw::BouncedBrokerControlRequest) {
+    let target_epoch = if flaws.has(Flaw::BouncedBrokerControlRequest) {
         -1
     } else {
-        zookeeper.registered().await;
+        zookeeper.await_registration().await;
         broker_epoch
     };
     let (api, own_broker_epoch) = (api_name(api_key), zookeeper.broker_epoch.get());
-    match zookeeper.fence.borrow_mut().admit(controller_epoch, meant_for, own_broker_epoch, flaws) {
+    match zookeeper.fence.borrow_mut().admit(controller_epoch, target_epoch, own_broker_epoch, flaws) {
         Ok(()) => {
             let applied = EventKind::ControlApplied { api, controller_epoch, broker_epoch, own_broker_epoch };
             Ok(host.emit(context.cause, applied))

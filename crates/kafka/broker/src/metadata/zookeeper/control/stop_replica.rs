@@ -1,4 +1,4 @@
-//! StopReplica: the controller takes partitions from this broker.
+//! StopReplica: stops or deletes replicas on this broker.
 
 use trace::EventId;
 use wire::control::{StopReplicaPartitionError, StopReplicaPartitionState, StopReplicaRequest, StopReplicaResponse};
@@ -8,7 +8,7 @@ use super::admit;
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::request::Context;
 
-/// Carries the request out, unless it is from the past; for single partitions: unless their leader epoch is (KIP-570).
+/// Applies the request unless it is stale. Rejects single partitions whose leader epoch is stale (KIP-570).
 pub async fn handle(zookeeper: &ZooKeeper, context: Context, request: &StopReplicaRequest) -> StopReplicaResponse {
     let admitted =
         admit(zookeeper, context, Api::StopReplica.key(), request.controller_epoch, request.broker_epoch).await;
@@ -41,11 +41,11 @@ fn stop(
 ) -> Result<(), ErrorCode> {
     let partitions = &zookeeper.applier.partitions;
     let Some(replica) = partitions.find(topic, state.partition_index) else {
-        // Its files are still there: the controller waits until they can be deleted.
+        // An offline replica's files still exist, so the controller must wait until they can be deleted.
         let is_lost = partitions.is_offline(topic, state.partition_index);
         return if is_lost { Err(ErrorCode::KafkaStorageError) } else { Ok(()) };
     };
-    // Negative epochs come with deletions and from controllers that know none: they pass.
+    // Negative epochs always pass. They mark a topic deletion, or an epoch unknown to the controller.
     if state.leader_epoch >= 0 && state.leader_epoch < replica.leader_epoch() {
         return Err(ErrorCode::FencedLeaderEpoch);
     }

@@ -1,4 +1,4 @@
-//! UpdateMetadata: the controller says what this broker answers Metadata requests with.
+//! UpdateMetadata: updates the cache from which this broker serves Metadata requests.
 
 use host::Address;
 use sorted::Set;
@@ -12,7 +12,7 @@ use crate::metadata::cache::{MetadataCache, Node, PartitionView};
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::request::Context;
 
-/// Carries the request out, unless it is from the past.
+/// Applies the request unless it is stale.
 pub async fn handle(
     zookeeper: &ZooKeeper,
     context: Context,
@@ -25,13 +25,13 @@ pub async fn handle(
         Ok(event) => {
             let gone = update(&mut zookeeper.view.cache_mut(), request);
             zookeeper.applier.on_partitions_deleted(gone, event);
-            zookeeper.view.announce(event);
+            zookeeper.view.notify_changed(event);
             UpdateMetadataResponse { error_code: 0 }
         }
     }
 }
 
-/// Takes over what the request says; returns the partitions that went away because their topic is being deleted.
+/// Updates the cache. Returns the partitions removed because their topic is being deleted.
 fn update(cache: &mut MetadataCache, request: &UpdateMetadataRequest) -> Set<Partition> {
     let alive = request.live_brokers.iter().filter_map(|broker| {
         let endpoint = broker.endpoints.first()?;
@@ -93,14 +93,14 @@ mod tests {
     }
 
     #[test]
-    fn the_last_word_of_the_controller_counts() {
+    fn a_later_request_replaces_brokers_and_leaders() {
         let mut cache = MetadataCache::default();
         assert_eq!(update(&mut cache, &request(&[1, 2], 1)), Set::new());
         assert_eq!((cache.controller(), cache.is_alive(1)), (Some(2), true));
         assert_eq!(cache.partition("orders", 0).unwrap().leader, 1);
         update(&mut cache, &request(&[2], -1));
         assert_eq!((cache.is_alive(1), cache.partition("orders", 0).unwrap().leader), (false, -1));
-        assert!(cache.address(1).is_some(), "a dead broker may still be asked");
+        assert!(cache.address(1).is_some(), "a dead broker's address is kept");
         assert_eq!(cache.topic_by_id(Uuid::from_u128(5)).unwrap().name, Name::new("orders"));
     }
 

@@ -1,4 +1,5 @@
-//! The controller's word to each broker: a queue and a connection a broker, in order, again until answered.
+//! Sends control requests to brokers. Each broker has one queue and one connection; requests go out in order and are
+//! retried until they get a response.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -11,9 +12,9 @@ use uuid::Uuid;
 use wire::control::{LeaderAndIsrRequest, LeaderAndIsrResponse, LeaderAndIsrTopicError};
 use wire::kafka::{ErrorCode, Request, Response};
 
-use super::event::Event;
+use super::event::ControllerEvent;
 use crate::config::milliseconds;
-use crate::metadata::image::LiveBroker;
+use crate::metadata::controller_context::LiveBroker;
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::rpc::Rpc;
 
@@ -22,26 +23,28 @@ struct Channel {
     task: Task,
 }
 
-/// Queues by broker id. Dropping them gives up whatever is not sent.
-pub struct Channels {
+/// The request queues by broker id. Dropping this discards unsent requests.
+pub struct ControllerChannelManager {
     zookeeper: Rc<ZooKeeper>,
     by_broker: Map<i32, Channel>,
 }
 
-impl Channels {
-    /// None yet.
-    pub fn new(zookeeper: Rc<ZooKeeper>) -> Channels {
-        Channels { zookeeper, by_broker: Map::new() }
+impl ControllerChannelManager {
+    pub fn new(zookeeper: Rc<ZooKeeper>) -> ControllerChannelManager {
+        ControllerChannelManager { zookeeper, by_broker: Map::new() }
     }
 
-    /// Opens a queue to a broker, a new one if there was one.
+    /// Opens a queue to a broker, replacing any existing one.
     pub fn add(&mut self, id: i32, live: &LiveBroker) {
         self.remove(id);
         let (queue, receiver) = mpsc::unbounded_channel();
         let client_id = format!("broker-{}-controller", self.zookeeper.local.id);
         let rpc = Rpc::new(self.zookeeper.local.host.clone(), client_id, live.address);
-        let task =
-            self.zookeeper.local.host.spawn("controller-channel", deliver(self.zookeeper.clone(), id, rpc, receiver));
+        let task = self
+            .zookeeper
+            .local
+            .host
+            .spawn("controller-channel", run_sender(self.zookeeper.clone(), id, rpc, receiver));
         self.by_broker.insert(id, Channel { queue, task });
     }
 
@@ -61,7 +64,7 @@ impl Channels {
     }
 }
 
-impl Drop for Channels {
+impl Drop for ControllerChannelManager {
     fn drop(&mut self) {
         for channel in self.by_broker.values() {
             channel.task.cancel();
@@ -69,29 +72,29 @@ impl Drop for Channels {
     }
 }
 
-async fn deliver(
+async fn run_sender(
     zookeeper: Rc<ZooKeeper>,
     id: i32,
     mut rpc: Rpc,
     mut queue: mpsc::UnboundedReceiver<(Request, EventId)>,
 ) {
-    const RETRY: Duration = Duration::from_millis(100);
+    const RETRY_BACKOFF: Duration = Duration::from_millis(100);
     let timeout = milliseconds(zookeeper.local.settings.controller_socket_timeout_ms);
     while let Some((request, mut cause)) = queue.recv().await {
-        let answer = loop {
+        let reply = loop {
             match rpc.call(cause, &request, timeout).await {
-                Ok(answer) => break answer,
+                Ok(reply) => break reply,
                 Err(failure) => cause = failure.cause,
             }
-            zookeeper.local.host.sleep(RETRY).await;
+            zookeeper.local.host.sleep(RETRY_BACKOFF).await;
         };
-        if let (Request::LeaderAndIsr(request), Response::LeaderAndIsr(response)) = (&request, &answer.response) {
-            let lost = lost(request, response);
+        if let (Request::LeaderAndIsr(request), Response::LeaderAndIsr(response)) = (&request, &reply.response) {
+            let lost = offline_partitions(request, response);
             if !lost.is_empty() {
-                zookeeper.queue(Event::ReplicasLost { broker: id, lost, cause: answer.cause });
+                zookeeper.enqueue(ControllerEvent::ReplicasLost { broker: id, lost, cause: reply.cause });
             }
         }
-        if let (Request::StopReplica(request), Response::StopReplica(response)) = (&request, &answer.response) {
+        if let (Request::StopReplica(request), Response::StopReplica(response)) = (&request, &reply.response) {
             let deleting =
                 request.topic_states.iter().any(|it| it.partition_states.iter().any(|it| it.delete_partition));
             let stopped = |it: &&wire::control::StopReplicaPartitionError| it.error_code == ErrorCode::None.code();
@@ -101,19 +104,19 @@ async fn deliver(
             };
             if deleting && response.error_code == 0 {
                 let deleted = response.partition_errors.iter().filter(stopped).map(partition).collect();
-                zookeeper.queue(Event::ReplicasDeleted { broker: id, deleted, cause: answer.cause });
+                zookeeper.enqueue(ControllerEvent::ReplicasDeleted { broker: id, deleted, cause: reply.cause });
             }
         }
     }
 }
 
-/// The partitions that a broker cannot have, because their log directory has failed.
-fn lost(request: &LeaderAndIsrRequest, response: &LeaderAndIsrResponse) -> Vec<Partition> {
+/// The partitions for which a broker returned `KAFKA_STORAGE_ERROR`, because their log directory has failed.
+fn offline_partitions(request: &LeaderAndIsrRequest, response: &LeaderAndIsrResponse) -> Vec<Partition> {
     let name = |id: Uuid| request.topic_states.iter().find(|topic| topic.topic_id == id).map(|it| &it.topic_name);
-    let of = |topic: &LeaderAndIsrTopicError| {
+    let partitions_of = |topic: &LeaderAndIsrTopicError| {
         let failed = topic.partition_errors.iter().filter(|it| it.error_code == ErrorCode::KafkaStorageError.code());
         let topic = name(topic.topic_id);
         failed.filter_map(|it| Some(Partition::new(topic?.as_str(), it.partition_index))).collect::<Vec<_>>()
     };
-    response.topics.iter().flat_map(of).collect()
+    response.topics.iter().flat_map(partitions_of).collect()
 }

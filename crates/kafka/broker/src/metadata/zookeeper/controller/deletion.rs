@@ -1,41 +1,41 @@
-//! Topic deletion: replicas first, the topic's znodes when none is left. A dead broker's replica is waited for.
+//! Deletes topics: first the replicas, then the znodes. Deletion waits for replicas on dead brokers.
 
 use trace::{EventId, Name, Partition};
 
-use super::active::Active;
-use super::requests::Batch;
-use super::store::Lost;
+use super::active::ActiveController;
+use super::requests::RequestBatch;
+use super::store::ResignReason;
 use crate::metadata::zookeeper::znodes;
 
-impl Active {
-    pub(super) async fn deletions_changed(&mut self, cause: EventId) -> Result<(), Lost> {
+impl ActiveController {
+    pub(super) async fn on_deletions_changed(&mut self, cause: EventId) -> Result<(), ResignReason> {
         let (wanted, cause) = self.store.children(cause, znodes::DELETE_TOPICS).await?;
-        let mut batch = Batch::default();
+        let mut batch = RequestBatch::default();
         for name in wanted {
             let topic = Name::new(&name);
-            if !self.image.topics.contains_key(&topic) {
+            if !self.context.topics.contains_key(&topic) {
                 self.store.delete(cause, &znodes::delete_topic(&name)).await?;
                 continue;
             }
-            let Some((partitions, replicas)) = self.image.begin_deletion(topic) else { continue };
+            let Some((partitions, replicas)) = self.context.begin_deletion(topic) else { continue };
             for (partition, replica) in replicas {
-                batch.stop(replica, partition, true);
+                batch.add_stop_replica(replica, partition, true);
             }
-            batch.metadata(&self.image, partitions);
+            batch.add_update_metadata(&self.context, partitions);
         }
         self.send(batch, cause);
         Ok(())
     }
 
-    pub(super) async fn replicas_deleted(
+    pub(super) async fn on_replicas_deleted(
         &mut self,
         broker: i32,
         deleted: Vec<Partition>,
         cause: EventId,
-    ) -> Result<(), Lost> {
-        for topic in self.image.replicas_deleted(broker, &deleted) {
+    ) -> Result<(), ResignReason> {
+        for topic in self.context.on_replicas_deleted(broker, &deleted) {
             self.store.delete_topic(cause, topic.as_str()).await?;
-            self.image.forget(topic);
+            self.context.remove_topic(topic);
         }
         Ok(())
     }

@@ -1,16 +1,16 @@
-//! Log directories that have failed: the controller asks which replicas are gone, and elects leaders elsewhere (KIP-112).
+//! Handles failed log directories: finds the offline replicas and elects leaders on other brokers (KIP-112).
 
 use sorted::Set;
 use trace::{EventId, Partition};
 
-use super::active::Active;
-use super::requests::Batch;
-use super::store::Lost;
+use super::active::ActiveController;
+use super::requests::RequestBatch;
+use super::store::ResignReason;
 use crate::metadata::zookeeper::znodes::{self, Content, LogDirEvent};
 
-impl Active {
-    /// Orders its leaderships again from each broker that has lost a directory: the answer names the replicas that it cannot have.
-    pub(super) async fn directories_failed(&mut self, cause: EventId) -> Result<(), Lost> {
+impl ActiveController {
+    /// Resends LeaderAndIsr to each broker with a failed directory. Its response lists the offline replicas.
+    pub(super) async fn on_directories_failed(&mut self, cause: EventId) -> Result<(), ResignReason> {
         let (names, cause) = self.store.children(cause, znodes::LOG_DIR_EVENTS).await?;
         let mut brokers = Set::new();
         for name in names {
@@ -19,26 +19,31 @@ impl Active {
             brokers.extend(event.map(|event| event.broker));
             self.store.delete(cause, &path).await?;
         }
-        let mut batch = Batch::default();
+        let mut batch = RequestBatch::default();
         for broker in brokers {
-            for partition in self.image.partitions_on(broker) {
-                batch.leadership_to(broker, partition);
+            for partition in self.context.partitions_on(broker) {
+                batch.add_leader_and_isr_for(broker, partition);
             }
         }
         self.send(batch, cause);
         Ok(())
     }
 
-    /// A broker does not have these replicas any more, though it lives.
-    pub(super) async fn replicas_lost(&mut self, broker: i32, lost: &[Partition], cause: EventId) -> Result<(), Lost> {
-        let before = self.image.lost.len();
-        self.image.lost.extend(lost.iter().map(|partition| (broker, *partition)));
-        if self.image.lost.len() == before {
+    /// Handles replicas that went offline on a live broker.
+    pub(super) async fn on_replicas_lost(
+        &mut self,
+        broker: i32,
+        lost: &[Partition],
+        cause: EventId,
+    ) -> Result<(), ResignReason> {
+        let before = self.context.lost.len();
+        self.context.lost.extend(lost.iter().map(|partition| (broker, *partition)));
+        if self.context.lost.len() == before {
             return Ok(());
         }
-        let mut batch = Batch::default();
-        self.settle(&mut batch, cause).await?;
-        batch.metadata(&self.image, lost.iter().copied());
+        let mut batch = RequestBatch::default();
+        self.reconcile(&mut batch, cause).await?;
+        batch.add_update_metadata(&self.context, lost.iter().copied());
         self.send(batch, cause);
         Ok(())
     }

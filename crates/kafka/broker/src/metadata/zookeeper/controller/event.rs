@@ -1,175 +1,110 @@
-//! What a controller is to look at.
+//! Defines the events in the controller's queue.
 
 use sorted::Map;
 use tokio::sync::oneshot;
 use trace::{EventId, Name, Partition};
 use wire::kafka::ErrorCode;
 
-use crate::metadata::election::{LeaderAndIsr, WantedIsr};
+use crate::metadata::election::{LeaderAndIsr, RequestedIsr};
 use crate::metadata::reassignment::Placement;
-use crate::metadata::store::Outcomes;
+use crate::metadata::store::PartitionResults;
 
-/// What became of an ISR that a leader wants.
+/// The result of one partition's ISR change.
 pub type AlteredIsr = Result<LeaderAndIsr, ErrorCode>;
 
-/// What happens to a controller, or to a broker that may become one.
-pub enum Event {
-    /// The broker is registered in a new session: it may become the controller.
-    Registered {
-        /// Why.
-        cause: EventId,
-    },
-    /// The broker's session is over, and with it `/controller` if it was its own.
-    SessionExpired {
-        /// Why.
-        cause: EventId,
-    },
+/// An input of the controller's event loop. `cause` is the trace event that led to it, and `respond_to` receives the
+/// result.
+pub enum ControllerEvent {
+    /// This broker registered in a new session and may become the controller.
+    Registered { cause: EventId },
+    /// This broker's session expired, and with it `/controller` if the broker held it.
+    SessionExpired { cause: EventId },
     /// `/controller` changed.
-    ControllerChanged {
-        /// Why.
-        cause: EventId,
-    },
-    /// Brokers came or went.
-    BrokersChanged {
-        /// Why.
-        cause: EventId,
-    },
-    /// Topics came or went.
-    TopicsChanged {
-        /// Why.
-        cause: EventId,
-    },
+    ControllerChanged { cause: EventId },
+    /// The children of `/brokers/ids` changed.
+    BrokersChanged { cause: EventId },
+    /// The children of `/brokers/topics` changed.
+    TopicsChanged { cause: EventId },
     /// Leaders changed ISRs.
-    IsrsChanged {
-        /// Why.
-        cause: EventId,
-    },
-    /// Brokers have lost log directories.
-    DirectoriesFailed {
-        /// Why.
-        cause: EventId,
-    },
-    /// A broker does not have these replicas: their log directory has failed.
-    ReplicasLost {
-        /// Which broker.
-        broker: i32,
-        /// Of which partitions.
-        lost: Vec<Partition>,
-        /// Why.
-        cause: EventId,
-    },
-    /// Topics are to be deleted.
-    DeletionsChanged {
-        /// Why.
-        cause: EventId,
-    },
+    IsrsChanged { cause: EventId },
+    /// Brokers reported failed log directories.
+    DirectoriesFailed { cause: EventId },
+    /// A broker reported that these replicas are in a failed log directory.
+    ReplicasLost { broker: i32, lost: Vec<Partition>, cause: EventId },
+    /// The children of `/admin/delete_topics` changed.
+    DeletionsChanged { cause: EventId },
     /// A broker has deleted replicas.
-    ReplicasDeleted {
-        /// Which broker.
-        broker: i32,
-        /// Of which partitions.
-        deleted: Vec<Partition>,
-        /// Why.
-        cause: EventId,
-    },
-    /// A topic is to have more partitions.
+    ReplicasDeleted { broker: i32, deleted: Vec<Partition>, cause: EventId },
+    /// A CreatePartitions request.
     AddPartitions {
-        /// Which topic.
         topic: Name,
         /// Replicas of each new partition, preferred leader first.
         added: Map<i32, Vec<i32>>,
-        /// Told when they are stored, or why they are not.
-        answer: oneshot::Sender<Result<EventId, ErrorCode>>,
-        /// Why.
+        respond_to: oneshot::Sender<Result<EventId, ErrorCode>>,
         cause: EventId,
     },
-    /// An administrator orders elections.
+    /// An ElectLeaders request.
     ElectLeaders {
-        /// Of which partitions.
         partitions: Vec<Partition>,
         /// Whether any replica may lead.
         unclean: bool,
-        /// Gets what became of each.
-        answer: oneshot::Sender<Result<(Outcomes, EventId), ErrorCode>>,
-        /// Why.
+        respond_to: oneshot::Sender<Result<(PartitionResults, EventId), ErrorCode>>,
         cause: EventId,
     },
-    /// An administrator has replicas moved.
+    /// An AlterPartitionReassignments request.
     Reassign {
-        /// Of which partitions, and to which brokers; none takes a reassignment back.
-        wanted: Vec<(Partition, Option<Vec<i32>>)>,
-        /// Gets what became of each.
-        answer: oneshot::Sender<Result<(Outcomes, EventId), ErrorCode>>,
-        /// Why.
+        /// Each partition's target replicas. `None` cancels its reassignment.
+        requested: Vec<(Partition, Option<Vec<i32>>)>,
+        respond_to: oneshot::Sender<Result<(PartitionResults, EventId), ErrorCode>>,
         cause: EventId,
     },
-    /// An administrator asks which reassignments are under way.
-    ListMoves {
-        /// Gets them.
-        answer: oneshot::Sender<Result<Map<Partition, Placement>, ErrorCode>>,
-        /// Why.
-        cause: EventId,
-    },
-    /// A topic's settings are others now.
-    SettingsChanged {
-        /// Which topic's.
-        topic: Name,
-        /// Why.
-        cause: EventId,
-    },
-    /// It is time to look whether leaders are where they should be.
-    Rebalance {
-        /// Why.
-        cause: EventId,
-    },
-    /// A leader wants other ISRs.
+    /// A ListPartitionReassignments request.
+    ListReassignments { respond_to: oneshot::Sender<Result<Map<Partition, Placement>, ErrorCode>>, cause: EventId },
+    /// A topic's settings changed.
+    SettingsChanged { topic: Name, cause: EventId },
+    /// The periodic check of the leader balance is due.
+    Rebalance { cause: EventId },
+    /// An AlterPartition request.
     AlterIsrs {
-        /// Which broker.
         broker: i32,
-        /// Its broker epoch.
         broker_epoch: i64,
-        /// What it wants.
-        wanted: Vec<WantedIsr>,
-        /// Gets the answers, in the same order.
-        answer: oneshot::Sender<Result<Vec<AlteredIsr>, ErrorCode>>,
-        /// Why.
+        requested: Vec<RequestedIsr>,
+        /// Receives the results in the order of `requested`.
+        respond_to: oneshot::Sender<Result<Vec<AlteredIsr>, ErrorCode>>,
         cause: EventId,
     },
-    /// A broker is about to stop.
-    Relieve {
-        /// Which broker.
+    /// A ControlledShutdown request.
+    ControlledShutdown {
         broker: i32,
-        /// Its broker epoch.
         broker_epoch: i64,
-        /// Gets the partitions it still leads.
-        answer: oneshot::Sender<Result<Vec<Partition>, ErrorCode>>,
-        /// Why.
+        /// Receives the partitions that the broker still leads.
+        respond_to: oneshot::Sender<Result<Vec<Partition>, ErrorCode>>,
         cause: EventId,
     },
 }
 
-impl Event {
-    /// The event behind it.
+impl ControllerEvent {
+    /// The trace event that led to this one.
     pub fn cause(&self) -> EventId {
         match self {
-            Event::Registered { cause }
-            | Event::SessionExpired { cause }
-            | Event::ControllerChanged { cause }
-            | Event::BrokersChanged { cause }
-            | Event::TopicsChanged { cause }
-            | Event::IsrsChanged { cause }
-            | Event::DirectoriesFailed { cause }
-            | Event::ReplicasLost { cause, .. }
-            | Event::DeletionsChanged { cause }
-            | Event::ReplicasDeleted { cause, .. }
-            | Event::AddPartitions { cause, .. }
-            | Event::ElectLeaders { cause, .. }
-            | Event::Reassign { cause, .. }
-            | Event::ListMoves { cause, .. }
-            | Event::SettingsChanged { cause, .. }
-            | Event::Rebalance { cause }
-            | Event::AlterIsrs { cause, .. }
-            | Event::Relieve { cause, .. } => *cause,
+            ControllerEvent::Registered { cause }
+            | ControllerEvent::SessionExpired { cause }
+            | ControllerEvent::ControllerChanged { cause }
+            | ControllerEvent::BrokersChanged { cause }
+            | ControllerEvent::TopicsChanged { cause }
+            | ControllerEvent::IsrsChanged { cause }
+            | ControllerEvent::DirectoriesFailed { cause }
+            | ControllerEvent::ReplicasLost { cause, .. }
+            | ControllerEvent::DeletionsChanged { cause }
+            | ControllerEvent::ReplicasDeleted { cause, .. }
+            | ControllerEvent::AddPartitions { cause, .. }
+            | ControllerEvent::ElectLeaders { cause, .. }
+            | ControllerEvent::Reassign { cause, .. }
+            | ControllerEvent::ListReassignments { cause, .. }
+            | ControllerEvent::SettingsChanged { cause, .. }
+            | ControllerEvent::Rebalance { cause }
+            | ControllerEvent::AlterIsrs { cause, .. }
+            | ControllerEvent::ControlledShutdown { cause, .. } => *cause,
         }
     }
 }

@@ -1,18 +1,18 @@
-//! The controller: elects leaders, and sends their partitions to brokers. One broker is it at a time, by holding `/controller`.
+//! The ZooKeeper controller: elects leaders and sends partition states to brokers. The broker that holds `/controller`
+//! is the controller.
 //!
-//! [`candidate`] becomes the controller and takes one event after the other from a queue; [`active`] handles them,
-//! [`orders`] those of administrators. What is decided
-//! is the [image](crate::metadata::image)'s. [`store`] reads and writes ZooKeeper; [`requests`] gathers what each broker is sent, and
-//! [`channels`] deliver it.
+//! [`event_loop`] runs the controller election and takes events from a queue. [`active`] handles them, with [`admin`],
+//! [`deletion`] and [`directories`]. The decisions are in [`controller_context`](crate::metadata::controller_context).
+//! [`store`] reads and writes ZooKeeper, [`requests`] batches control requests, and [`channels`] sends them.
 
 mod active;
-mod candidate;
+mod admin;
 mod channels;
 mod deletion;
 mod directories;
 pub mod event;
-mod orders;
+mod event_loop;
 mod requests;
 mod store;
 
-pub use candidate::run_controller;
+pub use event_loop::run_controller;

@@ -1,4 +1,4 @@
-//! What the controller tells which broker: decisions gathered into control requests, as few as possible.
+//! Batches the controller's decisions into as few control requests per broker as possible.
 
 use sorted::{Map, Set};
 use trace::{Name, Partition};
@@ -11,74 +11,78 @@ use wire::control::{
 use wire::kafka::{Request, StrBytes, TopicName};
 
 use crate::metadata::LEADER_DURING_DELETE;
-use crate::metadata::image::Image;
+use crate::metadata::controller_context::ControllerContext;
 
-/// Requests being gathered.
+/// Control requests being collected, like Kafka's `ControllerBrokerRequestBatch`.
 #[derive(Clone, Debug, Default)]
-pub struct Batch {
+pub struct RequestBatch {
     leader_and_isr: Map<i32, Map<Partition, bool>>,
     update_metadata: Map<i32, Set<Partition>>,
     stop_replica: Map<i32, Map<Partition, bool>>,
 }
 
-impl Batch {
-    /// Tells the partition's registered replicas its leadership, and every broker its metadata.
-    pub fn leadership(&mut self, image: &Image, partition: Partition, is_new: bool) {
-        for broker in image.live_replicas(partition) {
+impl RequestBatch {
+    /// Adds the partition to LeaderAndIsr for its live replicas, and to UpdateMetadata for all brokers.
+    pub fn add_leader_and_isr(&mut self, context: &ControllerContext, partition: Partition, is_new: bool) {
+        for broker in context.live_replicas(partition) {
             *self.leader_and_isr.entry(broker).or_default().entry(partition).or_default() |= is_new;
         }
-        self.metadata(image, [partition]);
+        self.add_update_metadata(context, [partition]);
     }
 
-    /// Tells one replica its leadership.
-    pub fn leadership_to(&mut self, broker: i32, partition: Partition) {
+    /// Adds the partition to LeaderAndIsr for one broker.
+    pub fn add_leader_and_isr_for(&mut self, broker: i32, partition: Partition) {
         self.leader_and_isr.entry(broker).or_default().entry(partition).or_default();
     }
 
-    /// Tells every broker the live brokers, and the metadata of these partitions.
-    pub fn metadata(&mut self, image: &Image, partitions: impl IntoIterator<Item = Partition>) {
+    /// Adds UpdateMetadata for all brokers, with the live brokers and these partitions.
+    pub fn add_update_metadata(
+        &mut self,
+        context: &ControllerContext,
+        partitions: impl IntoIterator<Item = Partition>,
+    ) {
         let partitions: Vec<Partition> = partitions.into_iter().collect();
-        for broker in image.brokers.keys() {
-            self.metadata_to(*broker, partitions.iter().copied());
+        for broker in context.brokers.keys() {
+            self.add_update_metadata_for(*broker, partitions.iter().copied());
         }
     }
 
-    /// Tells one broker the live brokers, and the metadata of these partitions.
-    pub fn metadata_to(&mut self, broker: i32, partitions: impl IntoIterator<Item = Partition>) {
+    /// Adds UpdateMetadata for one broker, with the live brokers and these partitions.
+    pub fn add_update_metadata_for(&mut self, broker: i32, partitions: impl IntoIterator<Item = Partition>) {
         self.update_metadata.entry(broker).or_default().extend(partitions);
     }
 
-    /// Stops a replica, and deletes it if so asked.
-    pub fn stop(&mut self, broker: i32, partition: Partition, delete: bool) {
+    /// Adds the partition to StopReplica for one broker.
+    pub fn add_stop_replica(&mut self, broker: i32, partition: Partition, delete: bool) {
         *self.stop_replica.entry(broker).or_default().entry(partition).or_default() |= delete;
     }
 
-    /// The requests by broker id, in the order Kafka sends them: LeaderAndIsr, UpdateMetadata, StopReplica. Brokers that
-    /// are not registered get none.
-    pub fn build(self, image: &Image, controller: i32) -> Vec<(i32, Request)> {
+    /// The requests by broker id, in the order Kafka sends them: LeaderAndIsr, UpdateMetadata, StopReplica. Brokers
+    /// that are not registered get none.
+    pub fn build(self, context: &ControllerContext, controller: i32) -> Vec<(i32, Request)> {
         let mut requests = Vec::new();
         for (broker, partitions) in self.leader_and_isr {
-            if let Some(epoch) = broker_epoch(image, broker) {
-                let request = leader_and_isr(image, controller, epoch, &partitions);
+            if let Some(epoch) = broker_epoch(context, broker) {
+                let request = leader_and_isr(context, controller, epoch, &partitions);
                 requests.push((broker, request.into()));
             }
         }
         for (broker, partitions) in self.update_metadata {
-            if let Some(epoch) = broker_epoch(image, broker) {
-                requests.push((broker, update_metadata(image, controller, epoch, &partitions).into()));
+            if let Some(epoch) = broker_epoch(context, broker) {
+                requests.push((broker, update_metadata(context, controller, epoch, &partitions).into()));
             }
         }
         for (broker, partitions) in self.stop_replica {
-            if let Some(epoch) = broker_epoch(image, broker) {
-                requests.push((broker, stop_replica(image, controller, epoch, &partitions).into()));
+            if let Some(epoch) = broker_epoch(context, broker) {
+                requests.push((broker, stop_replica(context, controller, epoch, &partitions).into()));
             }
         }
         requests
     }
 }
 
-fn broker_epoch(image: &Image, broker: i32) -> Option<i64> {
-    image.brokers.get(&broker).map(|broker| broker.epoch)
+fn broker_epoch(context: &ControllerContext, broker: i32) -> Option<i64> {
+    context.brokers.get(&broker).map(|broker| broker.epoch)
 }
 
 fn text(text: impl ToString) -> StrBytes {
@@ -89,8 +93,8 @@ fn topic_name(topic: Name) -> TopicName {
     TopicName(StrBytes::from_static_str(topic.as_str()))
 }
 
-fn topic_id(image: &Image, topic: Name) -> Uuid {
-    image.topics.get(&topic).map_or(Uuid::nil(), |topic| topic.id)
+fn topic_id(context: &ControllerContext, topic: Name) -> Uuid {
+    context.topics.get(&topic).map_or(Uuid::nil(), |topic| topic.id)
 }
 
 /// Partition states by topic, in order.
@@ -103,14 +107,14 @@ fn by_topic<S>(states: impl Iterator<Item = (Partition, S)>) -> Vec<(Name, Vec<S
 }
 
 fn leader_and_isr(
-    image: &Image,
+    context: &ControllerContext,
     controller: i32,
     broker_epoch: i64,
     partitions: &Map<Partition, bool>,
 ) -> LeaderAndIsrRequest {
     let mut leaders = Set::new();
     let states = partitions.iter().filter_map(|(partition, is_new)| {
-        let stored = image.leadership.get(partition)?;
+        let stored = context.leadership.get(partition)?;
         leaders.insert(stored.leader);
         let state = LeaderAndIsrPartitionState {
             partition_index: partition.index,
@@ -119,7 +123,7 @@ fn leader_and_isr(
             leader_epoch: stored.leader_epoch,
             isr: stored.isr.clone(),
             partition_epoch: stored.partition_epoch,
-            replicas: image.replicas(*partition).to_vec(),
+            replicas: context.replicas(*partition).to_vec(),
             is_new: *is_new,
             ..Default::default()
         };
@@ -129,14 +133,14 @@ fn leader_and_isr(
         .into_iter()
         .map(|(topic, partition_states)| LeaderAndIsrTopicState {
             topic_name: topic_name(topic),
-            topic_id: topic_id(image, topic),
+            topic_id: topic_id(context, topic),
             partition_states,
         })
         .collect();
-    let live = leaders.iter().filter_map(|id| image.brokers.get(id).map(|broker| (*id, broker.address)));
+    let live = leaders.iter().filter_map(|id| context.brokers.get(id).map(|broker| (*id, broker.address)));
     LeaderAndIsrRequest {
         controller_id: controller,
-        controller_epoch: image.epoch,
+        controller_epoch: context.epoch,
         broker_epoch,
         topic_states,
         live_leaders: live
@@ -151,15 +155,15 @@ fn leader_and_isr(
 }
 
 fn update_metadata(
-    image: &Image,
+    context: &ControllerContext,
     controller: i32,
     broker_epoch: i64,
     partitions: &Set<Partition>,
 ) -> UpdateMetadataRequest {
     let states = partitions.iter().filter_map(|partition| {
-        let stored = image.leadership.get(partition)?;
-        let replicas = image.replicas(*partition).to_vec();
-        let deleting = image.deleting.contains(&partition.topic);
+        let stored = context.leadership.get(partition)?;
+        let replicas = context.replicas(*partition).to_vec();
+        let deleting = context.deleting.contains(&partition.topic);
         let state = UpdateMetadataPartitionState {
             partition_index: partition.index,
             controller_epoch: stored.controller_epoch,
@@ -167,7 +171,7 @@ fn update_metadata(
             leader_epoch: stored.leader_epoch,
             isr: stored.isr.clone(),
             zk_version: stored.partition_epoch,
-            offline_replicas: image.offline_replicas(*partition),
+            offline_replicas: context.offline_replicas(*partition),
             replicas,
         };
         Some((*partition, state))
@@ -176,11 +180,11 @@ fn update_metadata(
         .into_iter()
         .map(|(topic, partition_states)| UpdateMetadataTopicState {
             topic_name: topic_name(topic),
-            topic_id: topic_id(image, topic),
+            topic_id: topic_id(context, topic),
             partition_states,
         })
         .collect();
-    let live_brokers = image.brokers.iter().map(|(id, broker)| UpdateMetadataBroker {
+    let live_brokers = context.brokers.iter().map(|(id, broker)| UpdateMetadataBroker {
         id: *id,
         endpoints: vec![UpdateMetadataEndpoint {
             port: i32::from(broker.address.port),
@@ -192,7 +196,7 @@ fn update_metadata(
     });
     UpdateMetadataRequest {
         controller_id: controller,
-        controller_epoch: image.epoch,
+        controller_epoch: context.epoch,
         broker_epoch,
         topic_states,
         live_brokers: live_brokers.collect(),
@@ -201,14 +205,14 @@ fn update_metadata(
 }
 
 fn stop_replica(
-    image: &Image,
+    context: &ControllerContext,
     controller: i32,
     broker_epoch: i64,
     partitions: &Map<Partition, bool>,
 ) -> StopReplicaRequest {
     let states = partitions.iter().map(|(partition, delete)| {
-        let deleting = image.deleting.contains(&partition.topic);
-        let epoch = image.leadership.get(partition).map_or(-1, |stored| stored.leader_epoch);
+        let deleting = context.deleting.contains(&partition.topic);
+        let epoch = context.leadership.get(partition).map_or(-1, |stored| stored.leader_epoch);
         let state = StopReplicaPartitionState {
             partition_index: partition.index,
             leader_epoch: if deleting { LEADER_DURING_DELETE } else { epoch },
@@ -222,7 +226,7 @@ fn stop_replica(
         .collect();
     StopReplicaRequest {
         controller_id: controller,
-        controller_epoch: image.epoch,
+        controller_epoch: context.epoch,
         broker_epoch,
         topic_states,
         ..Default::default()
@@ -232,37 +236,37 @@ fn stop_replica(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::metadata::controller_context::{LiveBroker, Topic};
     use crate::metadata::election::LeaderAndIsr;
-    use crate::metadata::image::{LiveBroker, Topic};
     use crate::metadata::reassignment::Placement;
     use host::Address;
 
-    fn image() -> Image {
-        let mut image = Image { epoch: 7, ..Image::default() };
+    fn context() -> ControllerContext {
+        let mut context = ControllerContext { epoch: 7, ..ControllerContext::default() };
         for id in [1, 2] {
             let address = Address::new(format!("broker-{id}").as_str(), 9092);
-            image.brokers.insert(id, LiveBroker { address, epoch: 100 + i64::from(id), rack: None });
+            context.brokers.insert(id, LiveBroker { address, epoch: 100 + i64::from(id), rack: None });
         }
         let placements =
             [(0, vec![1, 2, 3]), (1, vec![2, 3])].map(|(index, replicas)| (index, Placement::new(replicas)));
-        image.topics.insert(
+        context.topics.insert(
             Name::new("orders"),
             Topic { id: Uuid::from_u128(9), placements: placements.into(), unclean: false },
         );
         let stored =
             LeaderAndIsr { leader: 1, leader_epoch: 4, isr: vec![1, 2], controller_epoch: 6, partition_epoch: 8 };
-        image.leadership.insert(Partition::new("orders", 0), stored);
-        image
+        context.leadership.insert(Partition::new("orders", 0), stored);
+        context
     }
 
     #[test]
-    fn a_decision_is_told_to_live_replicas_and_its_metadata_to_all() {
-        let image = image();
-        let mut batch = Batch::default();
-        batch.leadership(&image, Partition::new("orders", 0), true);
-        let requests = batch.build(&image, 1);
-        let told: Vec<(i32, &str)> = requests.iter().map(|(broker, request)| (*broker, request.api().name())).collect();
-        assert_eq!(told, [(1, "LeaderAndIsr"), (2, "LeaderAndIsr"), (1, "UpdateMetadata"), (2, "UpdateMetadata")]);
+    fn live_replicas_get_leader_and_isr_and_all_brokers_get_update_metadata() {
+        let context = context();
+        let mut batch = RequestBatch::default();
+        batch.add_leader_and_isr(&context, Partition::new("orders", 0), true);
+        let requests = batch.build(&context, 1);
+        let sent: Vec<(i32, &str)> = requests.iter().map(|(broker, request)| (*broker, request.api().name())).collect();
+        assert_eq!(sent, [(1, "LeaderAndIsr"), (2, "LeaderAndIsr"), (1, "UpdateMetadata"), (2, "UpdateMetadata")]);
         let (_, Request::LeaderAndIsr(request)) = &requests[1] else { panic!("{requests:?}") };
         assert_eq!((request.controller_epoch, request.broker_epoch), (7, 102));
         let state = &request.topic_states[0].partition_states[0];
@@ -275,11 +279,11 @@ mod tests {
 
     #[test]
     fn partitions_without_leadership_and_dead_brokers_are_left_out() {
-        let image = image();
-        let mut batch = Batch::default();
-        batch.leadership_to(3, Partition::new("orders", 0));
-        batch.metadata_to(1, [Partition::new("orders", 1)]);
-        let requests = batch.build(&image, 1);
+        let context = context();
+        let mut batch = RequestBatch::default();
+        batch.add_leader_and_isr_for(3, Partition::new("orders", 0));
+        batch.add_update_metadata_for(1, [Partition::new("orders", 1)]);
+        let requests = batch.build(&context, 1);
         assert_eq!(requests.len(), 1);
         let Request::UpdateMetadata(request) = &requests[0].1 else { panic!("{requests:?}") };
         assert!(request.topic_states.is_empty());

@@ -1,4 +1,4 @@
-//! Which replicas a broker has lost with a log directory, and which it has again, as a request names them.
+//! Encodes and decodes AssignReplicasToDirs, with which a broker reports lost and recovered replicas.
 
 use sorted::Map;
 use uuid::Uuid;
@@ -7,14 +7,13 @@ use wire::kafka::messages::assign_replicas_to_dirs_request::{DirectoryData, Part
 use wire::kafka::{BrokerId, Request};
 use wire::metadata::{LOST, UNASSIGNED};
 
-/// Partitions by their topics' ids, with whether their replicas here are lost.
-pub type Whereabouts = Map<(Uuid, i32), bool>;
+/// Maps a topic id and partition index to whether the broker's replica is lost.
+pub type DirectoryAssignments = Map<(Uuid, i32), bool>;
 
-/// Names them to the active controller.
-pub(super) fn request(broker: i32, epoch: i64, told: &Whereabouts) -> Request {
+pub(super) fn build_request(broker: i32, epoch: i64, assignments: &DirectoryAssignments) -> Request {
     let directory = |id: Uuid, lost: bool| {
         let mut topics: Map<Uuid, Vec<PartitionData>> = Map::new();
-        for ((topic, index), _) in told.iter().filter(|(_, it)| **it == lost) {
+        for ((topic, index), _) in assignments.iter().filter(|(_, it)| **it == lost) {
             topics.entry(*topic).or_default().push(PartitionData::default().with_partition_index(*index));
         }
         let topic = |(id, partitions)| TopicData::default().with_topic_id(id).with_partitions(partitions);
@@ -28,16 +27,15 @@ pub(super) fn request(broker: i32, epoch: i64, told: &Whereabouts) -> Request {
         .into()
 }
 
-/// What a broker has named.
-pub fn named(request: &AssignReplicasToDirsRequest) -> Whereabouts {
-    let of = |directory: &DirectoryData| {
+pub fn parse_request(request: &AssignReplicasToDirsRequest) -> DirectoryAssignments {
+    let partitions_of = |directory: &DirectoryData| {
         let lost = directory.id == LOST;
         let topics = directory.topics.clone().into_iter();
         topics.flat_map(move |topic| {
             topic.partitions.into_iter().map(move |it| ((topic.topic_id, it.partition_index), lost))
         })
     };
-    request.directories.iter().flat_map(of).collect()
+    request.directories.iter().flat_map(partitions_of).collect()
 }
 
 #[cfg(test)]
@@ -45,13 +43,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_controller_reads_what_the_broker_names() {
-        let told = Whereabouts::from([
+    fn assignments_round_trip_through_the_request() {
+        let assignments = DirectoryAssignments::from([
             ((Uuid::from_u128(7), 0), true),
             ((Uuid::from_u128(7), 1), false),
             ((Uuid::from_u128(8), 0), true),
         ]);
-        let Request::AssignReplicasToDirs(request) = request(1, 5, &told) else { panic!("another request") };
-        assert_eq!(named(&request), told);
+        let Request::AssignReplicasToDirs(request) = build_request(1, 5, &assignments) else {
+            panic!("expected AssignReplicasToDirs")
+        };
+        assert_eq!(parse_request(&request), assignments);
     }
 }

@@ -1,4 +1,4 @@
-//! One replica of the metadata log: the log on the node's disk, and its part in the quorum. [`compaction`] keeps it short.
+//! A node's replica of the metadata log: the log on disk and its Raft state. [`compaction`] adds snapshots.
 
 mod compaction;
 
@@ -16,88 +16,90 @@ use quorum::{ElectionState, OffsetAndEpoch, Replica, ReplicaContext, Role, Timin
 use tokio::sync::Mutex;
 use trace::{EventId, EventKind, QuorumRole};
 
-use self::compaction::{Kept, begin_after};
+use self::compaction::{SnapshotState, reset_to_snapshot};
+use super::quorum_state;
 use super::snapshot::{self, Snapshot};
-use super::stored;
 use crate::config::{Settings, milliseconds};
 use crate::fatal::FatalError;
 use crate::{Flaw, Flaws};
 
-/// The log's topic.
 pub const TOPIC: &str = "__cluster_metadata";
-/// Where the log is, relative to the node's root (`metadata.log.dir`).
+/// The log's directory, relative to the node's root (`metadata.log.dir`).
 const DIRECTORY: &str = "metadata/__cluster_metadata-0";
 
 /// A replica of the metadata log.
-pub struct Journal {
-    /// The node.
+pub struct MetadataLog {
     pub host: Host,
-    /// Its id in the quorum.
+    /// This node's id.
     pub id: i32,
-    /// Where each voter is reached.
+    /// The voters' addresses by id.
     pub voters: BTreeMap<i32, Address>,
-    /// Its settings.
     pub settings: Rc<Settings>,
     log: RefCell<Log>,
     replica: RefCell<Replica>,
     stored: Cell<ElectionState>,
     storing: Mutex<()>,
-    /// Held by who appends to the log.
+    /// Serializes appends and truncations.
     appending: Mutex<()>,
     committed: Cell<i64>,
     committed_at_start: i64,
-    /// Up to where the log is as the process found it at its start.
-    found: Cell<i64>,
-    /// The last event that is behind what happened here.
+    /// The end of the records that were already in the log when the process started.
+    initial_end: Cell<i64>,
+    /// The event that caused the latest change.
     cause: Cell<EventId>,
-    news: Notify,
+    change_notify: Notify,
     entropy: RefCell<Entropy>,
-    kept: Kept,
+    snapshots: SnapshotState,
 }
 
-impl Journal {
-    /// The replica `id` with what its disk holds.
+impl MetadataLog {
+    /// Opens the log, the latest snapshot and the election state of node `id`.
     ///
     /// # Errors
-    /// Of the disk.
+    /// If the disk fails, or the log's prefix is missing and no snapshot covers it.
     pub async fn open(
         host: Host,
         id: i32,
         voters: BTreeMap<i32, Address>,
         settings: Rc<Settings>,
         flaws: Flaws,
-    ) -> io::Result<Journal> {
+    ) -> io::Result<MetadataLog> {
         let disk = host.disk();
         disk.create_dir_all(DIRECTORY)?;
         disk.sync_dir("").await?;
         let log = Log::open(&disk, DIRECTORY, LogConfig::default(), false, 0, 0, host.wall());
         let mut log = log.map_err(io::Error::other)?;
-        let snapshot = snapshot::newest(&disk, DIRECTORY)?;
+        let snapshot = snapshot::read_latest(&disk, DIRECTORY)?;
         let committed = snapshot.as_ref().map_or(0, |snapshot| snapshot.end.offset);
         if log.start_offset() > committed {
             return Err(io::Error::other("the metadata log lacks its beginning, and no snapshot has it"));
         }
-        // Nothing follows the snapshot of a leader that was taken over, or the process ended before the log was emptied for it.
+        // A leader's snapshot was installed, and either nothing follows it yet or the process died before it reset the
+        // log.
         if let Some(Snapshot { end, .. }) = &snapshot
-            && !continues(&log, *end)
+            && !continues_snapshot(&log, *end)
         {
-            begin_after(&mut log, *end).map_err(io::Error::other)?;
+            reset_to_snapshot(&mut log, *end).map_err(io::Error::other)?;
         }
         log.set_high_watermark(committed);
-        let known = stored::read(&disk);
+        let known = quorum_state::read(&disk);
         let timing = Timing { fetch: milliseconds(settings.controller_quorum_fetch_timeout_ms) };
         let entropy = RefCell::new(host.entropy("quorum"));
-        let kept = Kept { snapshot: RefCell::new(snapshot), grown: Cell::new(0), at: Cell::new(host.now()) };
-        let now = moment(&host, &settings, &entropy, end_of(&log, &kept));
+        let snapshots = SnapshotState {
+            snapshot: RefCell::new(snapshot),
+            bytes_since: Cell::new(0),
+            taken_at: Cell::new(host.now()),
+        };
+        let now = replica_context(&host, &settings, &entropy, log_end(&log, &snapshots));
         let flaws = quorum::Flaws {
             isolated_leader_stays: flaws.has(Flaw::IsolatedControllerStays),
             lone_voter_resigns: flaws.has(Flaw::LoneControllerResigns),
         };
         let replica = Replica::new(id, voters.keys().copied().collect(), timing, known, now).with_flaws(flaws);
-        Ok(Journal {
+        Ok(MetadataLog {
             id,
             voters,
-            found: Cell::new(log.end_offset()),
+            initial_end: Cell::new(log.end_offset()),
             log: RefCell::new(log),
             replica: RefCell::new(replica),
             stored: Cell::new(known),
@@ -106,41 +108,41 @@ impl Journal {
             committed: Cell::new(committed),
             committed_at_start: committed,
             cause: Cell::new(host.started()),
-            news: Notify::new(),
+            change_notify: Notify::new(),
             entropy,
-            kept,
+            snapshots,
             settings,
             host,
         })
     }
 
-    /// The last event that is behind what happened here.
+    /// The event that caused the latest change.
     pub fn cause(&self) -> EventId {
         self.cause.get()
     }
 
-    /// The leader has sent this: a later doubt means that nothing came after it.
-    pub fn heard(&self, cause: EventId) {
+    /// Records the leader's latest message, which then is the cause of a later timeout.
+    pub fn set_cause(&self, cause: EventId) {
         self.cause.set(cause);
     }
 
-    /// Lets those look again who wait for something: a deadline may have moved.
-    pub fn stir(&self) {
-        self.news.notify_waiters();
+    /// Wakes the waiting tasks, because a deadline may have moved.
+    pub fn notify_changed(&self) {
+        self.change_notify.notify_waiters();
     }
 
-    /// Waits until epoch, role, log or commitment change.
+    /// Waits until the epoch, the role, the log or the high watermark changes.
     pub async fn changed(&self) {
-        self.news.notified().await;
+        self.change_notify.notified().await;
     }
 
-    /// Where the log ends.
+    /// The log end offset and the epoch of the last record.
     pub fn end(&self) -> OffsetAndEpoch {
-        end_of(&self.log.borrow(), &self.kept)
+        log_end(&self.log.borrow(), &self.snapshots)
     }
 
-    /// All before this offset is committed, as far as this replica knows.
-    pub fn committed(&self) -> i64 {
+    /// The offset below which this replica knows all records to be committed.
+    pub fn high_watermark(&self) -> i64 {
         self.committed.get()
     }
 
@@ -150,29 +152,30 @@ impl Journal {
     }
 
     /// Whether the record at this offset was there when the process started.
-    pub fn was_found(&self, offset: i64) -> bool {
-        offset < self.found.get()
+    pub fn existed_at_start(&self, offset: i64) -> bool {
+        offset < self.initial_end.get()
     }
 
-    /// Asks the replica.
-    pub fn ask<T>(&self, question: impl FnOnce(&Replica) -> T) -> T {
+    /// Reads the Raft state machine.
+    pub fn with_replica<T>(&self, question: impl FnOnce(&Replica) -> T) -> T {
         question(&self.replica.borrow())
     }
 
-    /// Whether this replica leads this epoch.
-    pub fn leads(&self, epoch: i32) -> bool {
-        self.ask(|replica| replica.is_leader() && replica.epoch() == epoch)
+    /// Whether this replica is the leader of `epoch`.
+    pub fn is_leader_in(&self, epoch: i32) -> bool {
+        self.with_replica(|replica| replica.is_leader() && replica.epoch() == epoch)
     }
 
-    /// Where the leader is reached, if it is known and not this replica.
+    /// The leader's id and address, if it is known and is not this node.
     pub fn leader(&self) -> Option<(i32, Address)> {
-        let leader = self.ask(Replica::leader).filter(|leader| *leader != self.id)?;
+        let leader = self.with_replica(Replica::leader).filter(|leader| *leader != self.id)?;
         Some((leader, *self.voters.get(&leader)?))
     }
 
-    /// Puts something to the replica, because of `cause`; what it answers may be sent only after [`Journal::settle`].
-    pub fn tell<T>(&self, cause: EventId, input: impl FnOnce(&mut Replica, ReplicaContext) -> T) -> T {
-        let now = moment(&self.host, &self.settings, &self.entropy, self.end());
+    /// Feeds an input to the Raft state machine. Await [`MetadataLog::persist_election_state`] before sending the
+    /// result.
+    pub fn update_replica<T>(&self, cause: EventId, input: impl FnOnce(&mut Replica, ReplicaContext) -> T) -> T {
+        let now = replica_context(&self.host, &self.settings, &self.entropy, self.end());
         let mut replica = self.replica.borrow_mut();
         let before = (role(replica.role()), replica.epoch());
         let result = input(&mut replica, now);
@@ -183,20 +186,20 @@ impl Journal {
         drop(replica);
         if (role, epoch) != before {
             self.cause.set(self.host.emit(cause, EventKind::QuorumRoleChanged { role, epoch }));
-            self.news.notify_waiters();
+            self.change_notify.notify_waiters();
         }
         result
     }
 
-    /// Waits until the disk has the epoch and the vote of this replica: it may vote once in an epoch.
-    pub async fn settle(&self) {
+    /// Waits until the epoch and the vote are on disk, so that a restarted voter cannot vote twice in one epoch.
+    pub async fn persist_election_state(&self) {
         let _one_at_a_time = self.storing.lock().await;
         loop {
-            let wanted = self.ask(Replica::election_state);
-            if wanted == self.stored.get() || !self.ask(Replica::is_voter) {
+            let wanted = self.with_replica(Replica::election_state);
+            if wanted == self.stored.get() || !self.with_replica(Replica::is_voter) {
                 return;
             }
-            if stored::write(&self.host.disk(), wanted).await.is_err() {
+            if quorum_state::write(&self.host.disk(), wanted).await.is_err() {
                 return self.halt().await;
             }
             self.stored.set(wanted);
@@ -208,8 +211,9 @@ impl Journal {
         pending().await
     }
 
-    /// Ends the process if the leader wants committed records replaced from `offset` on. Only a voter that lost its disk can help to
-    /// elect such a leader. After a restart the high watermark is that of the last snapshot, so the node usually truncates and goes on.
+    /// Exits if the leader would replace committed records from `offset` on. Such a leader can only be elected with the
+    /// vote of a node that lost its disk. After a restart the high watermark is that of the last snapshot, so the node
+    /// usually truncates and continues.
     async fn exit_if_committed(&self, offset: i64, cause: EventId) {
         let high_watermark = self.committed.get();
         if offset < high_watermark {
@@ -218,10 +222,10 @@ impl Journal {
         }
     }
 
-    /// Appends batches as the leader of `epoch`; they count once they are on the disk. False if it leads that epoch no more.
-    pub async fn write(&self, batches: Vec<Bytes>, epoch: i32, cause: EventId) -> bool {
+    /// Appends and flushes batches as the leader of `epoch`. Returns false if this node no longer leads that epoch.
+    pub async fn append_as_leader(&self, batches: Vec<Bytes>, epoch: i32, cause: EventId) -> bool {
         let _one_at_a_time = self.appending.lock().await;
-        if !self.leads(epoch) {
+        if !self.is_leader_in(epoch) {
             return false;
         }
         for batch in batches {
@@ -234,23 +238,23 @@ impl Journal {
                 }
             }
         }
-        self.news.notify_waiters();
+        self.change_notify.notify_waiters();
         self.flush().await;
         let end = self.end().offset;
-        self.reached(self.id, end, cause);
-        self.leads(epoch)
+        self.update_end_offset(self.id, end, cause);
+        self.is_leader_in(epoch)
     }
 
-    /// A replica's log reaches up to `end`: perhaps more is committed by that.
-    pub fn reached(&self, replica: i32, end: i64, cause: EventId) {
-        if self.tell(cause, |own, now| own.update_end_offset(replica, end, now.time)) {
-            let committed = self.ask(Replica::high_watermark).expect("something was just committed");
-            self.commit(committed, cause);
+    /// Records a replica's log end offset, which may advance the high watermark.
+    pub fn update_end_offset(&self, replica: i32, end: i64, cause: EventId) {
+        if self.update_replica(cause, |own, now| own.update_end_offset(replica, end, now.time)) {
+            let committed = self.with_replica(Replica::high_watermark).expect("the high watermark just advanced");
+            self.advance_high_watermark(committed, cause);
         }
     }
 
-    /// Appends what the leader sent, and cuts before that what the leader does not have.
-    pub async fn copy(&self, records: Bytes, diverging: Option<OffsetAndEpoch>, cause: EventId) {
+    /// Truncates to the diverging epoch, if any, and then appends the leader's records.
+    pub async fn append_as_follower(&self, records: Bytes, diverging: Option<OffsetAndEpoch>, cause: EventId) {
         let _one_at_a_time = self.appending.lock().await;
         if let Some(theirs) = diverging {
             let own = self.log.borrow().epoch_end(theirs.epoch);
@@ -259,13 +263,13 @@ impl Journal {
             if self.log.borrow_mut().truncate_to(to).is_err() {
                 return self.halt().await;
             }
-            self.found.set(self.found.get().min(to));
+            self.initial_end.set(self.initial_end.get().min(to));
             self.host.emit(cause, EventKind::MetadataTruncated { to });
         }
         if records.is_empty() {
             return;
         }
-        // What does not continue the log is asked for again.
+        // Records that do not continue the log are dropped and fetched again.
         let appended = self.log.borrow_mut().append_as_follower(records);
         for batch in appended.unwrap_or_default() {
             self.emit_appended(&batch, cause);
@@ -287,34 +291,34 @@ impl Journal {
     }
 
     fn emit_appended(&self, batch: &AppendedBatch, cause: EventId) {
-        self.kept.grown.set(self.kept.grown.get() + u64::from(batch.bytes));
+        self.snapshots.bytes_since.set(self.snapshots.bytes_since.get() + u64::from(batch.bytes));
         let records = u32::try_from(batch.last_offset - batch.base_offset + 1).unwrap_or(u32::MAX);
         let (offset, epoch, crc) = (batch.base_offset, batch.leader_epoch, batch.crc);
         self.host.emit(cause, EventKind::MetadataAppended { offset, records, epoch, crc });
     }
 
-    /// All before `to` is committed, as far as the log reaches.
-    pub fn commit(&self, to: i64, cause: EventId) {
+    /// Advances the high watermark to `to`, but not beyond the log end offset.
+    pub fn advance_high_watermark(&self, to: i64, cause: EventId) {
         let to = to.min(self.end().offset);
         if to <= self.committed.get() {
             return;
         }
         self.committed.set(to);
         self.log.borrow_mut().set_high_watermark(to);
-        let epoch = self.ask(Replica::epoch);
+        let epoch = self.with_replica(Replica::epoch);
         self.cause.set(self.host.emit(cause, EventKind::MetadataCommitted { to, epoch }));
-        self.news.notify_waiters();
+        self.change_notify.notify_waiters();
     }
 
-    /// Whole batches from an offset on, below `bound`.
+    /// Reads whole batches from offset `from` up to `bound`, exclusive.
     pub fn read(&self, from: i64, bound: i64) -> Bytes {
-        const MOST: usize = 1 << 20;
-        self.log.borrow().read(from, MOST, bound, true).map(|read| read.bytes).unwrap_or_default()
+        const MAX_BYTES: usize = 1 << 20;
+        self.log.borrow().read(from, MAX_BYTES, bound, true).map(|read| read.bytes).unwrap_or_default()
     }
 
-    /// Where a follower's log leaves this one: the last epoch that they share, and where it ends here.
-    pub fn diverges(&self, follower: OffsetAndEpoch) -> Option<OffsetAndEpoch> {
-        // A new leader may be asked before it has written the first record of its epoch.
+    /// The last epoch that a follower shares with this log, and its end offset here. `None` if the logs do not diverge.
+    pub fn diverging_epoch(&self, follower: OffsetAndEpoch) -> Option<OffsetAndEpoch> {
+        // A fetch may reach a new leader before it has written the first record of its epoch.
         let end = self.end();
         if follower.epoch > end.epoch {
             return Some(end);
@@ -326,24 +330,29 @@ impl Journal {
 }
 
 /// Whether a log reaches the end of a snapshot, and agrees with it on the epoch of the last record.
-fn continues(log: &Log, snapshot: OffsetAndEpoch) -> bool {
+fn continues_snapshot(log: &Log, snapshot: OffsetAndEpoch) -> bool {
     let agrees =
         log.start_offset() == snapshot.offset || log.epochs().epoch_of(snapshot.offset - 1) == Some(snapshot.epoch);
     agrees && log.end_offset() >= snapshot.offset && log.epochs().latest().is_some()
 }
 
-/// The end of a log by its last record: an election may have begun an epoch that has none.
-fn end_of(log: &Log, kept: &Kept) -> OffsetAndEpoch {
+/// The log end offset and the last record's epoch. The current epoch may be later and have no records.
+fn log_end(log: &Log, snapshots: &SnapshotState) -> OffsetAndEpoch {
     let offset = log.end_offset();
-    let snapshot = kept.snapshot.borrow().as_ref().map(|snapshot| snapshot.end).filter(|end| end.offset == offset);
+    let snapshot = snapshots.snapshot.borrow().as_ref().map(|snapshot| snapshot.end).filter(|end| end.offset == offset);
     let epoch = log.epochs().epoch_of(offset - 1).or(snapshot.map(|end| end.epoch));
     OffsetAndEpoch { epoch: epoch.unwrap_or(0), offset }
 }
 
-fn moment(host: &Host, settings: &Settings, entropy: &RefCell<Entropy>, end: OffsetAndEpoch) -> ReplicaContext {
+fn replica_context(
+    host: &Host,
+    settings: &Settings,
+    entropy: &RefCell<Entropy>,
+    end: OffsetAndEpoch,
+) -> ReplicaContext {
     let timeout = u64::try_from(settings.controller_quorum_election_timeout_ms).unwrap_or(1).max(1);
-    let patience = Duration::from_millis(timeout + entropy.borrow_mut().below(timeout));
-    ReplicaContext { time: Duration::from_nanos(host.now().as_nanos()), end, patience }
+    let election_timeout = Duration::from_millis(timeout + entropy.borrow_mut().below(timeout));
+    ReplicaContext { time: Duration::from_nanos(host.now().as_nanos()), end, patience: election_timeout }
 }
 
 fn role(role: &Role) -> QuorumRole {

@@ -1,4 +1,5 @@
-//! The transactions that this broker coordinates, by partition of `__transaction_state`.
+//! Holds the transactions that this broker coordinates, by partition of `__transaction_state`, and writes their
+//! transitions.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -15,68 +16,69 @@ use wire::kafka::ErrorCode;
 use super::records::encode_key;
 use super::transaction::{Phase, Transaction};
 use crate::config::milliseconds;
-use crate::coordinator::groups::Groups;
+use crate::coordinator::groups::GroupCoordinator;
 use crate::coordinator::internal_topic::{self, Target, partition_count, partition_for};
 use crate::local::LocalNode;
 use crate::partitions::table::Partitions;
 use crate::rpc::Rpc;
 use crate::util::TRANSACTIONS_TOPIC;
 
-/// How many connections there are to each other broker at most. Kafka has one, and puts what waits for it into one request.
-const CONNECTIONS: usize = 8;
+/// The maximum number of connections to each other broker. Kafka has one, and batches the waiting markers into one
+/// request.
+const MAX_CONNECTIONS: usize = 8;
 
-/// A transactional id, and whether its next step is being written.
+/// A transactional id's state, and whether a transition is being written.
 #[derive(Default)]
 pub(super) struct Entry {
-    /// None until the first one is written.
-    pub now: Option<Transaction>,
+    /// `None` until the first state is written.
+    pub current: Option<Transaction>,
     pub busy: bool,
 }
 
 /// The transactions of one partition of `__transaction_state`.
 pub(super) struct Shard {
     pub leader_epoch: i32,
-    /// Which load fills it: an older one that still runs is of no interest.
+    /// Identifies the load that fills this shard. An older load that is still running is ignored.
     pub load: u64,
-    /// Whether everything has been read.
+    /// Whether loading has finished.
     pub loaded: bool,
     pub entries: Map<String, Entry>,
 }
 
 /// A broker's transaction coordinator.
-pub struct Transactions {
-    /// The broker.
+pub struct TransactionCoordinator {
     pub local: Rc<LocalNode>,
-    /// Its replicas, those of `__transaction_state` among them.
+    /// The broker's replicas, including those of `__transaction_state`.
     pub partitions: Rc<Partitions>,
-    /// The groups whose offsets are committed within transactions.
-    pub groups: Rc<Groups>,
+    /// The group coordinator, for transactional offset commits.
+    pub groups: Rc<GroupCoordinator>,
     /// The partition count of `__transaction_state` when the broker started, if that is known.
     count: Cell<Option<i32>>,
-    /// Whether ZooKeeper had the topic when the broker started. Its partition count comes with UpdateMetadata, after LeaderAndIsr.
+    /// Whether ZooKeeper had the topic when the broker started. Its partition count comes with UpdateMetadata, after
+    /// LeaderAndIsr.
     pub topic_existed: Cell<bool>,
     pub(super) shards: RefCell<Map<i32, Shard>>,
     pub(super) loads: Cell<u64>,
-    /// The flaw `partial-become-follower`, once the broker has lost its session: from then on it does not give up what it coordinates.
-    pub clings: Cell<bool>,
-    /// Connections to other brokers, which are sent markers and asked about transactions. Each carries one request at a time.
+    /// Set by the flaw `partial-become-follower` when the ZooKeeper session expires. The coordinator then unloads no
+    /// partitions.
+    pub never_resigns: Cell<bool>,
+    /// Connections to other brokers, for markers and verification. Each carries one request at a time.
     peers: RefCell<Map<i32, Vec<Rc<Mutex<Rpc>>>>>,
 }
 
-/// What one step came to.
-pub struct Step {
-    /// The transaction as it is now.
-    pub now: Transaction,
-    /// The event that made it so.
+/// The result of a state transition.
+pub struct TxnTransition {
+    /// The state after the transition.
+    pub current: Transaction,
+    /// The event that completed the transition.
     pub event: EventId,
-    /// Where it is kept and by which load; none if nothing has changed.
+    /// The partition index and the load id. `None` if nothing changed.
     pub(super) written: Option<(i32, u64)>,
 }
 
-impl Transactions {
-    /// It coordinates nothing yet.
-    pub fn new(partitions: Rc<Partitions>, groups: Rc<Groups>) -> Transactions {
-        Transactions {
+impl TransactionCoordinator {
+    pub fn new(partitions: Rc<Partitions>, groups: Rc<GroupCoordinator>) -> TransactionCoordinator {
+        TransactionCoordinator {
             local: partitions.local.clone(),
             partitions,
             groups,
@@ -84,17 +86,18 @@ impl Transactions {
             topic_existed: Cell::new(false),
             shards: RefCell::default(),
             loads: Cell::new(0),
-            clings: Cell::new(false),
+            never_resigns: Cell::new(false),
             peers: RefCell::default(),
         }
     }
 
-    /// A connection to another broker: one that is free, if there is one.
+    /// Returns a connection to another broker, preferably an idle one.
     pub(super) fn peer(&self, broker: i32, address: Address) -> Rc<Mutex<Rpc>> {
         let mut peers = self.peers.borrow_mut();
         let connections = peers.entry(broker).or_default();
         let free = connections.iter().find(|connection| connection.try_lock().is_ok());
-        if let Some(connection) = free.or_else(|| connections.first().filter(|_| connections.len() >= CONNECTIONS)) {
+        if let Some(connection) = free.or_else(|| connections.first().filter(|_| connections.len() >= MAX_CONNECTIONS))
+        {
             return connection.clone();
         }
         let name = format!("broker-{}-txn-marker-sender", self.local.id);
@@ -103,13 +106,13 @@ impl Transactions {
         connection
     }
 
-    /// A broker did not answer. It may be reached elsewhere next time.
-    pub(super) fn forget_peer(&self, broker: i32) {
+    /// Drops the connections to a broker that did not respond, because its address may have changed.
+    pub(super) fn disconnect(&self, broker: i32) {
         self.peers.borrow_mut().remove(&broker);
     }
 
     /// Fixes the partition count of `__transaction_state`, whatever `transaction.state.log.num.partitions` says.
-    pub fn found_partitions(&self, partitions: i32) {
+    pub fn set_partition_count(&self, partitions: i32) {
         self.count.set(Some(partitions));
     }
 
@@ -124,7 +127,7 @@ impl Transactions {
         Partition::new(TRANSACTIONS_TOPIC, partition_for(id, self.known_count().unwrap_or(configured)))
     }
 
-    /// The index of that partition, if this broker coordinates it.
+    /// The index of the transactional id's partition, if this broker coordinates it.
     ///
     /// # Errors
     /// `NOT_COORDINATOR`, `COORDINATOR_LOAD_IN_PROGRESS`.
@@ -141,63 +144,68 @@ impl Transactions {
         }
     }
 
-    /// The state of a transactional id; none if no one has used it.
+    /// The state of a transactional id, or `None` if it is unknown.
     ///
     /// # Errors
     /// If this broker does not coordinate it.
     pub fn get(&self, id: &str) -> Result<Option<Transaction>, ErrorCode> {
         let index = self.shard_of(id)?;
         let shards = self.shards.borrow();
-        Ok(shards.get(&index).and_then(|shard| shard.entries.get(id)?.now.clone()))
+        Ok(shards.get(&index).and_then(|shard| shard.entries.get(id)?.current.clone()))
     }
 
-    /// All that this broker coordinates.
+    /// Lists all transactions that this broker coordinates.
     ///
     /// # Errors
-    /// `COORDINATOR_LOAD_IN_PROGRESS` if some are not read yet.
-    pub fn all(&self) -> Result<Vec<(String, Transaction)>, ErrorCode> {
+    /// `COORDINATOR_LOAD_IN_PROGRESS` while any partition is loading.
+    pub fn list(&self) -> Result<Vec<(String, Transaction)>, ErrorCode> {
         let shards = self.shards.borrow();
         if shards.values().any(|shard| !shard.loaded) {
             return Err(ErrorCode::CoordinatorLoadInProgress);
         }
         let entries = shards.values().flat_map(|shard| &shard.entries);
-        Ok(entries.filter_map(|(id, entry)| Some((id.clone(), entry.now.clone()?))).collect())
+        Ok(entries.filter_map(|(id, entry)| Some((id.clone(), entry.current.clone()?))).collect())
     }
 
-    /// The ids whose transactions match, except those that have a step being written. A partition that still loads has none.
+    /// The ids whose transactions match, except those with a write in progress or in a partition that is loading.
     pub(super) fn idle_ids(&self, matches: impl Fn(&Transaction) -> bool) -> Vec<String> {
         let shards = self.shards.borrow();
         let entries = shards.values().filter(|shard| shard.loaded).flat_map(|shard| &shard.entries);
-        let idle = entries.filter(|(_, entry)| !entry.busy && entry.now.as_ref().is_some_and(&matches));
+        let idle = entries.filter(|(_, entry)| !entry.busy && entry.current.as_ref().is_some_and(&matches));
         idle.map(|(id, _)| id.clone()).collect()
     }
 
-    /// The epoch in which this broker coordinates a partition, as long as it is by the same load.
-    pub(super) fn epoch(&self, index: i32, load: u64) -> Option<i32> {
+    /// The coordinator epoch of a partition, if `load` is still its current load.
+    pub(super) fn coordinator_epoch(&self, index: i32, load: u64) -> Option<i32> {
         let shards = self.shards.borrow();
         shards.get(&index).filter(|shard| shard.load == load).map(|shard| shard.leader_epoch)
     }
 
-    /// The epoch of this coordinator, as long as the load that found or decided how a transaction ends is the last one, and the transaction
-    /// has not ended since. A marker that came later would end the producer's next one.
-    pub(super) fn still_ends(&self, (index, load): (i32, u64), id: &str, ending: &Transaction) -> Option<i32> {
+    /// The coordinator epoch, if `load` is still current and the `prepared` transaction has not completed. A marker
+    /// sent after that would end the producer's next transaction.
+    pub(super) fn epoch_if_still_prepared(
+        &self,
+        (index, load): (i32, u64),
+        id: &str,
+        prepared: &Transaction,
+    ) -> Option<i32> {
         let shards = self.shards.borrow();
         let shard = shards.get(&index).filter(|shard| shard.load == load)?;
-        let now = shard.entries.get(id)?.now.as_ref()?;
-        now.is_same_end(ending).then_some(shard.leader_epoch)
+        let current = shard.entries.get(id)?.current.as_ref()?;
+        current.is_still_prepared(prepared).then_some(shard.leader_epoch)
     }
 
-    /// Lets a transactional id take its next step: `decide` says which, or none if it stays as it is. The step counts once it is
-    /// replicated.
+    /// Writes the state that `decide` returns, and applies it once it is replicated. `None` leaves the state unchanged.
     ///
     /// # Errors
-    /// What `decide` says; `CONCURRENT_TRANSACTIONS` while another step is written; `NOT_COORDINATOR` and the like.
-    pub async fn step(
+    /// The error of `decide`; `CONCURRENT_TRANSACTIONS` while another transition is being written; `NOT_COORDINATOR`
+    /// and other coordinator errors.
+    pub async fn transition(
         &self,
         id: &str,
         cause: EventId,
         decide: impl FnOnce(Option<&Transaction>) -> Result<Option<Transaction>, ErrorCode>,
-    ) -> Result<Step, ErrorCode> {
+    ) -> Result<TxnTransition, ErrorCode> {
         let index = self.shard_of(id)?;
         let (next, load, leader_epoch) = {
             let mut shards = self.shards.borrow_mut();
@@ -206,59 +214,62 @@ impl Transactions {
             if known.is_some_and(|entry| entry.busy) {
                 return Err(ErrorCode::ConcurrentTransactions);
             }
-            let now = known.and_then(|entry| entry.now.as_ref());
-            let Some(next) = decide(now)? else {
-                let now = now.ok_or(ErrorCode::InvalidProducerIdMapping)?.clone();
-                return Ok(Step { now, event: cause, written: None });
+            let current = known.and_then(|entry| entry.current.as_ref());
+            let Some(next) = decide(current)? else {
+                let current = current.ok_or(ErrorCode::InvalidProducerIdMapping)?.clone();
+                return Ok(TxnTransition { current, event: cause, written: None });
             };
             shard.entries.entry(id.to_owned()).or_default().busy = true;
             (next, shard.load, shard.leader_epoch)
         };
-        let patience = milliseconds(i64::from(next.timeout_ms));
-        let written = self.write((index, leader_epoch), id, Some(next.encode()), patience, cause).await;
+        let timeout = milliseconds(i64::from(next.timeout_ms));
+        let written = self.write((index, leader_epoch), id, Some(next.encode()), timeout, cause).await;
         let mut shards = self.shards.borrow_mut();
-        // Another coordinator may have read what was written, or this one again.
+        // The partition may have moved or been reloaded during the write.
         let shard = shards.get_mut(&index).filter(|shard| shard.load == load).ok_or(ErrorCode::NotCoordinator)?;
-        let entry = shard.entries.get_mut(id).expect("what is busy is not forgotten");
+        let entry = shard.entries.get_mut(id).expect("an entry with a write in progress is never removed");
         entry.busy = false;
-        let event = self.local.host.emit(written?, stored(id, &next));
-        entry.now = Some(next.clone());
-        Ok(Step { now: next, event, written: Some((index, load)) })
+        let event = self.local.host.emit(written?, stored_event(id, &next));
+        entry.current = Some(next.clone());
+        Ok(TxnTransition { current: next, event, written: Some((index, load)) })
     }
 
-    /// The flaw `epoch-exhaustion`: an attempt to fence the producer has failed, and its epoch is gone.
-    pub(super) fn use_up_epoch(&self, id: &str) {
+    /// The flaw `epoch-exhaustion`: a failed attempt to fence the producer still consumes an epoch.
+    pub(super) fn consume_epoch(&self, id: &str) {
         let mut shards = self.shards.borrow_mut();
-        let mut entries = shards.values_mut().filter_map(|shard| shard.entries.get_mut(id)?.now.as_mut());
-        if let Some(now) = entries.find(|now| now.phase == Phase::Ongoing) {
-            now.producer.1 = now.producer.1.saturating_add(1);
+        let mut entries = shards.values_mut().filter_map(|shard| shard.entries.get_mut(id)?.current.as_mut());
+        if let Some(current) = entries.find(|current| current.phase == Phase::Ongoing) {
+            current.producer.1 = current.producer.1.saturating_add(1);
         }
     }
 
-    /// Forgets a transactional id if no one has used it for `transactional.id.expiration.ms`.
+    /// Removes a transactional id that has been unused for `transactional.id.expiration.ms`.
     ///
     /// # Errors
-    /// If that cannot be written now.
-    pub async fn forget(&self, id: &str, cause: EventId) -> Result<(), ErrorCode> {
+    /// If the tombstone cannot be written.
+    pub async fn remove_if_expired(&self, id: &str, cause: EventId) -> Result<(), ErrorCode> {
         let (index, wall) = (self.shard_of(id)?, self.local.host.wall());
         let (load, leader_epoch) = {
             let mut shards = self.shards.borrow_mut();
             let shard = shards.get_mut(&index).ok_or(ErrorCode::NotCoordinator)?;
             let expiration_ms = self.local.settings.transactional_id_expiration_ms;
-            let is_unused = |entry: &Entry| entry.now.as_ref().is_some_and(|now| now.is_unused(wall, expiration_ms));
+            let is_unused =
+                |entry: &Entry| entry.current.as_ref().is_some_and(|current| current.is_unused(wall, expiration_ms));
             match shard.entries.get_mut(id).filter(|entry| !entry.busy && is_unused(entry)) {
                 Some(entry) => entry.busy = true,
                 None => return Ok(()),
             }
             (shard.load, shard.leader_epoch)
         };
-        let patience = milliseconds(self.local.settings.request_timeout_ms);
-        let written = self.write((index, leader_epoch), id, None, patience, cause).await;
+        let timeout = milliseconds(self.local.settings.request_timeout_ms);
+        let written = self.write((index, leader_epoch), id, None, timeout, cause).await;
         let mut shards = self.shards.borrow_mut();
         let shard = shards.get_mut(&index).filter(|shard| shard.load == load).ok_or(ErrorCode::NotCoordinator)?;
         match &written {
             Ok(_) => drop(shard.entries.remove(id)),
-            Err(_) => shard.entries.get_mut(id).expect("what is busy is not forgotten").busy = false,
+            Err(_) => {
+                shard.entries.get_mut(id).expect("an entry with a write in progress is never removed").busy = false
+            }
         }
         written.map(drop)
     }
@@ -268,12 +279,12 @@ impl Transactions {
         (index, leader_epoch): (i32, i32),
         id: &str,
         value: Option<Bytes>,
-        patience: Duration,
+        timeout: Duration,
         cause: EventId,
     ) -> Result<EventId, ErrorCode> {
         let mut batch = BatchBuilder::default();
         batch.append(self.local.host.wall(), Some(&encode_key(id)), value.as_deref(), &[]);
-        let to = Target { topic: TRANSACTIONS_TOPIC, index, acks: -1, patience, decided_in: Some(leader_epoch) };
+        let to = Target { topic: TRANSACTIONS_TOPIC, index, acks: -1, timeout, decided_in: Some(leader_epoch) };
         match internal_topic::append(&self.partitions, to, batch.build(0, -1), cause).await {
             Ok((_, event)) => Ok(event),
             Err(ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError) => Err(ErrorCode::NotCoordinator),
@@ -288,13 +299,13 @@ impl Transactions {
     }
 }
 
-/// What the trace says of a transaction.
-pub(super) fn stored(id: &str, now: &Transaction) -> EventKind {
+/// The trace event for a transaction's stored state.
+pub(super) fn stored_event(id: &str, current: &Transaction) -> EventKind {
     EventKind::TransactionStored {
         id: Name::new(id),
-        producer_id: now.producer.0,
-        producer_epoch: now.producer.1,
-        state: now.phase.into(),
-        partitions: now.partitions.iter().copied().collect(),
+        producer_id: current.producer.0,
+        producer_epoch: current.producer.1,
+        state: current.phase.into(),
+        partitions: current.partitions.iter().copied().collect(),
     }
 }

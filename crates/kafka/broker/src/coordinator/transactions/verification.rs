@@ -1,5 +1,5 @@
-//! Whether a partition is in the transaction that a batch belongs to, before the leader takes its first batch (KIP-890). One that comes too
-//! late, when the transaction has ended, would open another that no one ends.
+//! Verifies that a partition is part of the producer's transaction before its leader appends the first batch (KIP-890).
+//! A batch that arrives after its transaction has ended would otherwise start a hanging transaction.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -9,47 +9,47 @@ use wire::kafka::messages::AddPartitionsToTxnRequest;
 use wire::kafka::messages::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
 use wire::kafka::{Api, ErrorCode, ProducerId, Response, StrBytes, TransactionalId};
 
-use super::joining::{Admission, admit};
-use super::table::Transactions;
+use super::add_partitions::{Admission, admit};
+use super::coordinator::TransactionCoordinator;
 use super::transaction::Producer;
 use crate::config::milliseconds;
 use crate::partitions::replica::Replica;
 use crate::util::topic_name;
 
-/// With version 2 a producer may write before its last transaction has ended everywhere. The leader asks again that often, and that long, as
-/// `add.partitions.to.txn.retry.backoff.ms` and its maximum say in Kafka.
-const AGAIN: Duration = Duration::from_millis(20);
-const PATIENCE: Duration = Duration::from_millis(100);
+/// With version 2 a producer may write before its last transaction has completed. The leader then retries with the
+/// defaults of `add.partitions.to.txn.retry.backoff.ms` and `add.partitions.to.txn.retry.backoff.max.ms`.
+const RETRY_BACKOFF: Duration = Duration::from_millis(20);
+const RETRY_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Asks the coordinator before a batch opens a transaction here, if it must be asked. Returns the event that allows the batch.
+/// Checks with the coordinator, if required, before a batch opens a transaction in this partition. Returns the event
+/// that allows the batch.
 ///
 /// # Errors
-/// Why the leader may not take the batch, as a client of `generic` errors or an older one understands it. `NOT_ENOUGH_REPLICAS`, at which clients
-/// try again, if the coordinator cannot say so now.
+/// The reason to reject the batch, or the retriable `NOT_ENOUGH_REPLICAS` if the coordinator is unavailable.
 pub async fn verify(
-    all: &Rc<Transactions>,
+    coordinator: &Rc<TransactionCoordinator>,
     replica: &Replica,
     (id, producer): (&str, Producer),
     admission: Admission,
     cause: EventId,
 ) -> Result<EventId, ErrorCode> {
-    let must_ask = admission == Admission::Join || all.partitions.verifies_transactions();
-    if !must_ask || replica.has_open_transaction(producer) {
+    let is_required = admission == Admission::Join || coordinator.partitions.verifies_transactions();
+    if !is_required || replica.has_open_transaction(producer) {
         return Ok(cause);
     }
-    // The marker of this transaction takes it away again: then the answer is outdated. With version 2 it has the next epoch, and one of this epoch
-    // is still that of the last transaction.
+    // This transaction's marker removes the entry, which invalidates the verification. With version 2 that marker has
+    // the next epoch; a marker with the current epoch belongs to the previous transaction.
     let ended_by = producer.1.saturating_add(i16::from(admission == Admission::Join));
     replica.verified.borrow_mut().insert(producer.0, ended_by);
-    let deadline = all.local.host.now() + PATIENCE;
+    let deadline = coordinator.local.host.now() + RETRY_TIMEOUT;
     let allowed = loop {
-        match ask(all, id, producer, replica.partition, admission, cause).await {
+        match query_coordinator(coordinator, id, producer, replica.partition, admission, cause).await {
             Err(ErrorCode::ConcurrentTransactions)
-                if admission == Admission::Join && all.local.host.now() < deadline =>
+                if admission == Admission::Join && coordinator.local.host.now() < deadline =>
             {
-                all.local.host.sleep(AGAIN).await;
+                coordinator.local.host.sleep(RETRY_BACKOFF).await;
             }
-            answer => break answer,
+            reply => break reply,
         }
     };
     allowed.map_err(|error| {
@@ -64,8 +64,8 @@ pub async fn verify(
     })
 }
 
-async fn ask(
-    all: &Rc<Transactions>,
+async fn query_coordinator(
+    coordinator: &Rc<TransactionCoordinator>,
     id: &str,
     producer: Producer,
     partition: Partition,
@@ -73,14 +73,14 @@ async fn ask(
     cause: EventId,
 ) -> Result<EventId, ErrorCode> {
     let (leader, address) = {
-        let (home, cache) = (all.partition_for(id), all.partitions.view.cache());
+        let (home, cache) = (coordinator.partition_for(id), coordinator.partitions.view.cache());
         let leader = cache.partition(home.topic.as_str(), home.index).map_or(-1, |known| known.leader);
         (leader, cache.address(leader))
     };
-    if leader == all.local.id {
-        return admit(all, id, producer, partition, admission, cause).await;
+    if leader == coordinator.local.id {
+        return admit(coordinator, id, producer, partition, admission, cause).await;
     }
-    let peer = all.peer(leader, address.ok_or(ErrorCode::CoordinatorNotAvailable)?);
+    let peer = coordinator.peer(leader, address.ok_or(ErrorCode::CoordinatorNotAvailable)?);
     let topic = AddPartitionsToTxnTopic::default()
         .with_name(topic_name(partition.topic.as_str()))
         .with_partitions(vec![partition.index]);
@@ -91,17 +91,17 @@ async fn ask(
         .with_verify_only(admission == Admission::Verify)
         .with_topics(vec![topic]);
     let request = AddPartitionsToTxnRequest::default().with_transactions(vec![transaction]).into();
-    let (version, patience) = (Api::AddPartitionsToTxn.range().maximum, all.local.settings.request_timeout_ms);
-    let answer = peer.lock().await.call_at_version(cause, &request, version, milliseconds(patience)).await;
-    let Ok(answer) = answer else {
-        all.forget_peer(leader);
+    let (version, timeout) = (Api::AddPartitionsToTxn.range().maximum, coordinator.local.settings.request_timeout_ms);
+    let reply = peer.lock().await.call_at_version(cause, &request, version, milliseconds(timeout)).await;
+    let Ok(reply) = reply else {
+        coordinator.disconnect(leader);
         return Err(ErrorCode::NetworkException);
     };
-    let Response::AddPartitionsToTxn(response) = answer.response else { return Err(ErrorCode::UnknownServerError) };
+    let Response::AddPartitionsToTxn(response) = reply.response else { return Err(ErrorCode::UnknownServerError) };
     let results = response.results_by_transaction.iter().flat_map(|it| &it.topic_results);
     let mut codes = results.flat_map(|topic| &topic.results_by_partition).map(|it| it.partition_error_code);
     match ErrorCode::from_code(codes.next().unwrap_or(response.error_code)) {
-        ErrorCode::None => Ok(answer.cause),
+        ErrorCode::None => Ok(reply.cause),
         error => Err(error),
     }
 }

@@ -1,4 +1,4 @@
-//! The groups that this broker coordinates, by partition of `__consumer_offsets`.
+//! Holds the groups that this broker coordinates, by partition of `__consumer_offsets`.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -10,8 +10,8 @@ use trace::{EventId, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
-use super::offsets::Committed;
-use super::turn::{JoinAnswer, Rules, SyncAnswer, Ticket};
+use super::context::{GroupConfig, JoinGroupResult, SyncGroupResult, Ticket};
+use super::offsets::CommittedOffset;
 use crate::coordinator::internal_topic::partition_for;
 use crate::local::LocalNode;
 use crate::partitions::table::Partitions;
@@ -19,48 +19,46 @@ use crate::util::OFFSETS_TOPIC;
 
 /// The groups of one partition of `__consumer_offsets`.
 pub(super) struct Shard {
-    /// The leader epoch that is obeyed.
+    /// The partition's current leader epoch.
     pub leader_epoch: i32,
-    /// Which load fills it: an older one that still runs is of no interest.
+    /// Identifies the load that fills this shard. An older load that is still running is ignored.
     pub load: u64,
-    /// Whether everything has been read.
+    /// Whether loading has finished.
     pub loaded: bool,
     pub groups: Map<String, Group>,
 }
 
-/// A committed offset and whose it is.
-type Left = (String, Partition, Committed);
+/// A committed offset with its group and partition.
+type StaleOffset = (String, Partition, CommittedOffset);
 
-/// Who waits for an answer, by ticket.
+/// The waiting requests by ticket.
 pub(super) type Waiting<T> = RefCell<Map<Ticket, oneshot::Sender<(T, EventId)>>>;
 
 /// A broker's group coordinator.
-pub struct Groups {
-    /// The broker.
+pub struct GroupCoordinator {
     pub local: Rc<LocalNode>,
-    /// Its replicas, those of `__consumer_offsets` among them.
+    /// The broker's replicas, including those of `__consumer_offsets`.
     pub partitions: Rc<Partitions>,
-    pub(super) rules: Rules,
+    pub(super) config: GroupConfig,
     /// How many partitions `__consumer_offsets` has.
     count: Cell<i32>,
     pub(super) shards: RefCell<Map<i32, Shard>>,
-    /// Offsets that an earlier coordinatorship left behind: none, except with a flaw.
-    pub(super) stale: RefCell<Map<i32, Vec<Left>>>,
-    pub(super) joining: Waiting<JoinAnswer>,
-    pub(super) syncing: Waiting<SyncAnswer>,
+    /// Offsets left over from an unloaded partition. Empty unless the flaw `LoadStaleCache` is on.
+    pub(super) stale: RefCell<Map<i32, Vec<StaleOffset>>>,
+    pub(super) joining: Waiting<JoinGroupResult>,
+    pub(super) syncing: Waiting<SyncGroupResult>,
     tickets: Cell<Ticket>,
     loads: Cell<u64>,
-    /// Notified when a group is due before the time that the timer waits for.
-    pub(super) earlier: Notify,
+    /// Notified when a group's deadline is earlier than `next_due`.
+    pub(super) deadline_moved: Notify,
     pub(super) next_due: Cell<Time>,
 }
 
-impl Groups {
-    /// It coordinates nothing yet.
-    pub fn new(partitions: Rc<Partitions>) -> Groups {
+impl GroupCoordinator {
+    pub fn new(partitions: Rc<Partitions>) -> GroupCoordinator {
         let local = partitions.local.clone();
-        Groups {
-            rules: Rules::new(&local.settings, local.flaws),
+        GroupCoordinator {
+            config: GroupConfig::new(&local.settings, local.flaws),
             count: Cell::new(i32::try_from(local.settings.offsets_topic_num_partitions).unwrap_or(i32::MAX)),
             local,
             partitions,
@@ -70,13 +68,14 @@ impl Groups {
             syncing: Waiting::default(),
             tickets: Cell::new(0),
             loads: Cell::new(0),
-            earlier: Notify::new(),
+            deadline_moved: Notify::new(),
             next_due: Cell::new(Time::NEVER),
         }
     }
 
-    /// `__consumer_offsets` exists and has so many partitions: what `offsets.topic.num.partitions` says now does not move groups.
-    pub fn found_partitions(&self, partitions: i32) {
+    /// Fixes the partition count of `__consumer_offsets`, so that a changed `offsets.topic.num.partitions` does not
+    /// move groups.
+    pub fn set_partition_count(&self, partitions: i32) {
         self.count.set(partitions);
     }
 
@@ -85,7 +84,7 @@ impl Groups {
         Partition::new(OFFSETS_TOPIC, partition_for(group, self.count.get()))
     }
 
-    /// The index of that partition, if this broker coordinates it.
+    /// The index of the group's partition, if this broker coordinates it.
     ///
     /// # Errors
     /// `NOT_COORDINATOR`, `COORDINATOR_LOAD_IN_PROGRESS`.
@@ -103,21 +102,21 @@ impl Groups {
         self.shards.borrow().values().any(|shard| !shard.loaded)
     }
 
-    /// Looks at a group.
+    /// Calls `read` with the group, or with `None` if it does not exist.
     ///
     /// # Errors
-    /// As [`Groups::shard_of`].
-    pub fn look<T>(&self, group: &str, at: impl FnOnce(Option<&Group>) -> T) -> Result<T, ErrorCode> {
+    /// As [`GroupCoordinator::shard_of`].
+    pub fn with_group<T>(&self, group: &str, read: impl FnOnce(Option<&Group>) -> T) -> Result<T, ErrorCode> {
         let index = self.shard_of(group)?;
         let shards = self.shards.borrow();
-        Ok(at(shards.get(&index).and_then(|shard| shard.groups.get(group))))
+        Ok(read(shards.get(&index).and_then(|shard| shard.groups.get(group))))
     }
 
-    /// Looks at all groups of loaded partitions.
-    pub fn look_at_all<T>(&self, mut at: impl FnMut(&str, &Group) -> T) -> Vec<T> {
+    /// Calls `read` for each group of the loaded partitions.
+    pub fn map_groups<T>(&self, mut read: impl FnMut(&str, &Group) -> T) -> Vec<T> {
         let shards = self.shards.borrow();
         let loaded = shards.values().filter(|shard| shard.loaded);
-        loaded.flat_map(|shard| &shard.groups).map(|(name, group)| at(name, group)).collect()
+        loaded.flat_map(|shard| &shard.groups).map(|(name, group)| read(name, group)).collect()
     }
 
     pub(super) fn next_load(&self) -> u64 {
@@ -125,13 +124,13 @@ impl Groups {
         self.loads.get()
     }
 
-    /// Which load filled a partition; none if this broker does not coordinate it.
+    /// The id of a partition's current load. `None` if this broker does not coordinate the partition.
     pub fn load_of(&self, index: i32) -> Option<u64> {
         self.shards.borrow().get(&index).map(|shard| shard.load)
     }
 
-    /// Creates a group unless there is one.
-    pub fn ensure(&self, index: i32, name: &str) {
+    /// Creates a group unless it exists.
+    pub fn create_if_absent(&self, index: i32, name: &str) {
         if let Some(shard) = self.shards.borrow_mut().get_mut(&index)
             && !shard.groups.contains_key(name)
         {
@@ -139,8 +138,8 @@ impl Groups {
         }
     }
 
-    /// A number for something that waits, never given twice.
-    pub fn ticket(&self) -> Ticket {
+    /// Returns a ticket that has not been used before.
+    pub fn next_ticket(&self) -> Ticket {
         self.tickets.set(self.tickets.get() + 1);
         self.tickets.get()
     }

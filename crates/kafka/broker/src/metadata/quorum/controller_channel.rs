@@ -1,4 +1,5 @@
-//! A broker's way to the active controller, which may change.
+//! Sends a broker's requests to the active controller and follows failovers, like Kafka's
+//! `NodeToControllerChannelManager`.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,37 +9,37 @@ use tokio::sync::Mutex;
 use trace::EventId;
 use wire::kafka::{ErrorCode, Request, Response};
 
-use super::journal::Journal;
+use super::metadata_log::MetadataLog;
 use crate::rpc::{Rpc, RpcResponse};
 
-/// Before a request that no active controller answered is sent again.
-const RETRY: Duration = Duration::from_millis(100);
+/// The pause before a request that reached no active controller is retried.
+const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 
 /// A connection to the active controller, for one purpose.
-pub struct Way {
-    journal: Rc<Journal>,
+pub struct ControllerChannel {
+    metadata_log: Rc<MetadataLog>,
     client_id: String,
     connection: Mutex<Option<(Address, Rpc)>>,
 }
 
-impl Way {
-    /// Not connected yet.
-    pub fn new(journal: Rc<Journal>, purpose: &str) -> Way {
-        let client_id = format!("{}-{purpose}", journal.id);
-        Way { journal, client_id, connection: Mutex::default() }
+impl ControllerChannel {
+    pub fn new(metadata_log: Rc<MetadataLog>, purpose: &str) -> ControllerChannel {
+        let client_id = format!("{}-{purpose}", metadata_log.id);
+        ControllerChannel { metadata_log, client_id, connection: Mutex::default() }
     }
 
-    /// Sends a request until the active controller answers, each time for `timeout` at most; none after `patience`.
-    pub async fn ask(
+    /// Sends a request until the active controller responds. Each attempt may take `timeout`. Returns `None` after
+    /// `retry_timeout`.
+    pub async fn send(
         &self,
         cause: EventId,
         request: &Request,
         version: i16,
         timeout: Duration,
-        patience: Duration,
+        retry_timeout: Duration,
     ) -> Option<RpcResponse> {
-        let host = &self.journal.host;
-        let deadline = host.now() + patience;
+        let host = &self.metadata_log.host;
+        let deadline = host.now() + retry_timeout;
         let mut connection = self.connection.lock().await;
         let mut cause = cause;
         while host.now() < deadline {
@@ -49,27 +50,29 @@ impl Way {
                     _ => Rpc::new(host.clone(), self.client_id.clone(), address),
                 };
                 match rpc.call_at_version(cause, request, version, timeout.min(left)).await {
-                    Ok(answer) if !is_refused(&answer.response) => {
+                    Ok(reply) if !is_not_controller(&reply.response) => {
                         *connection = Some((address, rpc));
-                        return Some(answer);
+                        return Some(reply);
                     }
-                    Ok(answer) => cause = answer.cause,
+                    Ok(reply) => cause = reply.cause,
                     Err(failure) => cause = failure.cause,
                 }
             }
-            let pause = RETRY.min(deadline - host.now());
-            let _ = host.timeout(pause, self.journal.changed()).await;
+            let pause = RETRY_BACKOFF.min(deadline - host.now());
+            let _ = host.timeout(pause, self.metadata_log.changed()).await;
         }
         None
     }
 
     fn controller(&self) -> Option<Address> {
-        self.journal.ask(quorum::Replica::leader).and_then(|leader| self.journal.voters.get(&leader).copied())
+        self.metadata_log
+            .with_replica(quorum::Replica::leader)
+            .and_then(|leader| self.metadata_log.voters.get(&leader).copied())
     }
 }
 
-/// Whether the node that answered is not the active controller.
-fn is_refused(response: &Response) -> bool {
+/// Whether the response has the error `NOT_CONTROLLER`.
+fn is_not_controller(response: &Response) -> bool {
     let code = match response {
         Response::BrokerRegistration(response) => response.error_code,
         Response::BrokerHeartbeat(response) => response.error_code,

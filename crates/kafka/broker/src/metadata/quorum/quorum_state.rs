@@ -1,4 +1,4 @@
-//! `quorum-state`: what a replica of the metadata log must not forget, in Kafka's form (QuorumStateData, version 1).
+//! Persists a voter's election state in the file `quorum-state`, in Kafka's format (`QuorumStateData`, version 1).
 
 use std::io;
 
@@ -7,8 +7,8 @@ use quorum::ElectionState;
 use serde::{Deserialize, Serialize};
 
 const PATH: &str = "metadata/quorum-state";
-/// Stands for no one.
-const NO_ONE: i32 = -1;
+/// The id in the file when there is no leader or no vote.
+const NO_NODE: i32 = -1;
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -20,10 +20,10 @@ struct QuorumState {
     data_version: i16,
 }
 
-/// What was written last. A file that cannot be read counts as none: it is replaced as a whole.
+/// Reads the election state. An unreadable file counts as missing, since it is only ever replaced atomically.
 pub(super) fn read(disk: &Disk) -> ElectionState {
     let state = disk.read(PATH).ok().and_then(|bytes| serde_json::from_slice::<QuorumState>(&bytes).ok());
-    let some = |id: i32| Some(id).filter(|id| *id != NO_ONE);
+    let some = |id: i32| Some(id).filter(|id| *id != NO_NODE);
     state.map_or(ElectionState::default(), |state| ElectionState {
         epoch: state.leader_epoch,
         voted: some(state.voted_id),
@@ -31,14 +31,14 @@ pub(super) fn read(disk: &Disk) -> ElectionState {
     })
 }
 
-/// Replaces the file; it is on the disk afterwards.
+/// Replaces the file atomically and durably.
 pub(super) async fn write(disk: &Disk, stored: ElectionState) -> io::Result<()> {
     let state = QuorumState {
-        leader_id: stored.leader.unwrap_or(NO_ONE),
+        leader_id: stored.leader.unwrap_or(NO_NODE),
         leader_epoch: stored.epoch,
-        voted_id: stored.voted.unwrap_or(NO_ONE),
+        voted_id: stored.voted.unwrap_or(NO_NODE),
         data_version: 1,
     };
-    let bytes = serde_json::to_vec(&state).expect("plain data becomes JSON");
+    let bytes = serde_json::to_vec(&state).expect("plain data serializes to JSON");
     disk.write_atomically(PATH, &bytes).await
 }

@@ -1,4 +1,4 @@
-//! How a group's decisions are carried out: events, answers, records.
+//! Runs operations on groups and performs their effects: events, responses and writes.
 
 use std::rc::Rc;
 
@@ -7,34 +7,34 @@ use trace::{EventId, GroupState, Partition};
 use wire::kafka::ErrorCode;
 
 use super::classic::Group;
+use super::context::{AfterStore, Effect, GroupContext, JoinGroupResult, SyncGroupResult, Ticket};
+use super::coordinator::{GroupCoordinator, Waiting};
 use super::records::GroupValue;
-use super::requests::{Join, Sync};
+use super::requests::{JoinRequest, SyncRequest};
 use super::store;
-use super::table::{Groups, Waiting};
-use super::turn::{Effect, JoinAnswer, SyncAnswer, Then, Ticket, Turn};
 
-/// Lets a group decide, and does what it decided. Returns what `how` returned and the last event of it, or none if there
-/// is no such group.
-pub fn decide<T>(
-    groups: &Rc<Groups>,
+/// Runs `operation` on a group and performs its effects. Returns its result and its last event, or `None` if the group
+/// does not exist.
+pub fn update_group<T>(
+    groups: &Rc<GroupCoordinator>,
     index: i32,
     name: &str,
     cause: EventId,
-    how: impl FnOnce(&mut Group, &mut Turn) -> T,
+    operation: impl FnOnce(&mut Group, &mut GroupContext) -> T,
 ) -> Option<(T, EventId)> {
     let (result, effects, load) = {
         let mut shards = groups.shards.borrow_mut();
         let shard = shards.get_mut(&index)?;
         let group = shard.groups.get_mut(name)?;
-        let mut turn = Turn::new(&groups.rules, groups.local.host.now(), groups.local.host.wall());
-        let result = how(group, &mut turn);
+        let mut context = GroupContext::new(&groups.config, groups.local.host.now(), groups.local.host.wall());
+        let result = operation(group, &mut context);
         if group.deadline().is_some_and(|due| due < groups.next_due.get()) {
-            groups.earlier.notify_one();
+            groups.deadline_moved.notify_one();
         }
-        (result, turn.effects, shard.load)
+        (result, context.effects, shard.load)
     };
     let happened = effects.iter().any(|effect| matches!(effect, Effect::Emit(_)));
-    let event = perform(groups, index, load, name, effects, cause);
+    let event = perform_effects(groups, index, load, name, effects, cause);
     let mut shards = groups.shards.borrow_mut();
     if happened && let Some(group) = shards.get_mut(&index).and_then(|shard| shard.groups.get_mut(name)) {
         group.last_event = event;
@@ -42,9 +42,9 @@ pub fn decide<T>(
     Some((result, event))
 }
 
-/// Does what a group decided; returns the last event of it.
-pub(super) fn perform(
-    groups: &Rc<Groups>,
+/// Performs a group's effects in order, and returns the last event.
+pub(super) fn perform_effects(
+    groups: &Rc<GroupCoordinator>,
     index: i32,
     load: u64,
     name: &str,
@@ -55,11 +55,11 @@ pub(super) fn perform(
     for effect in effects {
         match effect {
             Effect::Emit(kind) => cause = groups.local.host.emit(cause, kind),
-            Effect::Joined(ticket, answer) => {
-                send_answer(&groups.joining, ticket, answer, cause);
+            Effect::Joined(ticket, result) => {
+                send_result(&groups.joining, ticket, result, cause);
             }
-            Effect::Synced(ticket, answer) => {
-                send_answer(&groups.syncing, ticket, answer, cause);
+            Effect::Synced(ticket, result) => {
+                send_result(&groups.syncing, ticket, result, cause);
             }
             Effect::Store(value, then) => {
                 let write = store_group(groups.clone(), index, load, name.to_owned(), value, then, cause);
@@ -70,76 +70,86 @@ pub(super) fn perform(
     cause
 }
 
-fn send_answer<T>(waiting: &Waiting<T>, ticket: Ticket, answer: T, cause: EventId) {
+fn send_result<T>(waiting: &Waiting<T>, ticket: Ticket, result: T, cause: EventId) {
     if let Some(sender) = waiting.borrow_mut().remove(&ticket) {
-        // Its receiver waits in the handler, which runs to its end.
-        let _ = sender.send((answer, cause));
+        // The receiver waits in the request handler, which is never cancelled.
+        let _ = sender.send((result, cause));
     }
 }
 
-/// Writes a group's record, and lets the group go on.
+/// Writes a group's record, and passes the result to the group.
 async fn store_group(
-    groups: Rc<Groups>,
+    groups: Rc<GroupCoordinator>,
     index: i32,
     load: u64,
     name: String,
     value: GroupValue,
-    then: Then,
+    then: AfterStore,
     cause: EventId,
 ) {
     let (error, event) = store::write_group(&groups, index, &name, &value, cause).await;
-    // Another load read what was written, or will not know it: its group is not the one that waits here.
+    // After a reload, the group in memory is no longer the one that waits for this write.
     let is_same = groups.shards.borrow().get(&index).is_some_and(|shard| shard.load == load);
     if is_same {
-        decide(&groups, index, &name, event, |group, turn| group.stored(then, error, turn));
+        update_group(&groups, index, &name, event, |group, context| group.on_stored(then, error, context));
     }
 }
 
-/// Handles a JoinGroup, waiting for the rebalance it is part of.
-pub async fn join(groups: &Rc<Groups>, name: &str, mut join: Join, cause: EventId) -> (JoinAnswer, EventId) {
-    let refused = |error, member: &str| (JoinAnswer::refused(member, error), cause);
+/// Handles JoinGroup, and waits until the join phase of its rebalance completes.
+pub async fn join(
+    groups: &Rc<GroupCoordinator>,
+    name: &str,
+    mut join: JoinRequest,
+    cause: EventId,
+) -> (JoinGroupResult, EventId) {
+    let refused = |error, member: &str| (JoinGroupResult::from_error(member, error), cause);
     let index = match groups.shard_of(name) {
         Ok(index) => index,
         Err(error) => return refused(error, &join.member),
     };
     if join.member.is_empty() {
-        groups.ensure(index, name);
+        groups.create_if_absent(index, name);
     }
     let (sender, receiver) = oneshot::channel();
-    let (ticket, member) = (groups.ticket(), join.member.clone());
+    let (ticket, member) = (groups.next_ticket(), join.member.clone());
     groups.joining.borrow_mut().insert(ticket, sender);
     join.ticket = ticket;
-    if decide(groups, index, name, cause, |group, turn| group.join(join, turn)).is_none() {
+    if update_group(groups, index, name, cause, |group, context| group.join(join, context)).is_none() {
         groups.joining.borrow_mut().remove(&ticket);
         return refused(ErrorCode::UnknownMemberId, &member);
     }
-    receiver.await.expect("a group answers every JoinGroup")
+    receiver.await.expect("a group responds to every JoinGroup")
 }
 
-/// Handles a SyncGroup, waiting for the leader's.
-pub async fn sync(groups: &Rc<Groups>, name: &str, mut sync: Sync, cause: EventId) -> (SyncAnswer, EventId) {
-    let refused = |error| (SyncAnswer::refused(error), cause);
+/// Handles SyncGroup, and waits for the leader's assignment.
+pub async fn sync(
+    groups: &Rc<GroupCoordinator>,
+    name: &str,
+    mut sync: SyncRequest,
+    cause: EventId,
+) -> (SyncGroupResult, EventId) {
+    let refused = |error| (SyncGroupResult::from_error(error), cause);
     let index = match groups.shard_of(name) {
         Ok(index) => index,
-        // The group may have to join again anyway: its generation could not be finished here.
+        // The member must probably rejoin anyway, because a newly loaded group cannot finish its rebalance.
         Err(ErrorCode::CoordinatorLoadInProgress) => return refused(ErrorCode::RebalanceInProgress),
         Err(error) => return refused(error),
     };
     let (sender, receiver) = oneshot::channel();
-    let ticket = groups.ticket();
+    let ticket = groups.next_ticket();
     groups.syncing.borrow_mut().insert(ticket, sender);
     sync.ticket = ticket;
-    if decide(groups, index, name, cause, |group, turn| group.sync(sync, turn)).is_none() {
+    if update_group(groups, index, name, cause, |group, context| group.sync(sync, context)).is_none() {
         groups.syncing.borrow_mut().remove(&ticket);
         return refused(ErrorCode::UnknownMemberId);
     }
-    receiver.await.expect("a group answers every SyncGroup")
+    receiver.await.expect("a group responds to every SyncGroup")
 }
 
-/// Takes a group that died out of the table, and forgets offsets and group in the log. (No acknowledgement is waited for,
-/// as in Kafka: a tombstone that is lost is written again when the next coordinator cleans up.)
-pub async fn forget_in_log(
-    groups: &Rc<Groups>,
+/// Writes tombstones for these offsets, and removes the group and its record if it is dead. Does not wait for
+/// replication, as in Kafka: the next coordinator's cleanup rewrites a lost tombstone.
+pub async fn delete_from_log(
+    groups: &Rc<GroupCoordinator>,
     index: i32,
     name: &str,
     partitions: &[Partition],

@@ -1,7 +1,8 @@
 //! The clean-shutdown marker (KIP-966): the broker epoch in which a broker stopped with complete logs.
 //!
-//! A broker sends that epoch when it registers. As in Kafka, the marker stays until the broker first applies metadata, which may change
-//! its logs: waiting for a controller, or a restart during that wait, does not make a clean stop unclean.
+//! A broker sends that epoch when it registers. As in Kafka, the marker stays until the broker first applies metadata,
+//! which may change its logs: waiting for a controller, or a restart during that wait, does not make a clean stop
+//! unclean.
 
 use std::io;
 
@@ -10,7 +11,7 @@ use host::Disk;
 const PATH: &str = "metadata/clean-stop";
 
 /// Writes the marker. A broker that never registered has no epoch, and leaves the marker of its predecessor as it is.
-pub async fn note(disk: &Disk, broker_epoch: i64) -> io::Result<()> {
+pub async fn write(disk: &Disk, broker_epoch: i64) -> io::Result<()> {
     if broker_epoch < 0 {
         return Ok(());
     }

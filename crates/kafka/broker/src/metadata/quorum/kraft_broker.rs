@@ -1,4 +1,4 @@
-//! A broker as a member of a KRaft cluster, and the [`Store`] that its clients reach through it.
+//! The shared state of a KRaft broker, and its [`MetadataStore`], which forwards changes to the active controller.
 
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
@@ -13,90 +13,90 @@ use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, C
 use wire::kafka::messages::{AllocateProducerIdsRequest, CreateTopicsRequest};
 use wire::kafka::{Api, BrokerId, ErrorCode, Request, Response, StrBytes};
 
-use super::journal::Journal;
-use super::stopped;
-use super::way::Way;
-use super::whereabouts::Whereabouts;
+use super::clean_shutdown;
+use super::controller_channel::ControllerChannel;
+use super::directory_assignments::DirectoryAssignments;
+use super::metadata_log::MetadataLog;
 use crate::applier::MetadataApplier;
 use crate::config::milliseconds;
 use crate::local::LocalNode;
 use crate::metadata::quotas::{Changes, Entity, Quotas};
 use crate::metadata::reassignment::Placement;
-use crate::metadata::store::{Assigned, Edit, NewTopic, Outcomes, Own, Owner, Store, StoreError};
-use crate::metadata::view::View;
+use crate::metadata::store::{
+    ConfigEdit, ConfigOverrides, ConfigResource, MetadataStore, NewTopic, PartitionResults, ReplicaAssignment,
+    StoreError,
+};
+use crate::metadata::view::MetadataView;
 use crate::request::{ApiError, Context, Reply};
 use crate::util::topic_name;
 
-/// How long a broker keeps what it passes on for a client, and tries again: a request that the client has given up can still take effect.
-const FORWARDING: Duration = Duration::from_secs(60);
+/// How long a forwarded request is retried. A request can thus take effect after the client has timed out.
+const FORWARDING_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A broker's part in the cluster.
-pub struct Member {
-    /// The broker.
+/// The state that a KRaft broker's metadata tasks share.
+pub struct KRaftBroker {
     pub local: Rc<LocalNode>,
-    /// What it knows of the cluster.
-    pub view: Rc<View>,
-    /// What the metadata makes it do.
+    pub view: Rc<MetadataView>,
     pub applier: Rc<MetadataApplier>,
-    /// Its copy of the metadata log.
-    pub journal: Rc<Journal>,
-    /// This process.
+    /// The node's replica of the metadata log.
+    pub metadata_log: Rc<MetadataLog>,
+    /// Identifies this process in its registration.
     pub incarnation: Uuid,
     /// The epoch in the clean-shutdown marker when this process started, or -1.
     pub previous_epoch: i64,
-    /// The last offset of the metadata log that is applied here.
+    /// The offset of the last metadata record applied.
     pub applied: Cell<i64>,
-    /// Whether the controller says that it knows of its own registration.
+    /// Whether the controller has confirmed that the broker has applied its own registration.
     pub caught_up: Cell<bool>,
-    /// Whether it is ready to serve.
+    /// Whether the broker serves clients.
     pub ready: Cell<bool>,
-    /// The event that asks it to end, if one has.
+    /// The event that requested a shutdown, if any.
     pub stopping: Cell<Option<EventId>>,
-    /// Whether the controller lets it end.
+    /// Whether the controller has allowed the shutdown.
     pub released: Cell<bool>,
-    /// What the controller does not know yet of this broker's replicas.
-    pub whereabouts: RefCell<Whereabouts>,
-    /// Notified when one of these changes.
-    pub news: Notify,
-    forwarding: Way,
+    /// Lost and recovered replicas that are not yet reported to the controller.
+    pub directory_assignments: RefCell<DirectoryAssignments>,
+    /// Notified when the broker's lifecycle state changes.
+    pub change_notify: Notify,
+    forwarding: ControllerChannel,
 }
 
-impl Member {
-    /// It takes part in nothing yet.
-    pub fn new(applier: Rc<MetadataApplier>, journal: Rc<Journal>) -> Member {
-        Member {
+impl KRaftBroker {
+    /// A broker that is not registered yet.
+    pub fn new(applier: Rc<MetadataApplier>, metadata_log: Rc<MetadataLog>) -> KRaftBroker {
+        KRaftBroker {
             local: applier.local.clone(),
             view: applier.view.clone(),
             incarnation: applier.local.new_id("incarnation"),
-            previous_epoch: stopped::read(&journal.host.disk()),
+            previous_epoch: clean_shutdown::read(&metadata_log.host.disk()),
             applied: Cell::new(-1),
             caught_up: Cell::new(false),
             ready: Cell::new(false),
             stopping: Cell::new(None),
             released: Cell::new(false),
-            whereabouts: RefCell::default(),
-            news: Notify::new(),
-            forwarding: Way::new(journal.clone(), "forwarding"),
+            directory_assignments: RefCell::default(),
+            change_notify: Notify::new(),
+            forwarding: ControllerChannel::new(metadata_log.clone(), "forwarding"),
             applier,
-            journal,
+            metadata_log,
         }
     }
 
-    /// Something has changed that others wait for.
-    pub fn stir(&self) {
-        self.news.notify_waiters();
+    /// Wakes the tasks that wait for a change of the lifecycle state.
+    pub fn notify_changed(&self) {
+        self.change_notify.notify_waiters();
     }
 
-    /// Asks the active controller something for a client.
-    async fn pass_on(&self, cause: EventId, request: &Request, version: i16) -> Option<Reply> {
+    /// Sends a request to the active controller on behalf of a client.
+    async fn send_to_controller(&self, cause: EventId, request: &Request, version: i16) -> Option<Reply> {
         let timeout = milliseconds(self.local.settings.controller_socket_timeout_ms);
-        let answer = self.forwarding.ask(cause, request, version, timeout, FORWARDING).await?;
-        Some((answer.response, answer.cause))
+        let reply = self.forwarding.send(cause, request, version, timeout, FORWARDING_TIMEOUT).await?;
+        Some((reply.response, reply.cause))
     }
 }
 
-impl Store for Member {
-    fn changes_topics(&self) -> bool {
+impl MetadataStore for KRaftBroker {
+    fn accepts_topic_changes(&self) -> bool {
         true
     }
 
@@ -119,7 +119,7 @@ impl Store for Member {
                 | Request::DescribeQuorum(_)
         );
         concerns_controller.then(|| -> BoxFuture<'a, Option<Reply>> {
-            Box::pin(async move { self.pass_on(context.cause, request, context.version).await })
+            Box::pin(async move { self.send_to_controller(context.cause, request, context.version).await })
         })
     }
 
@@ -127,13 +127,13 @@ impl Store for Member {
         Box::pin(async move { Ok(self.view.cache().topic(name).is_some()) })
     }
 
-    /// A topic that a client's question creates. The controller gives it an id.
+    /// Auto-creates a topic. The controller assigns the topic id.
     fn create_topic(&self, topic: NewTopic, cause: EventId) -> BoxFuture<'_, Result<EventId, StoreError>> {
         Box::pin(async move {
-            let request = creation(&topic);
-            let answer = self.pass_on(cause, &request, Api::CreateTopics.range().maximum).await;
+            let request = create_topics_request(&topic);
+            let reply = self.send_to_controller(cause, &request, Api::CreateTopics.range().maximum).await;
             let unavailable = || StoreError::Failed("no controller".into());
-            let (response, event) = answer.ok_or_else(unavailable)?;
+            let (response, event) = reply.ok_or_else(unavailable)?;
             let Response::CreateTopics(response) = response else { return Err(unavailable()) };
             match response.topics.first().map(|topic| ErrorCode::from_code(topic.error_code)) {
                 Some(ErrorCode::None) => Ok(event),
@@ -151,7 +151,7 @@ impl Store for Member {
     fn add_partitions(
         &self,
         _topic: Name,
-        _added: Assigned,
+        _added: ReplicaAssignment,
         _cause: EventId,
     ) -> BoxFuture<'_, Result<EventId, ErrorCode>> {
         Box::pin(async { unreachable!("the controller adds partitions") })
@@ -162,15 +162,15 @@ impl Store for Member {
         _partitions: Vec<Partition>,
         _unclean: bool,
         _cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>> {
         Box::pin(async { unreachable!("the controller elects leaders") })
     }
 
     fn reassign(
         &self,
-        _wanted: Vec<(Partition, Option<Vec<i32>>)>,
+        _requested: Vec<(Partition, Option<Vec<i32>>)>,
         _cause: EventId,
-    ) -> BoxFuture<'_, Result<(Outcomes, EventId), ErrorCode>> {
+    ) -> BoxFuture<'_, Result<(PartitionResults, EventId), ErrorCode>> {
         Box::pin(async { unreachable!("the controller moves replicas") })
     }
 
@@ -178,23 +178,27 @@ impl Store for Member {
         Box::pin(async { unreachable!("the controller knows the reassignments") })
     }
 
-    fn settings<'a>(&'a self, of: Owner<'a>, _cause: EventId) -> BoxFuture<'a, Result<Own, ApiError>> {
+    fn settings<'a>(
+        &'a self,
+        owner: ConfigResource<'a>,
+        _cause: EventId,
+    ) -> BoxFuture<'a, Result<ConfigOverrides, ApiError>> {
         Box::pin(async move {
-            match of {
-                Owner::Topic(topic) if self.view.cache().topic(topic).is_none() => {
+            match owner {
+                ConfigResource::Topic(topic) if self.view.cache().topic(topic).is_none() => {
                     Err(ErrorCode::UnknownTopicOrPartition.into())
                 }
-                Owner::Topic(topic) => Ok(self.view.own_settings(topic)),
-                Owner::Brokers => Ok(self.view.changed_settings().0.clone()),
-                Owner::Broker(_) => Ok(self.view.changed_settings().1.clone()),
+                ConfigResource::Topic(topic) => Ok(self.view.topic_overrides(topic)),
+                ConfigResource::AllBrokers => Ok(self.view.broker_overrides().0.clone()),
+                ConfigResource::Broker(_) => Ok(self.view.broker_overrides().1.clone()),
             }
         })
     }
 
     fn change_settings<'a>(
         &'a self,
-        _of: Owner<'a>,
-        _edit: Edit<'a>,
+        _owner: ConfigResource<'a>,
+        _edit: ConfigEdit<'a>,
         _only_check: bool,
         _cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>> {
@@ -207,21 +211,21 @@ impl Store for Member {
 
     fn change_quotas<'a>(
         &'a self,
-        _of: &'a Entity,
+        _owner: &'a Entity,
         _changes: &'a Changes,
         _cause: EventId,
     ) -> BoxFuture<'a, Result<EventId, ApiError>> {
         Box::pin(async { unreachable!("the controller changes quotas") })
     }
 
-    fn take_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
+    fn allocate_producer_ids<'a>(&'a self, cause: &'a mut EventId) -> BoxFuture<'a, Result<Range<i64>, ErrorCode>> {
         Box::pin(async move {
             let request = AllocateProducerIdsRequest::default()
                 .with_broker_id(BrokerId(self.local.id))
                 .with_broker_epoch(self.local.epoch.get())
                 .into();
-            let answer = self.pass_on(*cause, &request, Api::AllocateProducerIds.range().maximum).await;
-            let Some((Response::AllocateProducerIds(response), event)) = answer else {
+            let reply = self.send_to_controller(*cause, &request, Api::AllocateProducerIds.range().maximum).await;
+            let Some((Response::AllocateProducerIds(response), event)) = reply else {
                 return Err(ErrorCode::CoordinatorLoadInProgress);
             };
             *cause = event;
@@ -240,7 +244,7 @@ impl Store for Member {
     }
 }
 
-fn creation(topic: &NewTopic) -> Request {
+fn create_topics_request(topic: &NewTopic) -> Request {
     let assignments = topic.partitions.iter().map(|(index, replicas)| {
         CreatableReplicaAssignment::default()
             .with_partition_index(*index)

@@ -1,0 +1,102 @@
+//! Emits trace events for the active controller's committed records.
+
+use host::Host;
+use trace::{EventId, EventKind, Partition};
+use wire::metadata::{MetadataRecord, PartitionChange};
+
+use crate::metadata::quorum::image::{Delta, MetadataImage, PartitionRegistration};
+use crate::util::broker_list;
+
+/// Emits the events for a committed record. `image` already includes it; `before` is the changed partition's previous
+/// state.
+pub(super) fn emit_events(
+    host: &Host,
+    image: &MetadataImage,
+    (record, delta): (&MetadataRecord, &Delta),
+    before: Option<&PartitionRegistration>,
+    controller_epoch: i32,
+    cause: EventId,
+) {
+    if let Delta::TopicRemoved(_, partitions) = delta
+        && let Some(partition) = partitions.first()
+    {
+        host.emit(cause, EventKind::TopicDeleted { topic: partition.topic });
+    }
+    match record {
+        MetadataRecord::BrokerRegistrationChange { broker, broker_epoch, fenced: Some(fenced), .. } => {
+            let (broker, broker_epoch) = (*broker, *broker_epoch);
+            host.emit(
+                cause,
+                match fenced {
+                    true => EventKind::BrokerFenced { broker, broker_epoch },
+                    false => EventKind::BrokerUnfenced { broker, broker_epoch },
+                },
+            );
+        }
+        MetadataRecord::Partition(it) => {
+            let Some(topic) = image.topics.get(&it.topic) else { return };
+            let partition = Partition { topic: topic.name, index: it.index };
+            let replicas = broker_list(&it.replicas);
+            let created = host.emit(cause, EventKind::PartitionCreated { partition, replicas });
+            emit_leadership(host, image, (it.topic, partition), false, controller_epoch, created);
+        }
+        MetadataRecord::PartitionChange(it) => {
+            let Some(topic) = image.topics.get(&it.topic) else { return };
+            let partition = Partition { topic: topic.name, index: it.index };
+            // The record that completes a reassignment may elect a replica that the same record adds to the ISR.
+            let ends = before.is_some_and(|before| before.placement.is_reassigning()) && it.replicas.is_some();
+            let lacks = |leader| leader >= 0 && before.is_some_and(|before| !has_committed_records(before, leader));
+            let unclean = !ends && it.leader.is_some_and(lacks);
+            let cause = emit_replicas_placed(host, image, it, partition, cause);
+            emit_leadership(host, image, (it.topic, partition), unclean, controller_epoch, cause);
+        }
+        _ => {}
+    }
+}
+
+/// Emits `ReplicasPlaced` if the replicas changed. Returns that event, or else `cause`.
+fn emit_replicas_placed(
+    host: &Host,
+    image: &MetadataImage,
+    change: &PartitionChange,
+    partition: Partition,
+    cause: EventId,
+) -> EventId {
+    let is_same = change.replicas.is_none() && change.adding.is_none() && change.removing.is_none();
+    let Some(state) = image.partition(change.topic, change.index).filter(|_| !is_same) else { return cause };
+    let placed = EventKind::ReplicasPlaced {
+        partition,
+        replicas: broker_list(&state.placement.replicas),
+        adding: broker_list(&state.placement.adding),
+        removing: broker_list(&state.placement.removing),
+    };
+    host.emit(cause, placed)
+}
+
+/// Whether a replica is believed to have all committed records: it is in the ISR or the ELR, or was the last leader.
+fn has_committed_records(before: &PartitionRegistration, id: i32) -> bool {
+    [&before.isr, &before.eligible, &before.last_known].iter().any(|replicas| replicas.contains(&id))
+}
+
+fn emit_leadership(
+    host: &Host,
+    image: &MetadataImage,
+    (topic, partition): (uuid::Uuid, Partition),
+    unclean: bool,
+    controller_epoch: i32,
+    cause: EventId,
+) {
+    let Some(state) = image.partition(topic, partition.index) else { return };
+    host.emit(
+        cause,
+        EventKind::LeadershipDecided {
+            partition,
+            leader: state.leader,
+            leader_epoch: state.leader_epoch,
+            isr: broker_list(&state.isr),
+            partition_epoch: state.partition_epoch,
+            controller_epoch,
+            unclean,
+        },
+    );
+}
