@@ -16,7 +16,7 @@ use std::time::Duration;
 use host::Address;
 
 pub use self::settings::{Settings, TopicSettings};
-pub use self::value::{ConfigError, ValueType, milliseconds};
+pub use self::value::{ConfigError, milliseconds};
 use crate::Flaws;
 
 /// Dedicated KRaft controllers have ids from this value plus one, so that they cannot collide with broker ids.

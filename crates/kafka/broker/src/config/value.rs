@@ -30,19 +30,6 @@ pub trait Value: Sized {
     fn text(&self) -> Option<String>;
 }
 
-/// The type of a setting's value.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ValueType {
-    /// `true` or `false`.
-    Boolean,
-    /// An integer.
-    Whole,
-    /// A number from 0 to 1.
-    Fraction,
-    /// A string or a comma-separated list.
-    Text,
-}
-
 impl Value for i64 {
     const EXPECTED: &'static str = "a whole number";
     fn parse(text: &str) -> Option<i64> {
