@@ -83,7 +83,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     }
     let trace = arguments.trace.as_deref().map(|path| TraceFile::create(path, COMMIT)).transpose()?;
     let mut logger =
-        EventLogger { recorder: recorder.clone(), journal: EventFormatter::default(), trace, events: Vec::new() };
+        EventLogger { recorder: recorder.clone(), formatter: EventFormatter::default(), trace, events: Vec::new() };
     let options = Options { layout: layout.clone(), settings, data: data.path().to_owned(), recorder };
     let mut cluster = Cluster::new(options);
     let interrupts = interrupts()?;
@@ -172,7 +172,7 @@ fn interrupts() -> Result<Receiver<()>, CliError> {
 /// Logs the nodes' events to standard error and writes them to the trace.
 struct EventLogger {
     recorder: SharedRecorder,
-    journal: EventFormatter,
+    formatter: EventFormatter,
     trace: Option<TraceFile>,
     events: Vec<Event>,
 }
@@ -180,7 +180,7 @@ struct EventLogger {
 impl EventLogger {
     fn drain(&mut self) {
         self.recorder.take_events(&mut self.events);
-        for line in self.journal.lines(&self.events) {
+        for line in self.formatter.lines(&self.events) {
             errln!("{line}");
         }
         if let Some(trace) = &mut self.trace
