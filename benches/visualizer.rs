@@ -5,6 +5,9 @@
 //! `ODRADEK_BENCH_TRACE=FILE` measures frames on that trace. The cost of loading and of frames is also printed as CPU
 //! time, which other programs on the machine do not affect.
 
+// The benchmark reads trace files and measures wall time.
+#![allow(clippy::disallowed_methods, clippy::disallowed_types)]
+
 use std::hint::black_box;
 
 use criterion::{BatchSize, Criterion};
