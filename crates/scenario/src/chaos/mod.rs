@@ -8,9 +8,8 @@ mod settings;
 
 use std::collections::BTreeMap;
 
-use crate::kafka::chaos::FaultGenerator;
 use crate::random::Stream;
-use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, Trigger};
+use crate::{Catalogue, Chaos, Core, Distribution, Duration, FaultType, Plan, System, Trigger, kafka};
 
 pub(crate) use settings::{check_range, draw_settings, extremes};
 
@@ -18,12 +17,12 @@ pub(crate) use settings::{check_range, draw_settings, extremes};
 pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
     let catalogue = plan.system.catalogue();
     let weights = draw_kinds(chaos, catalogue, plan.seed);
-    if weights.contains_key(FaultType::PowerLoss.name()) && !chaos.unrestricted {
-        // With Kafka's default of never flushing, losing acknowledged data to power losses is real behaviour, not a bug.
-        if !plan.cluster.config.gives("log.flush.interval.messages") {
-            plan.cluster.config.set("log.flush.interval.messages", crate::Value::Integer(1));
+    let mut generator = match plan.system {
+        System::Kafka => {
+            kafka::chaos::adapt_settings(chaos, &weights, plan);
+            kafka::chaos::FaultGenerator::new(chaos, plan, &weights)
         }
-    }
+    };
     if chaos.unrestricted {
         plan.expect.always.push("-liveness".into());
         plan.expect.eventually.clear();
@@ -32,7 +31,6 @@ pub(crate) fn draw_faults(chaos: &Chaos, plan: &mut Plan) {
         plan.buggify = draw_marks(catalogue, plan.seed, &plan.name);
     }
     let mut times = Stream::new(plan.seed, "chaos/times");
-    let mut generator = FaultGenerator::new(chaos, plan, &weights);
     // The density of faults varies per seed.
     let gap_factor = *times.pick(&[1_u64, 2, 4, 8]);
     let mut at = Duration::ZERO;

@@ -70,6 +70,15 @@ fn replacement_downtime(plan: &Plan, trigger: &Trigger, wanted: Duration) -> Opt
     (min <= max).then(|| wanted.clamp(min, max))
 }
 
+/// Makes brokers flush every record if the seed draws power losses. With Kafka's default of never flushing, losing acknowledged
+/// records to a power loss is real behaviour, not a bug.
+pub(crate) fn adapt_settings(chaos: &Chaos, kinds: &BTreeMap<&'static str, u32>, plan: &mut Plan) {
+    let loses_power = kinds.contains_key(FaultType::PowerLoss.name()) && !chaos.unrestricted;
+    if loses_power && !plan.cluster.config.gives("log.flush.interval.messages") {
+        plan.cluster.config.set("log.flush.interval.messages", Value::Integer(1));
+    }
+}
+
 impl<'a> FaultGenerator<'a> {
     pub(crate) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> FaultGenerator<'a> {
         let destroys = [FaultType::ReplaceDisk, FaultType::BitRot].iter().any(|kind| kinds.contains_key(kind.name()));

@@ -17,13 +17,24 @@ use crate::plan::{Origin, SEED_LIMIT};
 use crate::report::{Report, Span};
 use crate::scenario::Source;
 use crate::table::{Spanned, Table};
-use crate::{Config, Options, Plan, Problem, SCHEMA, Scenario, ScenarioError, kafka, overrides};
+use crate::{
+    Cluster, Config, Consumer, Options, Plan, Problem, Producer, SCHEMA, Scenario, ScenarioError, System, Topic, kafka,
+    overrides,
+};
 
 /// The state that the readers of all sections share.
 pub(crate) struct Reader {
     pub(crate) report: Report,
     pub(crate) names: Names,
     pub(crate) locations: BTreeMap<String, Location>,
+}
+
+/// The cluster and the services that use it. Each system reads these sections itself.
+pub(crate) struct Deployment {
+    pub(crate) cluster: Cluster,
+    pub(crate) topics: Vec<Topic>,
+    pub(crate) producers: Vec<Producer>,
+    pub(crate) consumers: Vec<Consumer>,
 }
 
 impl Reader {
@@ -218,11 +229,9 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
 
     size::check_faults(document, &mut reader.report)?;
     faults::ids(reader, &mut table);
-    let cluster = kafka::read::cluster(reader, &mut table, seed.is_some());
-    let topics = kafka::read::topics(reader, &mut table, &cluster);
-    let producers = clients::producers(reader, &mut table);
-    let mut consumers = clients::consumers(reader, &mut table);
-    consumers.extend(kafka::read::processors(reader, &mut table));
+    let Deployment { cluster, topics, producers, consumers } = match system {
+        System::Kafka => kafka::read::deployment(reader, &mut table, seed.is_some()),
+    };
     let network = cluster::network(reader, &mut table);
     let disk = cluster::disk(reader, &mut table);
     let (phases, core) = cluster::phases(reader, &mut table, &cluster);

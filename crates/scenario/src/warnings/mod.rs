@@ -5,14 +5,17 @@
 mod expectations;
 
 use crate::location::{Location, locate};
-use crate::{Diagnostic, Plan, Problem, kafka};
+use crate::{Diagnostic, Plan, Problem, System, kafka};
 
 /// Every warning, in the order of the file's sections.
 pub(crate) fn find(plan: &Plan) -> Vec<Diagnostic> {
     let mut found = Warnings { plan, warnings: Vec::new() };
-    kafka::warnings::check_settings(plan, &mut found);
+    let (check_settings, check_faults) = match plan.system {
+        System::Kafka => (kafka::warnings::check_settings, kafka::warnings::check_faults),
+    };
+    check_settings(plan, &mut found);
     expectations::check(plan, &mut found);
-    kafka::warnings::check_faults(plan, &mut found);
+    check_faults(plan, &mut found);
     found.warnings
 }
 

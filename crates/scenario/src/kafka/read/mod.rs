@@ -7,6 +7,15 @@ mod processors;
 mod topics;
 mod version;
 
-pub(crate) use self::cluster::cluster;
-pub(crate) use self::processors::processors;
-pub(crate) use self::topics::topics;
+use crate::read::{Deployment, Reader, clients};
+use crate::table::Table;
+
+/// Reads `[cluster]`, the topics and the services, in the order in which they refer to each other.
+pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Deployment {
+    let cluster = cluster::cluster(reader, root, is_plan);
+    let topics = topics::topics(reader, root, &cluster);
+    let producers = clients::producers(reader, root);
+    let mut consumers = clients::consumers(reader, root);
+    consumers.extend(processors::processors(reader, root));
+    Deployment { cluster, topics, producers, consumers }
+}
