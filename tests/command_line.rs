@@ -154,16 +154,16 @@ fn run_with_json_prints_one_object_equal_to_verdict_json() {
 fn bad_usage_and_missing_files_have_status_2() {
     assert_refused(&["run"], &["SCENARIO"]);
     assert_refused(&["run", "no-such.toml"], &["no-such.toml", "check the path"]);
-    assert_refused(&["run", &mail(), "--seed", "minus"], &["--seed", "not a seed"]);
+    assert_refused(&["run", &mail(), "--seed", "minus"], &["--seed", "invalid seed"]);
     assert_refused(&["run", &mail(), "--seed", "9007199254740993"], &["2^53"]);
-    assert_refused(&["check", &mail(), "--seeds", "5..5"], &["holds no seed"]);
+    assert_refused(&["check", &mail(), "--seeds", "5..5"], &["seed range `5..5` is empty"]);
     assert_refused(&["run", &mail(), "--set", "topic.email.partitoins=6"], &["--set", "did you mean", "partitions"]);
     assert_refused(&["run", &mail(), "--variant", "x"], &["--variant x", "has no [[variant]]"]);
     assert_refused(&["diff", "no-such.jsonl", "no-such.jsonl"], &["no-such.jsonl"]);
     assert_refused(&["completions", "csh"], &["possible values"]);
     assert_refused(&["explain", "nonsense"], &["nonsense"]);
     assert_refused(&["explain", "crsh"], &["did you mean `crash`?"]);
-    assert_refused(&["new", "../evil"], &["cannot be the name"]);
+    assert_refused(&["new", "../evil"], &["invalid scenario name"]);
     assert_refused(&["show", "no-such.jsonl"], &["no-such.jsonl"]);
     assert_refused(&["replay", "nowhere"], &["nowhere"]);
 }
@@ -184,7 +184,7 @@ fn a_file_that_is_not_a_trace_and_an_empty_file_get_different_errors() {
     fs::write(folder.0.join("foreign.jsonl"), "hello\n").unwrap();
     let output = odradek(&folder.0, &["show", "foreign.jsonl"]);
     assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output).contains("no Odradek trace"), "{}", text(&output));
+    assert!(text(&output).contains("not an Odradek trace"), "{}", text(&output));
     fs::write(folder.0.join("empty.jsonl"), "").unwrap();
     let output = odradek(&folder.0, &["show", "empty.jsonl"]);
     assert!(text(&output).contains("empty"), "{}", text(&output));

@@ -212,7 +212,7 @@ fn a_trace_exports_to_every_format_and_svg_rejects_too_many_events() {
     text(&export(&[&["svg", "--from"][..], &window[..]].concat()));
     let empty = export(&["csv", "--from", "1000s"]);
     assert!(
-        empty.status.code() == Some(2) && output_text(&empty).contains("no event lies in this window"),
+        empty.status.code() == Some(2) && output_text(&empty).contains("no events found in this time window"),
         "{}",
         output_text(&empty)
     );
@@ -274,8 +274,8 @@ fn the_bench_rejects_unknown_flaws_and_invalid_arguments() {
     let folder = Folder::new("bench-usage");
     write_small_set(&folder);
     for (arguments, word) in [
-        (&["no-such", "--bench"][..], "there is no flaw `no-such`"),
-        (&["torn-hw-read", "--bench"], "not built yet"),
+        (&["no-such", "--bench"][..], "unknown flaw `no-such`"),
+        (&["torn-hw-read", "--bench"], "not implemented yet"),
         (&["canary", "--bench", "--scenarios", "nowhere"], "nowhere"),
         (&["canary", "--bench", "--scenarios", "set", "--ranges", "0"], "--ranges 0"),
         (&["canary"], "--bench"),

@@ -220,7 +220,7 @@ fn only_settings_that_are_known_to_be_harmless_get_no_warning() {
         assert!(!planned.messages.contains("not simulated: "), "{}", planned.messages);
         planned.assert_warnings(&["is not applied, and may change the result"]);
     }
-    cases.with_text("", "# nothing").assert_warnings(&["there are no settings in it"]);
+    cases.with_text("", "# nothing").assert_warnings(&["no settings found"]);
     cases.with_text("", "KAFKA_MIN_INSYNC_REPLICAS=2").assert_warnings(&["did you mean `min.insync.replicas`?"]);
     cases.with_text("consumer.r=", "group.protocol=consumer").assert_warnings(&["`group.protocol` is not applied"]);
     cases

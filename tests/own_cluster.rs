@@ -109,7 +109,7 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
     fs::write(folder.0.join("topics.txt"), "Error: no such broker\n").unwrap();
     let output = odradek(&folder.0, &["new", "none", "--topics", "topics.txt"]);
     assert_eq!(output.status.code(), Some(2));
-    assert!(text(&output.stderr).contains("topics.txt: there are no topics in it"), "{}", text(&output.stderr));
+    assert!(text(&output.stderr).contains("topics.txt: no topics found"), "{}", text(&output.stderr));
 }
 
 #[test]
@@ -129,11 +129,11 @@ fn a_run_with_files_can_be_repeated_as_printed() {
 fn an_invalid_properties_line_is_reported_with_file_and_line() {
     let folder = Folder::new("properties-refused");
     for (line, wanted) in [
-        ("min.insync.replicas=two", "it.properties:2: `min.insync.replicas` takes a whole number, not `two`"),
-        ("num.partitions=0", "it.properties:2: `num.partitions` is at least 1"),
-        ("delete.topic.enable=yes", "it.properties:2: `delete.topic.enable` takes true or false, not `yes`"),
+        ("min.insync.replicas=two", "it.properties:2: `min.insync.replicas` must be a whole number, not `two`"),
+        ("num.partitions=0", "it.properties:2: `num.partitions` must be at least 1"),
+        ("delete.topic.enable=yes", "it.properties:2: `delete.topic.enable` must be true or false, not `yes`"),
         ("compression.type=lz5", "it.properties:2: unknown value `lz5`"),
-        ("log.dirs=C:\\users", "it.properties:2: `\\u` takes four hexadecimal digits"),
+        ("log.dirs=C:\\users", "it.properties:2: `\\u` must be followed by four hexadecimal digits"),
     ] {
         fs::write(folder.0.join("it.properties"), format!("#\n{line}\n")).unwrap();
         let output = odradek(&folder.0, &["plan", "mail", "--properties", "it.properties"]);
@@ -145,7 +145,7 @@ fn an_invalid_properties_line_is_reported_with_file_and_line() {
     assert!(text(&missing.stderr).contains("cannot read none.properties"), "{}", text(&missing.stderr));
     let unnamed = odradek(&folder.0, &["plan", "mail", "--properties", "order-service=it.properties"]);
     assert!(
-        text(&unnamed.stderr).contains("producer.NAME or consumer.NAME can stand before `=`"),
+        text(&unnamed.stderr).contains("producer.NAME or consumer.NAME can come before `=`"),
         "{}",
         text(&unnamed.stderr)
     );

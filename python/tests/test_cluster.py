@@ -47,7 +47,7 @@ def test_what_cannot_be_done_is_said() -> None:
 def test_a_cluster_has_the_settings_of_a_file(tmp_path: Path) -> None:
     own = tmp_path / "server.properties"
     own.write_text("broker.id=0\nnum.partitions=none\n")
-    with pytest.raises(OdradekError, match="server.properties:2: `num.partitions` takes a whole number"):
+    with pytest.raises(OdradekError, match="server.properties:2: `num.partitions` must be a whole number"):
         Cluster(properties=own).start()
     own.write_text("broker.id=0\nnum.partitions=2\n")
     with Cluster(brokers=1, properties=own) as cluster:

@@ -69,7 +69,7 @@ fn eligible_leader_replicas_are_refused_before_4_0_with_zookeeper_and_at_an_unkn
         let error = refused.unwrap_err();
         assert!(error.contains("need a cluster with controllers, of Kafka 4.0 or later"), "{error}");
     }
-    assert!(eligible_leaders(None, Some(2)).unwrap_err().contains("is at most 1"));
+    assert!(eligible_leaders(None, Some(2)).unwrap_err().contains("must be at most 1"));
 }
 
 #[test]

@@ -209,7 +209,7 @@ fn added_brokers_and_log_directories_keep_the_data_and_are_required_afterwards()
 #[test]
 fn foreign_files_and_unknown_manifests_are_refused() {
     for (path, text, expected) in [
-        ("data/notes.txt", "mine", "holds no cluster"),
+        ("data/notes.txt", "mine", "contains no cluster"),
         ("data/broker-1/data/meta.properties", "node.id=1", "`broker-1`, which `odradek serve` did not write"),
         (MANIFEST, r#"{"version":2}"#, "format version 2"),
         (MANIFEST, "{", "is damaged"),

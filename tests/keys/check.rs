@@ -117,9 +117,9 @@ fn sweep(document: &Table) -> String {
     String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
 }
 
-/// Checks that the plan has a "changes nothing" warning for the key if and only if `expected` is true.
+/// Checks that the plan has a "has no effect" warning for the key if and only if `expected` is true.
 fn require_warning(plan: &Plan, key: &Key, expected: bool) -> Result<(), String> {
-    let text = format!("`{}` changes nothing", key.name);
+    let text = format!("`{}` has no effect", key.name);
     let is_warned = plan.warnings().iter().any(|warning| warning.message.contains(&text));
     require(is_warned == expected, || match expected {
         true => "not applied, and the parser does not warn: see crates/scenario/src/kafka/warnings/unapplied.rs".into(),

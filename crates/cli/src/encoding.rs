@@ -18,7 +18,7 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
         let is_wide = pairs.clone().filter(|pair| pair.contains(&0)).count() * 2 > pairs.len();
         return Err(match is_wide {
             true => "this looks like UTF-16 without a byte-order mark; save it as UTF-8".into(),
-            false => "this is no text: it holds zero bytes".into(),
+            false => "not a text file: it contains NUL bytes".into(),
         });
     }
     let (encoding, mark) = bom.unwrap_or((UTF_8, 0));
@@ -45,7 +45,7 @@ pub fn decode_properties(bytes: &[u8]) -> Result<String, String> {
 
 fn describe_invalid(bytes: &[u8], encoding: &'static Encoding) -> String {
     if encoding == UTF_16LE || encoding == UTF_16BE {
-        return format!("this is damaged {}: a character is cut in half; save it as UTF-8", encoding.name());
+        return format!("invalid {}: a character is truncated; save it as UTF-8", encoding.name());
     }
     let valid = std::str::from_utf8(bytes).map_or_else(|error| error.valid_up_to(), str::len);
     let line = bytes[..valid].iter().filter(|byte| **byte == b'\n').count() + 1;
@@ -95,8 +95,8 @@ mod tests {
             (german, "line 2 is not UTF-8, and looks like windows-1252"),
             (bare, "UTF-16 without a byte-order mark"),
             (vec![0xff, 0xfe, 0, 0, b's', 0, 0, 0], "UTF-32"),
-            (vec![0xff, 0xfe, b's'], "damaged UTF-16LE"),
-            (b"\x28\xb5\x2f\xfd\x00\x58".to_vec(), "no text"),
+            (vec![0xff, 0xfe, b's'], "invalid UTF-16LE"),
+            (b"\x28\xb5\x2f\xfd\x00\x58".to_vec(), "not a text file"),
         ] {
             let error = decode(&bytes).expect_err(name);
             assert!(error.contains(name), "{error}");

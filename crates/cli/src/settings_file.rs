@@ -29,7 +29,7 @@ impl SettingsFile {
             // clap adds its own "error: " prefix.
             let why = error.to_string().trim_start_matches("error: ").to_owned();
             match destination == Destination::CLUSTER && file.contains('=') {
-                true => format!("{why}\nhelp: topic.NAME, producer.NAME or consumer.NAME can stand before `=`"),
+                true => format!("{why}\nhelp: topic.NAME, producer.NAME or consumer.NAME can come before `=`"),
                 false => why,
             }
         };

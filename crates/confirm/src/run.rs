@@ -35,7 +35,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);
 pub fn prepare(plan: &Plan, kafka: &Kafka) -> Result<(Plan, Vec<Skipped>), ConfirmError> {
     if let Some(flaw) = plan.cluster.flaws.first() {
         return Err(ConfirmError::Mismatch(format!(
-            "the flaw {flaw} is switched on, and Kafka {} cannot be given it: add --without-flaws",
+            "the flaw {flaw} is switched on, but cannot be enabled in Kafka {}: add --without-flaws",
             kafka.version
         )));
     }

@@ -217,7 +217,7 @@ fn target(function: &'static Function, call: &Call) -> Result<Target, Problem> {
     };
     let argument = match (function.argument, call.arguments.as_slice()) {
         (Argument::None | Argument::Replicas, []) => return Ok(Target::Cluster),
-        (Argument::None, _) => return Err(Problem::new(format!("`{}` takes no argument", function.name))),
+        (Argument::None, _) => return Err(Problem::new(format!("`{}` does not accept arguments", function.name))),
         (_, [argument]) => argument,
         (_, [argument, error]) if function.by_error => {
             return Ok(Target::Error(Box::new(parse_argument(function, argument)?), error.word()?));

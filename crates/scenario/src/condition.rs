@@ -42,7 +42,7 @@ impl Condition {
     pub fn parse(text: &str) -> Result<Self, Problem> {
         if let Some((word, keyword)) = text.split_whitespace().find_map(foreign_operator) {
             return Err(Problem::with_help(
-                format!("`{word}` means nothing in a condition"),
+                format!("unexpected `{word}` in a condition"),
                 format!("write `{keyword}`"),
             ));
         }
@@ -50,7 +50,7 @@ impl Condition {
         let condition = any(text, &mut rest, 0)?;
         match rest.trim() {
             "" => Ok(condition),
-            left => Err(Problem::new(format!("`{left}` is left over in `{text}`"))),
+            left => Err(Problem::new(format!("unexpected `{left}` in `{text}`"))),
         }
     }
 

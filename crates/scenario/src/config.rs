@@ -163,7 +163,7 @@ impl Setting {
                 Kind::Bytes => "a whole number of bytes".to_owned(),
                 kind => kind.to_string(),
             };
-            Problem::new(format!("`{}` takes {kind}, not `{}`", self.name, hide_secrets(text)))
+            Problem::new(format!("`{}` must be {kind}, not `{}`", self.name, hide_secrets(text)))
         };
         let value = match self.kind {
             Kind::Boolean if text.eq_ignore_ascii_case("true") => Value::Boolean(true),
@@ -191,20 +191,20 @@ impl Setting {
         match (&self.kind, value) {
             (Kind::Boolean, Value::Boolean(_)) | (Kind::Text, Value::Text(_)) => Ok(()),
             (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(n)) if *n < self.least => {
-                Err(Problem::new(format!("`{}` is at least {}", self.name, self.least)))
+                Err(Problem::new(format!("`{}` must be at least {}", self.name, self.least)))
             }
             (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(n)) if *n > self.max() => {
-                Err(Problem::new(format!("`{}` is at most {}", self.name, self.max())))
+                Err(Problem::new(format!("`{}` must be at most {}", self.name, self.max())))
             }
             (Kind::Count | Kind::Bytes | Kind::Milliseconds, Value::Integer(_)) => Ok(()),
             (Kind::Decimal, Value::Decimal(n)) if (0.0..=1.0).contains(n) => Ok(()),
-            (Kind::Decimal, Value::Decimal(_)) => Err(Problem::new(format!("`{}` is from 0 to 1", self.name))),
+            (Kind::Decimal, Value::Decimal(_)) => Err(Problem::new(format!("`{}` must be from 0 to 1", self.name))),
             (Kind::Choice(choices), Value::Text(text)) if choices.contains(&text.as_str()) => Ok(()),
             (Kind::Choice(choices), Value::Text(text)) if self.name == ASSIGNORS && is_list_of(text, choices) => Ok(()),
             (Kind::Choice(choices), Value::Text(text)) => {
                 Err(crate::diagnostic::unknown("value", &hide_secrets(text), choices.iter().copied()))
             }
-            (kind, _) => Err(Problem::new(format!("`{}` takes {kind}", self.name))),
+            (kind, _) => Err(Problem::new(format!("`{}` must be {kind}", self.name))),
         }
     }
 }

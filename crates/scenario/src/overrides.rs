@@ -20,7 +20,7 @@ const MAX_DEPTH: usize = 32;
 pub(crate) fn apply(root: &mut Item, path: &str, item: Item) -> Result<(), Problem> {
     if path.split('.').any(str::is_empty) || path.split('.').count() > MAX_DEPTH {
         return Err(Problem::with_help(
-            format!("`{path}` is not a path"),
+            format!("invalid path `{path}`"),
             "write PATH=VALUE, such as topic.orders.partitions=6",
         ));
     }

@@ -98,7 +98,7 @@ impl Scenario {
         let schedule_seed = schedule_seed.unwrap_or_else(|| random::schedule_seed(seed));
         for (name, value) in [("seed", seed), ("schedule seed", schedule_seed)] {
             if value >= SEED_LIMIT {
-                let message = format!("the {name} {value} is not below 2^53");
+                let message = format!("the {name} {value} must be below 2^53");
                 return Err(ScenarioError::single(crate::Diagnostic::of_file(&self.draft.origin.file, message, None)));
             }
         }

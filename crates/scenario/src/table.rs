@@ -43,7 +43,7 @@ impl<'d> Table<'d> {
                 Some(Table { entries, span, label, path: None, known: Vec::new() })
             }
             None => {
-                wrong_type(item, &format!("{label} is a table"), report);
+                wrong_type(item, &format!("{label} must be a table"), report);
                 None
             }
         }
@@ -101,7 +101,7 @@ impl<'d> Table<'d> {
                 items.iter().filter_map(|item| self.inner(key, item, format!("[[{key}]]"), report)).collect()
             }
             _ => {
-                wrong_type(&entry.item, &format!("`{key}` is a list of tables: [[{key}]]"), report);
+                wrong_type(&entry.item, &format!("`{key}` must be a list of tables: [[{key}]]"), report);
                 Vec::new()
             }
         }
@@ -173,7 +173,7 @@ impl Read for String {
     const EXPECTED: &'static str = "a text";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         if item.text().is_none() {
-            wrong_type(item, "this is a text in quotes", report);
+            wrong_type(item, "expected a quoted string", report);
         }
         item.text().map(str::to_string)
     }
@@ -185,7 +185,7 @@ impl Read for bool {
         match item.node {
             Node::Boolean(value) => Some(value),
             _ => {
-                wrong_type(item, "this is true or false", report);
+                wrong_type(item, "expected true or false", report);
                 None
             }
         }
@@ -202,7 +202,7 @@ impl Read for u64 {
                 None
             }
             _ => {
-                wrong_type(item, "this is a whole number", report);
+                wrong_type(item, "expected a whole number", report);
                 None
             }
         }
@@ -221,7 +221,7 @@ impl<T: Read> Read for Vec<T> {
     const EXPECTED: &'static str = "a list";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         let Node::Array(items) = &item.node else {
-            wrong_type(item, "this is a list in brackets", report);
+            wrong_type(item, "expected a list in brackets", report);
             return None;
         };
         let values: Vec<Option<T>> = items.iter().map(|item| T::read(item, report)).collect();
@@ -250,7 +250,7 @@ macro_rules! read_text {
             const EXPECTED: &'static str = $label;
             fn read(item: &Item, report: &mut Report) -> Option<Self> {
                 let problem = || Problem::with_help(
-                    format!("this is {}, not {}", $label, item.type_name()),
+                    format!("expected {}, not {}", $label, item.type_name()),
                     format!("write for example {}", $example),
                 );
                 report.check(item.span, item.text().ok_or_else(problem).and_then(<$type>::parse))
@@ -276,7 +276,7 @@ impl Read for Range {
             Node::Integer(value) => report.check(item.span, Range::parse(&value.to_string())),
             Node::Text(text) => report.check(item.span, Range::parse(text)),
             _ => {
-                wrong_type(item, "this is a range such as \"1..4\"", report);
+                wrong_type(item, "expected a range such as \"1..4\"", report);
                 None
             }
         }
@@ -294,12 +294,14 @@ impl Read for Selector {
                     report.error(item.span, Problem::new("an empty list selects no node"));
                 }
                 match parts.iter().any(|part| matches!(part, Selector::List(_))) {
-                    true => report.check(item.span, Err(Problem::new("a list of selectors cannot hold another list"))),
+                    true => {
+                        report.check(item.span, Err(Problem::new("a list of selectors cannot contain another list")))
+                    }
                     false => Some(Selector::List(parts)),
                 }
             }
             _ => {
-                wrong_type(item, "this is a selector such as \"leader(orders/0)\", or a list of them", report);
+                wrong_type(item, "expected a selector such as \"leader(orders/0)\", or a list of them", report);
                 None
             }
         }

@@ -56,7 +56,7 @@ pub enum TraceError {
     #[error("line 1: the file is empty; a trace begins with a header line")]
     Empty,
     /// The first line is not a trace header.
-    #[error("line 1: this is no Odradek trace ({reason}); a trace begins with {{\"format\":\"odradek-trace\",...}}")]
+    #[error("line 1: not an Odradek trace ({reason}); a trace begins with {{\"format\":\"odradek-trace\",...}}")]
     Foreign {
         /// The reason why the line is not a valid header.
         reason: String,

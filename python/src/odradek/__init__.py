@@ -117,7 +117,7 @@ class Cluster:
         except urllib.error.HTTPError as error:
             raise OdradekError(json.load(error)["error"]) from None
         except OSError as error:
-            raise OdradekError(f"the cluster does not answer: {error}\n{self.log()}") from None
+            raise OdradekError(f"no response from the cluster: {error}\n{self.log()}") from None
 
     def _fault(self, kind: str, node: str, duration: str | None, **more: str) -> list[str]:
         wanted = {"kind": kind, "node": node, **more}
@@ -168,7 +168,7 @@ class Cluster:
             if state["healthy"] and not state["faults"]:
                 return
             if time.monotonic() > deadline:
-                raise OdradekError(f"not healthy after {timeout} s: {json.dumps(state)}")
+                raise OdradekError(f"timed out: not healthy after {timeout} s: {json.dumps(state)}")
             time.sleep(0.1)
 
     def verdict(self) -> dict[str, Any]:

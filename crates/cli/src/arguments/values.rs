@@ -5,33 +5,40 @@ use std::time::Duration;
 
 /// Parses a seed. Seeds are below 2^53, so that JSON represents them exactly.
 pub fn seed(text: &str) -> Result<u64, String> {
-    let seed: u64 = text.parse().map_err(|_| format!("`{text}` is not a seed; write a number from 0 to 2^53"))?;
-    if seed < scenario::SEED_LIMIT { Ok(seed) } else { Err(format!("{seed} is not a seed; write a number below 2^53")) }
+    let seed: u64 = text.parse().map_err(|_| format!("invalid seed `{text}`: expected a number from 0 to 2^53"))?;
+    if seed < scenario::SEED_LIMIT {
+        Ok(seed)
+    } else {
+        Err(format!("invalid seed {seed}: expected a number below 2^53"))
+    }
 }
 
 /// Parses a range of seeds: `N` for the first N, `A..B` without B, `A..=B` or `A-B` with it.
 pub fn seeds(text: &str) -> Result<Range<u64>, String> {
-    let forms = "write a count such as 100 (0 to 99), A..B without B, or A..=B or A-B with it";
+    let forms = "write a count such as 100 (0 to 99), A..B (excludes B), or A..=B or A-B (includes B)";
     let number = |part: &str| match part.trim() {
         digits if !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit()) => seed(digits),
-        _ => Err(format!("`{text}` is not a range of seeds; {forms}")),
+        _ => Err(format!("invalid seed range `{text}`; {forms}")),
     };
     let range = match (text.split_once("..=").or_else(|| text.split_once('-')), text.split_once("..")) {
         (Some((first, last)), _) => number(first)?..number(last)? + 1,
         (None, Some((from, to))) => number(from)?..number(to)?,
         (None, None) => 0..number(text)?,
     };
-    if range.is_empty() { Err(format!("`{text}` holds no seed; {forms}")) } else { Ok(range) }
+    if range.is_empty() { Err(format!("seed range `{text}` is empty; {forms}")) } else { Ok(range) }
 }
 
 /// Parses a shard `I/N`, where I counts from 0.
 pub fn shard(text: &str) -> Result<(usize, usize), String> {
     let parts = text.split_once('/').and_then(|(part, count)| Some((part.parse().ok()?, count.parse().ok()?)));
-    let (part, count) = parts.ok_or_else(|| format!("`{text}` is not a shard; write I/N, such as 0/4"))?;
+    let (part, count) = parts.ok_or_else(|| format!("invalid shard `{text}`: expected I/N, such as 0/4"))?;
     if part < count {
         Ok((part, count))
     } else {
-        Err(format!("`{text}`: parts are counted from 0, so the last is {}/{count}", count.saturating_sub(1)))
+        Err(format!(
+            "invalid shard `{text}`: shards are numbered from 0, so the last is {}/{count}",
+            count.saturating_sub(1)
+        ))
     }
 }
 
@@ -48,7 +55,7 @@ pub fn validated_time(text: &str) -> Result<String, String> {
 /// Parses a time in the syntax of scenarios, such as `12.5s`, `300ms` or `1h`, into nanoseconds.
 pub fn time(text: &str) -> Result<u64, String> {
     let time = scenario::Duration::parse(text).map(scenario::Duration::nanos);
-    time.map_err(|_| format!("`{text}` is not a time; write a number with a unit, such as 12.5s, 300ms, 10m or 1h"))
+    time.map_err(|_| format!("invalid time `{text}`: expected a number with a unit, such as 12.5s, 300ms, 10m or 1h"))
 }
 
 #[cfg(test)]

@@ -57,7 +57,7 @@ impl Bench {
                 (false, true) => "no scenario with a group",
                 (false, false) => "no scenario",
             };
-            let message = format!("error: {} holds {description}", folder.join("chaos").display());
+            let message = format!("error: {} contains {description}", folder.join("chaos").display());
             return Err(CliError::input(message));
         }
         Ok(Bench { flaw, directed, chaos })

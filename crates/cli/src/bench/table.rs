@@ -24,7 +24,7 @@ pub fn reasons(path: &Path) -> Result<Reasons, CliError> {
     let invalid = |error: String| CliError::input(format!("error: {}: {error}", path.display()));
     let reasons: Reasons = toml::from_str(&crate::input::text(path)?).map_err(|error| invalid(error.to_string()))?;
     if let Some(name) = reasons.missed.keys().chain(reasons.tuned.keys()).find(|name| scenario::flaw(name).is_none()) {
-        return Err(invalid(format!("there is no flaw `{name}`; `odradek flaws` lists all")));
+        return Err(invalid(format!("unknown flaw `{name}`; `odradek flaws` lists all")));
     }
     Ok(reasons)
 }

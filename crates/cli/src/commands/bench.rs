@@ -71,8 +71,8 @@ fn select_flaws(names: &[String]) -> Result<Vec<&'static Flaw>, CliError> {
     }
     let find = |name: &String| match scenario::flaw(name) {
         Some(flaw) if flaw.implemented => Ok(flaw),
-        Some(_) => Err(CliError::input(format!("error: flaw `{name}` is in the catalogue but not built yet"))),
-        None => Err(CliError::input(format!("error: there is no flaw `{name}`\nhelp: `odradek flaws` lists all"))),
+        Some(_) => Err(CliError::input(format!("error: flaw `{name}` is in the catalogue but not implemented yet"))),
+        None => Err(CliError::input(format!("error: unknown flaw `{name}`\nhelp: `odradek flaws` lists all"))),
     };
     names.iter().map(find).collect()
 }

@@ -23,7 +23,7 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
     if confirm::is_in_namespaces() {
         std::thread::spawn(|| {
             confirm::wait_for_parent_exit();
-            errln!("interrupted: there is no answer");
+            errln!("interrupted: there is no result");
             std::process::exit(INTERRUPTED);
         });
     }

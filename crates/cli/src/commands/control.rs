@@ -28,7 +28,7 @@ enum Request<'a> {
 fn send_request<T: DeserializeOwned>(control: &Control, path: &str, request: &Request) -> Result<T, CliError> {
     let address = control.control.clone().or_else(|| std::env::var(ADDRESS_ENV).ok()).ok_or_else(|| {
         let help = "help: start one with `odradek serve --control 127.0.0.1:9190`, and give the same address here";
-        CliError::input(format!("error: which cluster? Neither --control nor {ADDRESS_ENV} says so\n{help}"))
+        CliError::input(format!("error: missing cluster address: pass --control or set {ADDRESS_ENV}\n{help}"))
     })?;
     let agent = ureq::Agent::new_with_config(
         ureq::Agent::config_builder()
@@ -49,7 +49,7 @@ fn send_request<T: DeserializeOwned>(control: &Control, path: &str, request: &Re
     };
     let unreachable = |error: ureq::Error| {
         let help = "help: is `odradek serve --control` running there?";
-        CliError::input(format!("error: no answer from {address}: {error}\n{help}"))
+        CliError::input(format!("error: no response from {address}: {error}\n{help}"))
     };
     let mut response = response.map_err(unreachable)?;
     let is_success = response.status().is_success();
@@ -58,7 +58,8 @@ fn send_request<T: DeserializeOwned>(control: &Control, path: &str, request: &Re
         let refusal = serde_json::from_str(&text).map_or(text, |refusal: ErrorResponse| refusal.error);
         return Err(CliError::input(format!("error: {refusal}")));
     }
-    let unknown = |error| CliError::input(format!("error: {address} answers, but not as odradek does: {error}"));
+    let unknown =
+        |error| CliError::input(format!("error: invalid response from {address}, which may not be odradek: {error}"));
     serde_json::from_str(&text).map_err(unknown)
 }
 

@@ -30,7 +30,7 @@ fn explanation(phrase: &str) -> Result<String, CliError> {
     let text = look_up(first).ok_or_else(|| {
         let nearest = scenario::explain_nearest(first).map(|nearest| format!("; {nearest}")).unwrap_or_default();
         CliError::input(format!(
-            "error: nothing is known about `{phrase}`{nearest}\nhelp: `odradek explain` lists what can be explained"
+            "error: no explanation found for `{phrase}`{nearest}\nhelp: `odradek explain` lists what can be explained"
         ))
     })?;
     Ok([text].into_iter().chain(parts.filter_map(look_up)).collect::<Vec<_>>().join("\n"))

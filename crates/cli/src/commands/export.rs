@@ -22,7 +22,10 @@ pub fn export(arguments: &Export) -> Result<Status, CliError> {
     let window = arguments.from.unwrap_or(0)..arguments.to.unwrap_or(u64::MAX);
     let mut events = trace.filter(|event| event.as_ref().map_or(true, |event| window.contains(&event.at)));
     let Some(first) = events.next().transpose()? else {
-        return Err(CliError::input(format!("error: {}: no event lies in this window", arguments.trace.display())));
+        return Err(CliError::input(format!(
+            "error: {}: no events found in this time window",
+            arguments.trace.display()
+        )));
     };
     let events = std::iter::once(Ok(first)).chain(events);
     let Some(path) = &arguments.out else {
@@ -83,7 +86,7 @@ fn collect_limited(
     let Some(beyond) = kept.get(limit) else { return Ok(kept) };
     let [from, to, end] = [kept[0].at, beyond.at, last].map(format_exact_time);
     Err(CliError::input(format!(
-        "error: {count} events between {from} and {end} are too many for {format_name}, which takes {limit}\n\
+        "error: {count} events between {from} and {end} are too many for {format_name}, whose limit is {limit}\n\
          help: the first events that fit are in --from {from} --to {to}; `odradek show TRACE` lists faults with their times"
     )))
 }

@@ -17,7 +17,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if arguments.name.is_empty() || !arguments.name.chars().all(is_allowed) {
         return Err(CliError::input(format!(
-            "error: `{}` cannot be the name of a scenario: use letters, digits, `-` and `_`",
+            "error: invalid scenario name `{}`: use letters, digits, `-` and `_`",
             arguments.name
         )));
     }

@@ -21,7 +21,7 @@ pub fn report(arguments: &Arguments) -> Result<Status, CliError> {
     let record = directory::read_record(directory)?.ok_or_else(|| {
         let name = directory.display();
         CliError::input(format!(
-            "error: {name} is not a run directory: it holds no verdict.json\nhelp: `odradek run` writes one"
+            "error: {name} is not a run directory: verdict.json not found\nhelp: `odradek run` writes one"
         ))
     })?;
     let path = directory.join(PLAN);

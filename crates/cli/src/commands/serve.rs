@@ -186,7 +186,7 @@ impl EventLogger {
         if let Some(trace) = &mut self.trace
             && let Err(error) = trace.write(&self.events)
         {
-            errln!("error: the trace is cut off here: {error}");
+            errln!("error: the trace is truncated here: {error}");
             self.trace = None;
         }
     }

@@ -112,7 +112,7 @@ fn list(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), 
             similarity(a).total_cmp(&similarity(b))
         });
         let nearest = nearest.expect("EventKind has variants");
-        return Err(CliError::input(format!("error: --kind {kind}: no such kind of event; did you mean `{nearest}`?")));
+        return Err(CliError::input(format!("error: --kind {kind}: unknown event kind; did you mean `{nearest}`?")));
     }
     if let Some(node) = &arguments.node {
         check_node(node, events)?;
@@ -139,7 +139,10 @@ fn check_node(node: &str, events: &[Event]) -> Result<(), CliError> {
         return Ok(());
     }
     let nodes: Vec<&str> = nodes.into_iter().collect();
-    Err(CliError::input(format!("error: --node {node}: the trace has no such node, only {}", nodes.join(", "))))
+    Err(CliError::input(format!(
+        "error: --node {node}: node not found in the trace; its nodes are {}",
+        nodes.join(", ")
+    )))
 }
 
 /// Prints the causal chain, the effect first.
@@ -150,12 +153,12 @@ pub fn print_causes(out: &mut impl Write, events: &[Event], selector: &str) -> R
             Some(first) => Ok(first),
             None => return print_unreached_mark(out, events, mark),
         },
-        _ => selector.parse().map(EventId).map_err(|_| "want an event's number, violation:N or mark:NAME".to_owned()),
+        _ => selector.parse().map(EventId).map_err(|_| "expected an event number, violation:N or mark:NAME".to_owned()),
     };
     let of = of.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
     match explain_event(events, of) {
         Some(text) => Ok(out.write_all(text.as_bytes())?),
-        None => Err(CliError::input(format!("error: --why {selector}: the trace does not hold this event"))),
+        None => Err(CliError::input(format!("error: --why {selector}: event not found in the trace"))),
     }
 }
 
@@ -166,15 +169,17 @@ fn find_violation(events: &[Event], number: &str) -> Result<EventId, String> {
     let found = index.and_then(|index| violations.clone().nth(index));
     found
         .map(|event| event.id)
-        .ok_or_else(|| format!("the trace holds {} violations, numbered from 1", violations.count()))
+        .ok_or_else(|| format!("the trace has {} violations, numbered from 1", violations.count()))
 }
 
 /// Finds the first event that reached a mark.
 fn find_mark(events: &[Event], mark: &str) -> Result<Option<EventId>, CliError> {
     let marks = scenario::MARKS.iter().map(|mark| mark.slug).chain(scenario::BUGGIFY.iter().map(|mark| mark.name));
     if !marks.clone().any(|known| known == mark) {
-        let message =
-            format!("error: --why mark:{mark}: no such mark; there are {}", marks.collect::<Vec<_>>().join(", "));
+        let message = format!(
+            "error: --why mark:{mark}: unknown mark; expected one of: {}",
+            marks.collect::<Vec<_>>().join(", ")
+        );
         return Err(CliError::input(message));
     }
     Ok(sim::first_mark(events, mark))

@@ -142,7 +142,9 @@ fn trace_file(path: &Path) -> Result<PathBuf, CliError> {
         return Ok(file);
     }
     let folder = path.display();
-    Err(CliError::input(format!("error: {folder} holds no {TRACE}\nhelp: `odradek run` with --trace full keeps one")))
+    Err(CliError::input(format!(
+        "error: {TRACE} not found in {folder}\nhelp: `odradek run` with --trace full keeps one"
+    )))
 }
 
 fn in_trace(path: &Path, error: TraceError) -> CliError {

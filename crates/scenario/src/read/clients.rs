@@ -32,7 +32,9 @@ pub(crate) fn name(name: &str) -> Result<(), Problem> {
     let max = limits::NAME_LENGTH;
     match is_word(name) && name.len() <= max {
         true => Ok(()),
-        false => Err(Problem::new(format!("`{name}` is not a name: letters, digits, `.`, `_` and `-`, at most {max}"))),
+        false => Err(Problem::new(format!(
+            "invalid name `{name}`: use letters, digits, `.`, `_` and `-`, at most {max} characters"
+        ))),
     }
 }
 
@@ -41,7 +43,7 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     let given = table.required::<Spanned<String>>("name", &mut reader.report);
     let count = table.optional::<Spanned<u32>>("count", &mut reader.report);
     if let Some(count) = count.as_ref().filter(|count| count.value == 0 || count.value > limits::CLIENT_NODES) {
-        reader.report.error(count.span, Problem::new(format!("`count` is from 1 to {}", limits::CLIENT_NODES)));
+        reader.report.error(count.span, Problem::new(format!("`count` must be from 1 to {}", limits::CLIENT_NODES)));
     }
     let count = count.map_or(1, |count| count.value);
     let Some(Spanned { value, span }) = given else { return (String::new(), count) };
@@ -49,14 +51,14 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];
     let numbered = value.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
     if reserved.contains(&value.as_str()) {
-        reader.report.error(span, Problem::new(format!("`{value}` already means something else in selectors")));
+        reader.report.error(span, Problem::new(format!("`{value}` is a reserved word in selectors")));
     } else if numbered {
         let help = "a client's nodes are numbered anyway: NAME-0, NAME-1, ...";
         reader.report.error(span, Problem::with_help(format!("`{value}` looks like the name of a node"), help));
     }
     let added = reader.names.added.get(&value).copied().unwrap_or(0);
     if reader.names.clients.insert(value.clone(), count + added).is_some() {
-        reader.report.error(span, Problem::new(format!("client `{value}` is declared twice")));
+        reader.report.error(span, Problem::new(format!("duplicate client `{value}`")));
     }
     (value, count)
 }
@@ -69,7 +71,7 @@ pub(crate) fn topic(reader: &mut Reader, topic: &Spanned<String>) {
 pub(crate) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &'static str) -> Vec<String> {
     let topics = table.required::<Vec<Spanned<String>>>(key, &mut reader.report);
     if topics.as_ref().is_some_and(Vec::is_empty) {
-        reader.report.error(table.value_span(key), Problem::new(format!("`{key}` names no topic")));
+        reader.report.error(table.value_span(key), Problem::new(format!("`{key}` must name at least one topic")));
     }
     let topics = topics.unwrap_or_default();
     topics.iter().for_each(|name| topic(reader, name));
@@ -98,11 +100,13 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     let rate = table.required::<Rate>("rate", &mut reader.report);
     reader.record_location(format!("producer.{name}.rate"), table.value_span("rate"));
     if rate.is_some_and(|rate| rate.count / (rate.per.millis() / 1_000) > limits::RATE) {
-        reader.report.error(table.value_span("rate"), Problem::new(format!("`rate` is at most {}/s", limits::RATE)));
+        reader
+            .report
+            .error(table.value_span("rate"), Problem::new(format!("`rate` must be at most {}/s", limits::RATE)));
     }
     let keys = table.optional::<u32>("keys", &mut reader.report).unwrap_or(64);
     if keys == 0 {
-        reader.report.error(table.value_span("keys"), Problem::new("`keys` is at least 1"));
+        reader.report.error(table.value_span("keys"), Problem::new("`keys` must be at least 1"));
     }
     let key = table.optional::<Spanned<String>>("key", &mut reader.report);
     if let Some(key) = &key {
@@ -114,7 +118,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     let resends = table.optional::<Spanned<bool>>("resends", &mut reader.report);
     if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
         let other = if direct.is_some() { "direct" } else { "transaction" };
-        reader.report.error(resends.span, Problem::new(format!("`{other}` and `resends` exclude each other")));
+        reader.report.error(resends.span, Problem::new(format!("`{other}` and `resends` are mutually exclusive")));
     }
     let resends = resends.is_some_and(|it| it.value);
     let mut config = config(&mut table, "config", Scope::Producer, &mut reader.report);
@@ -158,10 +162,10 @@ fn transactions(table: &mut Table<'_>, calls: bool, report: &mut Report) -> Opti
         return None;
     };
     if records.value == 0 {
-        report.error(records.span, Problem::new("`transaction` is at least 1 record"));
+        report.error(records.span, Problem::new("`transaction` must be at least 1 record"));
     }
     if calls {
-        report.error(records.span, Problem::new("`direct` and `transaction` exclude each other"));
+        report.error(records.span, Problem::new("`direct` and `transaction` are mutually exclusive"));
     }
     Some(Transactions { records: records.value, aborted: aborted.map_or(Ratio(0), |aborted| aborted.value) })
 }
@@ -177,12 +181,12 @@ fn payload(table: &mut Table<'_>, report: &mut Report) -> Option<Payload> {
         [_] => {}
         [] => return Some(Payload::Bytes(DEFAULT_VALUE)),
         [_, second, ..] => {
-            let problem = Problem::new(format!("`{}` and `{second}` exclude each other", given[0]));
+            let problem = Problem::new(format!("`{}` and `{second}` are mutually exclusive", given[0]));
             report.error(table.key_span(second), problem);
         }
     }
     if let Some(size) = size.as_ref().filter(|size| size.value.0 > limits::VALUE_BYTES) {
-        report.error(size.span, Problem::new(format!("a value is at most {}", Size(limits::VALUE_BYTES))));
+        report.error(size.span, Problem::new(format!("a value must be at most {}", Size(limits::VALUE_BYTES))));
     }
     if let Some(template) = &template {
         placeholders(&template.value, template.span, &PLACEHOLDERS, report);
@@ -267,11 +271,12 @@ fn subscription(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> (
     let pattern = table.optional::<Spanned<String>>("pattern", &mut reader.report);
     let Some(Spanned { value: pattern, span }) = pattern else { return (topics(reader, table, "topics"), None) };
     if table.all().iter().any(|entry| entry.key == "topics") {
-        reader.report.error(table.key_span("topics"), Problem::new("`pattern` and `topics` exclude each other"));
+        reader.report.error(table.key_span("topics"), Problem::new("`pattern` and `topics` are mutually exclusive"));
         table.optional::<Vec<Spanned<String>>>("topics", &mut reader.report);
     }
     if !in_group {
-        let problem = Problem::with_help("only a consumer with a `group` subscribes by pattern", "list its `topics`");
+        let problem =
+            Problem::with_help("only a consumer with a `group` can subscribe by pattern", "list its `topics`");
         reader.report.error(span, problem);
     }
     let known = reader.names.topics.keys();
@@ -291,7 +296,7 @@ fn commit(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Commit 
         let found = reader.report.check(commit.span, found.ok_or_else(problem))?;
         if found != Commit::None && !in_group {
             let problem = Problem::with_help(
-                "only a consumer with a `group` commits offsets",
+                "only a consumer with a `group` can commit offsets",
                 "give it a `group`, or leave `commit` out",
             );
             reader.report.error(commit.span, problem);

@@ -25,7 +25,7 @@ pub(crate) fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &'static st
         false => table.optional::<Spanned<u32>>(key, &mut reader.report)?,
     };
     if count.value == 0 || count.value > limits::NODES {
-        reader.report.error(count.span, Problem::new(format!("`{key}` is from 1 to {}", limits::NODES)));
+        reader.report.error(count.span, Problem::new(format!("`{key}` must be from 1 to {}", limits::NODES)));
         return None;
     }
     Some(count.value)
@@ -47,7 +47,7 @@ pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers:
                 format!("flaw `{name}` needs a cluster with controllers, and this one has ZooKeeper"),
                 "write `controllers = 3` instead of `zookeepers = 3`",
             ),
-            Some(_) if names.contains(&name) => Problem::new(format!("flaw `{name}` is named twice")),
+            Some(_) if names.contains(&name) => Problem::new(format!("duplicate flaw `{name}`")),
             Some(_) => {
                 names.push(name);
                 continue;
@@ -132,6 +132,6 @@ fn live_core(reader: &mut Reader, settle: &mut Table<'_>, cluster: &Cluster) -> 
 /// Limits the length of a phase. Simulated years are probably a typo, and the sum of the phases must not overflow.
 fn check_phase_length(reader: &mut Reader, span: Span, key: &str, phase: Duration) {
     if phase > limits::PHASE {
-        reader.report.error(span, Problem::new(format!("`{key}` is at most {} days", limits::PHASE_DAYS)));
+        reader.report.error(span, Problem::new(format!("`{key}` must be at most {} days", limits::PHASE_DAYS)));
     }
 }

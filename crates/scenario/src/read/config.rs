@@ -20,7 +20,7 @@ pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, rep
 pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config {
     let mut config = Config::new(scope);
     let Some(entries) = item.entries() else {
-        wrong_type(item, "settings are a table such as { min.insync.replicas = 2 }", report);
+        wrong_type(item, "settings must be a table such as { min.insync.replicas = 2 }", report);
         return config;
     };
     let mut from_flag = Vec::new();
@@ -38,7 +38,7 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
         if config.gives(&name) && span.source == 0 {
             // The file has the setting twice, once quoted and once dotted. A flag may replace either.
             if !from_flag.contains(&name) {
-                report.error(span, Problem::new(format!("`{name}` is given twice")));
+                report.error(span, Problem::new(format!("duplicate setting `{name}`")));
             }
             continue;
         }
@@ -76,7 +76,7 @@ fn value(setting: &Setting, item: &Item) -> Result<Value, Problem> {
         // A version without quotes, such as 2.7 or 4.0.
         (Kind::Choice(_), Node::Decimal(value)) => Value::Text(format!("{value:?}")),
         (Kind::Choice(_) | Kind::Text, Node::Text(text)) => Value::Text(text.clone()),
-        (kind, _) => return Err(Problem::new(format!("`{}` takes {kind}, not {}", setting.name, item.type_name()))),
+        (kind, _) => return Err(Problem::new(format!("`{}` must be {kind}, not {}", setting.name, item.type_name()))),
     };
     setting.check(&value)?;
     Ok(value)
@@ -86,12 +86,12 @@ fn milliseconds(text: &str) -> Result<i64, Problem> {
     let duration = Duration::parse(text)?;
     match duration.nanos() % 1_000_000 {
         0 => signed(duration.millis()),
-        _ => Err(Problem::new(format!("`{text}` is finer than a millisecond"))),
+        _ => Err(Problem::new(format!("`{text}` must be a whole number of milliseconds"))),
     }
 }
 
 fn signed(value: u64) -> Result<i64, Problem> {
-    i64::try_from(value).map_err(|_| Problem::new("this is too large"))
+    i64::try_from(value).map_err(|_| Problem::new("the value is too large"))
 }
 
 /// The span of the value of setting `name` in the table under `key`, or else of `key`.

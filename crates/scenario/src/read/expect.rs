@@ -110,7 +110,7 @@ fn slugs(
     for slug in table.optional::<Vec<Spanned<String>>>(key, &mut reader.report).unwrap_or_default() {
         reader.report.check(slug.span, check(&slug.value));
         if slugs.contains(&slug.value) {
-            reader.report.error(slug.span, Problem::new(format!("{kind} `{}` is named twice", slug.value)));
+            reader.report.error(slug.span, Problem::new(format!("duplicate {kind} `{}`", slug.value)));
         }
         slugs.push(slug.value);
     }
@@ -148,7 +148,7 @@ pub(crate) fn variants(reader: &mut Reader, root: &mut Table<'_>, plan: bool) ->
     let mut variants: Vec<Variant> = Vec::new();
     for mut table in root.tables("variant", &mut reader.report) {
         if plan {
-            reader.report.error(table.span, Problem::new("a plan has no variants"));
+            reader.report.error(table.span, Problem::new("a plan cannot have variants"));
         }
         let given = table.required::<Spanned<String>>("name", &mut reader.report);
         let set = set(reader, &mut table);
@@ -161,7 +161,7 @@ pub(crate) fn variants(reader: &mut Reader, root: &mut Table<'_>, plan: bool) ->
             reader.report.error(given.span, Problem::new(message));
         }
         if variants.iter().any(|variant| variant.name == given.value) {
-            reader.report.error(given.span, Problem::new(format!("variant `{}` is declared twice", given.value)));
+            reader.report.error(given.span, Problem::new(format!("duplicate variant `{}`", given.value)));
         }
         variants.push(Variant { name: given.value, set });
     }

@@ -30,7 +30,7 @@ pub(crate) fn ids(reader: &mut Reader, root: &mut Table<'_>) {
         let Some(id) = item.get("id").and_then(Item::text).map(str::to_string).or(default) else { continue };
         let span = item.get("id").map_or(item.span, |id| id.span);
         if !reader.names.faults.insert(id.clone()) {
-            reader.report.error(span, Problem::new(format!("fault id `{id}` is used twice")));
+            reader.report.error(span, Problem::new(format!("duplicate fault id `{id}`")));
         }
     }
 }
@@ -133,10 +133,10 @@ fn read_parameter(reader: &mut Reader, item: &Item, takes: Takes, key: &str) -> 
         Takes::Count => {
             let count = u32::read(item, report)?;
             if count == 0 {
-                report.error(item.span, Problem::new(format!("`{key}` is at least 1")));
+                report.error(item.span, Problem::new(format!("`{key}` must be at least 1")));
             }
             if key == "partitions" && count > limits::PARTITIONS {
-                report.error(item.span, Problem::new(format!("`{key}` is at most {}", limits::PARTITIONS)));
+                report.error(item.span, Problem::new(format!("`{key}` must be at most {}", limits::PARTITIONS)));
             }
             ParameterValue::Count(count)
         }
@@ -162,7 +162,7 @@ fn brokers(reader: &mut Reader, item: &Item) -> Option<Vec<u32>> {
     }
     for (index, id) in ids.iter().enumerate() {
         if ids[..index].contains(id) {
-            reader.report.error(item.span, Problem::new(format!("broker {id} is named twice")));
+            reader.report.error(item.span, Problem::new(format!("duplicate broker {id}")));
         }
         reader.names.check_selector(&Selector::Node(format!("broker-{id}")), item.span, &mut reader.report);
     }
@@ -249,7 +249,7 @@ fn trigger(reader: &mut Reader, table: &mut Table<'_>, phases: &Phases) -> Optio
             reader.report.error(table.span, Problem::with_help("`at` or `when` is missing", help));
         }
         (true, true) => {
-            reader.report.error(table.key_span("when"), Problem::new("`at` and `when` exclude each other"));
+            reader.report.error(table.key_span("when"), Problem::new("`at` and `when` are mutually exclusive"));
         }
         (true, false) if has("after") => {
             let problem = Problem::with_help("`after` requires `when`", "add it to `at` instead");
@@ -295,7 +295,7 @@ pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases
         let at = table.required::<Spanned<Duration>>("at", &mut reader.report);
         let seed = table.optional::<Spanned<u64>>("seed", &mut reader.report);
         if let Some(seed) = seed.as_ref().filter(|seed| seed.value >= SEED_LIMIT) {
-            reader.report.error(seed.span, Problem::new("`seed` is below 2^53"));
+            reader.report.error(seed.span, Problem::new("`seed` must be below 2^53"));
         }
         let faults = table.optional::<bool>("faults", &mut reader.report).unwrap_or(true);
         if let Some(at) = at {
@@ -323,7 +323,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Op
     let mut table = root.table("chaos", &mut reader.report)?;
     let span = root.key_span("chaos");
     if plan {
-        reader.report.error(span, Problem::new("a plan has no [chaos]: its faults are drawn already"));
+        reader.report.error(span, Problem::new("a plan cannot have [chaos]: its faults are already drawn"));
     }
     let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
     let gap = table.optional("gap", &mut reader.report).unwrap_or(Distribution::Exponential(Duration::from_secs(2)));
@@ -349,7 +349,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Op
     let mut vary = BTreeMap::new();
     if let Some(entry) = table.entry("vary") {
         if entry.item.entries().is_none() {
-            wrong_type(&entry.item, "`vary` is a table of paths and ranges", &mut reader.report);
+            wrong_type(&entry.item, "`vary` must be a table of paths and ranges", &mut reader.report);
         }
         for (path, _, item) in crate::overrides::flatten(entry.item.entries().unwrap_or(&[])) {
             let Some(range) = String::read(item, &mut reader.report) else { continue };

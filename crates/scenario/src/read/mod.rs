@@ -276,7 +276,7 @@ fn seeds(reader: &mut Reader, table: &mut Table<'_>) -> (Option<u64>, Option<u64
     let mut seed = |key: &'static str| {
         let seed = table.optional::<Spanned<u64>>(key, &mut reader.report)?;
         if seed.value >= SEED_LIMIT {
-            reader.report.error(seed.span, Problem::new(format!("`{key}` is below 2^53")));
+            reader.report.error(seed.span, Problem::new(format!("`{key}` must be below 2^53")));
         }
         Some(seed.value)
     };

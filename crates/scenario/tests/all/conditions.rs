@@ -132,11 +132,11 @@ fn a_mark_is_true_once_it_was_reached_and_errors_are_counted_by_name() {
 #[test]
 fn an_invalid_condition_is_rejected_with_help() {
     for (text, message, help) in [
-        ("isr(t/0) == 3 && sessions == 3", "`&&` means nothing in a condition", "write `and`"),
-        ("!done(cut)", "`!` means nothing in a condition", "write `not`"),
-        ("isr(t/0) == 3 AND sessions == 3", "`AND` means nothing in a condition", "write `and`"),
+        ("isr(t/0) == 3 && sessions == 3", "unexpected `&&` in a condition", "write `and`"),
+        ("!done(cut)", "unexpected `!` in a condition", "write `not`"),
+        ("isr(t/0) == 3 AND sessions == 3", "unexpected `AND` in a condition", "write `and`"),
         ("(isr(t/0) == 3", "a `)` is missing in `(isr(t/0) == 3`", ""),
-        ("isr(t/0) == 3)", "`)` is left over in `isr(t/0) == 3)`", ""),
+        ("isr(t/0) == 3)", "unexpected `)` in `isr(t/0) == 3)`", ""),
         ("isr(t/0) == 3 and", "a name is missing here", ""),
         ("send-faild", "unknown function or mark `send-faild`", "did you mean `send-failed`?"),
         ("in-sync(t, u)", "`in-sync` takes one argument, or none", "write for example `in-sync()`"),

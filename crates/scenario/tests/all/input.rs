@@ -73,8 +73,8 @@ fn a_misspelt_node_or_fault_kind_gets_a_suggestion() {
 
 #[test]
 fn input_beyond_a_limit_is_refused_and_input_at_the_limit_is_not() {
-    assert_refused(&case("huge-rate"), &[], "`rate` is at most 10000000/s");
-    assert_refused(&case("many-offsets-partitions"), &[], "`offsets.topic.num.partitions` is at most 10000");
+    assert_refused(&case("huge-rate"), &[], "`rate` must be at most 10000000/s");
+    assert_refused(&case("many-offsets-partitions"), &[], "`offsets.topic.num.partitions` must be at most 10000");
     assert_refused(&case("many-default-partitions"), &[], "from 1 to 1000, and num.partitions makes it 2000");
     assert_refused(&case("big-values"), &["phases.chaos=1d"], "the limit for a run is 256GiB");
     let base = case("base");
@@ -120,7 +120,7 @@ fn too_many_faults_or_errors_give_a_short_message() {
 fn a_range_below_a_millisecond_is_drawn_from_and_not_rounded_to_zero() {
     let text = case("base") + "[chaos]\nvary = { \"consumer.r.process\" = \"100us..500us\" }\n";
     assert!((100_000..=500_000).contains(&plan(&text, &[]).consumers[0].process.nanos()));
-    assert_refused(&(case("base") + "[chaos]\nvary = \"1..2\"\n"), &[], "`vary` is a table");
+    assert_refused(&(case("base") + "[chaos]\nvary = \"1..2\"\n"), &[], "`vary` must be a table");
 }
 
 #[test]

@@ -293,7 +293,7 @@ fn every_documented_key_is_known_to_the_reader() {
             // Some keys exclude each other, or refer to names that the template lacks.
             let error = error.to_string();
             assert!(
-                !error.contains("unknown key") && !error.contains("is a table") && !error.contains("has no [["),
+                !error.contains("unknown key") && !error.contains("must be a table") && !error.contains("has no [["),
                 "{error}"
             );
         }

@@ -68,7 +68,7 @@ pub(super) fn listen(
         Some(token) => AccessPolicy::Token(token),
         None if address.ip().is_loopback() => AccessPolicy::Loopback,
         None => {
-            let reason = "others can reach this address: set a secret word in ODRADEK_CONTROL_TOKEN, here and where faults are asked for";
+            let reason = "other machines can reach this address: set a secret token in ODRADEK_CONTROL_TOKEN, here and for each client";
             return Err(control_error(reason.into()));
         }
     };

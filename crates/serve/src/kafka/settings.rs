@@ -48,7 +48,8 @@ impl ClusterSettings {
             let malformed = || invalid("must be NAME=VALUE, such as log.flush.interval.messages=1".into());
             let (name, value) = given.split_once('=').ok_or_else(malformed)?;
             let (name, value) = (name.trim(), value.trim());
-            let invalid_number = |minimum: i64| invalid(format!("`{value}` is not a whole number from {minimum} on"));
+            let invalid_number =
+                |minimum: i64| invalid(format!("`{value}` must be a whole number of at least {minimum}"));
             let number = |minimum: u32| match value.parse::<u32>() {
                 Ok(number) if number >= minimum => Ok(Some(number)),
                 _ => Err(invalid_number(i64::from(minimum))),
@@ -134,7 +135,7 @@ mod tests {
             ("log.flush", "must be NAME=VALUE"),
             ("log.flush=1", "unknown setting `log.flush`"),
             ("min.insync.replicas=none", "not a whole number"),
-            ("tickTime=1", "not a whole number from 2 on"),
+            ("tickTime=1", "must be a whole number of at least 2"),
         ] {
             let error = parse(&[given]).unwrap_err();
             assert!(error.starts_with(&format!("--set {given}: ")) && error.contains(reason), "{error}");

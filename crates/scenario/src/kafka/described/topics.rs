@@ -25,8 +25,8 @@ pub(super) struct Topic {
 /// The error for a description without topics.
 pub(super) fn no_topics() -> Problem {
     Problem::with_help(
-        "there are no topics in it",
-        "it takes what `kafka-topics --describe --bootstrap-server HOST:9092` prints",
+        "no topics found",
+        "expected the output of `kafka-topics --describe --bootstrap-server HOST:9092`",
     )
 }
 
@@ -101,7 +101,7 @@ impl Topic {
             match (part.split_once('='), pairs.last_mut()) {
                 (Some((name, value)), _) => pairs.push((name, value.to_owned())),
                 (None, Some((_, value))) => *value += &format!(",{part}"),
-                (None, None) => return Err(Problem::new("`Configs` takes NAME=VALUE, with commas between")),
+                (None, None) => return Err(Problem::new("`Configs` must be a comma-separated list of NAME=VALUE")),
             }
         }
         for (name, text) in pairs {

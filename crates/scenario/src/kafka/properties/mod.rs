@@ -209,7 +209,7 @@ impl Properties {
         let unapplied = self.unapplied.iter().filter(|(property, _)| !is_applied(&property.name));
         let mut warnings: Vec<Diagnostic> = unapplied.map(|(it, problem)| diagnostic(file, it.line, problem)).collect();
         if self.given.is_empty() {
-            warnings.push(Diagnostic::of_file(file, "there are no settings in it", None));
+            warnings.push(Diagnostic::of_file(file, "no settings found", None));
         }
         if warnings.len() > MAX_WARNINGS {
             let more = warnings.drain(MAX_WARNINGS..).count();
@@ -249,11 +249,14 @@ impl Properties {
 
 /// The settings that take effect, with their values trimmed as Kafka trims them.
 fn effective_lines(text: &str, lines: &[&str]) -> Result<Vec<Property>, (usize, Problem)> {
-    let no_escape = |line| (line, Problem::new("`\\u` takes four hexadecimal digits"));
+    let no_escape = |line| (line, Problem::new("`\\u` must be followed by four hexadecimal digits"));
     let all = format::parse(text).map_err(no_escape)?;
     foreign::check(lines, &all)?;
     if let Some(first) = all.get(limits::PROPERTIES) {
-        return Err((first.line, Problem::new(format!("a file has at most {} settings", limits::PROPERTIES))));
+        return Err((
+            first.line,
+            Problem::new(format!("too many settings: the limit for a file is {}", limits::PROPERTIES)),
+        ));
     }
     let trimmed = all.into_iter().map(|property| Property { value: property.value.trim().to_owned(), ..property });
     Ok(last_of_each_name(trimmed.collect()))

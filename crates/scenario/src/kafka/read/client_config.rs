@@ -64,19 +64,19 @@ pub(crate) fn group_conflicts(config: &Config, in_group: bool) -> Vec<(&'static 
     let mut found = Vec::new();
     if config.gives("enable.auto.commit") {
         let help = "write commit = \"auto\" for true; any other `commit` is false";
-        let problem = Problem::with_help("`commit` says whether enable.auto.commit is on", help);
+        let problem = Problem::with_help("enable.auto.commit must be set through `commit`", help);
         found.push(("enable.auto.commit", problem));
     }
     if in_group {
         let (heartbeat, session) = (config.duration("heartbeat.interval.ms"), config.duration("session.timeout.ms"));
         if heartbeat >= session {
-            let message = format!("heartbeat.interval.ms ({heartbeat}) is not below session.timeout.ms ({session})");
+            let message = format!("heartbeat.interval.ms ({heartbeat}) must be below session.timeout.ms ({session})");
             let setting =
                 if config.gives("session.timeout.ms") { "session.timeout.ms" } else { "heartbeat.interval.ms" };
             found.push((setting, Problem::with_help(message, "a third of it is usual")));
         }
     } else if config.gives("group.instance.id") {
-        found.push(("group.instance.id", Problem::new("only a consumer with a `group` is a static member")));
+        found.push(("group.instance.id", Problem::new("only a consumer with a `group` can be a static member")));
     }
     found
 }

@@ -32,7 +32,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     cluster.brokers = nodes(reader, &mut table, "brokers", true).unwrap_or(cluster.brokers);
     if table.entry("controllers").is_some() {
         if table.entry("zookeepers").is_some() {
-            let problem = Problem::new("a cluster has `zookeepers` or `controllers`, not both");
+            let problem = Problem::new("a cluster must have `zookeepers` or `controllers`, not both");
             reader.report.error(table.key_span("controllers"), problem);
         }
         cluster.combined = table.entry("controllers").is_some_and(|entry| entry.item.text() == Some(Cluster::COMBINED));
@@ -76,9 +76,9 @@ fn broker_override(reader: &mut Reader, mut table: Table<'_>, cluster: &mut Clus
     table.finish(&mut reader.report);
     let Some(Spanned { value: id, span }) = id else { return };
     if id == 0 || id > cluster.brokers {
-        reader.report.error(span, Problem::new(format!("there is no broker {id}: ids are 1 to {}", cluster.brokers)));
+        reader.report.error(span, Problem::new(format!("unknown broker {id}: ids are 1 to {}", cluster.brokers)));
     } else if cluster.overrides.iter().any(|broker| broker.id == id) {
-        reader.report.error(span, Problem::new(format!("broker {id} is declared twice")));
+        reader.report.error(span, Problem::new(format!("duplicate broker {id}")));
     } else if config.gives("log.dirs") {
         let help = "put `log.dirs` into [cluster.config]";
         reader.report.error(span, Problem::with_help("all brokers must have the same number of log directories", help));

@@ -17,12 +17,13 @@ pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
         if let Some(name) = name {
             if !is_word(&name.value) || name.value.len() > limits::TOPIC_NAME_LENGTH {
                 let max = limits::TOPIC_NAME_LENGTH;
-                let problem =
-                    Problem::new(format!("a topic's name has letters, digits, `.`, `_` and `-`, at most {max}"));
+                let problem = Problem::new(format!(
+                    "invalid topic name: use letters, digits, `.`, `_` and `-`, at most {max} characters"
+                ));
                 reader.report.error(name.span, problem);
             }
             if reader.names.topics.insert(name.value.clone(), read.partitions).is_some() {
-                reader.report.error(name.span, Problem::new(format!("topic `{}` is declared twice", name.value)));
+                reader.report.error(name.span, Problem::new(format!("duplicate topic `{}`", name.value)));
             }
             topics.push(Topic { name: name.value, ..read });
         }
@@ -40,7 +41,10 @@ fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Cluster, name: &s
     if !(1..=max).contains(&partitions) {
         let origin =
             if given.is_some() { String::new() } else { format!(", and num.partitions makes it {partitions}") };
-        report.error(table.value_span("partitions"), Problem::new(format!("`partitions` is from 1 to {max}{origin}")));
+        report.error(
+            table.value_span("partitions"),
+            Problem::new(format!("`partitions` must be from 1 to {max}{origin}")),
+        );
     }
     // The error is reported; a valid number avoids further errors about each selector.
     let partitions = partitions.clamp(1, max);
@@ -48,7 +52,7 @@ fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Cluster, name: &s
         table.optional::<u32>("replication", report).unwrap_or_else(|| default("default.replication.factor"));
     let span = table.value_span("replication");
     if replication == 0 {
-        report.error(span, Problem::new("`replication` is at least 1"));
+        report.error(span, Problem::new("`replication` must be at least 1"));
     }
     if replication > cluster.brokers {
         let message = format!("replication {replication} is above the number of brokers, {}", cluster.brokers);
@@ -80,7 +84,7 @@ fn check_assignment(assignment: &[Vec<u32>], partitions: u32, replication: u32, 
             return Err(Problem::new(format!("partition {partition} needs {replication} different replicas")));
         }
         if let Some(id) = replicas.iter().find(|id| **id == 0 || **id > brokers) {
-            return Err(Problem::new(format!("there is no broker {id}: ids are 1 to {brokers}")));
+            return Err(Problem::new(format!("unknown broker {id}: ids are 1 to {brokers}")));
         }
     }
     if let Some(fewest) = assignment.iter().map(Vec::len).min().filter(|fewest| *fewest != replication as usize) {

@@ -97,7 +97,7 @@ fn transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
         warnings.add(&cluster_setting(FACTOR), Problem::with_help(message, help));
     } else if min_isr > factor {
         let message = format!(
-            "{}, and `{TRANSACTIONS_TOPIC}` has replication {factor}: before Kafka 3.7 no transaction begins, and later versions take it as {factor}",
+            "{}, and `{TRANSACTIONS_TOPIC}` has replication {factor}: before Kafka 3.7 no transaction begins, and later versions treat it as {factor}",
             stated(MIN_ISR)
         );
         let help =

@@ -78,8 +78,8 @@ fn check_poll_interval(member: &Consumer, warnings: &mut Warnings<'_>) {
         return;
     }
     let message = format!(
-        "a full poll of {records} records takes `{}` {}, and max.poll.interval.ms is {limit}: the group gives its partitions \
-         away while it works",
+        "a full poll of {records} records takes `{}` {}, and max.poll.interval.ms is {limit}: the group reassigns its partitions \
+         while it works",
         member.name,
         Duration::from_nanos(work)
     );

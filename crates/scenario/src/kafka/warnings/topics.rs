@@ -18,10 +18,10 @@ pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
                 _ if !plan.cluster.is_at_least(3, 7) => {
                     message + &format!("brokers of Kafka {version} refuse every write with acks=all")
                 }
-                1 => message + "brokers take it as 1, so acks=all waits for the leader alone",
+                1 => message + "brokers treat it as 1, so acks=all waits for the leader alone",
                 _ => {
                     let meaning = "so writes with acks=all fail while any replica is not in sync";
-                    message + &format!("brokers take it as {replicas}, {meaning}")
+                    message + &format!("brokers treat it as {replicas}, {meaning}")
                 }
             };
             warnings.add(

@@ -30,7 +30,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         for (name, _) in config.given() {
             if let Some(reason) = reason(name, plan.cluster.controllers > 0) {
                 let paths = [format!("{owner}.config.{name}")];
-                warnings.add(&paths, Problem::new(format!("`{name}` changes nothing {reason}")));
+                warnings.add(&paths, Problem::new(format!("`{name}` has no effect {reason}")));
             }
         }
     };

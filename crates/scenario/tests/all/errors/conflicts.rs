@@ -11,7 +11,7 @@ fn an_impossible_topology_is_an_error() {
         "replication = 5",
         "13:15: replication 5 is above the number of brokers, 3 [every replica needs a broker of its own]",
     );
-    assert_error("brokers = 3", "brokers = 0", "6:11: `brokers` is from 1 to 99");
+    assert_error("brokers = 3", "brokers = 0", "6:11: `brokers` must be from 1 to 99");
     assert_error(
         "replication = 3",
         "replication = 3\nassignment = [[1, 2, 3]]",
@@ -25,7 +25,7 @@ fn an_impossible_topology_is_an_error() {
     assert_error(
         "zookeepers = 3",
         "zookeepers = 3\nbroker = [{ id = 4, rack = \"b\" }]",
-        "8:18: there is no broker 4: ids are 1 to 3",
+        "8:18: unknown broker 4: ids are 1 to 3",
     );
 }
 
@@ -34,7 +34,7 @@ fn parameters_that_exclude_each_other_are_errors() {
     assert_error(
         "at = \"5s\"",
         "at = \"5s\"\nwhen = \"isr(orders/0) == 1\"",
-        "35:1: `at` and `when` exclude each other",
+        "35:1: `at` and `when` are mutually exclusive",
     );
     assert_error(
         "at = \"5s\"",
@@ -44,7 +44,7 @@ fn parameters_that_exclude_each_other_are_errors() {
     assert_error(
         "value = \"100B\"",
         "value = \"100B\"\ntemplate = \"order {n}\"",
-        "21:1: `value` and `template` exclude each other",
+        "21:1: `value` and `template` are mutually exclusive",
     );
     assert_error(
         "at = \"5s\"",
@@ -80,7 +80,7 @@ fn parameters_that_exclude_each_other_are_errors() {
 
 #[test]
 fn zookeepers_and_controllers_together_are_an_error() {
-    let both = "7:1: a cluster has `zookeepers` or `controllers`, not both";
+    let both = "7:1: a cluster must have `zookeepers` or `controllers`, not both";
     assert_error("brokers = 3", "brokers = 3\ncontrollers = 3", both);
 }
 
@@ -132,28 +132,28 @@ fn conflicting_group_settings_are_errors() {
     assert_error(
         topics,
         "pattern = \"order.*\"",
-        "25:11: only a consumer with a `group` subscribes by pattern [list its `topics`]",
+        "25:11: only a consumer with a `group` can subscribe by pattern [list its `topics`]",
     );
-    assert_error(topics, &member("pattern = \"order.*\""), "25:1: `pattern` and `topics` exclude each other");
+    assert_error(topics, &member("pattern = \"order.*\""), "25:1: `pattern` and `topics` are mutually exclusive");
     assert_error(
         topics,
         &member("config = { enable.auto.commit = true }"),
-        "27:33: `commit` says whether enable.auto.commit is on [write commit = \"auto\" for true; any other `commit` is false]",
+        "27:33: enable.auto.commit must be set through `commit` [write commit = \"auto\" for true; any other `commit` is false]",
     );
     assert_error(
         topics,
         &member("config = { session.timeout.ms = \"3s\" }"),
-        "27:33: heartbeat.interval.ms (3s) is not below session.timeout.ms (3s) [a third of it is usual]",
+        "27:33: heartbeat.interval.ms (3s) must be below session.timeout.ms (3s) [a third of it is usual]",
     );
     assert_error(
         topics,
         &format!("{topics}\ncommit = \"auto\""),
-        "26:10: only a consumer with a `group` commits offsets [give it a `group`, or leave `commit` out]",
+        "26:10: only a consumer with a `group` can commit offsets [give it a `group`, or leave `commit` out]",
     );
     assert_error(
         topics,
         &format!("{topics}\nconfig = {{ group.instance.id = \"m\" }}"),
-        "26:32: only a consumer with a `group` is a static member",
+        "26:32: only a consumer with a `group` can be a static member",
     );
     assert_error(
         topics,
@@ -174,8 +174,8 @@ fn a_plan_needs_a_seed_and_a_schedule_seed_needs_a_plan() {
         "schedule_seed = 1\nname = \"good\"",
         "2:1: `schedule_seed` without `seed` [a plan has both; a scenario has neither]",
     );
-    assert_error("name = \"good\"", "seed = 9007199254740992\nname = \"good\"", "2:8: `seed` is below 2^53");
+    assert_error("name = \"good\"", "seed = 9007199254740992\nname = \"good\"", "2:8: `seed` must be below 2^53");
     let scenario = Scenario::parse("f.toml", GOOD).expect("the scenario is valid");
     let error = scenario.resolve(1 << 53, None).expect_err("too large");
-    assert_eq!(error.to_string(), "f.toml: the seed 9007199254740992 is not below 2^53");
+    assert_eq!(error.to_string(), "f.toml: the seed 9007199254740992 must be below 2^53");
 }

@@ -78,7 +78,7 @@ fn an_invalid_condition_is_an_error() {
         "lag(mail-servic) == 0",
         "42:24: unknown consumer group, or consumer without a group, `mail-servic` [did you mean `mail-service`?]",
     );
-    assert_error("isr(orders/*) == 3", "sessions(orders) == 0", "42:24: `sessions` takes no argument");
+    assert_error("isr(orders/*) == 3", "sessions(orders) == 0", "42:24: `sessions` does not accept arguments");
     assert_error(
         "isr(orders/*) == 3",
         "isr(orders/*) == 3 and lag(mail) == 0",
@@ -136,16 +136,8 @@ fn an_unknown_name_in_a_catalogue_is_an_error() {
 
 #[test]
 fn duplicate_reserved_and_malformed_names_are_errors() {
-    assert_error(
-        "name = \"mail-service\"",
-        "name = \"order-service\"",
-        "24:8: client `order-service` is declared twice",
-    );
-    assert_error(
-        "name = \"mail-service\"",
-        "name = \"brokers\"",
-        "24:8: `brokers` already means something else in selectors",
-    );
+    assert_error("name = \"mail-service\"", "name = \"order-service\"", "24:8: duplicate client `order-service`");
+    assert_error("name = \"mail-service\"", "name = \"brokers\"", "24:8: `brokers` is a reserved word in selectors");
     assert_error(
         "name = \"mail-service\"",
         "name = \"mail-1\"",
@@ -154,21 +146,17 @@ fn duplicate_reserved_and_malformed_names_are_errors() {
     assert_error(
         "name = \"good\"",
         "name = \"../good\"",
-        "2:8: `../good` is not a name: letters, digits, `.`, `_` and `-`, at most 100",
+        "2:8: invalid name `../good`: use letters, digits, `.`, `_` and `-`, at most 100 characters",
     );
     assert_error(
         "[expect]",
         "[[fault]]\nid = \"cut\"\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n[expect]",
-        "41:6: fault id `cut` is used twice",
+        "41:6: duplicate fault id `cut`",
     );
-    assert_error(
-        "[[producer]]",
-        "[[topic]]\nname = \"orders\"\n[[producer]]",
-        "17:8: topic `orders` is declared twice",
-    );
+    assert_error("[[producer]]", "[[topic]]\nname = \"orders\"\n[[producer]]", "17:8: duplicate topic `orders`");
     let text = GOOD.replace("id = \"cut\"", "id = \"crash-1\"")
         + "[[fault]]\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
-    assert!(errors(&text).to_string().contains("fault id `crash-1` is used twice"), "a default id counts too");
+    assert!(errors(&text).to_string().contains("duplicate fault id `crash-1`"), "a default id counts too");
 }
 
 #[test]
@@ -199,7 +187,7 @@ fn unknown_placeholders_and_oversized_values_are_errors() {
         "fields = { to = \"{clint}\" }",
         "20:17: unknown placeholder `{clint}` [expected one of: n, k, key, client]",
     );
-    assert_error("value = \"100B\"", "value = \"17MiB\"", "20:9: a value is at most 16MiB");
+    assert_error("value = \"100B\"", "value = \"17MiB\"", "20:9: a value must be at most 16MiB");
     assert_error(
         "config = { acks",
         "key = \"m{n}\"\nconfig = { acks",

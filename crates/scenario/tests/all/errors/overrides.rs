@@ -49,7 +49,7 @@ fn an_error_in_a_set_flag_cites_the_flag() {
     for (flag, expected) in [
         ("topic.orders.partition=6", "unknown key `partition` in [[topic]]\nhelp: did you mean `partitions`?"),
         ("topic.order.partitions=6", "unknown topic `order`\nhelp: did you mean `orders`?"),
-        ("topic.orders.partitions=six", "this is a whole number, not a text"),
+        ("topic.orders.partitions=six", "expected a whole number, not a text"),
         (
             "topic.orders.replication=4",
             "replication 4 is above the number of brokers, 3\nhelp: every replica needs a broker of its own",
@@ -59,7 +59,7 @@ fn an_error_in_a_set_flag_cites_the_flag() {
         ("note.1.at=6s", "the scenario has no [[note]]"),
         ("cluster.brokers.more=6", "`brokers` is not a table, so it has no `more`"),
         ("topic.orders.partitions", "a `=` is missing\nhelp: write PATH=VALUE, such as topic.orders.partitions=6"),
-        ("=6", "`` is not a path\nhelp: write PATH=VALUE, such as topic.orders.partitions=6"),
+        ("=6", "invalid path ``\nhelp: write PATH=VALUE, such as topic.orders.partitions=6"),
         ("producer.order-service.config.aks=1", "unknown producer setting `aks`\nhelp: did you mean `acks`?"),
     ] {
         match (set(&[flag]), expected) {
@@ -91,7 +91,7 @@ fn every_variant_must_be_valid_before_any_is_run() {
         "42:37: unknown key `partitoins` in [[topic]] [did you mean `partitions`?]",
     );
     assert_variant_error("[[variant]]\nname = \"7\"", "41:8: variant `7` looks like a seed: add a letter to its name");
-    assert_variant_error("[[variant]]\nname = \"b\"\n[[variant]]\nname = \"b\"", "43:8: variant `b` is declared twice");
+    assert_variant_error("[[variant]]\nname = \"b\"\n[[variant]]\nname = \"b\"", "43:8: duplicate variant `b`");
 }
 
 #[test]

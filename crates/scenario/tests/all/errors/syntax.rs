@@ -52,16 +52,16 @@ fn a_missing_key_is_reported_by_name() {
 
 #[test]
 fn a_wrong_type_says_what_is_expected() {
-    assert_error("brokers = 3", "brokers = \"3\"", "6:11: this is a whole number, not a text");
+    assert_error("brokers = 3", "brokers = \"3\"", "6:11: expected a whole number, not a text");
     assert_error("brokers = 3", "brokers = -3", "6:11: this number cannot be negative");
-    assert_error("topics = [\"orders\"]", "topics = \"orders\"", "25:10: this is a list in brackets, not a text");
-    assert_error("[phases]", "[[phases]]", "27:1: [phases] is a table, not a list");
+    assert_error("topics = [\"orders\"]", "topics = \"orders\"", "25:10: expected a list in brackets, not a text");
+    assert_error("[phases]", "[[phases]]", "27:1: [phases] must be a table, not a list");
     assert_error(
         "min.insync.replicas = 2",
         "min.insync.replicas = \"2\"",
-        "14:34: `min.insync.replicas` takes a whole number, not a text",
+        "14:34: `min.insync.replicas` must be a whole number, not a text",
     );
-    assert_error("acks = \"all\"", "acks = true", "21:19: `acks` takes one of all, 1, 0, not true or false");
+    assert_error("acks = \"all\"", "acks = true", "21:19: `acks` must be one of all, 1, 0, not true or false");
 }
 
 #[test]
@@ -70,7 +70,7 @@ fn a_missing_unit_says_which_units_there_are() {
     assert_error(
         "for = \"20s\"",
         "for = 20",
-        "35:7: this is a duration with a unit (ns, us, ms, s, m, h or d), not a whole number [write for example \"10s\"]",
+        "35:7: expected a duration with a unit (ns, us, ms, s, m, h or d), not a whole number [write for example \"10s\"]",
     );
     assert_error("\"20/s\"", "\"20\"", "19:8: `20` has no unit [a rate takes /s, /m or /h]");
     assert_error("\"100B\"", "\"100\"", "20:9: `100` has no unit [a size takes B, kB, KiB, MB, MiB, GB or GiB]");
@@ -80,7 +80,7 @@ fn a_missing_unit_says_which_units_there_are() {
         "20:9: `kg` is not a unit of a size [a size takes B, kB, KiB, MB, MiB, GB or GiB]",
     );
     assert_error("\"10s\" }", "\"10\" }", "8:38: `10` has no unit [a duration takes ns, us, ms, s, m, h or d]");
-    assert_error("\"10s\" }", "\"10us\" }", "8:38: `10us` is finer than a millisecond");
+    assert_error("\"10s\" }", "\"10us\" }", "8:38: `10us` must be a whole number of milliseconds");
 }
 
 #[test]

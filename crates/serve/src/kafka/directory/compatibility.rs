@@ -28,12 +28,12 @@ pub(super) fn check(
     requested: Requested<'_>,
 ) -> Result<Option<Manifest>, String> {
     if let Some(node) = contents.foreign_nodes.first() {
-        return Err(format!("holds `{node}`, which `odradek serve` did not write\nhelp: choose another --data"));
+        return Err(format!("contains `{node}`, which `odradek serve` did not write\nhelp: choose another --data"));
     }
     let Some(stored) = detect_cluster(manifest, contents, requested)? else {
         return match contents.others.first() {
             Some(other) => Err(format!(
-                "is not empty and holds no cluster (it has `{}`)\nhelp: give --data a new or empty folder",
+                "is not empty and contains no cluster (it has `{}`)\nhelp: give --data a new or empty folder",
                 other.escape_debug()
             )),
             None => Ok(None),
@@ -52,7 +52,7 @@ pub(super) fn check(
     if starts_empty_metadata && contents.nodes.values().any(|folder| folder.has_partitions) {
         let prefix = stored.kind.node_prefix();
         return Err(format!(
-            "holds partitions of brokers, but no folder {prefix}-N with their metadata, so the topics would be lost\n\
+            "contains partitions of brokers, but no folder {prefix}-N with their metadata, so the topics would be lost\n\
              help: restore these folders, or choose another --data; to start without metadata, create an empty folder {prefix}-1"
         ));
     }
@@ -84,7 +84,7 @@ fn detect_cluster(
         controllers > 0 || declared(MetadataMode::KRaft),
     ) {
         (true, true) => {
-            return Err("holds both a ZooKeeper and a KRaft cluster, and the brokers' logs can belong to only one\n\
+            return Err("contains both a ZooKeeper and a KRaft cluster, and the brokers' logs can belong to only one\n\
                  help: move the folders of the other one (zk-N or controller-N) elsewhere, and remove odradek-data.json if it exists"
                 .to_owned());
         }
@@ -108,7 +108,7 @@ fn detect_cluster(
 fn find_difference(stored: Manifest, log_dirs: usize, requested: Requested<'_>) -> Option<String> {
     let wanted = requested.cluster;
     Some(if wanted.kind != stored.kind {
-        format!("holds a {} cluster, and these options start a {} cluster", stored.kind, wanted.kind)
+        format!("contains a {} cluster, and these options start a {} cluster", stored.kind, wanted.kind)
     } else if wanted.metadata_nodes != stored.metadata_nodes {
         let (option, stored) = (stored.kind.option(), stored.metadata_nodes);
         format!("was made with {option} {stored}, and the quorum cannot change to {}", wanted.metadata_nodes)
@@ -190,7 +190,7 @@ mod tests {
         for node in [Member(1), Broker(2)] {
             let with = |cluster| check(None, &contents(&[node]), Requested { cluster, nodes: &[node], log_dirs: 1 });
             assert!(with(Manifest::new(ZooKeeper, 3, 3)).is_ok());
-            assert!(with(Manifest::new(KRaft, 3, 3)).unwrap_err().contains("holds a ZooKeeper cluster"));
+            assert!(with(Manifest::new(KRaft, 3, 3)).unwrap_err().contains("contains a ZooKeeper cluster"));
         }
     }
 

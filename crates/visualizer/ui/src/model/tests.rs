@@ -181,7 +181,7 @@ fn an_invalid_line_ends_loading_and_is_reported() {
 fn empty_foreign_and_newer_files_are_refused_with_a_reason() {
     let refusal = |bytes: &[u8]| parse_bytes(bytes).err().expect("refused").to_string();
     assert!(refusal(b"").contains("empty"));
-    assert!(refusal(b"hello\n").contains("no Odradek trace"));
+    assert!(refusal(b"hello\n").contains("not an Odradek trace"));
     assert!(refusal(&[0x28, 0xb5, 0x2f, 0xfd, 1, 2, 3]).contains("line 1"));
     assert!(refusal(br#"{"format":"odradek-trace","schema":999}"#).contains("newer"));
 }

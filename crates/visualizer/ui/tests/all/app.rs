@@ -265,7 +265,7 @@ fn an_invalid_file_is_reported_and_the_app_stays_usable() {
         }
     }
     harness.get_by_label_contains("This trace cannot be opened");
-    harness.get_by_label_contains("no Odradek trace");
+    harness.get_by_label_contains("not an Odradek trace");
     harness.get_by_label("Open the bundled example").click();
     harness.run_ok();
     assert!(harness.state().model().is_some());

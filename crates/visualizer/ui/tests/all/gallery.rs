@@ -116,7 +116,7 @@ fn the_tour_light() {
 
 fn assert_failure_snapshot(theme: Theme, name: &str) {
     let mut app = App::new(Settings { theme, ..Settings::default() }, Start::default());
-    app.fail("runs/mail/1/trace.jsonl.zst: line 1: this is no Odradek trace (no header)".into());
+    app.fail("runs/mail/1/trace.jsonl.zst: line 1: not an Odradek trace (no header)".into());
     let mut harness = harness(app);
     harness.set_size(egui::vec2(640.0, 400.0));
     harness.run_ok();

@@ -282,7 +282,7 @@ fn newer_foreign_and_missing_files_are_refused_with_a_reason() {
     std::fs::write(&empty, "").unwrap();
     for (path, reason) in [
         (&newer, "read it with a newer odradek"),
-        (&foreign, "no Odradek trace"),
+        (&foreign, "not an Odradek trace"),
         (&empty, "the file is empty"),
         (&folder.join("missing.jsonl"), "missing.jsonl"),
         (&folder, "is a folder"),
