@@ -152,7 +152,7 @@ fn a_truncated_file_loads_its_valid_prefix_and_reports_the_line() {
     let model = parse_bytes(&bytes[..bytes.len() - 20]).unwrap();
     assert_eq!(model.len(), 29_999);
     let problem = model.problem().unwrap();
-    assert!(problem.starts_with("line 30001: the file ends in the middle"), "{problem}");
+    assert!(problem.starts_with("line 30001: the file is truncated in the middle"), "{problem}");
     assert!(problem.contains("29999 events"), "{problem}");
     let bytes = encode(&events, true);
     let model = parse_bytes(&bytes[..bytes.len() / 2]).unwrap();
