@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+
+use host::real::ReservedPort;
 
 use crate::{Node, ServeError};
 
@@ -17,12 +19,16 @@ pub(crate) fn fixed_port(node: Node, bind: IpAddr, base: u16, offset: u32) -> Re
     Ok(SocketAddr::new(bind, port))
 }
 
-pub(crate) fn pick_free_port(node: Node, bind: IpAddr, held: &mut Vec<TcpListener>) -> Result<SocketAddr, ServeError> {
-    let any = SocketAddr::new(bind, 0);
-    let listener = TcpListener::bind(any).map_err(|source| listen_error(node, any, source))?;
-    let socket = listener.local_addr().map_err(|source| listen_error(node, any, source))?;
-    held.push(listener);
-    Ok(socket)
+/// Picks a free port, and adds its reservation to `reserved`.
+pub(crate) fn pick_free_port(
+    node: Node,
+    bind: IpAddr,
+    reserved: &mut Vec<ReservedPort>,
+) -> Result<SocketAddr, ServeError> {
+    let port = ReservedPort::pick(bind).map_err(|source| listen_error(node, SocketAddr::new(bind, 0), source))?;
+    let address = port.address();
+    reserved.push(port);
+    Ok(address)
 }
 
 pub(crate) fn listen_error(node: Node, address: SocketAddr, source: io::Error) -> ServeError {

@@ -7,6 +7,7 @@ mod limits;
 mod links;
 mod local;
 mod net;
+mod port;
 mod recorder;
 mod world;
 
@@ -41,6 +42,7 @@ pub(crate) use disk::{Disk, File};
 pub use limits::Limits;
 pub use links::{Link, LinkEffect, LinkFault, LinkSelector};
 pub(crate) use net::{Listener, Receiver, Sender};
+pub use port::ReservedPort;
 pub use recorder::SharedRecorder;
 pub use world::{DiskView, ExternalFaults, RealWorld, WorldOptions, run};
 

@@ -5,7 +5,6 @@
 
 use std::cell::RefCell;
 use std::io::ErrorKind;
-use std::net::TcpListener;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,9 +16,12 @@ use trace::{EventKind, Mode, Name, StopReason};
 
 use crate::support::*;
 
-/// Returns a port that was free a moment ago.
+/// Returns a free port, which stays reserved until the tests end.
 pub fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+    let port = odradek_host::real::ReservedPort::pick([127, 0, 0, 1].into()).unwrap();
+    let number = port.address().port();
+    std::mem::forget(port.allow_listener());
+    number
 }
 
 /// A temporary directory that is removed on drop.

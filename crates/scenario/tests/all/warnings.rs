@@ -135,8 +135,8 @@ fn a_group_that_cannot_work_gets_a_warning_at_the_line_to_change() {
                     group.instance.id = \"w-{node}\"]";
     assert_eq!(found, [expected]);
     let found = group_warnings(&[("group = \"workers\"", "group = \"workers\"\nprocess = \"1s\"")]);
-    let expected = "21: a full poll of 500 records takes `worker` 500s, and max.poll.interval.ms is 300s: the group gives its \
-                    partitions away while it works [write max.poll.records = 300 or less, or raise max.poll.interval.ms]";
+    let expected = "21: a full poll of 500 records takes `worker` 500s, and max.poll.interval.ms is 300s: the group reassigns its \
+                    partitions while it works [write max.poll.records = 300 or less, or raise max.poll.interval.ms]";
     assert_eq!(found, [expected]);
 }
 

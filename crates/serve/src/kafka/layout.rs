@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::sync::Arc;
 
 use host::Address;
-use host::real::Addresses;
+use host::real::{Addresses, ReservedPort};
 use trace::Name;
 
 use crate::node::find;
@@ -54,6 +55,8 @@ pub struct Layout {
     ephemeral: bool,
     /// Maps a node and one of its logical ports to the real socket.
     sockets: BTreeMap<(Node, u16), SocketAddr>,
+    /// Keeps picked ports from other programs for as long as any clone of the layout exists.
+    reserved: Arc<[ReservedPort]>,
 }
 
 impl Layout {
@@ -118,17 +121,21 @@ impl Layout {
                 listeners.push((Node::Member(id), logical_port, zookeeper_port, offset));
             }
         }
-        let mut held = Vec::new(); // kept open, so that no free port is picked twice
+        let mut reserved = Vec::new();
         let mut sockets = BTreeMap::new();
         for (node, logical_port, base, offset) in listeners {
-            let socket =
-                if base == 0 { pick_free_port(node, bind, &mut held)? } else { fixed_port(node, bind, base, offset)? };
+            let socket = if base == 0 {
+                pick_free_port(node, bind, &mut reserved)?
+            } else {
+                fixed_port(node, bind, base, offset)?
+            };
             sockets.insert((node, logical_port), socket);
         }
         check_distinct_ports(&sockets)?;
         let metadata_port = if controllers > 0 { controller_port } else { zookeeper_port };
         let ephemeral = port == 0 || metadata_port == 0;
-        Ok(Layout { bind, advertise, brokers, members: zookeepers, controllers, ephemeral, sockets })
+        let reserved = reserved.into_iter().filter_map(ReservedPort::allow_listener).collect();
+        Ok(Layout { bind, advertise, brokers, members: zookeepers, controllers, ephemeral, sockets, reserved })
     }
 
     /// All nodes in start order: ZooKeeper nodes or controllers first, then brokers.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,8 +17,12 @@ use wire::kafka::messages::{ApiVersionsRequest, MetadataRequest};
 use wire::kafka::{Request, RequestHeader, Response, decode_response, encode_request};
 use zookeeper::MemberConfig;
 
+/// Returns a free port, which stays reserved until the tests end.
 fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
+    let port = host::real::ReservedPort::pick([127, 0, 0, 1].into()).unwrap();
+    let number = port.address().port();
+    std::mem::forget(port.allow_listener());
+    number
 }
 
 fn start(
