@@ -151,8 +151,9 @@ impl<'a> AssignmentInput<'a> {
     }
 
     fn all_partitions(&self) -> impl Iterator<Item = IndexedPartition> {
-        let all = |(topic, it): (usize, &Topic)| (0..it.partitions).map(move |index| IndexedPartition { topic, index });
-        self.topics.iter().enumerate().flat_map(all)
+        let partitions_of =
+            |(topic, it): (usize, &Topic)| (0..it.partitions).map(move |index| IndexedPartition { topic, index });
+        self.topics.iter().enumerate().flat_map(partitions_of)
     }
 
     fn empty_assignment(&self) -> MemberPartitions {

@@ -5,12 +5,12 @@ use super::{AssignmentInput, IndexedPartition, MemberPartitions};
 
 pub(super) fn assign(input: &AssignmentInput) -> MemberPartitions {
     let mut assigned = input.empty_assignment();
-    for (topic, it) in input.topics.iter().enumerate() {
-        let members = it.subscribers.len() as i32;
-        let (each, extra) = (it.partitions / members, it.partitions % members);
+    for (topic, topic_info) in input.topics.iter().enumerate() {
+        let members = topic_info.subscribers.len() as i32;
+        let (per_member, extra) = (topic_info.partitions / members, topic_info.partitions % members);
         let mut next = 0;
-        for (rank, member) in it.subscribers.iter().enumerate() {
-            let end = next + each + i32::from((rank as i32) < extra);
+        for (rank, member) in topic_info.subscribers.iter().enumerate() {
+            let end = next + per_member + i32::from((rank as i32) < extra);
             assigned[*member].extend((next..end).map(|index| IndexedPartition { topic, index }));
             next = end;
         }

@@ -8,12 +8,13 @@ use super::{AssignmentInput, IndexedPartition, MemberPartitions};
 
 pub(super) fn assign(input: &AssignmentInput, trust_stale_claims: bool) -> MemberPartitions {
     let mut assigned = valid_claims(input, trust_stale_claims);
-    let mut taken: Vec<Vec<bool>> = input.topics.iter().map(|topic| vec![false; topic.partitions as usize]).collect();
+    let mut is_assigned: Vec<Vec<bool>> =
+        input.topics.iter().map(|topic| vec![false; topic.partitions as usize]).collect();
     for indexed in assigned.iter().flatten() {
-        taken[indexed.topic][indexed.index as usize] = true;
+        is_assigned[indexed.topic][indexed.index as usize] = true;
     }
     for indexed in input.all_partitions() {
-        if !taken[indexed.topic][indexed.index as usize] {
+        if !is_assigned[indexed.topic][indexed.index as usize] {
             let receiver = least_loaded(input, &assigned, indexed.topic);
             assigned[receiver].push(indexed);
         }
@@ -26,14 +27,14 @@ pub(super) fn assign(input: &AssignmentInput, trust_stale_claims: bool) -> Membe
 /// the same generation are both dropped (KAFKA-12984, KAFKA-13419, KAFKA-14639).
 fn valid_claims(input: &AssignmentInput, trust_stale_claims: bool) -> MemberPartitions {
     let mut assigned = input.empty_assignment();
-    let mut latest: BTreeMap<IndexedPartition, (i32, Option<usize>)> = BTreeMap::new();
+    let mut latest_claims: BTreeMap<IndexedPartition, (i32, Option<usize>)> = BTreeMap::new();
     for (member_index, member) in input.members.iter().enumerate() {
         for claimed in member.owned.iter().filter_map(|partition| input.index_of(member_index, *partition)) {
             if trust_stale_claims {
                 assigned[member_index].push(claimed);
                 continue;
             }
-            let best = latest.entry(claimed).or_insert((member.generation, Some(member_index)));
+            let best = latest_claims.entry(claimed).or_insert((member.generation, Some(member_index)));
             if member.generation > best.0 {
                 *best = (member.generation, Some(member_index));
             } else if member.generation == best.0 && best.1 != Some(member_index) {
@@ -41,7 +42,7 @@ fn valid_claims(input: &AssignmentInput, trust_stale_claims: bool) -> MemberPart
             }
         }
     }
-    for (claimed, (_, owner)) in latest {
+    for (claimed, (_, owner)) in latest_claims {
         if let Some(owner) = owner {
             assigned[owner].push(claimed);
         }
@@ -62,15 +63,15 @@ fn move_one_partition(input: &AssignmentInput, assigned: &mut MemberPartitions) 
     donors.sort_by_key(|member| std::cmp::Reverse(assigned[*member].len()));
     for donor in donors {
         let mut best: Option<(usize, usize, usize)> = None;
-        let mut seen = None;
+        let mut previous_topic = None;
         for (position, partition) in assigned[donor].iter().enumerate().rev() {
             // Adjacent partitions usually share a topic, and thus the least loaded subscriber.
-            if seen.replace(partition.topic) == Some(partition.topic) {
+            if previous_topic.replace(partition.topic) == Some(partition.topic) {
                 continue;
             }
             let receiver = least_loaded(input, assigned, partition.topic);
             let load = assigned[receiver].len();
-            if load + 1 < assigned[donor].len() && best.is_none_or(|(least, ..)| load < least) {
+            if load + 1 < assigned[donor].len() && best.is_none_or(|(lowest_load, ..)| load < lowest_load) {
                 best = Some((load, position, receiver));
             }
         }

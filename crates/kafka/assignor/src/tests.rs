@@ -7,7 +7,8 @@ use trace::{Name, Partition};
 
 use super::{Assignment, Member, Strategy, assign};
 
-const ALL: [Strategy; 4] = [Strategy::Range, Strategy::RoundRobin, Strategy::Sticky, Strategy::CooperativeSticky];
+const ALL_STRATEGIES: [Strategy; 4] =
+    [Strategy::Range, Strategy::RoundRobin, Strategy::Sticky, Strategy::CooperativeSticky];
 
 fn topic(number: usize) -> Name {
     Name::new(&format!("topic-{number}"))
@@ -41,7 +42,7 @@ fn owners(assignment: &Assignment) -> BTreeMap<Partition, Vec<Name>> {
     owners
 }
 
-fn spread(assignment: &Assignment) -> usize {
+fn size_imbalance(assignment: &Assignment) -> usize {
     let sizes = || assignment.values().map(BTreeSet::len);
     sizes().max().unwrap_or(0) - sizes().min().unwrap_or(0)
 }
@@ -61,7 +62,7 @@ proptest! {
         let counts: BTreeMap<Name, i32> = partitions.iter().enumerate().map(|(at, count)| (topic(at), *count)).collect();
         let topics = |bits: u8| (0..4).filter(|at| bits >> at & 1 == 1).map(topic).collect();
         let members: Vec<Member> = topic_bits.iter().enumerate().map(|(at, bits)| member(at, topics(*bits))).collect();
-        for strategy in ALL {
+        for strategy in ALL_STRATEGIES {
             let assignment = assign(strategy, &members, &counts, false);
             prop_assert_eq!(assignment.len(), members.len());
             let owners = owners(&assignment);
@@ -86,7 +87,7 @@ proptest! {
     ) {
         let (members, counts) = uniform_group(count, &partitions);
         for strategy in [Strategy::RoundRobin, Strategy::Sticky, Strategy::CooperativeSticky] {
-            prop_assert!(spread(&assign(strategy, &members, &counts, false)) <= 1, "{strategy:?}");
+            prop_assert!(size_imbalance(&assign(strategy, &members, &counts, false)) <= 1, "{strategy:?}");
         }
     }
 
@@ -94,7 +95,7 @@ proptest! {
     fn range_gives_each_member_contiguous_partitions(count in 1_usize..12, partitions in 0_i32..40) {
         let (members, counts) = uniform_group(count, &[partitions]);
         let assignment = assign(Strategy::Range, &members, &counts, false);
-        prop_assert!(spread(&assignment) <= 1);
+        prop_assert!(size_imbalance(&assignment) <= 1);
         for owned in assignment.values().filter(|owned| !owned.is_empty()) {
             let (first, last) = (owned.first().unwrap().index, owned.last().unwrap().index);
             prop_assert_eq!(owned.len() as i32, last - first + 1);
@@ -115,7 +116,7 @@ proptest! {
         for member in &members {
             prop_assert!(before[&member.id].is_subset(&after[&member.id]));
         }
-        prop_assert!(spread(&after) <= 1);
+        prop_assert!(size_imbalance(&after) <= 1);
     }
 
     #[test]
@@ -161,8 +162,8 @@ proptest! {
                 let assignment = assign(Strategy::CooperativeSticky, &joined, &counts, false);
                 for (partition, owners) in owners(&assignment) {
                     prop_assert_eq!(owners.len(), 1);
-                    let holds = |it: &&Member| it.owned.contains(&partition) && it.id != owners[0];
-                    prop_assert_eq!(joined.iter().find(holds), None, "{:?} is still held", partition);
+                    let is_other_owner = |it: &&Member| it.owned.contains(&partition) && it.id != owners[0];
+                    prop_assert_eq!(joined.iter().find(is_other_owner), None, "{:?} is still held", partition);
                 }
                 is_stable = joined.iter().all(|it| it.owned.iter().all(|owned| assignment[&it.id].contains(owned)));
                 let mut after = joined;
@@ -189,7 +190,7 @@ proptest! {
         let second = assign(Strategy::CooperativeSticky, &members, &counts, false);
         apply_assignment(&mut members, &second, 2);
         let third = assign(Strategy::CooperativeSticky, &members, &counts, false);
-        prop_assert!(spread(&third) <= 1);
+        prop_assert!(size_imbalance(&third) <= 1);
         prop_assert_eq!(owners(&third).len() as i32, partitions.iter().sum::<i32>());
     }
 }

@@ -94,7 +94,7 @@ impl Admin {
     ) -> BoxFuture<'a, Result<EventId, ClientError>> {
         Box::pin(async move {
             let request: Request = CreateTopicsRequest::default()
-                .with_topics(topics.iter().map(creatable).collect())
+                .with_topics(topics.iter().map(creatable_topic).collect())
                 .with_timeout_ms(self.server_timeout_ms())
                 .into();
             self.call_controller(cause, request, timeout, |response, _| {
@@ -235,7 +235,7 @@ impl Admin {
     }
 
     async fn back_off(&self, failures: u32) {
-        let wait = self.network.config().retry().delay(failures, self.network.random());
+        let wait = self.network.config().retry_policy().delay(failures, self.network.random());
         self.network.host().sleep(wait).await;
     }
 
@@ -306,7 +306,7 @@ pub(crate) fn classify_errors(
     RetryDecision::Done
 }
 
-fn creatable(topic: &NewTopic) -> CreatableTopic {
+fn creatable_topic(topic: &NewTopic) -> CreatableTopic {
     let config = |(name, value): (&String, &String)| {
         CreatableTopicConfig::default()
             .with_name(StrBytes::from_string(name.clone()))
@@ -319,7 +319,7 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
         return creatable.with_num_partitions(topic.partitions).with_replication_factor(topic.replication);
     };
     // With a manual assignment Kafka requires -1 for both counts.
-    let assigned = |(index, replicas): (usize, &Vec<i32>)| {
+    let replica_assignment = |(index, replicas): (usize, &Vec<i32>)| {
         CreatableReplicaAssignment::default()
             .with_partition_index(index as i32)
             .with_broker_ids(replicas.iter().map(|id| (*id).into()).collect())
@@ -327,7 +327,7 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
     creatable
         .with_num_partitions(-1)
         .with_replication_factor(-1)
-        .with_assignments(assignment.iter().enumerate().map(assigned).collect())
+        .with_assignments(assignment.iter().enumerate().map(replica_assignment).collect())
 }
 
 fn description(response: &MetadataResponse, cause: EventId) -> Description {
@@ -335,13 +335,13 @@ fn description(response: &MetadataResponse, cause: EventId) -> Description {
     for topic in response.topics.iter().filter(|topic| topic.error_code == 0) {
         let Some(name) = &topic.name else { continue };
         let partitions = topic.partitions.iter().map(|partition| {
-            let described = PartitionDescription {
+            let partition_description = PartitionDescription {
                 leader: Some(partition.leader_id.0).filter(|id| *id >= 0),
                 leader_epoch: partition.leader_epoch,
                 replicas: partition.replica_nodes.iter().map(|id| id.0).collect(),
                 isr: partition.isr_nodes.iter().map(|id| id.0).collect(),
             };
-            (partition.partition_index, described)
+            (partition.partition_index, partition_description)
         });
         topics.insert(Name::new(name.as_str()), partitions.collect());
     }

@@ -108,15 +108,15 @@ impl Admin {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<EventId, ClientError>> {
         Box::pin(async move {
-            let described = self.describe(cause, &[topic], timeout).await?;
-            let unknown = ClientError::Topic { topic, error: ErrorCode::UnknownTopicOrPartition };
-            let partitions = described.topics.get(&topic).ok_or(unknown)?.keys().copied().collect();
+            let description = self.describe(cause, &[topic], timeout).await?;
+            let unknown_topic = ClientError::Topic { topic, error: ErrorCode::UnknownTopicOrPartition };
+            let partitions = description.topics.get(&topic).ok_or(unknown_topic)?.keys().copied().collect();
             let entry = TopicPartitions::default().with_topic(topic_name(topic)).with_partitions(partitions);
             let request: Request = ElectLeadersRequest::default()
                 .with_topic_partitions(Some(vec![entry]))
                 .with_timeout_ms(self.server_timeout_ms())
                 .into();
-            self.call_controller(described.cause, request, timeout, |response, _| {
+            self.call_controller(description.cause, request, timeout, |response, _| {
                 let Response::ElectLeaders(response) = response else { return RetryDecision::Retry(None) };
                 let results = response.replica_election_results.iter().flat_map(|topic| &topic.partition_result);
                 let errors = results.map(|it| it.error_code).chain([response.error_code]);

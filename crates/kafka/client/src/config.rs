@@ -43,11 +43,11 @@ impl Default for ClientConfig {
 }
 
 impl ClientConfig {
-    pub(crate) fn retry(&self) -> Backoff {
+    pub(crate) fn retry_policy(&self) -> Backoff {
         Backoff { initial: self.retry_backoff, maximum: self.retry_backoff_max }
     }
 
-    pub(crate) fn reconnect(&self) -> Backoff {
+    pub(crate) fn reconnect_policy(&self) -> Backoff {
         Backoff { initial: self.reconnect_backoff, maximum: self.reconnect_backoff_max }
     }
 
@@ -219,8 +219,8 @@ impl ProducerConfig {
 
 /// Disables idempotence if another setting rules it out. If it was enabled explicitly, that is an error (KIP-679).
 fn resolve_idempotence(config: &mut ProducerConfig, settings: &Settings) -> Result<(), ConfigError> {
-    let possible = config.acks == Acks::All && config.retries > 0 && config.max_in_flight <= 5;
-    if config.enable_idempotence && !possible {
+    let supports_idempotence = config.acks == Acks::All && config.retries > 0 && config.max_in_flight <= 5;
+    if config.enable_idempotence && !supports_idempotence {
         if settings.is_set("enable.idempotence") {
             return Err(ConfigError::Conflict(
                 "enable.idempotence needs acks=all, retries > 0 and max.in.flight.requests.per.connection <= 5",
@@ -234,12 +234,12 @@ fn resolve_idempotence(config: &mut ProducerConfig, settings: &Settings) -> Resu
 /// The delivery timeout must cover `linger.ms` and one request. As in Kafka, the default is raised to fit, and a
 /// shorter explicit value is an error.
 fn resolve_delivery_timeout(config: &mut ProducerConfig, settings: &Settings) -> Result<(), ConfigError> {
-    let needed = config.linger + config.client.request_timeout;
-    if config.delivery_timeout < needed {
+    let min_timeout = config.linger + config.client.request_timeout;
+    if config.delivery_timeout < min_timeout {
         if settings.is_set("delivery.timeout.ms") {
             return Err(ConfigError::Conflict("delivery.timeout.ms must be at least linger.ms + request.timeout.ms"));
         }
-        config.delivery_timeout = needed;
+        config.delivery_timeout = min_timeout;
     }
     Ok(())
 }
@@ -435,7 +435,7 @@ impl ConsumerConfig {
     /// # Errors
     /// On an unknown name, an invalid value, or a combination that Kafka also rejects.
     pub fn from_settings(settings: &BTreeMap<String, String>) -> Result<Self, ConfigError> {
-        const INT: std::ops::RangeInclusive<u64> = 0..=i32::MAX as u64;
+        const INT_RANGE: std::ops::RangeInclusive<u64> = 0..=i32::MAX as u64;
         let mut settings = Settings::new(settings);
         let rack: String = settings.get("client.rack", String::new(), "a rack's name")?;
         let config = Self {
@@ -446,10 +446,10 @@ impl ConsumerConfig {
                 Isolation::ReadUncommitted,
                 "read_uncommitted or read_committed",
             )?,
-            fetch_min_bytes: settings.number("fetch.min.bytes", 1, INT)? as i32,
-            fetch_max_bytes: settings.number("fetch.max.bytes", 52_428_800, INT)? as i32,
+            fetch_min_bytes: settings.number("fetch.min.bytes", 1, INT_RANGE)? as i32,
+            fetch_max_bytes: settings.number("fetch.max.bytes", 52_428_800, INT_RANGE)? as i32,
             fetch_max_wait: settings.millis("fetch.max.wait.ms", 500)?,
-            max_partition_fetch_bytes: settings.number("max.partition.fetch.bytes", 1_048_576, INT)? as i32,
+            max_partition_fetch_bytes: settings.number("max.partition.fetch.bytes", 1_048_576, INT_RANGE)? as i32,
             max_poll_records: settings.number("max.poll.records", 500, 1..=i32::MAX as u64)? as usize,
             check_crcs: settings.get("check.crcs", true, "true or false")?,
             rack: (!rack.is_empty()).then(|| Name::new(&rack)),
@@ -465,12 +465,12 @@ impl ConsumerConfig {
 /// Parses settings and tracks which names were read, so that the others can be rejected as unknown.
 struct Settings<'a> {
     values: &'a BTreeMap<String, String>,
-    known: Vec<&'static str>,
+    known_names: Vec<&'static str>,
 }
 
 impl<'a> Settings<'a> {
     fn new(values: &'a BTreeMap<String, String>) -> Self {
-        Self { values, known: Vec::new() }
+        Self { values, known_names: Vec::new() }
     }
 
     fn is_set(&self, name: &str) -> bool {
@@ -478,7 +478,7 @@ impl<'a> Settings<'a> {
     }
 
     fn get<T: FromStr>(&mut self, name: &'static str, default: T, expected: &'static str) -> Result<T, ConfigError> {
-        self.known.push(name);
+        self.known_names.push(name);
         match self.values.get(name) {
             None => Ok(default),
             Some(value) => value.parse().map_err(|_| value_error(name, value, expected)),
@@ -501,11 +501,11 @@ impl<'a> Settings<'a> {
     }
 
     fn ignore(&mut self, names: &[&'static str]) {
-        self.known.extend_from_slice(names);
+        self.known_names.extend_from_slice(names);
     }
 
     fn reject_unknown(&self) -> Result<(), ConfigError> {
-        match self.values.keys().find(|name| !self.known.contains(&name.as_str())) {
+        match self.values.keys().find(|name| !self.known_names.contains(&name.as_str())) {
             None => Ok(()),
             Some(name) => Err(ConfigError::Unknown(name.clone())),
         }
@@ -528,8 +528,8 @@ mod tests {
     fn acks_1_disables_default_idempotence_but_conflicts_with_explicit_idempotence() {
         let config = ProducerConfig::from_settings(&settings(&[("acks", "1")])).unwrap();
         assert!(!config.enable_idempotence);
-        let both = ProducerConfig::from_settings(&settings(&[("acks", "1"), ("enable.idempotence", "true")]));
-        assert!(matches!(both, Err(ConfigError::Conflict(_))));
+        let explicit = ProducerConfig::from_settings(&settings(&[("acks", "1"), ("enable.idempotence", "true")]));
+        assert!(matches!(explicit, Err(ConfigError::Conflict(_))));
         assert!(ProducerConfig::default().enable_idempotence);
     }
 

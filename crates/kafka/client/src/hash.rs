@@ -110,10 +110,10 @@ mod tests {
     #[test]
     fn crc32_partitioner_matches_librdkafka_and_differs_from_murmur2() {
         assert_eq!(Partitioner::Crc32.choose(b"123456789", 1_000), (0xcbf4_3926_u32 % 1_000) as i32);
-        let differ = |key: &i32| {
+        let partitioners_differ = |key: &i32| {
             let key = format!("key-{key}");
             Partitioner::Crc32.choose(key.as_bytes(), 6) != Partitioner::Murmur2.choose(key.as_bytes(), 6)
         };
-        assert!((0..200).filter(differ).count() > 150);
+        assert!((0..200).filter(partitioners_differ).count() > 150);
     }
 }

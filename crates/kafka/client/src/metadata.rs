@@ -157,28 +157,28 @@ impl Metadata {
 
     /// Returns the nil id if the id is unknown or `ignores_topic_ids` is set.
     pub(crate) fn topic_id(&self, topic: Name) -> Uuid {
-        let known = self.topics.get(&topic).filter(|_| !self.ignores_topic_ids);
-        known.map_or(Uuid::nil(), |topic| topic.id)
+        let cached = self.topics.get(&topic).filter(|_| !self.ignores_topic_ids);
+        cached.map_or(Uuid::nil(), |topic| topic.id)
     }
 
     /// A partition's leader and epoch.
     pub(crate) fn current_leader(&self, partition: Partition) -> LeaderAndEpoch {
-        let known = self.topics.get(&partition.topic).and_then(|topic| {
+        let cached = self.topics.get(&partition.topic).and_then(|topic| {
             usize::try_from(partition.index).ok().and_then(|index| topic.partitions.get(index)).copied()
         });
-        known.unwrap_or(NO_LEADER)
+        cached.unwrap_or(NO_LEADER)
     }
 
     /// Applies a leader hint from an error response (KIP-951), if it is newer than the cached leader.
     pub(crate) fn update_leader(&mut self, partition: Partition, leader: i32, epoch: i32) {
         let is_known = self.brokers.contains_key(&leader);
         let index = usize::try_from(partition.index).unwrap_or(usize::MAX);
-        let known = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(index));
-        if let Some(known) = known
+        let cached = self.topics.get_mut(&partition.topic).and_then(|topic| topic.partitions.get_mut(index));
+        if let Some(cached) = cached
             && is_known
-            && epoch > known.epoch
+            && epoch > cached.epoch
         {
-            *known = LeaderAndEpoch { leader: Some(leader), epoch };
+            *cached = LeaderAndEpoch { leader: Some(leader), epoch };
             self.version += 1;
         }
     }
@@ -190,7 +190,7 @@ impl Metadata {
 
     /// The time at which the next Metadata request is due.
     pub(crate) fn next_refresh(&self, config: &ClientConfig, random: u64) -> Time {
-        let backoff: Backoff = config.retry();
+        let backoff: Backoff = config.retry_policy();
         let earliest = match self.last_attempt {
             None => Time::ZERO,
             Some(at) => at + backoff.delay(self.failures.max(1), random),
@@ -294,14 +294,14 @@ fn update_partition(partitions: &mut Vec<LeaderAndEpoch>, response: &MetadataRes
     if partitions.len() <= index {
         partitions.resize(index + 1, NO_LEADER);
     }
-    let known = &mut partitions[index];
-    let is_older = response.leader_epoch >= 0 && response.leader_epoch < known.epoch;
+    let cached = &mut partitions[index];
+    let is_older = response.leader_epoch >= 0 && response.leader_epoch < cached.epoch;
     if !is_older {
         let has_leader = ErrorCode::from_code(response.error_code).is_none() && response.leader_id.0 >= 0;
         let leader = has_leader.then_some(response.leader_id.0);
-        *known = LeaderAndEpoch { leader, epoch: response.leader_epoch.max(known.epoch) };
+        *cached = LeaderAndEpoch { leader, epoch: response.leader_epoch.max(cached.epoch) };
     }
-    known.leader.is_some()
+    cached.leader.is_some()
 }
 
 #[cfg(test)]

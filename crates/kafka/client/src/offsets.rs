@@ -59,14 +59,14 @@ pub(crate) fn list_offsets_request(targets: &[(Partition, i32, OffsetSpec)], iso
 
 pub(crate) fn offsets_by_partition(response: &Response) -> BTreeMap<Partition, &ListOffsetsPartitionResponse> {
     let Response::ListOffsets(response) = response else { return BTreeMap::new() };
-    let mut found = BTreeMap::new();
+    let mut by_partition = BTreeMap::new();
     for topic in &response.topics {
         let name = trace::Name::new(topic.name.as_str());
         for partition in &topic.partitions {
-            found.insert(Partition { topic: name, index: partition.partition_index }, partition);
+            by_partition.insert(Partition { topic: name, index: partition.partition_index }, partition);
         }
     }
-    found
+    by_partition
 }
 
 /// Looks up the offset of each partition, retrying until all are known.
@@ -83,11 +83,11 @@ pub(crate) async fn list_offsets(
 ) -> Result<BTreeMap<Partition, i64>, ClientError> {
     partitions.iter().for_each(|partition| network.track_topic(partition.topic, cause));
     let retry_loop = async {
-        let mut known = BTreeMap::new();
+        let mut offsets = BTreeMap::new();
         let mut failures = 0;
         loop {
             let mut by_leader: BTreeMap<i32, Vec<(Partition, i32, OffsetSpec)>> = BTreeMap::new();
-            for partition in partitions.iter().filter(|partition| !known.contains_key(*partition)) {
+            for partition in partitions.iter().filter(|partition| !offsets.contains_key(*partition)) {
                 let current_leader = network.current_leader(*partition);
                 if let Some(leader) = current_leader.leader {
                     by_leader.entry(leader).or_default().push((*partition, current_leader.epoch, spec));
@@ -96,25 +96,25 @@ pub(crate) async fn list_offsets(
             for (leader, targets) in by_leader {
                 let request = list_offsets_request(&targets, isolation);
                 if let Ok(Reply { response: Some(response), .. }) = network.call(leader, cause, &request).await {
-                    collect_offsets(&response, &mut known)?;
+                    collect_offsets(&response, &mut offsets)?;
                 }
             }
-            if partitions.iter().all(|partition| known.contains_key(partition)) {
-                return Ok(known);
+            if partitions.iter().all(|partition| offsets.contains_key(partition)) {
+                return Ok(offsets);
             }
             failures += 1;
             network.request_refresh(cause);
-            network.host().sleep(network.config().retry().delay(failures, network.random())).await;
+            network.host().sleep(network.config().retry_policy().delay(failures, network.random())).await;
         }
     };
     timeout_at(network.host(), deadline, retry_loop).await.unwrap_or(Err(ClientError::TimedOut))
 }
 
-fn collect_offsets(response: &Response, known: &mut BTreeMap<Partition, i64>) -> Result<(), ClientError> {
+fn collect_offsets(response: &Response, offsets: &mut BTreeMap<Partition, i64>) -> Result<(), ClientError> {
     for (partition, partition_response) in offsets_by_partition(response) {
         let error = ErrorCode::from_code(partition_response.error_code);
         if error.is_none() {
-            known.insert(partition, partition_response.offset);
+            offsets.insert(partition, partition_response.offset);
         } else if error_action(error) == ErrorAction::Stop {
             return Err(ClientError::Topic { topic: partition.topic, error });
         }

@@ -10,18 +10,18 @@ pub const ORIGIN_HEADER: &str = "odradek";
 pub(crate) struct OriginWriter {
     /// `CLIENT/` followed by the digits of `last`.
     text: Vec<u8>,
-    prefix: usize,
+    prefix_length: usize,
     last: u64,
 }
 
 impl OriginWriter {
     pub(crate) fn new(client: Name) -> OriginWriter {
-        OriginWriter { text: format!("{client}/0").into_bytes(), prefix: client.as_str().len() + 1, last: 0 }
+        OriginWriter { text: format!("{client}/0").into_bytes(), prefix_length: client.as_str().len() + 1, last: 0 }
     }
 
     /// The length of the client's name.
     pub(crate) fn client_length(&self) -> usize {
-        self.prefix - 1
+        self.prefix_length - 1
     }
 
     /// Returns the header value for a record. Sequence numbers are usually consecutive, so often only the last digit
@@ -32,7 +32,7 @@ impl OriginWriter {
         match self.text.last_mut() {
             Some(digit @ ..b'9') if is_next => *digit += 1,
             _ => {
-                self.text.truncate(self.prefix);
+                self.text.truncate(self.prefix_length);
                 self.text.extend_from_slice(itoa::Buffer::new().format(sequence).as_bytes());
             }
         }
@@ -46,7 +46,7 @@ impl OriginWriter {
 pub(crate) struct OriginReader {
     last: Option<Client>,
     /// The first [`MAX_KNOWN_CLIENTS`] clients seen.
-    known: Vec<Client>,
+    known_clients: Vec<Client>,
 }
 
 type Client = (&'static [u8], Name);
@@ -71,14 +71,14 @@ impl OriginReader {
     fn read_known(&self, value: &[u8]) -> Option<(Name, u64)> {
         // Clients of one service differ at the end of their names.
         let same_last_byte = |(text, _): &&Client| text.last() == value.get(text.len().wrapping_sub(1));
-        self.known.iter().filter(same_last_byte).find_map(|client| parse_origin(value, *client))
+        self.known_clients.iter().filter(same_last_byte).find_map(|client| parse_origin(value, *client))
     }
 
     fn read_new(&mut self, value: &[u8]) -> Option<(Name, u64)> {
         let (client, sequence) = std::str::from_utf8(value).ok()?.rsplit_once('/')?;
         let (sequence, name) = (sequence.parse().ok()?, Name::new(client));
-        if self.known.len() < MAX_KNOWN_CLIENTS {
-            self.known.push((name.as_str().as_bytes(), name));
+        if self.known_clients.len() < MAX_KNOWN_CLIENTS {
+            self.known_clients.push((name.as_str().as_bytes(), name));
         }
         Some((name, sequence))
     }

@@ -82,12 +82,12 @@ fn read_with<'a, T: 'a>(
         let consumer = Consumer::new(host.clone(), bootstrap, config);
         let Ok(ends) = consumer.end_offsets(partitions, timeout).await else { return BTreeMap::new() };
         consumer.assign_partitions(partitions);
-        let mut read: BTreeMap<Partition, Vec<T>> =
+        let mut records_by_partition: BTreeMap<Partition, Vec<T>> =
             partitions.iter().map(|partition| (*partition, Vec::new())).collect();
         let mut unfinished: BTreeSet<Partition> = partitions.iter().copied().collect();
         let mut deadline = host.now() + timeout;
         loop {
-            let before = unfinished.len();
+            let unfinished_before = unfinished.len();
             unfinished
                 .retain(|partition| consumer.position(*partition).is_none_or(|position| position < ends[partition]));
             let failed = consumer.errors();
@@ -99,14 +99,14 @@ fn read_with<'a, T: 'a>(
             let with_offset =
                 |record: &BorrowedRecord<'_>| (record.receipt.partition, record.receipt.offset, convert(record));
             let records = consumer.poll_assigned(deadline.min(host.now() + POLL_TIMEOUT), with_offset).await;
-            if !records.is_empty() || unfinished.len() < before {
+            if !records.is_empty() || unfinished.len() < unfinished_before {
                 deadline = host.now() + timeout;
             }
             // A poll returns each partition's records consecutively.
             let mut records = records.into_iter();
             while let Some(&(partition, first, _)) = records.as_slice().first() {
                 let count = records.as_slice().iter().take_while(|next| next.0 == partition).count();
-                let (partition_records, end) = (read.entry(partition).or_default(), ends[&partition]);
+                let (partition_records, end) = (records_by_partition.entry(partition).or_default(), ends[&partition]);
                 if partition_records.is_empty() {
                     partition_records.reserve(end.saturating_sub(first).clamp(0, MAX_RESERVED_RECORDS) as usize);
                 }
@@ -114,8 +114,8 @@ fn read_with<'a, T: 'a>(
                     .extend(records.by_ref().take(count).filter(|(_, offset, _)| *offset < end).map(|(.., it)| it));
             }
         }
-        read.retain(|partition, _| !unfinished.contains(partition));
-        read
+        records_by_partition.retain(|partition, _| !unfinished.contains(partition));
+        records_by_partition
     })
 }
 

@@ -158,7 +158,7 @@ mod tests {
         credentials
     }
 
-    const SUPER: &str = "super:UdxDQl4f9v5oITwcAsO9bmWgHSI=";
+    const SUPER_DIGEST: &str = "super:UdxDQl4f9v5oITwcAsO9bmWgHSI=";
 
     #[test]
     fn digest_matches_zookeepers_documented_example() {
@@ -186,13 +186,13 @@ mod tests {
             (std::slice::from_ref(&open), &[]),
             (&[open.clone(), open.clone()], &[]),
             (&[acl(1, "world", "anyone")], &[acl(1, "world", "anyone")]),
-            (&[open.clone(), acl(31, "digest", SUPER)], &[open.clone(), acl(31, "digest", SUPER)]),
+            (&[open.clone(), acl(31, "digest", SUPER_DIGEST)], &[open.clone(), acl(31, "digest", SUPER_DIGEST)]),
             (&[acl(3, "auth", "")], &[entry_for(0), entry_for(1)]),
         ];
         for (requested, expected) in resolved {
             assert_eq!(AccessControl::resolve(requested, &me), Ok(AccessControl(expected.to_vec())), "{requested:?}");
         }
-        let refused = [
+        let invalid_acls = [
             vec![],
             vec![acl(31, "world", "me")],
             vec![acl(31, "digest", "nobody")],
@@ -201,7 +201,7 @@ mod tests {
             vec![acl(31, "", "")],
             vec![open, acl(31, "kerberos", "me")],
         ];
-        for requested in refused {
+        for requested in invalid_acls {
             assert_eq!(AccessControl::resolve(&requested, &me), Err(ErrorCode::InvalidAcl), "{requested:?}");
         }
         let anonymous = Credentials::default();
@@ -232,8 +232,8 @@ mod tests {
         let list = AccessControl::resolve(&list, &me).unwrap();
         assert_eq!(list.visible(&me).unwrap()[1].id.id, digest("a:1"));
         assert_eq!(list.visible(&Credentials::default()).unwrap()[1].id.id, "a:x");
-        let closed = AccessControl::resolve(&[acl(permission::ADMIN, "auth", "")], &me).unwrap();
-        assert_eq!(closed.visible(&Credentials::default()), Err(ErrorCode::NoAuth));
+        let admin_only = AccessControl::resolve(&[acl(permission::ADMIN, "auth", "")], &me).unwrap();
+        assert_eq!(admin_only.visible(&Credentials::default()), Err(ErrorCode::NoAuth));
         assert_eq!(AccessControl::default().visible(&me), Ok(Acl::open()));
     }
 }

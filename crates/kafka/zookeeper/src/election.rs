@@ -170,12 +170,12 @@ impl Election {
 
     /// Decides at once if the vote is unanimous. With only a quorum, starts the [`FINALIZE_WAIT`] timer.
     fn check_quorum(&mut self, now: Nanos) -> Outcome {
-        let agreeing = self.votes.values().filter(|vote| **vote == self.vote).count();
-        if agreeing == self.members.len() {
+        let matching_votes = self.votes.values().filter(|vote| **vote == self.vote).count();
+        if matching_votes == self.members.len() {
             return Outcome::Decided(self.vote.leader, self.cause);
         }
         self.finalize_at =
-            if self.is_quorum(agreeing) { Some(self.finalize_at.unwrap_or(now + FINALIZE_WAIT)) } else { None };
+            if self.is_quorum(matching_votes) { Some(self.finalize_at.unwrap_or(now + FINALIZE_WAIT)) } else { None };
         Outcome::Nothing
     }
 
@@ -191,12 +191,13 @@ impl Election {
         let mut same_round: Set<u32> =
             self.votes.iter().filter(|(_, vote)| vote.leader == leader).map(|(from, _)| *from).collect();
         // Ignore rounds here: a leader and a follower that joined it late may report different ones.
-        let agreeing = |stored: &&Notification| stored.vote.leader == leader;
-        let supporters: Set<u32> = self.out_of_election.values().filter(agreeing).map(|stored| stored.from).collect();
+        let votes_for_leader = |stored: &&Notification| stored.vote.leader == leader;
+        let supporters: Set<u32> =
+            self.out_of_election.values().filter(votes_for_leader).map(|stored| stored.from).collect();
         same_round.extend(&supporters);
-        let joins =
+        let has_quorum =
             self.is_quorum(supporters.len()) || (notification.round == self.round && self.is_quorum(same_round.len()));
-        if !confirmed || !joins {
+        if !confirmed || !has_quorum {
             return Outcome::Nothing;
         }
         self.round = notification.round;
@@ -232,7 +233,7 @@ impl Election {
 mod tests {
     use super::*;
 
-    fn looking(members: u32) -> Election {
+    fn looking_election(members: u32) -> Election {
         let mut election = Election::new(1, (1..=members).collect());
         election.start(0, EventId::ROOT, 3, Zxid::new(3, 5));
         election
@@ -260,7 +261,7 @@ mod tests {
 
     #[test]
     fn a_better_vote_is_adopted_and_a_quorum_decides_after_finalize_wait() {
-        let mut election = looking(3);
+        let mut election = looking_election(3);
         let better = (3, Zxid::new(3, 6), 2);
         assert_eq!(
             election.receive(10, EventId(1), notification_from(2, ServerState::Looking, 1, better)),
@@ -272,7 +273,7 @@ mod tests {
 
     #[test]
     fn a_unanimous_vote_decides_without_finalize_wait() {
-        let mut election = looking(3);
+        let mut election = looking_election(3);
         election.receive(0, EventId(1), notification_from(2, ServerState::Looking, 1, OWN_VOTE));
         assert_eq!(
             election.receive(0, EventId(2), notification_from(3, ServerState::Looking, 1, OWN_VOTE)),
@@ -282,7 +283,7 @@ mod tests {
 
     #[test]
     fn a_vote_from_an_older_round_gets_a_reply_and_is_not_counted() {
-        let mut election = looking(3);
+        let mut election = looking_election(3);
         election.start(0, EventId::ROOT, 3, Zxid::new(3, 5));
         assert_eq!(
             election.receive(0, EventId(1), notification_from(2, ServerState::Looking, 1, OWN_VOTE)),
@@ -293,7 +294,7 @@ mod tests {
 
     #[test]
     fn a_worse_vote_from_a_newer_round_updates_only_the_round() {
-        let mut election = looking(3);
+        let mut election = looking_election(3);
         let worse = (2, Zxid::new(2, 1), 2);
         assert_eq!(
             election.receive(0, EventId(1), notification_from(2, ServerState::Looking, 4, worse)),
@@ -305,7 +306,7 @@ mod tests {
 
     #[test]
     fn a_late_member_joins_a_leader_that_a_quorum_confirms() {
-        let mut election = looking(3);
+        let mut election = looking_election(3);
         let vote = (2, Zxid::new(2, 1), 2);
         assert_eq!(
             election.receive(0, EventId(1), notification_from(3, ServerState::Following, 9, vote)),
@@ -319,7 +320,7 @@ mod tests {
 
     #[test]
     fn a_late_member_joins_when_leader_and_follower_report_different_rounds() {
-        let mut election = looking(3);
+        let mut election = looking_election(3);
         let vote = (3, Zxid::new(3, 5), 2);
         election.receive(0, EventId(1), notification_from(2, ServerState::Leading, 1, vote));
         let joined = election.receive(0, EventId(2), notification_from(3, ServerState::Following, 2, vote));
@@ -328,7 +329,7 @@ mod tests {
 
     #[test]
     fn a_leader_is_not_joined_until_it_confirms_that_it_leads() {
-        let mut election = looking(5);
+        let mut election = looking_election(5);
         let vote = (2, Zxid::new(2, 1), 2);
         for from in [3, 4, 5] {
             assert_eq!(

@@ -540,9 +540,9 @@ impl Tree {
     }
 
     fn rebuild_children_and_ephemerals(&mut self) -> Result<(), Malformed> {
-        let owned: Vec<(String, u64)> =
+        let owner_by_path: Vec<(String, u64)> =
             self.nodes.iter().map(|(path, node)| (path.clone(), node.stat.ephemeral_owner)).collect();
-        for (path, owner) in owned {
+        for (path, owner) in owner_by_path {
             if path != "/" {
                 let parent = self.nodes.get_mut(parent_of(&path)).ok_or(MALFORMED)?;
                 parent.children.insert(name_of(&path).to_owned());

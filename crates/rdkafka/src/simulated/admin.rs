@@ -50,7 +50,7 @@ impl<C: ClientContext> AdminClient<C> {
     {
         let topics: Vec<::client::NewTopic> = topics.into_iter().map(NewTopic::to_client_topic).collect();
         let timeout = options.timeout();
-        let creating = SendWrapper::new(async move {
+        let create_all = SendWrapper::new(async move {
             let mut results = Vec::new();
             for topic in topics {
                 let name = topic.name.to_string();
@@ -59,7 +59,7 @@ impl<C: ClientContext> AdminClient<C> {
             }
             results
         });
-        Ok(creating.await)
+        Ok(create_all.await)
     }
 
     /// Deletes topics, one at a time.
@@ -69,7 +69,7 @@ impl<C: ClientContext> AdminClient<C> {
     pub async fn delete_topics(&self, names: &[&str], options: &AdminOptions) -> KafkaResult<Vec<TopicResult>> {
         let names: Vec<Name> = names.iter().map(|name| Name::new(name)).collect();
         let timeout = options.timeout();
-        let deleting = SendWrapper::new(async move {
+        let delete_all = SendWrapper::new(async move {
             let mut results = Vec::new();
             for name in names {
                 let deleted = self.client.admin().delete_topics(EventId::ROOT, &[name], timeout).await;
@@ -79,7 +79,7 @@ impl<C: ClientContext> AdminClient<C> {
             }
             results
         });
-        Ok(deleting.await)
+        Ok(delete_all.await)
     }
 
     /// Adds partitions to existing topics, one topic at a time.
@@ -99,16 +99,17 @@ impl<C: ClientContext> AdminClient<C> {
             .map(|it| (Name::new(it.topic_name), u32::try_from(it.new_partition_count).unwrap_or(0)))
             .collect();
         let timeout = options.timeout();
-        let creating = SendWrapper::new(async move {
+        let create_all = SendWrapper::new(async move {
             let mut results = Vec::new();
             for (name, count) in new_partitions {
-                let done = self.client.admin().create_partitions(EventId::ROOT, name, count, timeout).await;
-                results
-                    .push(done.map(|_| name.to_string()).map_err(|error| (name.to_string(), client_error_code(error))));
+                let result = self.client.admin().create_partitions(EventId::ROOT, name, count, timeout).await;
+                results.push(
+                    result.map(|_| name.to_string()).map_err(|error| (name.to_string(), client_error_code(error))),
+                );
             }
             results
         });
-        Ok(creating.await)
+        Ok(create_all.await)
     }
 }
 

@@ -76,8 +76,8 @@ pub(super) fn bootstrap(config: &ClientConfig) -> KafkaResult<Vec<Address>> {
         let port = if port.is_empty() { Some(DEFAULT_PORT) } else { port.parse().ok() };
         port.filter(|_| !host.is_empty()).map(|port| Address::new(host, port))
     };
-    let all = servers.split(',').filter(|server| !server.trim().is_empty());
-    let addresses: Option<Vec<Address>> = all.map(address).collect();
+    let entries = servers.split(',').filter(|server| !server.trim().is_empty());
+    let addresses: Option<Vec<Address>> = entries.map(address).collect();
     let invalid = || KafkaError::ClientCreation(format!("`{servers}` is no list of HOST:PORT"));
     addresses.filter(|addresses| !addresses.is_empty()).ok_or_else(invalid)
 }
@@ -102,13 +102,13 @@ impl<C: ClientContext> Client<C> {
     /// If no broker responds in time.
     pub fn fetch_metadata<T: Into<Timeout>>(&self, topic: Option<&str>, timeout: T) -> KafkaResult<Metadata> {
         let (names, timeout) = (topic.map(Name::new), timeout.into().duration());
-        let described = match &names {
+        let description = match &names {
             Some(name) => block_on(self.admin.describe(EventId::ROOT, std::slice::from_ref(name), timeout)),
             None => block_on(self.admin.describe_all(EventId::ROOT, timeout)),
         };
-        let described = described.map_err(|error| KafkaError::MetadataFetch(client_error_code(error)))?;
-        let all = || described.topics.keys().map(Name::to_string).collect();
-        Ok(Metadata::new(&described, &names.map_or_else(all, |name| vec![name.to_string()])))
+        let description = description.map_err(|error| KafkaError::MetadataFetch(client_error_code(error)))?;
+        let all_topics = || description.topics.keys().map(Name::to_string).collect();
+        Ok(Metadata::new(&description, &names.map_or_else(all_topics, |name| vec![name.to_string()])))
     }
 
     /// Fetches a partition's low and high watermarks, which are its earliest and latest offsets. Blocks.

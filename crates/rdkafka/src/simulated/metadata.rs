@@ -97,14 +97,14 @@ pub struct Metadata {
 }
 
 impl Metadata {
-    pub(super) fn new(described: &Description, topic_names: &[String]) -> Metadata {
+    pub(super) fn new(description: &Description, topic_names: &[String]) -> Metadata {
         let broker = |(id, address): (&i32, &host::Address)| MetadataBroker {
             id: *id,
             host: address.host.to_string(),
             port: i32::from(address.port),
         };
         let topic = |name: &String| {
-            let partitions = described.topics.iter().find(|(topic, _)| topic.as_str() == name).map(|(_, it)| it);
+            let partitions = description.topics.iter().find(|(topic, _)| topic.as_str() == name).map(|(_, it)| it);
             let partition = |(id, it): (&i32, &::client::PartitionDescription)| MetadataPartition {
                 id: *id,
                 leader: it.leader.unwrap_or(-1),
@@ -115,7 +115,7 @@ impl Metadata {
             MetadataTopic { name: name.clone(), partitions }
         };
         Metadata {
-            brokers: described.brokers.iter().map(broker).collect(),
+            brokers: description.brokers.iter().map(broker).collect(),
             topics: topic_names.iter().map(topic).collect(),
         }
     }

@@ -91,8 +91,11 @@ pub(super) fn check_name(name: &str, value: &str) -> KafkaResult<()> {
 ///
 /// # Errors
 /// If a name is unknown to librdkafka.
-pub(super) fn to_java_settings(given: &BTreeMap<String, String>, role: Role) -> KafkaResult<BTreeMap<String, String>> {
-    given.iter().try_for_each(|(name, value)| check_name(name, value))?;
+pub(super) fn to_java_settings(
+    user_settings: &BTreeMap<String, String>,
+    role: Role,
+) -> KafkaResult<BTreeMap<String, String>> {
+    user_settings.iter().try_for_each(|(name, value)| check_name(name, value))?;
     let (role_names, defaults): (&[_], &[_]) = match role {
         Role::Producer => (PRODUCER_NAMES, PRODUCER_DEFAULTS),
         Role::Consumer => (CONSUMER_NAMES, CONSUMER_DEFAULTS),
@@ -108,8 +111,8 @@ pub(super) fn to_java_settings(given: &BTreeMap<String, String>, role: Role) -> 
     settings
         .extend(COMMON_DEFAULTS.iter().chain(defaults).map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
     for (name, java) in names() {
-        if let Some(given) = given.get(*name) {
-            settings.insert((*java).to_owned(), to_java_value(java, given));
+        if let Some(value) = user_settings.get(*name) {
+            settings.insert((*java).to_owned(), to_java_value(java, value));
         }
     }
     // librdkafka lets a record time out before its request does, so shorten the request timeout to fit.
@@ -124,7 +127,7 @@ pub(super) fn to_java_settings(given: &BTreeMap<String, String>, role: Role) -> 
     // As in librdkafka, enabling idempotence lowers the default limit of in-flight requests to 5.
     if settings.get("enable.idempotence").is_some_and(|value| value == "true") {
         let in_flight = "max.in.flight.requests.per.connection";
-        if !given.contains_key(in_flight) && !given.contains_key("max.in.flight") {
+        if !user_settings.contains_key(in_flight) && !user_settings.contains_key("max.in.flight") {
             settings.insert(in_flight.to_owned(), "5".to_owned());
         }
     }
@@ -153,18 +156,18 @@ mod tests {
 
     use super::*;
 
-    fn given(settings: &[(&str, &str)]) -> BTreeMap<String, String> {
+    fn user_settings(settings: &[(&str, &str)]) -> BTreeMap<String, String> {
         settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 
     #[test]
     fn a_client_without_settings_has_librdkafkas_defaults() {
-        let producer = to_java_settings(&given(&[]), Role::Producer).expect("cannot translate the settings");
+        let producer = to_java_settings(&user_settings(&[]), Role::Producer).expect("cannot translate the settings");
         let producer = ProducerConfig::from_settings(&producer).expect("the client rejected the settings");
         assert_eq!((producer.acks, producer.enable_idempotence), (Acks::All, false));
         assert_eq!((producer.linger.as_millis(), producer.delivery_timeout.as_secs()), (5, 300));
-        let consumer =
-            to_java_settings(&given(&[("group.id", "mail")]), Role::Consumer).expect("cannot translate the settings");
+        let consumer = to_java_settings(&user_settings(&[("group.id", "mail")]), Role::Consumer)
+            .expect("cannot translate the settings");
         let consumer = ConsumerConfig::from_settings(&consumer).expect("the client rejected the settings");
         assert_eq!(consumer.auto_offset_reset, OffsetReset::Latest);
         assert_eq!(consumer.group.expect("no group settings").session_timeout.as_secs(), 45);
@@ -174,11 +177,12 @@ mod tests {
     fn librdkafka_names_are_translated_and_unknown_names_are_rejected() {
         let settings =
             [("request.required.acks", "1"), ("message.timeout.ms", "90000"), ("enable.idempotence", "false")];
-        let producer = to_java_settings(&given(&settings), Role::Producer).expect("cannot translate the settings");
+        let producer =
+            to_java_settings(&user_settings(&settings), Role::Producer).expect("cannot translate the settings");
         let producer = ProducerConfig::from_settings(&producer).expect("the client rejected the settings");
         assert_eq!((producer.acks, producer.delivery_timeout.as_secs()), (Acks::Leader, 90));
-        let refused = to_java_settings(&given(&[("acks.of.all", "1")]), Role::Producer)
+        let error = to_java_settings(&user_settings(&[("acks.of.all", "1")]), Role::Producer)
             .expect_err("an unknown name must be rejected");
-        assert!(refused.to_string().contains("No such configuration property"), "{refused}");
+        assert!(error.to_string().contains("No such configuration property"), "{error}");
     }
 }

@@ -285,8 +285,8 @@ fn element(entry: &Entry) -> TopicPartitionListElem<'_> {
 
 impl PartialEq for TopicPartitionList {
     fn eq(&self, other: &TopicPartitionList) -> bool {
-        let has = |one: &TopicPartitionList, it| one.elements().contains(it);
-        self.count() == other.count() && self.elements().iter().all(|it| has(other, it))
+        let contains_element = |one: &TopicPartitionList, it| one.elements().contains(it);
+        self.count() == other.count() && self.elements().iter().all(|it| contains_element(other, it))
     }
 }
 

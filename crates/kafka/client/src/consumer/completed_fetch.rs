@@ -44,7 +44,7 @@ pub(crate) struct CompletedFetch {
     aborted: Vec<AbortedTransaction>,
     aborted_producer_ids: Set<i64>,
     /// The flaw `aborted-list-misfilter`.
-    misfilters: bool,
+    has_misfilter_flaw: bool,
 }
 
 impl CompletedFetch {
@@ -68,13 +68,13 @@ impl CompletedFetch {
             check_crcs,
             aborted,
             aborted_producer_ids: Set::new(),
-            misfilters: false,
+            has_misfilter_flaw: false,
         }
     }
 
     /// Sets the flaw `aborted-list-misfilter`.
-    pub(crate) fn with_misfilter_flaw(self, misfilters: bool) -> CompletedFetch {
-        CompletedFetch { misfilters, ..self }
+    pub(crate) fn with_misfilter_flaw(self, has_misfilter_flaw: bool) -> CompletedFetch {
+        CompletedFetch { has_misfilter_flaw, ..self }
     }
 
     /// Estimates how many records are left, assuming 100 bytes each.
@@ -136,8 +136,8 @@ impl CompletedFetch {
         let Some(record) = record_iterator(&batch.bytes)?.next() else { return Ok(()) };
         let marker = EndTransactionMarker::from_record(&record?)?;
         let producer_id = batch.header.producer_id;
-        let aborts = marker.is_some_and(|marker| marker.kind == MarkerKind::Abort);
-        if aborts && !self.aborted_producer_ids.remove(&producer_id) && self.misfilters {
+        let is_abort_marker = marker.is_some_and(|marker| marker.kind == MarkerKind::Abort);
+        if is_abort_marker && !self.aborted_producer_ids.remove(&producer_id) && self.has_misfilter_flaw {
             self.aborted_producer_ids.insert(producer_id);
         }
         Ok(())
@@ -214,9 +214,9 @@ mod tests {
 
     #[test]
     fn an_incomplete_last_batch_is_left_for_the_next_fetch() {
-        let whole = batch(0, &["a"], None);
+        let complete = batch(0, &["a"], None);
         let partial = batch(1, &["b"], None)[..40].to_vec();
-        let (records, next) = read(&[whole, partial], 0, &[]);
+        let (records, next) = read(&[complete, partial], 0, &[]);
         assert_eq!((records.len(), next), (1, 1));
     }
 

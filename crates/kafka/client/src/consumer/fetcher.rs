@@ -80,8 +80,8 @@ impl Shared {
                 (0..count).for_each(|index| self.add_partition(Partition { topic: *topic, index }));
             }
         }
-        let changes = (version, self.assignment_count.get());
-        if self.applied_versions.replace(changes) == changes {
+        let versions = (version, self.assignment_count.get());
+        if self.applied_versions.replace(versions) == versions {
             return;
         }
         for state in self.partitions.borrow_mut().values_mut() {
@@ -95,17 +95,17 @@ impl Shared {
     fn send_requests(self: &Rc<Self>) -> Time {
         let now = self.host.now();
         let mut wake_at = Time::NEVER;
-        let mut leaderless = false;
+        let mut has_unknown_leader = false;
         let mut requests: Map<(i32, RequestKind), Vec<PartitionQuery>> = Map::new();
         for state in self.partitions.borrow_mut().values_mut() {
             self.emit_fetch_stopped(self.last_cause.get(), state);
             if state.is_ahead_of_metadata() && state.not_before() <= now {
-                let (backoff, random) = (self.network.config().retry(), self.network.random());
+                let (backoff, random) = (self.network.config().retry_policy(), self.network.random());
                 state.back_off(now, |failures| backoff.delay(failures, random));
                 self.network.avoid_last_node();
                 self.network.request_refresh(self.last_cause.get());
             }
-            leaderless |= state.leader().is_none();
+            has_unknown_leader |= state.leader().is_none();
             if state.not_before() > now {
                 wake_at = wake_at.min(state.not_before());
             }
@@ -134,7 +134,7 @@ impl Shared {
         }
         let is_unknown =
             |topic: &Name| self.network.with_metadata(|metadata| metadata.partition_count(*topic)).is_none();
-        if leaderless || self.topics.borrow().iter().any(is_unknown) {
+        if has_unknown_leader || self.topics.borrow().iter().any(is_unknown) {
             self.network.request_refresh_once(self.last_cause.get());
         }
         wake_at
@@ -167,7 +167,7 @@ impl Shared {
 
     /// Fetches from the leader again after a backoff, since it may redirect to the same follower.
     fn fall_back_to_leader(&self, state: &mut PartitionState) {
-        let (backoff, random) = (self.network.config().retry(), self.network.random());
+        let (backoff, random) = (self.network.config().retry_policy(), self.network.random());
         state.set_read_replica(None);
         state.back_off(self.host.now(), |failures| backoff.delay(failures, random));
     }
@@ -301,7 +301,7 @@ impl Shared {
             }
             ErrorAction::Stop => state.stop(ConsumerError::Broker(error)),
             error_action => {
-                let (backoff, random) = (self.network.config().retry(), self.network.random());
+                let (backoff, random) = (self.network.config().retry_policy(), self.network.random());
                 state.back_off(self.host.now(), |failures| backoff.delay(failures, random));
                 if error_action == ErrorAction::Refresh {
                     self.network.request_refresh(cause);
@@ -425,16 +425,17 @@ impl Shared {
         }
         let aborted = match self.config.isolation {
             Isolation::ReadUncommitted => Vec::new(),
-            Isolation::ReadCommitted => data.aborted_transactions.iter().flatten().map(aborted).collect(),
+            Isolation::ReadCommitted => data.aborted_transactions.iter().flatten().map(aborted_transaction).collect(),
         };
-        let misfilters = self.config.flaws.aborted_list_misfilter && self.config.isolation == Isolation::ReadCommitted;
+        let has_misfilter_flaw =
+            self.config.flaws.aborted_list_misfilter && self.config.isolation == Isolation::ReadCommitted;
         let completed = CompletedFetch::new(cause, bytes, offset, self.config.check_crcs, aborted);
-        state.set_completed_fetch(completed.with_misfilter_flaw(misfilters));
+        state.set_completed_fetch(completed.with_misfilter_flaw(has_misfilter_flaw));
         self.ready_partitions.borrow_mut().push_back(query.partition);
     }
 }
 
-fn aborted(transaction: &wire::kafka::messages::fetch_response::AbortedTransaction) -> AbortedTransaction {
+fn aborted_transaction(transaction: &wire::kafka::messages::fetch_response::AbortedTransaction) -> AbortedTransaction {
     AbortedTransaction { first_offset: transaction.first_offset, producer_id: transaction.producer_id.0 }
 }
 

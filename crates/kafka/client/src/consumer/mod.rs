@@ -95,7 +95,7 @@ impl Consumer {
         let wake = Rc::new(Notify::new());
         let network = Network::new(host.clone(), config.client.clone(), bootstrap, wake.clone());
         network.with_metadata(|metadata| metadata.ignores_topic_ids = config.flaws.topic_recreated_same_name);
-        let group = config.group.clone().map(|group| Group::new(group, config.client.retry()));
+        let group = config.group.clone().map(|group| Group::new(group, config.client.retry_policy()));
         let shared = Rc::new(Shared {
             group,
             host: host.clone(),
@@ -116,11 +116,11 @@ impl Consumer {
             wake,
             poll_wakeup: Notify::new(),
         });
-        let running = shared.clone();
-        let fetcher = host.spawn("kafka consumer", async move { running.run_fetcher().await });
+        let task_shared = shared.clone();
+        let fetcher = host.spawn("kafka consumer", async move { task_shared.run_fetcher().await });
         let group_task = shared.group.is_some().then(|| {
-            let running = shared.clone();
-            host.spawn("kafka group member", async move { running.run_group().await })
+            let task_shared = shared.clone();
+            host.spawn("kafka group member", async move { task_shared.run_group().await })
         });
         Consumer { shared, fetcher, group_task }
     }
@@ -317,7 +317,7 @@ impl Consumer {
         deadline: Time,
         convert: impl Fn(&BorrowedRecord<'_>) -> T + Copy,
     ) -> Vec<T> {
-        let waiting = pin!(async {
+        let wait_for_records = pin!(async {
             loop {
                 let poll_wakeup = self.shared.poll_wakeup.notified();
                 let records = self.shared.collect_records(convert);
@@ -327,7 +327,7 @@ impl Consumer {
                 poll_wakeup.await;
             }
         });
-        timeout_at(&self.shared.host, deadline, waiting).await.unwrap_or_default()
+        timeout_at(&self.shared.host, deadline, wait_for_records).await.unwrap_or_default()
     }
 
     async fn poll_for_records(&self, deadline: Time) -> Vec<PolledRecord> {

@@ -85,10 +85,10 @@ pub(crate) struct PartitionState {
     pub(crate) end_offset: Option<i64>,
     /// Records fetched but not yet polled.
     pub(crate) completed: Option<CompletedFetch>,
-    policy: OffsetReset,
+    reset_policy: OffsetReset,
     fetch_state: FetchState,
     /// The error of [`FetchState::Failed`], until it is reported in an event.
-    unreported: Option<ConsumerError>,
+    unreported_error: Option<ConsumerError>,
     position: Option<Position>,
     current_leader: LeaderAndEpoch,
     /// The leader's preferred read replica and the time at which that choice expires (KIP-392).
@@ -105,16 +105,16 @@ pub(crate) struct PartitionState {
 impl PartitionState {
     /// Creates the state of a newly assigned partition. `assignment` is unique to each assignment, so responses to the
     /// queries of an earlier one are recognized as stale.
-    pub(crate) fn new(partition: Partition, policy: OffsetReset, assignment: u32) -> PartitionState {
+    pub(crate) fn new(partition: Partition, reset_policy: OffsetReset, assignment: u32) -> PartitionState {
         let mut state = PartitionState {
             partition,
             paused: false,
             revoking: false,
             end_offset: None,
             completed: None,
-            policy,
+            reset_policy,
             fetch_state: FetchState::Fetching,
-            unreported: None,
+            unreported_error: None,
             position: None,
             current_leader: LeaderAndEpoch { leader: None, epoch: -1 },
             read_replica: None,
@@ -129,9 +129,9 @@ impl PartitionState {
     }
 
     /// Creates the state for a consumer with a `group.id`. The position starts at the committed offset, or follows
-    /// `policy` if there is none.
-    pub(crate) fn for_group(partition: Partition, policy: OffsetReset, assignment: u32) -> PartitionState {
-        let mut state = PartitionState::new(partition, policy, assignment);
+    /// `reset_policy` if there is none.
+    pub(crate) fn for_group(partition: Partition, reset_policy: OffsetReset, assignment: u32) -> PartitionState {
+        let mut state = PartitionState::new(partition, reset_policy, assignment);
         state.transition_to(FetchState::Initializing);
         state
     }
@@ -169,7 +169,7 @@ impl PartitionState {
 
     /// Returns [`PartitionState::error`] once for each time that the partition stops.
     pub(crate) fn take_unreported_error(&mut self) -> Option<ConsumerError> {
-        self.unreported.take()
+        self.unreported_error.take()
     }
 
     /// Whether fetched records may be returned.
@@ -227,7 +227,7 @@ impl PartitionState {
             return None;
         }
         let target = match (self.fetch_state, self.position) {
-            (FetchState::AwaitReset { .. }, _) => Target::Offset(self.policy),
+            (FetchState::AwaitReset { .. }, _) => Target::Offset(self.reset_policy),
             (FetchState::AwaitValidation, Some(Position { epoch: Some(epoch), .. })) => Target::EpochEnd(epoch),
             (FetchState::Fetching, Some(position)) if !self.paused && !self.revoking && self.completed.is_none() => {
                 Target::Records(position.offset)
@@ -317,7 +317,7 @@ impl PartitionState {
         }
         let diverging = is_known.then_some(end_offset);
         let error = ConsumerError::LogTruncation { position: position.offset, diverging };
-        if is_known && self.policy != OffsetReset::None {
+        if is_known && self.reset_policy != OffsetReset::None {
             let to = Position { offset: end_offset, epoch: Some(end_epoch) };
             return Some(self.move_to(to, "log-truncation"));
         }
@@ -359,7 +359,7 @@ impl PartitionState {
     }
 
     fn reset(&mut self, reason: &'static str, error: ConsumerError) {
-        let fetch_state = if self.policy == OffsetReset::None {
+        let fetch_state = if self.reset_policy == OffsetReset::None {
             FetchState::Failed(error)
         } else {
             FetchState::AwaitReset { reason }
@@ -372,7 +372,7 @@ impl PartitionState {
             self.completed = None;
         }
         self.fetch_state = fetch_state;
-        self.unreported = self.error();
+        self.unreported_error = self.error();
         self.generation += 1;
         (self.in_flight, self.not_before) = (false, Time::ZERO);
     }
@@ -413,8 +413,8 @@ mod tests {
     const LEADER_1: LeaderAndEpoch = LeaderAndEpoch { leader: Some(1), epoch: 1 };
 
     /// A partition read up to offset 10, with the last batch in epoch 1.
-    fn state_at_offset_10(policy: OffsetReset) -> PartitionState {
-        let mut state = PartitionState::new(Partition::new("t", 0), policy, 0);
+    fn state_at_offset_10(reset_policy: OffsetReset) -> PartitionState {
+        let mut state = PartitionState::new(Partition::new("t", 0), reset_policy, 0);
         state.update_leader(LEADER_1);
         state.seek(0);
         state.advance(10, 1);

@@ -58,18 +58,18 @@ impl FetchSessionHandler {
     /// broker would not resend the high watermark.
     fn incremental_request(&self, queries: &[PartitionQuery]) -> Option<FetchRequestData> {
         let (mut to_send, mut to_forget) = (Vec::new(), Vec::new());
-        let mut before = self.cached.iter().peekable();
+        let mut cached_queries = self.cached.iter().peekable();
         for query in queries {
-            while let Some(removed) = before.next_if(|old| old.partition < query.partition) {
+            while let Some(removed) = cached_queries.next_if(|old| old.partition < query.partition) {
                 to_forget.push(removed.partition);
             }
-            match before.next_if(|old| old.partition == query.partition) {
+            match cached_queries.next_if(|old| old.partition == query.partition) {
                 Some(old) if old == query => {}
                 Some(old) if !query.same_generation(old) => return None,
                 _ => to_send.push(*query),
             }
         }
-        to_forget.extend(before.map(|removed| removed.partition));
+        to_forget.extend(cached_queries.map(|removed| removed.partition));
         Some(FetchRequestData { id: self.id, epoch: self.epoch, to_send, to_forget })
     }
 
@@ -119,30 +119,30 @@ mod tests {
 
     /// Returns a session with id 7, and its queries.
     fn established_session() -> (FetchSessionHandler, Vec<PartitionQuery>) {
-        let (mut session, all) =
+        let (mut session, queries) =
             (FetchSessionHandler::default(), (0..20).map(|index| query(index, 1)).collect::<Vec<_>>());
-        assert_eq!(session.next_request(&all), full_request(0, &all));
+        assert_eq!(session.next_request(&queries), full_request(0, &queries));
         assert_eq!(session.handle_response(ErrorCode::None, 7), Coverage::Full);
-        (session, all)
+        (session, queries)
     }
 
-    fn full_request(id: i32, all: &[PartitionQuery]) -> FetchRequestData {
-        FetchRequestData { id, epoch: 0, to_send: all.to_vec(), to_forget: Vec::new() }
+    fn full_request(id: i32, queries: &[PartitionQuery]) -> FetchRequestData {
+        FetchRequestData { id, epoch: 0, to_send: queries.to_vec(), to_forget: Vec::new() }
     }
 
     #[test]
     fn an_incremental_request_lists_changed_partitions_and_forgets_removed_ones() {
-        let (mut session, mut all) = established_session();
-        all[5].target = Target::Records(9);
-        let to_forget = vec![all[0].partition, all[19].partition];
+        let (mut session, mut queries) = established_session();
+        queries[5].target = Target::Records(9);
+        let to_forget = vec![queries[0].partition, queries[19].partition];
         assert_eq!(
-            session.next_request(&all[1..19]),
-            FetchRequestData { id: 7, epoch: 1, to_send: vec![all[5]], to_forget }
+            session.next_request(&queries[1..19]),
+            FetchRequestData { id: 7, epoch: 1, to_send: vec![queries[5]], to_forget }
         );
         assert_eq!(session.handle_response(ErrorCode::None, 7), Coverage::Incremental);
         assert_eq!(
-            session.next_request(&all),
-            FetchRequestData { id: 7, epoch: 2, to_send: vec![all[0], all[19]], to_forget: Vec::new() }
+            session.next_request(&queries),
+            FetchRequestData { id: 7, epoch: 2, to_send: vec![queries[0], queries[19]], to_forget: Vec::new() }
         );
     }
 
@@ -154,21 +154,21 @@ mod tests {
             (ErrorCode::UnknownServerError, Coverage::Full, 7),
             (ErrorCode::None, Coverage::Incremental, 7),
         ] {
-            let (mut session, all) = established_session();
-            session.next_request(&all);
+            let (mut session, queries) = established_session();
+            session.next_request(&queries);
             assert_eq!(session.handle_response(error, 0), coverage);
-            assert_eq!(session.next_request(&all), full_request(id, &all));
+            assert_eq!(session.next_request(&queries), full_request(id, &queries));
         }
     }
 
     #[test]
     fn a_full_request_follows_a_lost_response_or_a_new_assignment() {
-        let (mut session, mut all) = established_session();
+        let (mut session, mut queries) = established_session();
         session.handle_error();
-        assert_eq!(session.next_request(&all), full_request(7, &all));
+        assert_eq!(session.next_request(&queries), full_request(7, &queries));
         session.handle_response(ErrorCode::None, 8);
-        all[3] = query(3, 2);
-        assert_eq!(session.next_request(&all), full_request(8, &all));
+        queries[3] = query(3, 2);
+        assert_eq!(session.next_request(&queries), full_request(8, &queries));
         assert_eq!(session.handle_response(ErrorCode::None, 9), Coverage::Full);
     }
 

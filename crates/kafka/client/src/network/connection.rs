@@ -50,7 +50,7 @@ pub(super) struct NodeConnection {
     client_id: StrBytes,
     signal: Signal,
     state: RefCell<State>,
-    to_send: Notify,
+    frame_queued: Notify,
     first_deadline: Notify,
     /// Notified when a new request has an earlier deadline than all others.
     earlier_deadline: Notify,
@@ -60,8 +60,8 @@ struct State {
     status: ConnectionStatus,
     peer: NodeApiVersions,
     correlation: i32,
-    in_flight: VecDeque<InFlight>,
-    unsent: VecDeque<Unsent>,
+    in_flight: VecDeque<InFlightRequest>,
+    unsent: VecDeque<UnsentFrame>,
     failures: u32,
     task: Option<Task>,
 }
@@ -84,7 +84,7 @@ pub(super) enum ConnectionStatus {
     Ready,
 }
 
-struct InFlight {
+struct InFlightRequest {
     correlation: i32,
     api: Api,
     version: i16,
@@ -95,14 +95,14 @@ struct InFlight {
     callback: Callback,
 }
 
-struct Unsent {
+struct UnsentFrame {
     frame: Bytes,
     cause: EventId,
     correlation: i32,
     sent: SentEvent,
 }
 
-impl InFlight {
+impl InFlightRequest {
     fn fail(self, reason: FailureReason) {
         let sent = self.sent.get();
         (self.callback)(Err(Failure { reason, sent, cause: sent.unwrap_or(self.cause) }));
@@ -128,7 +128,7 @@ impl NodeConnection {
             client_id,
             signal,
             state: RefCell::new(state),
-            to_send: Notify::new(),
+            frame_queued: Notify::new(),
             first_deadline: Notify::new(),
             earlier_deadline: Notify::new(),
         })
@@ -154,7 +154,7 @@ impl NodeConnection {
         let connection = self.clone();
         state.task = Some(self.host.spawn("kafka connection", async move {
             connection.run(cause).await;
-            connection.disconnected();
+            connection.on_disconnected();
         }));
     }
 
@@ -224,8 +224,8 @@ impl NodeConnection {
         } else if state.in_flight.iter().all(|request| request.deadline > deadline) {
             self.earlier_deadline.notify_one();
         }
-        state.unsent.push_back(Unsent { frame, cause, correlation, sent: sent.clone() });
-        state.in_flight.push_back(InFlight {
+        state.unsent.push_back(UnsentFrame { frame, cause, correlation, sent: sent.clone() });
+        state.in_flight.push_back(InFlightRequest {
             correlation,
             api,
             version,
@@ -235,7 +235,7 @@ impl NodeConnection {
             sent,
             callback,
         });
-        self.to_send.notify_one();
+        self.frame_queued.notify_one();
     }
 
     /// The number of disconnects and failed attempts since the last successful connection.
@@ -250,7 +250,7 @@ impl NodeConnection {
             && !matches!(self.status(), ConnectionStatus::Disconnected(_))
         {
             task.cancel();
-            self.disconnected();
+            self.on_disconnected();
         }
     }
 
@@ -264,17 +264,17 @@ impl NodeConnection {
         drop(in_flight);
     }
 
-    fn take_requests(&self) -> (VecDeque<InFlight>, VecDeque<Unsent>) {
+    fn take_requests(&self) -> (VecDeque<InFlightRequest>, VecDeque<UnsentFrame>) {
         let mut state = self.state.borrow_mut();
         (std::mem::take(&mut state.in_flight), std::mem::take(&mut state.unsent))
     }
 
-    fn disconnected(&self) {
+    fn on_disconnected(&self) {
         let random = self.signal.random();
         {
             let mut state = self.state.borrow_mut();
             state.failures += 1;
-            let wait = self.config.reconnect().delay(state.failures, random);
+            let wait = self.config.reconnect_policy().delay(state.failures, random);
             state.status = ConnectionStatus::Disconnected(self.host.now() + wait);
         }
         let now = self.host.now();
@@ -282,7 +282,7 @@ impl NodeConnection {
             let reason = if request.deadline <= now { FailureReason::TimedOut } else { FailureReason::Disconnected };
             request.fail(reason);
         }
-        self.signal.disconnected();
+        self.signal.on_disconnected();
     }
 
     async fn run(&self, cause: EventId) {
@@ -306,7 +306,7 @@ impl NodeConnection {
             let mut state = self.state.borrow_mut();
             (state.peer, state.status, state.failures) = (peer, ConnectionStatus::Ready, 0);
         }
-        self.signal.changed();
+        self.signal.notify_changed();
         let io = pin!(race(self.receive(&mut receiver), self.transmit(&sender)));
         race(io, self.watch_deadlines()).await;
     }
@@ -352,8 +352,8 @@ impl NodeConnection {
     async fn transmit(&self, sender: &FrameSender) {
         loop {
             let next = self.state.borrow_mut().unsent.pop_front();
-            let Some(Unsent { frame, cause, correlation, sent }) = next else {
-                self.to_send.notified().await;
+            let Some(UnsentFrame { frame, cause, correlation, sent }) = next else {
+                self.frame_queued.notified().await;
                 continue;
             };
             let Ok(event) = sender.send(cause, frame).await else { return };
@@ -365,13 +365,14 @@ impl NodeConnection {
     fn complete_without_response(&self, correlation: i32, event: EventId) {
         let Some(request) = self.take_in_flight(correlation, false) else { return };
         (request.callback)(Ok(Reply { response: None, cause: event }));
-        self.signal.changed();
+        self.signal.notify_changed();
     }
 
-    fn take_in_flight(&self, correlation: i32, expects_response: bool) -> Option<InFlight> {
+    fn take_in_flight(&self, correlation: i32, expects_response: bool) -> Option<InFlightRequest> {
         let mut state = self.state.borrow_mut();
-        let is_match =
-            |request: &InFlight| request.correlation == correlation && request.expects_response == expects_response;
+        let is_match = |request: &InFlightRequest| {
+            request.correlation == correlation && request.expects_response == expects_response
+        };
         let index = state.in_flight.iter().position(is_match)?;
         state.in_flight.remove(index)
     }
@@ -381,7 +382,7 @@ impl NodeConnection {
             if !self.handle_response(frame) {
                 return;
             }
-            self.signal.changed();
+            self.signal.notify_changed();
         }
     }
 

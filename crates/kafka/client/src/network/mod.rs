@@ -78,15 +78,15 @@ struct Signals {
 }
 
 impl Signal {
-    fn changed(&self) {
+    fn notify_changed(&self) {
         self.0.changed.notify_waiters();
         self.0.client.notify_one();
     }
 
-    fn disconnected(&self) {
+    fn on_disconnected(&self) {
         self.0.connection_lost.set(true);
         self.0.refresh.notify_one();
-        self.changed();
+        self.notify_changed();
     }
 
     fn random(&self) -> u64 {
@@ -109,8 +109,8 @@ struct Inner {
     /// The metadata version at the last call of [`Network::request_refresh_once`].
     requested_at_version: Cell<Option<u64>>,
     /// The node last returned by [`Network::least_loaded`], and a node that it returns only if no other is available.
-    chosen: Cell<Option<i32>>,
-    avoided: Cell<Option<i32>>,
+    chosen_node: Cell<Option<i32>>,
+    avoided_node: Cell<Option<i32>>,
     /// The time since which requested refreshes have changed no leader.
     unchanged_since: Cell<Option<Time>>,
 }
@@ -135,8 +135,8 @@ impl Network {
             task: RefCell::default(),
             closed: Cell::new(false),
             requested_at_version: Cell::new(None),
-            chosen: Cell::default(),
-            avoided: Cell::default(),
+            chosen_node: Cell::default(),
+            avoided_node: Cell::default(),
             unchanged_since: Cell::default(),
             host: host.clone(),
         }));
@@ -291,15 +291,15 @@ impl Network {
             self.with_metadata(|metadata| (metadata.brokers().collect(), metadata.bootstrap().collect()));
         let may_bootstrap = brokers.is_empty() || self.0.config.rebootstraps;
         let bootstrap = if may_bootstrap { bootstrap } else { Vec::new() };
-        let chosen = self.least_loaded_of(brokers).or_else(|| self.least_loaded_of(bootstrap));
-        self.0.chosen.set(chosen);
-        chosen
+        let chosen_node = self.least_loaded_of(brokers).or_else(|| self.least_loaded_of(bootstrap));
+        self.0.chosen_node.set(chosen_node);
+        chosen_node
     }
 
     /// Avoids the node chosen last, because its metadata was stale. A broker that is cut off from its peers has the
     /// least load and would otherwise be chosen forever.
     pub(crate) fn avoid_last_node(&self) {
-        self.0.avoided.set(self.0.chosen.get());
+        self.0.avoided_node.set(self.0.chosen_node.get());
     }
 
     fn least_loaded_of(&self, mut nodes: Vec<i32>) -> Option<i32> {
@@ -311,11 +311,11 @@ impl Network {
         let now = self.0.host.now();
         let rank = |node: &i32| {
             let connection = self.connection(*node)?;
-            let avoided = self.0.avoided.get() == Some(*node);
+            let is_avoided = self.0.avoided_node.get() == Some(*node);
             match connection.status() {
-                ConnectionStatus::Ready => Some((avoided, 0, connection.in_flight())),
-                ConnectionStatus::Connecting => Some((avoided, 1, 0)),
-                ConnectionStatus::Disconnected(at) if at <= now => Some((avoided, 2, 0)),
+                ConnectionStatus::Ready => Some((is_avoided, 0, connection.in_flight())),
+                ConnectionStatus::Connecting => Some((is_avoided, 1, 0)),
+                ConnectionStatus::Disconnected(at) if at <= now => Some((is_avoided, 2, 0)),
                 ConnectionStatus::Disconnected(_) => None,
             }
         };
@@ -339,7 +339,7 @@ impl Network {
         }
         let connections = std::mem::take(&mut *self.0.connections.borrow_mut());
         connections.values().for_each(|connection| connection.close());
-        self.0.signal.changed();
+        self.0.signal.notify_changed();
     }
 
     /// Returns the connection to a node's current address; `None` if the node is unknown or the client is closed.
@@ -415,26 +415,26 @@ impl Network {
                 let is_stale = unchanged_since.is_some_and(|since| now - since >= STALE_METADATA_TIMEOUT);
                 self.0.unchanged_since.set(unchanged_since.filter(|_| !is_stale));
                 if is_stale {
-                    self.0.avoided.set(Some(node));
+                    self.0.avoided_node.set(Some(node));
                 }
             }
             Ok(reply) => self.with_metadata(|metadata| metadata.on_refresh_failure(now, reply.cause)),
             Err(failure) => {
                 // Try another node next, even one that was avoided for stale metadata. Otherwise the failing broker
                 // would be retried forever.
-                self.0.avoided.set(Some(node));
+                self.0.avoided_node.set(Some(node));
                 self.with_metadata(|metadata| metadata.on_refresh_failure(now, failure.cause));
             }
         }
-        self.0.signal.changed();
+        self.0.signal.notify_changed();
     }
 
     fn metadata_request(&self) -> Request {
         let topic = |name: &Name| MetadataRequestTopic::default().with_name(Some(topic_name(*name)));
-        let all = self.with_metadata(|metadata| metadata.tracks_all_topics());
+        let all_topics = self.with_metadata(|metadata| metadata.tracks_all_topics());
         let topics = self.with_metadata(|metadata| metadata.tracked_topics().iter().map(topic).collect());
         MetadataRequest::default()
-            .with_topics(if all { None } else { Some(topics) })
+            .with_topics(if all_topics { None } else { Some(topics) })
             .with_allow_auto_topic_creation(self.0.config.allow_auto_create_topics)
             .into()
     }

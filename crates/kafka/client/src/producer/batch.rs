@@ -59,7 +59,7 @@ pub(crate) struct Batch {
     pub(crate) is_split: bool,
     compression: Compression,
     /// The estimated ratio of compressed to uncompressed size.
-    factor: f32,
+    compression_factor: f32,
     body: Body,
 }
 
@@ -74,9 +74,15 @@ pub(crate) fn record_size(record: &RecordBody, origins: &OriginWriter) -> usize 
 }
 
 impl Batch {
-    /// Creates an empty batch that holds `reserved` bytes of buffer memory. `factor` is the estimated compression
-    /// ratio.
-    pub(crate) fn new(queue: usize, reserved: usize, now: Time, compression: Compression, factor: f32) -> Batch {
+    /// Creates an empty batch that holds `reserved` bytes of buffer memory. `compression_factor` is the estimated
+    /// compression ratio.
+    pub(crate) fn new(
+        queue: usize,
+        reserved: usize,
+        now: Time,
+        compression: Compression,
+        compression_factor: f32,
+    ) -> Batch {
         Batch {
             queue,
             records: Vec::with_capacity(INITIAL_RECORDS),
@@ -90,7 +96,7 @@ impl Batch {
             cause: EventId::ROOT,
             is_split: false,
             compression,
-            factor,
+            compression_factor,
             body: Body::Open(BatchBuilder::with_capacity(reserved.min(INITIAL_BYTES))),
         }
     }
@@ -117,7 +123,9 @@ impl Batch {
     pub(crate) fn size(&self) -> usize {
         match &self.body {
             Body::Open(builder) if self.compression == Compression::None => builder.size(),
-            Body::Open(builder) => HEADER_LENGTH + ((builder.size() - HEADER_LENGTH) as f32 * self.factor) as usize,
+            Body::Open(builder) => {
+                HEADER_LENGTH + ((builder.size() - HEADER_LENGTH) as f32 * self.compression_factor) as usize
+            }
             Body::Closed(bytes) => bytes.len(),
         }
     }
@@ -130,19 +138,19 @@ impl Batch {
         &mut self,
         record: &RecordBody,
         pending: PendingRecord,
-        wall: i64,
+        wall_time_ms: i64,
         origins: &mut OriginWriter,
     ) {
         let Body::Open(builder) = &mut self.body else { panic!("appended to a closed batch") };
         let origin = (ORIGIN_HEADER, Some(origins.write(pending.sequence)));
         let (key, value) = (record.key, record.value);
         if record.headers.is_empty() {
-            builder.append(wall, key, value, &[origin]);
+            builder.append(wall_time_ms, key, value, &[origin]);
         } else {
-            let own = record.headers.iter().map(|(name, value)| (name.as_str(), value.as_deref()));
-            let others = own.filter(|(name, _)| *name != ORIGIN_HEADER);
-            let headers: Vec<(&str, Option<&[u8]>)> = others.chain([origin]).collect();
-            builder.append(wall, key, value, &headers);
+            let user_headers = record.headers.iter().map(|(name, value)| (name.as_str(), value.as_deref()));
+            let without_origin = user_headers.filter(|(name, _)| *name != ORIGIN_HEADER);
+            let headers: Vec<(&str, Option<&[u8]>)> = without_origin.chain([origin]).collect();
+            builder.append(wall_time_ms, key, value, &headers);
         }
         self.records.push(pending);
     }
@@ -169,14 +177,14 @@ impl Batch {
                         builder.transactional();
                     }
                 }
-                let plain = builder.build(0, -1);
+                let uncompressed = builder.build(0, -1);
                 if self.compression == Compression::None {
-                    plain
+                    uncompressed
                 } else {
                     let bytes =
-                        recompressed(&plain, self.compression).expect("a batch built by this producer is valid");
+                        recompressed(&uncompressed, self.compression).expect("a batch built by this producer is valid");
                     let records_size = |batch: &Bytes| (batch.len() - HEADER_LENGTH) as f32;
-                    ratio = Some(records_size(&bytes) / records_size(&plain));
+                    ratio = Some(records_size(&bytes) / records_size(&uncompressed));
                     bytes
                 }
             }

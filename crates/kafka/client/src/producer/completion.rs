@@ -213,7 +213,7 @@ impl ProducerCore {
     }
 
     fn retry(&mut self, now: Time, id: BatchId, cause: EventId, random: u64) {
-        let backoff = self.config.client.retry();
+        let backoff = self.config.client.retry_policy();
         let batch = self.batches.get_mut(&id).expect("retried batches exist");
         batch.retries += 1;
         batch.not_before = now + backoff.delay(batch.retries, random);
@@ -230,8 +230,9 @@ impl ProducerCore {
             return queue.waiting.push_front(id);
         }
         let order = |id: &BatchId| queue.sequenced.iter().position(|sequenced| sequenced == id).unwrap_or(usize::MAX);
-        let own = order(&id);
-        let index = queue.waiting.iter().position(|waiting| order(waiting) > own).unwrap_or(queue.waiting.len());
+        let batch_order = order(&id);
+        let index =
+            queue.waiting.iter().position(|waiting| order(waiting) > batch_order).unwrap_or(queue.waiting.len());
         queue.waiting.insert(index, id);
     }
 

@@ -166,7 +166,7 @@ pub(crate) struct ProducerCore {
     pub(crate) flushing: bool,
     pub(super) origins: OriginWriter,
     /// The placeholder for a drained batch's `attempt` until [`ProducerCore::on_request_sent`] is called.
-    unsent: SentEvent,
+    unsent_placeholder: SentEvent,
 }
 
 impl ProducerCore {
@@ -188,7 +188,7 @@ impl ProducerCore {
             next_queue: 0,
             flushing: false,
             origins: OriginWriter::new(client),
-            unsent: SentEvent::default(),
+            unsent_placeholder: SentEvent::default(),
         }
     }
 
@@ -214,7 +214,7 @@ impl ProducerCore {
     pub(crate) fn append(
         &mut self,
         now: Time,
-        wall: i64,
+        wall_time_ms: i64,
         partition: Partition,
         record: &RecordBody,
         pending: PendingRecord,
@@ -232,7 +232,7 @@ impl ProducerCore {
             },
         };
         let is_first = batch.records.is_empty();
-        batch.append(record, pending, wall, &mut self.origins);
+        batch.append(record, pending, wall_time_ms, &mut self.origins);
         self.records += 1;
         let is_full = batch.is_full();
         if is_full {
@@ -407,37 +407,40 @@ impl ProducerCore {
 
     /// Returns the next request that can be sent. Call it until it returns `None`.
     pub(crate) fn drain(&mut self, now: Time, cluster: &dyn Cluster) -> Option<ProduceRequestPlan> {
-        let mut chosen: Option<i32> = None;
-        let (mut picked, mut bytes, mut cause, mut size) = (Vec::new(), Vec::new(), EventId::ROOT, 0);
+        let mut chosen_broker: Option<i32> = None;
+        let (mut drained, mut bytes, mut cause, mut size) = (Vec::new(), Vec::new(), EventId::ROOT, 0);
         let count = self.queues.len();
         for step in 0..count {
             let queue_index = (self.next_queue + step) % count;
-            let Some((id, batch)) = self.sendable(queue_index, now) else { continue };
+            let Some((id, batch)) = self.sendable_batch(queue_index, now) else { continue };
             let batch_size = batch.size();
             let Some(broker) = cluster.leader(self.queues[queue_index].partition) else { continue };
-            if chosen.is_some_and(|chosen| chosen != broker) || (chosen.is_none() && !cluster.can_send(broker)) {
+            if chosen_broker.is_some_and(|chosen_broker| chosen_broker != broker)
+                || (chosen_broker.is_none() && !cluster.can_send(broker))
+            {
                 continue;
             }
-            if chosen.is_some() && size + batch_size > self.config.max_request_size {
+            if chosen_broker.is_some() && size + batch_size > self.config.max_request_size {
                 continue;
             }
-            chosen = Some(broker);
+            chosen_broker = Some(broker);
             size += batch_size;
             let batch = self.take(queue_index, id);
             cause = cause.max(batch.cause);
             let (partition, is_transactional) = (self.queues[queue_index].partition, self.txn_partitions.is_some());
-            let (closed, ratio) = self.batches.get_mut(&id).expect("the drained batch exists").close(is_transactional);
+            let (batch_bytes, ratio) =
+                self.batches.get_mut(&id).expect("the drained batch exists").close(is_transactional);
             if let Some(ratio) = ratio {
                 self.ratios.update(partition.topic, ratio);
             }
-            bytes.push((partition, closed));
-            picked.push((queue_index, id));
+            bytes.push((partition, batch_bytes));
+            drained.push((queue_index, id));
         }
-        let broker = chosen?;
-        self.next_queue = (picked[0].0 + 1) % count;
+        let broker = chosen_broker?;
+        self.next_queue = (drained[0].0 + 1) % count;
         let id = self.next_request;
         self.next_request += 1;
-        self.requests.insert(id, picked);
+        self.requests.insert(id, drained);
         Some(ProduceRequestPlan { id, broker, batches: bytes, cause })
     }
 
@@ -468,13 +471,13 @@ impl ProducerCore {
             batch.sequence_range = Some(queue.sequences.assign(batch.count()));
             queue.sequenced.push(id);
         }
-        batch.attempt = Some(self.unsent.clone());
+        batch.attempt = Some(self.unsent_placeholder.clone());
         batch
     }
 
     /// The partition's first batch, if it may be sent now.
-    fn sendable(&self, queue_index: usize, now: Time) -> Option<(BatchId, &Batch)> {
-        self.due(queue_index).filter(|due| *due <= now).and_then(|_| self.first_unblocked(queue_index))
+    fn sendable_batch(&self, queue_index: usize, now: Time) -> Option<(BatchId, &Batch)> {
+        self.due_at(queue_index).filter(|due| *due <= now).and_then(|_| self.first_unblocked(queue_index))
     }
 
     fn first_unblocked(&self, queue_index: usize) -> Option<(BatchId, &Batch)> {
@@ -483,23 +486,23 @@ impl ProducerCore {
         self.is_unblocked(queue_index, batch.sequence_range.map(|_| id)).then_some((id, batch))
     }
 
-    /// Whether ordering and sequence numbers allow sending a partition's first batch. `numbered` is that batch, if it
-    /// has sequence numbers.
-    fn is_unblocked(&self, queue_index: usize, numbered: Option<BatchId>) -> bool {
+    /// Whether ordering and sequence numbers allow sending a partition's first batch. `sequenced_batch` is that batch,
+    /// if it has sequence numbers.
+    fn is_unblocked(&self, queue_index: usize, sequenced_batch: Option<BatchId>) -> bool {
         let queue = &self.queues[queue_index];
         let is_muted = self.config.max_in_flight == 1 && queue.in_flight > 0;
         // A transaction never renumbers. Batches that have sequence numbers are still sent, so that the broker
         // determines their outcome.
-        let awaits_numbers =
-            self.to_renumber.contains_key(&queue_index) && (self.txn_partitions.is_none() || numbered.is_none());
-        if is_muted || self.needs_producer_id() || awaits_numbers {
+        let awaits_renumbering =
+            self.to_renumber.contains_key(&queue_index) && (self.txn_partitions.is_none() || sequenced_batch.is_none());
+        if is_muted || self.needs_producer_id() || awaits_renumbering {
             return false;
         }
         if self.txn_partitions.as_ref().is_some_and(|txn_partitions| !txn_partitions.contains(&queue.partition)) {
             return false;
         }
         let Some(id_and_epoch) = self.id_and_epoch else { return true };
-        if let Some(id) = numbered {
+        if let Some(id) = sequenced_batch {
             // Retries are sent one at a time, each after all earlier sequence numbers have completed.
             queue.sequenced.first() == Some(&id)
         } else {
@@ -516,7 +519,7 @@ impl ProducerCore {
 
     /// The time at which a partition's first batch is due, regardless of leaders and connections.
     #[inline(always)]
-    fn due(&self, queue_index: usize) -> Option<Time> {
+    fn due_at(&self, queue_index: usize) -> Option<Time> {
         let queue = &self.queues[queue_index];
         if let Some((_, until)) = queue.lingering.filter(|_| queue.first_is_lingering()) {
             return Some(if self.flushing { Time::ZERO } else { until });
@@ -531,7 +534,7 @@ impl ProducerCore {
         let next_wakeup = expiry.unwrap_or(Time::NEVER);
         let mut ready_check = ReadyCheck { ready_nodes: Map::new(), has_unknown_leader: false, next_wakeup };
         for (queue_index, queue) in self.queues.iter().enumerate() {
-            let Some(due) = self.due(queue_index).filter(|due| *due <= now || *due < ready_check.next_wakeup) else {
+            let Some(due) = self.due_at(queue_index).filter(|due| *due <= now || *due < ready_check.next_wakeup) else {
                 continue;
             };
             // Most batches are lingering, and need not be looked up.

@@ -193,8 +193,8 @@ impl Producer {
             closed: Cell::new(false),
             host: host.clone(),
         });
-        let running = shared.clone();
-        let sender = host.spawn("kafka producer", async move { running.run_sender().await });
+        let task_shared = shared.clone();
+        let sender = host.spawn("kafka producer", async move { task_shared.run_sender().await });
         Producer { shared, sender }
     }
 
@@ -305,7 +305,7 @@ impl Producer {
             let deadline = self.shared.host.now() + timeout;
             if timeout_at(&self.shared.host, deadline, self.shared.flush()).await.is_none() {
                 let effects = self.shared.core.borrow_mut().abort(Name::new("PRODUCER_CLOSED"));
-                self.shared.apply(effects);
+                self.shared.apply_effects(effects);
             }
         })
     }
@@ -402,14 +402,14 @@ impl Shared {
         cause: EventId,
         deadline: Time,
     ) -> Result<i32, SendError> {
-        let known = || self.network.with_metadata(|metadata| metadata.partition_count(topic));
-        let enough = || known().filter(|count| *count > requested);
-        if let Some(count) = enough() {
+        let known_count = || self.network.with_metadata(|metadata| metadata.partition_count(topic));
+        let sufficient_count = || known_count().filter(|count| *count > requested);
+        if let Some(count) = sufficient_count() {
             return Ok(count);
         }
         self.network.track_topic(topic, cause);
         let wait = self.network.wait_for(|| {
-            let found = enough();
+            let found = sufficient_count();
             if found.is_none() {
                 self.network.request_refresh_once(cause);
             }
@@ -417,7 +417,7 @@ impl Shared {
         });
         match timeout_at(&self.host, deadline, wait).await {
             Some(count) => Ok(count),
-            None if known().is_some() => Err(SendError::NoPartition(Partition { topic, index: requested })),
+            None if known_count().is_some() => Err(SendError::NoPartition(Partition { topic, index: requested })),
             None => Err(SendError::Metadata(topic)),
         }
     }
@@ -437,7 +437,7 @@ impl Shared {
         let random = self.network.random();
         let partition = match available.len() {
             0 => (random % count as u64) as i32,
-            some => available[(random % some as u64) as usize],
+            available_count => available[(random % available_count as u64) as usize],
         };
         self.sticky.borrow_mut().insert(topic, StickyPartition { partition, bytes: 0 });
         partition
@@ -462,7 +462,7 @@ impl Shared {
             self.host.emit(cause, EventKind::ProducerFull { partition });
         }
         let waiter = WaiterGuard::join(&self.waiters);
-        let waiting = async {
+        let wait_for_memory = async {
             let _lock = self.waiter_queue.lock().await;
             loop {
                 let progress = self.progress.notified();
@@ -472,7 +472,7 @@ impl Shared {
                 progress.await;
             }
         };
-        let result = timeout_at(&self.host, deadline, waiting).await.unwrap_or(Err(SendError::BufferExhausted));
+        let result = timeout_at(&self.host, deadline, wait_for_memory).await.unwrap_or(Err(SendError::BufferExhausted));
         drop(waiter);
         if self.waiters.get() == 0 {
             self.host.emit(self.last_cause.get(), EventKind::ProducerFreed { partition });
@@ -492,7 +492,7 @@ impl Shared {
         if self.closed.get() {
             return Some(Err(SendError::Closed));
         }
-        if let Some(Err(error)) = self.transactions.as_ref().map(TransactionManager::may_send) {
+        if let Some(Err(error)) = self.transactions.as_ref().map(TransactionManager::check_can_send) {
             return Some(Err(SendError::Transaction(error)));
         }
         let sequence = pending.sequence;
@@ -531,10 +531,10 @@ impl Shared {
         key: u32,
         body: &RecordBody<'_>,
     ) -> EventId {
-        let readable = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or_default()).into_owned();
+        let lossy_text = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or_default()).into_owned();
         let text = self.host.wants_text().then(|| {
             let timestamp = self.host.wall();
-            Box::new(RecordText { key: readable(body.key), value: readable(body.value), timestamp })
+            Box::new(RecordText { key: lossy_text(body.key), value: lossy_text(body.value), timestamp })
         });
         self.host.emit_with(cause, || EventKind::RecordSent { partition, sequence, key, text: Text(text) })
     }
@@ -552,20 +552,20 @@ impl Shared {
     }
 
     /// Reports completed batches, fails the transaction if one was not acknowledged, and refreshes stale metadata.
-    fn apply(&self, effects: Effects) {
+    fn apply_effects(&self, effects: Effects) {
         if let Some(cause) = effects.stale_metadata {
             self.network.request_refresh(cause);
         }
         if effects.completed.is_empty() {
             return;
         }
-        let is_lost = |completed: &CompletedBatch| match completed.outcome {
+        let error_of = |completed: &CompletedBatch| match completed.outcome {
             Outcome::Acked { .. } => None,
             Outcome::Failed { error } | Outcome::Unknown { error } => Some(error),
         };
-        let lost = effects.completed.iter().find_map(is_lost);
+        let first_error = effects.completed.iter().find_map(error_of);
         effects.completed.into_iter().for_each(|completed| self.report_outcomes(completed));
-        if let Some(error) = lost {
+        if let Some(error) = first_error {
             self.fail_transaction(error);
         }
         self.progress.notify_waiters();

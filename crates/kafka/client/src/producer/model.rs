@@ -27,7 +27,7 @@ const BROKERS: i32 = 2;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct InjectedError {
     pub(super) error: ErrorCode,
-    pub(super) appends: bool,
+    pub(super) appends_first: bool,
 }
 
 /// A broker's state for one producer in one partition.
@@ -57,8 +57,9 @@ impl Log {
             if header.producer_epoch < state.epoch {
                 return Err(ErrorCode::InvalidProducerEpoch);
             }
-            let known = |batch: &&(i32, i32, i64)| (batch.0, batch.1) == (header.base_sequence, header.last_sequence());
-            if let Some((_, _, offset)) = state.batches.iter().find(known) {
+            let is_duplicate =
+                |batch: &&(i32, i32, i64)| (batch.0, batch.1) == (header.base_sequence, header.last_sequence());
+            if let Some((_, _, offset)) = state.batches.iter().find(is_duplicate) {
                 return Ok(*offset);
             }
             // As in Kafka, an unknown producer may start at any sequence number.
@@ -106,14 +107,14 @@ pub(super) struct Model {
     pub(super) topic_is_missing: bool,
     logs: BTreeMap<Partition, Log>,
     connections: BTreeMap<i32, Connection>,
-    zombies: VecDeque<InFlightRequest>,
+    zombie_requests: VecDeque<InFlightRequest>,
     outcomes: BTreeMap<u64, Vec<(Partition, Outcome)>>,
     sent: BTreeMap<u64, Partition>,
     next_sequence: u64,
     pub(super) max_batch_bytes: usize,
     /// How many batches exceeded `max_batch_bytes`.
-    pub(super) too_large: usize,
-    events: u64,
+    pub(super) oversized_batches: usize,
+    last_event_id: u64,
     last_producer_id: i64,
 }
 
@@ -159,13 +160,13 @@ impl Model {
             topic_is_missing: false,
             logs: (0..PARTITIONS).map(|index| (Partition::new("t", index), Log::default())).collect(),
             connections: (0..BROKERS).map(|broker| (broker, Connection::default())).collect(),
-            zombies: VecDeque::new(),
+            zombie_requests: VecDeque::new(),
             outcomes: BTreeMap::new(),
             sent: BTreeMap::new(),
             next_sequence: 0,
             max_batch_bytes: usize::MAX,
-            too_large: 0,
-            events: 0,
+            oversized_batches: 0,
+            last_event_id: 0,
             last_producer_id: 0,
         };
         model.run_sender();
@@ -173,8 +174,8 @@ impl Model {
     }
 
     fn event(&mut self) -> EventId {
-        self.events += 1;
-        EventId(self.events)
+        self.last_event_id += 1;
+        EventId(self.last_event_id)
     }
 
     /// Appends a record, unless the buffer is full.
@@ -240,7 +241,7 @@ impl Model {
 
     /// A broker processes a request whose connection is gone.
     pub(super) fn process_zombie(&mut self) {
-        if let Some(sent) = self.zombies.pop_front() {
+        if let Some(sent) = self.zombie_requests.pop_front() {
             self.handle_produce(&sent, None);
         }
     }
@@ -248,12 +249,12 @@ impl Model {
     fn handle_produce(&mut self, sent: &InFlightRequest, injected: Option<InjectedError>) -> Vec<PartitionResponse> {
         let mut responses = Vec::new();
         for (partition, bytes) in &sent.batches {
-            let rejected = InjectedError { error: ErrorCode::NotLeaderOrFollower, appends: false };
+            let rejected = InjectedError { error: ErrorCode::NotLeaderOrFollower, appends_first: false };
             let injected = if sent.broker == self.leader { injected } else { Some(rejected) };
             let appended = match injected {
-                Some(InjectedError { error, appends: false }) => Err(error),
+                Some(InjectedError { error, appends_first: false }) => Err(error),
                 _ if bytes.len() > self.max_batch_bytes => {
-                    self.too_large += 1;
+                    self.oversized_batches += 1;
                     Err(ErrorCode::MessageTooLarge)
                 }
                 _ => self.logs.get_mut(partition).unwrap().append(bytes),
@@ -288,7 +289,7 @@ impl Model {
             self.report_outcomes(effects);
         }
         if requests_survive {
-            self.zombies.extend(connection.to_broker);
+            self.zombie_requests.extend(connection.to_broker);
         }
     }
 
@@ -313,7 +314,7 @@ impl Model {
             }
             self.process_zombie();
             self.advance(20);
-            if self.core.records() == 0 && self.zombies.is_empty() {
+            if self.core.records() == 0 && self.zombie_requests.is_empty() {
                 return;
             }
         }
@@ -350,13 +351,13 @@ impl Model {
     /// no duplicates.
     pub(super) fn assert_invariants(&self, idempotent: bool) {
         assert_eq!(self.core.free_memory, self.core.config.buffer_memory, "all memory is returned");
-        let mut stored: BTreeMap<_, usize> = BTreeMap::new();
+        let mut copy_counts: BTreeMap<_, usize> = BTreeMap::new();
         for (partition, log) in &self.logs {
-            log.records.iter().for_each(|sequence| *stored.entry((partition, sequence)).or_default() += 1);
+            log.records.iter().for_each(|sequence| *copy_counts.entry((partition, sequence)).or_default() += 1);
         }
         for (sequence, partition) in &self.sent {
             let log = &self.logs[partition].records;
-            let copies = stored.get(&(partition, sequence)).copied().unwrap_or(0);
+            let copies = copy_counts.get(&(partition, sequence)).copied().unwrap_or(0);
             match self.outcome(*sequence) {
                 Outcome::Acked { offset } => {
                     assert!(copies >= 1, "record {sequence} was acked and is lost");

@@ -95,7 +95,7 @@ impl Shared {
         };
         drop(core);
         self.last_cause.set(cause);
-        self.apply(effects);
+        self.apply_effects(effects);
     }
 
     /// Applies the leader hints in error responses (KIP-951).
@@ -126,12 +126,12 @@ impl Shared {
             let effects = self.core.borrow_mut().set_producer_id(id_and_epoch);
             self.producer_id_request.set(ProducerIdRequest::Idle { not_before: Time::ZERO, failures: 0 });
             self.emit_producer_initialized(cause, id_and_epoch);
-            return self.apply(effects);
+            return self.apply_effects(effects);
         }
         let ProducerIdRequest::InFlight { failures } = self.producer_id_request.get() else {
             panic!("InitProducerId response without a request in flight")
         };
-        let wait = self.network.config().retry().delay(failures + 1, self.network.random());
+        let wait = self.network.config().retry_policy().delay(failures + 1, self.network.random());
         let not_before = self.host.now() + wait;
         self.producer_id_request.set(ProducerIdRequest::Idle { not_before, failures: failures + 1 });
     }
@@ -149,11 +149,11 @@ impl Shared {
             self.network.request_refresh_once(self.last_cause.get());
         }
         let expired = self.core.borrow_mut().expire(now);
-        self.apply(expired);
+        self.apply_effects(expired);
         let bumped = self.core.borrow_mut().bump_epoch_if_needed();
         if let Some((id_and_epoch, effects)) = bumped {
             self.emit_producer_initialized(self.last_cause.get(), id_and_epoch);
-            self.apply(effects);
+            self.apply_effects(effects);
         }
         let producer_id_retry_at = self.maybe_request_producer_id(now);
         self.maybe_add_partitions();

@@ -26,11 +26,11 @@ fn send_batches(model: &mut Model, count: usize) {
 }
 
 fn reject(error: ErrorCode) -> Option<InjectedError> {
-    Some(InjectedError { error, appends: false })
+    Some(InjectedError { error, appends_first: false })
 }
 
 fn append_and_reject(error: ErrorCode) -> Option<InjectedError> {
-    Some(InjectedError { error, appends: true })
+    Some(InjectedError { error, appends_first: true })
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn a_compressed_batch_that_is_too_large_is_split_and_loses_nothing() {
             (0..1_000).for_each(|_| model.send(0));
             model.run_to_completion();
         }
-        assert!((1..50).contains(&model.too_large), "{} batches were too large", model.too_large);
+        assert!((1..50).contains(&model.oversized_batches), "{} batches were too large", model.oversized_batches);
         assert_eq!(model.log(0).len(), 30_000);
         model.assert_invariants(idempotent);
     }
@@ -59,7 +59,7 @@ fn a_batch_above_the_brokers_limit_is_halved_until_its_parts_fit() {
         model.max_batch_bytes = 300;
         (0..1_000).for_each(|_| model.send(0));
         model.run_to_completion();
-        assert!(model.too_large > 0);
+        assert!(model.oversized_batches > 0);
         assert_eq!(model.log(0).len(), 1_000, "{compression:?}");
         model.assert_invariants(idempotent);
     }
@@ -71,7 +71,7 @@ fn without_splitting_a_batch_above_the_brokers_limit_fails() {
     model.max_batch_bytes = 300;
     (0..100).for_each(|_| model.send(0));
     model.run_to_completion();
-    assert_eq!((model.too_large, model.log(0).len()), (1, 0));
+    assert_eq!((model.oversized_batches, model.log(0).len()), (1, 0));
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn a_lost_acknowledgement_leads_to_no_duplicate() {
 }
 
 /// Sends a record while the topic is briefly missing, and returns the resulting log.
-fn log_after_blip(flaws: ProducerFlaws) -> Vec<u64> {
+fn log_after_missing_topic(flaws: ProducerFlaws) -> Vec<u64> {
     let mut model = Model::new(ProducerConfig { flaws, ..config(true) });
     model.warm_up();
     model.topic_is_missing = true;
@@ -147,10 +147,10 @@ fn log_after_blip(flaws: ProducerFlaws) -> Vec<u64> {
 
 #[test]
 fn a_briefly_missing_topic_resets_sequence_numbers_only_with_the_flaw() {
-    assert_eq!(log_after_blip(ProducerFlaws::default()), [0, 2]);
+    assert_eq!(log_after_missing_topic(ProducerFlaws::default()), [0, 2]);
     // librdkafka before 1.9.0: record 2 reuses the sequence number of record 0 and is dropped as a duplicate.
     let flaws = ProducerFlaws { metadata_blip_resets_sequences: true, ..ProducerFlaws::default() };
-    assert_eq!(log_after_blip(flaws), [0]);
+    assert_eq!(log_after_missing_topic(flaws), [0]);
 }
 
 /// Appends a batch, loses the response, and rejects the retry as out of order. Returns the resulting log.
@@ -332,8 +332,8 @@ fn apply_action(model: &mut Model, choice: u8, argument: u8) {
         5..=6 => model.process(broker, None),
         7..=8 => model.receive(broker, u64::from(argument)),
         9 => {
-            let (error, appends) = ERRORS[usize::from(argument) % ERRORS.len()];
-            model.process(model.leader, Some(InjectedError { error, appends }));
+            let (error, appends_first) = ERRORS[usize::from(argument) % ERRORS.len()];
+            model.process(model.leader, Some(InjectedError { error, appends_first }));
         }
         10 => model.disconnect(broker, argument & 2 == 0, u64::from(argument)),
         11 => model.leader = broker,

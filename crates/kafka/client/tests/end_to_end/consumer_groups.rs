@@ -12,12 +12,13 @@ use trace::{Event, EventId, EventKind, Name, Partition};
 use wire::kafka::{Api, ErrorCode};
 
 use crate::fake::{
-    FakeCluster, SECOND, Script, bootstrap, client_config, event, events, on_client, only_event, producer, simulate,
+    FakeCluster, SECOND, ScriptedFailure, bootstrap, client_config, event, events, on_client, only_event, producer,
+    simulate,
 };
 
-const SHORT: Duration = Duration::from_millis(50);
+const SHORT_POLL: Duration = Duration::from_millis(50);
 
-fn at(index: i32) -> Partition {
+fn partition_id(index: i32) -> Partition {
     Partition::new("t", index)
 }
 
@@ -56,7 +57,7 @@ fn run_group_test<F: Future<Output = ()> + 'static>(
 /// Polls until there are records or the assignment changes.
 async fn next_poll_result(consumer: &Consumer) -> Polled {
     for _ in 0..200 {
-        match consumer.poll_group(SHORT).await.unwrap() {
+        match consumer.poll_group(SHORT_POLL).await.unwrap() {
             Polled::Records(records) if records.is_empty() => {}
             polled => return polled,
         }
@@ -67,7 +68,7 @@ async fn next_poll_result(consumer: &Consumer) -> Polled {
 async fn join(consumer: &Consumer) -> Vec<Partition> {
     match next_poll_result(consumer).await {
         Polled::Assigned(partitions) => partitions,
-        other => panic!("{other:?} before it has joined"),
+        other => panic!("{other:?} before the first assignment"),
     }
 }
 
@@ -82,7 +83,7 @@ async fn records(consumer: &Consumer) -> Vec<PolledRecord> {
 async fn poll_until_assigned(consumers: &[(&Consumer, usize)]) {
     for _ in 0..400 {
         for (consumer, _) in consumers {
-            consumer.poll_group(SHORT / 5).await.unwrap();
+            consumer.poll_group(SHORT_POLL / 5).await.unwrap();
         }
         if consumers.iter().all(|(consumer, count)| consumer.assignment().len() == *count) {
             return;
@@ -126,21 +127,21 @@ fn assert_exclusive_ownership(events: &[Event]) -> usize {
 fn a_member_joins_reads_from_the_committed_offset_and_commits() {
     let events = run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 4).await;
-        fake.with_group(|group| group.offsets.insert(at(0), (2, 0)));
+        fake.with_group(|group| group.offsets.insert(partition_id(0), (2, 0)));
         let consumer = member(&host, &[]);
-        assert_eq!(join(&consumer).await, [at(0)]);
+        assert_eq!(join(&consumer).await, [partition_id(0)]);
         let polled = records(&consumer).await;
         assert_eq!(polled.iter().map(|record| record.offset).collect::<Vec<_>>(), [2, 3]);
-        assert_eq!(consumer.lag(at(0)), Some(0));
+        assert_eq!(consumer.lag(partition_id(0)), Some(0));
         let first = BTreeMap::from([polled[0].next()]);
         consumer.commit_sync(Some(first), SECOND).await.unwrap();
-        assert_eq!(fake.with_group(|group| group.offsets[&at(0)]), (3, 0));
+        assert_eq!(fake.with_group(|group| group.offsets[&partition_id(0)]), (3, 0));
         consumer.commit_sync(None, SECOND).await.unwrap();
-        let committed = consumer.committed(&[at(0)], SECOND).await.unwrap();
-        assert_eq!(committed, BTreeMap::from([(at(0), CommitOffset { offset: 4, leader_epoch: 0 })]));
+        let committed = consumer.committed(&[partition_id(0)], SECOND).await.unwrap();
+        assert_eq!(committed, BTreeMap::from([(partition_id(0), CommitOffset { offset: 4, leader_epoch: 0 })]));
         assert_eq!(consumer.group_metadata().unwrap().generation, 1);
         consumer.close(SECOND).await;
-        assert_eq!(fake.with_group(|group| group.left.clone()), ["m-1"]);
+        assert_eq!(fake.with_group(|group| group.departed_members.clone()), ["m-1"]);
     });
     let joined = only_event(&events, |kind| matches!(kind, EventKind::GroupJoined { leads: true, generation: 1, .. }));
     assert!(matches!(&event(&events, joined.cause).kind, EventKind::FrameDelivered(frame) if frame.response));
@@ -156,7 +157,7 @@ fn without_a_committed_offset_the_reset_policy_applies_or_the_partition_stops() 
         let consumer = member(&host, &[("auto.offset.reset", "none")]);
         join(&consumer).await;
         assert!(matches!(consumer.poll_group(SECOND).await, Ok(Polled::Records(records)) if records.is_empty()));
-        assert_eq!(consumer.errors(), [(at(0), ConsumerError::NoOffset)]);
+        assert_eq!(consumer.errors(), [(partition_id(0), ConsumerError::NoOffset)]);
         consumer.close(SECOND).await;
         let consumer = member(&host, &[]);
         join(&consumer).await;
@@ -170,7 +171,7 @@ fn heartbeats_continue_between_polls() {
         let consumer = member(&host, &[("heartbeat.interval.ms", "1000")]);
         join(&consumer).await;
         let before = fake.with_group(|group| group.heartbeats);
-        host.sleep(10 * SECOND + SHORT).await;
+        host.sleep(10 * SECOND + SHORT_POLL).await;
         let heartbeats = fake.with_group(|group| group.heartbeats) - before;
         assert!((9..=10).contains(&heartbeats), "{heartbeats} heartbeats");
         drop(consumer);
@@ -184,8 +185,8 @@ fn an_eager_rebalance_revokes_and_reassigns_all_partitions() {
         assert_eq!(join(&first).await.len(), 4);
         let second = member(&host, &[("heartbeat.interval.ms", "100")]);
         poll_until_assigned(&[(&first, 2), (&second, 2)]).await;
-        let (ours, theirs) = (first.assignment(), second.assignment());
-        assert_eq!(ours.iter().chain(&theirs).collect::<BTreeSet<_>>().len(), 4);
+        let (first_partitions, second_partitions) = (first.assignment(), second.assignment());
+        assert_eq!(first_partitions.iter().chain(&second_partitions).collect::<BTreeSet<_>>().len(), 4);
     });
     assert_eq!(assert_exclusive_ownership(&events), 4);
 }
@@ -212,10 +213,10 @@ fn the_application_can_commit_before_its_partitions_are_revoked() {
         join(&consumer).await;
         records(&consumer).await;
         fake.with_group(|group| group.rebalance(host.now()));
-        assert_eq!(next_poll_result(&consumer).await, Polled::Revoking(vec![at(0)]));
-        assert_eq!(consumer.assignment(), [at(0)], "the partition is still assigned");
+        assert_eq!(next_poll_result(&consumer).await, Polled::Revoking(vec![partition_id(0)]));
+        assert_eq!(consumer.assignment(), [partition_id(0)], "the partition is still assigned");
         consumer.commit_sync(None, SECOND).await.unwrap();
-        assert_eq!(join(&consumer).await, [at(0)]);
+        assert_eq!(join(&consumer).await, [partition_id(0)]);
         produce(&host, 0, 3, 4).await;
         assert_eq!(records(&consumer).await[0].offset, 3);
     });
@@ -227,13 +228,14 @@ fn a_member_that_does_not_poll_leaves_and_finds_its_partitions_lost() {
         let consumer = member(&host, &[("max.poll.interval.ms", "5000")]);
         join(&consumer).await;
         host.sleep(6 * SECOND).await;
-        assert_eq!(fake.with_group(|group| group.left.clone()), ["m-1"]);
+        assert_eq!(fake.with_group(|group| group.departed_members.clone()), ["m-1"]);
         assert_eq!(
-            consumer.commit_async(Some(BTreeMap::from([(at(0), CommitOffset { offset: 1, leader_epoch: 0 })]))),
+            consumer
+                .commit_async(Some(BTreeMap::from([(partition_id(0), CommitOffset { offset: 1, leader_epoch: 0 })]))),
             Err(CommitError::NotAMember)
         );
-        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![at(0)]));
-        assert_eq!(join(&consumer).await, [at(0)]);
+        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![partition_id(0)]));
+        assert_eq!(join(&consumer).await, [partition_id(0)]);
     });
     only_event(&events, |kind| matches!(kind, EventKind::PartitionsRevoked { lost: true, generation: 1, .. }));
     only_event(
@@ -248,7 +250,7 @@ fn an_expelled_member_loses_its_partitions_and_joins_as_a_new_one() {
         let consumer = member(&host, &[("heartbeat.interval.ms", "100")]);
         join(&consumer).await;
         fake.with_group(|group| group.members.clear());
-        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![at(0)]));
+        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![partition_id(0)]));
         join(&consumer).await;
         assert_eq!(consumer.group_metadata().unwrap().member, Some(Name::new("m-2")));
     });
@@ -259,8 +261,8 @@ fn a_fenced_static_member_gets_a_fatal_error() {
     run_group_test(1, |host, fake| async move {
         let consumer = member(&host, &[("heartbeat.interval.ms", "100"), ("group.instance.id", "one")]);
         join(&consumer).await;
-        fake.script(Api::Heartbeat, [Script::Reject(ErrorCode::FencedInstanceId)]);
-        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![at(0)]));
+        fake.script(Api::Heartbeat, [ScriptedFailure::Reject(ErrorCode::FencedInstanceId)]);
+        assert_eq!(next_poll_result(&consumer).await, Polled::Lost(vec![partition_id(0)]));
         assert_eq!(consumer.poll_group(SECOND).await, Err(GroupError::Fenced));
         assert_eq!(consumer.group_error(), Some(GroupError::Fenced));
     });
@@ -272,7 +274,7 @@ fn a_static_member_does_not_leave_when_it_closes() {
         let consumer = member(&host, &[("group.instance.id", "one")]);
         join(&consumer).await;
         consumer.close(SECOND).await;
-        assert_eq!(fake.with_group(|group| (group.left.len(), group.members.len())), (0, 1));
+        assert_eq!(fake.with_group(|group| (group.departed_members.len(), group.members.len())), (0, 1));
     });
 }
 
@@ -285,7 +287,7 @@ fn a_coordinator_that_moves_is_found_again_and_nothing_is_lost() {
         let heartbeats = fake.with_group(|group| group.heartbeats);
         assert!(matches!(consumer.poll_group(2 * SECOND).await, Ok(Polled::Records(_))));
         assert!(fake.with_group(|group| group.heartbeats) > heartbeats + 5);
-        assert_eq!(consumer.assignment(), [at(0)]);
+        assert_eq!(consumer.assignment(), [partition_id(0)]);
     });
     assert!(!events.iter().any(|event| matches!(event.kind, EventKind::PartitionsRevoked { .. })));
 }
@@ -294,24 +296,30 @@ fn a_coordinator_that_moves_is_found_again_and_nothing_is_lost() {
 fn joining_offset_fetches_and_commits_succeed_after_retriable_errors() {
     let events = run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 2).await;
-        fake.script(Api::FindCoordinator, [Script::Reject(ErrorCode::CoordinatorNotAvailable), Script::DropResponse]);
+        fake.script(
+            Api::FindCoordinator,
+            [ScriptedFailure::Reject(ErrorCode::CoordinatorNotAvailable), ScriptedFailure::DropResponse],
+        );
         let retriable = [
-            Script::Reject(ErrorCode::CoordinatorLoadInProgress),
-            Script::DropResponse,
-            Script::Reject(ErrorCode::NotCoordinator),
+            ScriptedFailure::Reject(ErrorCode::CoordinatorLoadInProgress),
+            ScriptedFailure::DropResponse,
+            ScriptedFailure::Reject(ErrorCode::NotCoordinator),
         ];
         fake.script(
             Api::JoinGroup,
-            [Script::Reject(ErrorCode::CoordinatorLoadInProgress), Script::Reject(ErrorCode::NotCoordinator)],
+            [
+                ScriptedFailure::Reject(ErrorCode::CoordinatorLoadInProgress),
+                ScriptedFailure::Reject(ErrorCode::NotCoordinator),
+            ],
         );
-        fake.script(Api::SyncGroup, [Script::Reject(ErrorCode::RebalanceInProgress)]);
+        fake.script(Api::SyncGroup, [ScriptedFailure::Reject(ErrorCode::RebalanceInProgress)]);
         fake.script(Api::OffsetFetch, retriable);
         fake.script(Api::OffsetCommit, retriable);
         let consumer = member(&host, &[]);
         join(&consumer).await;
         assert_eq!(records(&consumer).await.len(), 2);
         consumer.commit_sync(None, 10 * SECOND).await.unwrap();
-        assert_eq!(fake.with_group(|group| group.offsets[&at(0)]), (2, 0));
+        assert_eq!(fake.with_group(|group| group.offsets[&partition_id(0)]), (2, 0));
     });
     let resets = events.iter().filter(|event| matches!(event.kind, EventKind::PositionReset { .. }));
     assert_eq!(resets.count(), 1);
@@ -331,9 +339,9 @@ fn auto_commit_covers_the_records_of_earlier_polls() {
         assert!(fake.with_group(|group| group.commits.is_empty()), "only a poll commits");
         assert_eq!(records(&consumer).await.len(), 1);
         host.sleep(SECOND / 2).await;
-        assert_eq!(fake.with_group(|group| group.commits.clone()), [(at(0), 2)]);
+        assert_eq!(fake.with_group(|group| group.commits.clone()), [(partition_id(0), 2)]);
         consumer.close(SECOND).await;
-        assert_eq!(fake.with_group(|group| group.commits.clone()), [(at(0), 2), (at(0), 3)]);
+        assert_eq!(fake.with_group(|group| group.commits.clone()), [(partition_id(0), 2), (partition_id(0), 3)]);
     });
 }
 
@@ -341,21 +349,21 @@ fn auto_commit_covers_the_records_of_earlier_polls() {
 fn assert_poll_during_slow_revocation(flaws: ConsumerFlaws) {
     run_group_test(1, move |host, fake| async move {
         produce(&host, 0, 0, 3).await;
-        let auto = [
+        let settings = [
             ("enable.auto.commit", "true"),
             ("max.poll.records", "1"),
             ("heartbeat.interval.ms", "100"),
             ("auto.commit.interval.ms", "60000"),
         ];
-        let consumer = member_with(&host, ConsumerConfig { flaws, ..config(&auto) });
+        let consumer = member_with(&host, ConsumerConfig { flaws, ..config(&settings) });
         join(&consumer).await;
         assert_eq!(records(&consumer).await[0].offset, 0);
-        fake.script(Api::OffsetCommit, [Script::Ignore]);
+        fake.script(Api::OffsetCommit, [ScriptedFailure::Ignore]);
         fake.with_group(|group| group.rebalance(host.now()));
         host.sleep(SECOND / 2).await;
-        let during = consumer.poll_group(SECOND / 2).await.unwrap();
+        let polled = consumer.poll_group(SECOND / 2).await.unwrap();
         let expected = if flaws.fetch_during_revocation_commit { 1 } else { 0 };
-        assert!(matches!(during, Polled::Records(records) if records.len() == expected));
+        assert!(matches!(polled, Polled::Records(records) if records.len() == expected));
     });
 }
 
@@ -385,10 +393,10 @@ fn offset_after_reassignment(flaws: ConsumerFlaws) -> i64 {
             records(&consumer).await;
             fake.with_group(|group| group.rebalance(host.now()));
             assert!(matches!(next_poll_result(&consumer).await, Polled::Revoking(_)));
-            fake.with_group(|group| group.offsets.insert(at(0), (5, 0)));
+            fake.with_group(|group| group.offsets.insert(partition_id(0), (5, 0)));
             join(&consumer).await;
             host.sleep(SECOND).await;
-            sender.send(fake.with_group(|group| group.offsets[&at(0)].0)).unwrap();
+            sender.send(fake.with_group(|group| group.offsets[&partition_id(0)].0)).unwrap();
         }
     });
     receiver.recv().unwrap()
@@ -444,9 +452,9 @@ fn a_pattern_subscription_picks_up_new_topics() {
         });
         consumer.subscribe_pattern("mail.*").unwrap();
         assert_eq!(consumer.poll_group(SECOND).await, Ok(Polled::Records(Vec::new())));
-        let late = Partition::new("mail-urgent", 0);
-        fake.0.borrow_mut().logs.insert(late, crate::fake::Log { leader: 1, ..Default::default() });
-        assert_eq!(join(&consumer).await, [late]);
+        let new_partition = Partition::new("mail-urgent", 0);
+        fake.0.borrow_mut().logs.insert(new_partition, crate::fake::Log { leader: 1, ..Default::default() });
+        assert_eq!(join(&consumer).await, [new_partition]);
     });
 }
 
@@ -456,9 +464,9 @@ fn adding_a_partition_triggers_a_rebalance() {
         let mut config = config(&[COOPERATIVE]);
         config.client.metadata_max_age = SECOND;
         let consumer = member_with(&host, config);
-        assert_eq!(join(&consumer).await, [at(0)]);
-        fake.0.borrow_mut().logs.insert(at(1), crate::fake::Log { leader: 1, ..Default::default() });
-        assert_eq!(join(&consumer).await, [at(1)], "cooperative: partition 0 stays");
+        assert_eq!(join(&consumer).await, [partition_id(0)]);
+        fake.0.borrow_mut().logs.insert(partition_id(1), crate::fake::Log { leader: 1, ..Default::default() });
+        assert_eq!(join(&consumer).await, [partition_id(1)], "cooperative: partition 0 stays");
     });
 }
 
@@ -466,12 +474,12 @@ fn adding_a_partition_triggers_a_rebalance() {
 fn manually_assigned_partitions_start_at_committed_offsets_and_commit_without_a_generation() {
     run_group_test(1, |host, fake| async move {
         produce(&host, 0, 0, 3).await;
-        fake.with_group(|group| group.offsets.insert(at(0), (1, 0)));
+        fake.with_group(|group| group.offsets.insert(partition_id(0), (1, 0)));
         let consumer = Consumer::new(host.clone(), bootstrap(), config(&[]));
         consumer.assign(&[Name::new("t")]);
         assert_eq!(consumer.poll(2 * SECOND).await.len(), 2);
         consumer.commit_sync(None, SECOND).await.unwrap();
-        assert_eq!(fake.with_group(|group| (group.offsets[&at(0)].0, group.generation)), (3, 0));
+        assert_eq!(fake.with_group(|group| (group.offsets[&partition_id(0)].0, group.generation)), (3, 0));
     });
 }
 

@@ -9,8 +9,8 @@ use trace::{Event, EventKind, Name, Partition};
 use wire::kafka::{Api, ErrorCode};
 
 use crate::fake::{
-    FakeCluster, Log, ROOT, SECOND, Script, bootstrap, consumer, event, events, on_client, only_event, producer,
-    simulate,
+    FakeCluster, Log, ROOT, SECOND, ScriptedFailure, bootstrap, consumer, event, events, on_client, only_event,
+    producer, simulate,
 };
 
 fn partition() -> Partition {
@@ -101,9 +101,9 @@ fn a_log_truncated_below_the_position_is_noticed_and_read_from_where_it_diverged
         });
         // The log grows past the position again before the consumer notices the truncation (KIP-320).
         produce(&host, 4, 8).await;
-        let again = poll(&consumer, 4).await;
+        let after_truncation = poll(&consumer, 4).await;
         assert_eq!(
-            again.iter().map(|record| (record.offset, record.sequence)).collect::<Vec<_>>(),
+            after_truncation.iter().map(|record| (record.offset, record.sequence)).collect::<Vec<_>>(),
             [(2, 4), (3, 5), (4, 6), (5, 7)]
         );
     });
@@ -142,8 +142,17 @@ fn retriable_errors_do_not_move_the_position() {
             ErrorCode::UnknownLeaderEpoch,
             ErrorCode::UnknownServerError,
         ];
-        fake.script(Api::ListOffsets, [Script::DropResponse, Script::Reject(ErrorCode::LeaderNotAvailable)]);
-        fake.script(Api::Fetch, errors.map(Script::Reject).into_iter().chain([Script::DropResponse, Script::Ignore]));
+        fake.script(
+            Api::ListOffsets,
+            [ScriptedFailure::DropResponse, ScriptedFailure::Reject(ErrorCode::LeaderNotAvailable)],
+        );
+        fake.script(
+            Api::Fetch,
+            errors
+                .map(ScriptedFailure::Reject)
+                .into_iter()
+                .chain([ScriptedFailure::DropResponse, ScriptedFailure::Ignore]),
+        );
         poll(&consumer, 2).await;
     });
     assert_eq!(resets(&events), [(-1, 0, "initial")]);
@@ -237,7 +246,7 @@ fn a_poll_returns_at_most_max_poll_records_and_loses_none() {
 fn read_all_returns_every_record_despite_a_dropped_response() {
     run_consumer_test(|host, fake| async move {
         produce(&host, 0, 5).await;
-        fake.script(Api::Fetch, [Script::DropResponse]);
+        fake.script(Api::Fetch, [ScriptedFailure::DropResponse]);
         let records = read_all(&host, bootstrap(), partition(), 10 * SECOND).await.unwrap();
         assert_eq!(records.iter().map(|record| record.sequence).collect::<Vec<_>>(), [0, 1, 2, 3, 4]);
     });
@@ -254,7 +263,7 @@ fn read_all_returns_no_records_for_an_empty_partition() {
 fn create_topics_finds_the_controller_and_survives_lost_responses() {
     run_consumer_test(|host, fake| async move {
         fake.0.borrow_mut().controller = 2;
-        fake.script(Api::CreateTopics, [Script::DropResponse, Script::Ignore]);
+        fake.script(Api::CreateTopics, [ScriptedFailure::DropResponse, ScriptedFailure::Ignore]);
         let admin = Admin::new(host, bootstrap(), ClientConfig { request_timeout: SECOND, ..ClientConfig::default() });
         let topic = |name: &str| NewTopic {
             name: Name::new(name),
@@ -264,10 +273,10 @@ fn create_topics_finds_the_controller_and_survives_lost_responses() {
             configs: BTreeMap::new(),
         };
         admin.create_topics(ROOT, &[topic("new")], 20 * SECOND).await.unwrap();
-        let described = admin.describe(ROOT, &[Name::new("new"), Name::new("absent")], SECOND).await.unwrap();
-        assert_eq!((described.controller, described.brokers.len()), (Some(2), 2));
-        assert_eq!(described.topics[&Name::new("new")].len(), 2);
-        assert!(!described.topics.contains_key(&Name::new("absent")));
+        let description = admin.describe(ROOT, &[Name::new("new"), Name::new("absent")], SECOND).await.unwrap();
+        assert_eq!((description.controller, description.brokers.len()), (Some(2), 2));
+        assert_eq!(description.topics[&Name::new("new")].len(), 2);
+        assert!(!description.topics.contains_key(&Name::new("absent")));
     });
 }
 
@@ -279,7 +288,7 @@ fn offsets_are_listed_from_every_leader() {
             async move {
                 produce(&host, 0, 3).await;
                 fake.with_log(1, |log| (log.leader, log.start) = (2, 7));
-                fake.script(Api::ListOffsets, [Script::Reject(ErrorCode::NotLeaderOrFollower)]);
+                fake.script(Api::ListOffsets, [ScriptedFailure::Reject(ErrorCode::NotLeaderOrFollower)]);
                 let admin = Admin::new(host, bootstrap(), ClientConfig::default());
                 let both = [Partition::new("t", 0), Partition::new("t", 1)];
                 let ends = admin.list_offsets(ROOT, &both, OffsetSpec::Latest, 5 * SECOND).await.unwrap();

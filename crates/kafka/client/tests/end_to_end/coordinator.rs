@@ -41,8 +41,8 @@ pub struct Group {
     /// Every committed offset, in order.
     pub commits: Vec<(Partition, i64)>,
     pub heartbeats: u32,
-    pub left: Vec<String>,
-    ids: u32,
+    pub departed_members: Vec<String>,
+    last_member_id: u32,
 }
 
 #[derive(Default)]
@@ -54,7 +54,7 @@ pub struct Member {
 }
 
 impl Group {
-    fn check(&self, member: &str, generation: i32) -> ErrorCode {
+    fn check_member(&self, member: &str, generation: i32) -> ErrorCode {
         if !self.members.contains_key(member) {
             ErrorCode::UnknownMemberId
         } else if generation != self.generation {
@@ -103,8 +103,8 @@ impl FakeCluster {
         let mut id = request.member_id.to_string();
         if id.is_empty() {
             id = self.with_group(|group| {
-                group.ids += 1;
-                format!("m-{}", group.ids)
+                group.last_member_id += 1;
+                format!("m-{}", group.last_member_id)
             });
             if request.group_instance_id.is_none() {
                 let error = ErrorCode::MemberIdRequired.code();
@@ -159,7 +159,7 @@ impl FakeCluster {
         };
         loop {
             let found = self.with_group(|group| {
-                let error = injected_error.unwrap_or(group.check(&id, request.generation_id));
+                let error = injected_error.unwrap_or(group.check_member(&id, request.generation_id));
                 if !error.is_none() {
                     return Some(respond(error, Bytes::new()));
                 }
@@ -186,7 +186,7 @@ impl FakeCluster {
     pub fn heartbeat(&self, request: &HeartbeatRequest, injected_error: Option<ErrorCode>) -> Response {
         let error = self.with_group(|group| {
             group.heartbeats += 1;
-            match group.check(&request.member_id, request.generation_id) {
+            match group.check_member(&request.member_id, request.generation_id) {
                 ErrorCode::None if matches!(group.state, GroupState::PreparingRebalance(_)) => {
                     ErrorCode::RebalanceInProgress
                 }
@@ -200,7 +200,7 @@ impl FakeCluster {
         let members = request.members.iter().map(|member| {
             self.with_group(|group| {
                 group.members.remove(member.member_id.as_str());
-                group.left.push(member.member_id.to_string());
+                group.departed_members.push(member.member_id.to_string());
                 group.rebalance(host.now());
             });
             MemberResponse::default().with_member_id(member.member_id.clone())
@@ -213,9 +213,12 @@ impl FakeCluster {
         let topics = request.topics.iter().map(|topic| {
             let partitions = topic.partitions.iter().map(|commit| {
                 let error = self.with_group(|group| {
-                    let checked =
-                        if generation < 0 { ErrorCode::None } else { group.check(&request.member_id, generation) };
-                    let error = injected_error.unwrap_or(checked);
+                    let membership_error = if generation < 0 {
+                        ErrorCode::None
+                    } else {
+                        group.check_member(&request.member_id, generation)
+                    };
+                    let error = injected_error.unwrap_or(membership_error);
                     if error.is_none() {
                         let partition = Partition::new(topic.name.as_str(), commit.partition_index);
                         group.offsets.insert(partition, (commit.committed_offset, commit.committed_leader_epoch));
@@ -236,8 +239,9 @@ impl FakeCluster {
         let requested = &request.groups[0];
         let topics = requested.topics.iter().flatten().map(|topic| {
             let partitions = topic.partition_indexes.iter().map(|index| {
-                let at = Partition::new(topic.name.as_str(), *index);
-                let (offset, epoch) = self.with_group(|group| group.offsets.get(&at).copied().unwrap_or((-1, -1)));
+                let topic_partition = Partition::new(topic.name.as_str(), *index);
+                let (offset, epoch) =
+                    self.with_group(|group| group.offsets.get(&topic_partition).copied().unwrap_or((-1, -1)));
                 OffsetFetchResponsePartitions::default()
                     .with_partition_index(*index)
                     .with_committed_offset(offset)

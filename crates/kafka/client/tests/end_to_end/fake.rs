@@ -32,7 +32,7 @@ pub const PORT: u16 = 9092;
 
 /// A scripted failure for the next request of an API.
 #[derive(Clone, Copy)]
-pub enum Script {
+pub enum ScriptedFailure {
     /// Return this error without handling the request.
     Reject(ErrorCode),
     /// Handle the request, then close the connection instead of responding.
@@ -79,19 +79,19 @@ impl Log {
             return if epoch == self.epoch { (epoch, self.end()) } else { (-1, -1) };
         }
         let headers = self.batches.iter().map(|batch| BatchHeader::parse(batch).unwrap());
-        let below = headers.filter(|header| header.partition_leader_epoch <= epoch).last();
-        below.map_or((epoch, self.start), |header| (header.partition_leader_epoch, header.next_offset()))
+        let last_header = headers.filter(|header| header.partition_leader_epoch <= epoch).last();
+        last_header.map_or((epoch, self.start), |header| (header.partition_leader_epoch, header.next_offset()))
     }
 }
 
 #[derive(Default)]
 pub struct State {
     pub logs: BTreeMap<Partition, Log>,
-    pub scripts: BTreeMap<Api, VecDeque<Script>>,
+    pub scripts: BTreeMap<Api, VecDeque<ScriptedFailure>>,
     pub controller: i32,
     pub group: crate::coordinator::Group,
     brokers: i32,
-    producer_ids: i64,
+    last_producer_id: i64,
 }
 
 /// A handle to the state that all fake brokers share.
@@ -119,7 +119,7 @@ impl FakeCluster {
     }
 
     /// Queues failures for the next requests of an API.
-    pub fn script(&self, api: Api, scripts: impl IntoIterator<Item = Script>) {
+    pub fn script(&self, api: Api, scripts: impl IntoIterator<Item = ScriptedFailure>) {
         self.0.borrow_mut().scripts.entry(api).or_default().extend(scripts);
     }
 
@@ -146,16 +146,16 @@ impl FakeCluster {
         while let Ok(frame) = connection.receiver.next().await {
             let (header, request) = decode_request(frame.bytes).unwrap();
             let script = self.0.borrow_mut().scripts.get_mut(&request.api()).and_then(VecDeque::pop_front);
-            if let Some(Script::Ignore) = script {
+            if let Some(ScriptedFailure::Ignore) = script {
                 continue;
             }
             let injected_error = match script {
-                Some(Script::Reject(error)) => Some(error),
+                Some(ScriptedFailure::Reject(error)) => Some(error),
                 _ => None,
             };
             let expects_response = !matches!(&request, Request::Produce(produce) if produce.acks == 0);
             let response = self.handle_request(&host, id, request, injected_error).await;
-            if let Some(Script::DropResponse) = script {
+            if let Some(ScriptedFailure::DropResponse) = script {
                 return;
             }
             let (key, version) = (header.api_key, header.api_version);
@@ -178,11 +178,11 @@ impl FakeCluster {
             Request::Metadata(request) => self.metadata(&request),
             Request::InitProducerId(_) => {
                 let mut state = self.0.borrow_mut();
-                state.producer_ids += 1;
+                state.last_producer_id += 1;
                 let error = injected_error.unwrap_or_default().code();
                 InitProducerIdResponse::default()
                     .with_error_code(error)
-                    .with_producer_id(state.producer_ids.into())
+                    .with_producer_id(state.last_producer_id.into())
                     .with_producer_epoch(0)
                     .into()
             }
@@ -287,10 +287,10 @@ impl FakeCluster {
                     None if !in_log => ErrorCode::OffsetOutOfRange,
                     None => ErrorCode::None,
                 };
-                let wanted = log.batches.iter().filter(|batch| {
+                let batches_to_return = log.batches.iter().filter(|batch| {
                     error.is_none() && BatchHeader::parse(batch).unwrap().last_offset() >= requested.fetch_offset
                 });
-                let records: Vec<u8> = wanted.flat_map(|batch| batch.to_vec()).collect();
+                let records: Vec<u8> = batches_to_return.flat_map(|batch| batch.to_vec()).collect();
                 is_final |= !error.is_none() || !records.is_empty();
                 PartitionData::default()
                     .with_partition_index(requested.partition)

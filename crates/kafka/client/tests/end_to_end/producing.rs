@@ -8,7 +8,7 @@ use trace::{EventKind, Name, Partition};
 use wire::kafka::{Api, ErrorCode};
 
 use crate::fake::{
-    ROOT, SECOND, Script, bootstrap, client_config, event, events, on_client, only_event, producer, simulate,
+    ROOT, SECOND, ScriptedFailure, bootstrap, client_config, event, events, on_client, only_event, producer, simulate,
 };
 
 fn record(sequence: u64) -> Record {
@@ -59,7 +59,10 @@ fn records_sent_together_share_one_batch() {
 #[test]
 fn a_dropped_response_leads_to_no_duplicate() {
     simulate(1, |world, fake| async move {
-        fake.script(Api::Produce, [Script::DropResponse, Script::Reject(ErrorCode::NotEnoughReplicas)]);
+        fake.script(
+            Api::Produce,
+            [ScriptedFailure::DropResponse, ScriptedFailure::Reject(ErrorCode::NotEnoughReplicas)],
+        );
         on_client(&world, |host| async move {
             let producer = producer(&host);
             assert_eq!(send(&producer, 0).await, Outcome::Acked { offset: 0 });
@@ -79,7 +82,7 @@ fn requests_without_a_response_time_out_and_their_record_is_unknown() {
                 async move {
                     let producer = producer(&host);
                     send(&producer, 0).await;
-                    fake.script(Api::Produce, [Script::Ignore; 10]);
+                    fake.script(Api::Produce, [ScriptedFailure::Ignore; 10]);
                     let error = Name::new("DELIVERY_TIMEOUT");
                     assert_eq!(send(&producer, 1).await, Outcome::Unknown { error });
                 }
@@ -101,16 +104,16 @@ fn requests_without_a_response_time_out_and_their_record_is_unknown() {
 #[test]
 fn a_producer_survives_a_cut_link_and_sends_nothing_twice() {
     simulate(1, |world, fake| async move {
-        let cutter = world.clone();
+        let world_handle = world.clone();
         on_client(&world, move |host| {
-            let world = cutter.clone();
+            let world = world_handle.clone();
             async move {
                 let producer = producer(&host);
                 send(&producer, 0).await;
-                let back = [(Name::new("broker-1"), Name::new("client"))];
+                let response_link = [(Name::new("broker-1"), Name::new("client"))];
                 let fault = (Name::new("cut"), Name::new("partition"), Name::new("broker-1 -> client"));
                 let fault = world.emit(ROOT, EventKind::FaultBegan { fault: fault.0, kind: fault.1, target: fault.2 });
-                world.cut(fault, &back);
+                world.cut(fault, &response_link);
                 for sequence in 1..10 {
                     producer.send(record(sequence)).await.unwrap();
                 }
@@ -202,7 +205,7 @@ fn a_full_buffer_blocks_sends_until_max_block() {
                     producer.send(record(sequence)).await.unwrap();
                 }
                 producer.flush().await;
-                fake.script(Api::Produce, [Script::Ignore; 10]);
+                fake.script(Api::Produce, [ScriptedFailure::Ignore; 10]);
                 let mut accepted = 0;
                 let failure = loop {
                     match producer.send(record(20 + accepted)).await {
@@ -228,7 +231,7 @@ fn close_reports_an_outcome_for_every_record() {
                     let producer = producer(&host);
                     let mut deliveries = producer.deliveries();
                     send(&producer, 0).await;
-                    fake.script(Api::Produce, [Script::Ignore; 10]);
+                    fake.script(Api::Produce, [ScriptedFailure::Ignore; 10]);
                     producer.send(record(1)).await.unwrap();
                     host.sleep(Duration::from_millis(10)).await;
                     producer.close(Duration::from_millis(100)).await;
@@ -279,8 +282,8 @@ fn records_without_a_key_fill_a_batch_before_they_change_partition() {
 #[test]
 fn init_producer_id_is_retried_after_failures() {
     simulate(1, |world, fake| async move {
-        let reject = Script::Reject(ErrorCode::CoordinatorLoadInProgress);
-        fake.script(Api::InitProducerId, [Script::Ignore, reject, Script::DropResponse]);
+        let reject = ScriptedFailure::Reject(ErrorCode::CoordinatorLoadInProgress);
+        fake.script(Api::InitProducerId, [ScriptedFailure::Ignore, reject, ScriptedFailure::DropResponse]);
         on_client(&world, |host| async move {
             let producer = producer(&host);
             assert_eq!(send(&producer, 0).await, Outcome::Acked { offset: 0 });
@@ -292,7 +295,7 @@ fn init_producer_id_is_retried_after_failures() {
 #[test]
 fn a_hung_handshake_is_reported_as_an_api_versions_timeout() {
     simulate(1, |world, fake| async move {
-        fake.script(Api::ApiVersions, [Script::Ignore]);
+        fake.script(Api::ApiVersions, [ScriptedFailure::Ignore]);
         on_client(&world, |host| async move {
             let producer = producer(&host);
             assert_eq!(send(&producer, 0).await, Outcome::Acked { offset: 0 });
@@ -309,7 +312,7 @@ fn a_hung_handshake_is_reported_as_an_api_versions_timeout() {
 fn identical_runs_have_the_same_fingerprint() {
     let run = || {
         simulate(3, |world, fake| async move {
-            fake.script(Api::Produce, [Script::DropResponse, Script::Ignore]);
+            fake.script(Api::Produce, [ScriptedFailure::DropResponse, ScriptedFailure::Ignore]);
             on_client(&world, |host| async move {
                 let producer = producer(&host);
                 for sequence in 0..50 {

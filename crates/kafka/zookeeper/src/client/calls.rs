@@ -63,9 +63,9 @@ pub(super) struct SessionState {
     pub(super) last_zxid: u64,
     last_xid: i32,
     pending: VecDeque<(i32, Call)>,
-    data: Set<String>,
-    exists: Set<String>,
-    children: Set<String>,
+    data_watches: Set<String>,
+    exist_watches: Set<String>,
+    child_watches: Set<String>,
 }
 
 impl SessionState {
@@ -86,15 +86,15 @@ impl SessionState {
 
     /// The `setWatches` request that restores the watches after a reconnect, if there are any.
     pub(super) fn set_watches(&self) -> Option<Bytes> {
-        if self.data.is_empty() && self.exists.is_empty() && self.children.is_empty() {
+        if self.data_watches.is_empty() && self.exist_watches.is_empty() && self.child_watches.is_empty() {
             return None;
         }
         let list = |paths: &Set<String>| paths.iter().cloned().collect();
         let request = Request::SetWatches {
             relative_zxid: self.last_zxid as i64,
-            data: list(&self.data),
-            exist: list(&self.exists),
-            child: list(&self.children),
+            data: list(&self.data_watches),
+            exist: list(&self.exist_watches),
+            child: list(&self.child_watches),
         };
         Some(jute::encode_request(xid::SET_WATCHES, &request))
     }
@@ -144,10 +144,10 @@ impl SessionState {
 
     fn register_watch(&mut self, operation: OpCode, registration: Option<WatchRegistration>, exists: bool) {
         match registration {
-            Some(WatchRegistration::Data(path)) if exists => drop(self.data.insert(path)),
-            Some(WatchRegistration::Exists(path)) if exists => drop(self.data.insert(path)),
-            Some(WatchRegistration::Exists(path)) => drop(self.exists.insert(path)),
-            Some(WatchRegistration::Children(path)) if exists => drop(self.children.insert(path)),
+            Some(WatchRegistration::Data(path)) if exists => drop(self.data_watches.insert(path)),
+            Some(WatchRegistration::Exists(path)) if exists => drop(self.data_watches.insert(path)),
+            Some(WatchRegistration::Exists(path)) => drop(self.exist_watches.insert(path)),
+            Some(WatchRegistration::Children(path)) if exists => drop(self.child_watches.insert(path)),
             Some(WatchRegistration::Data(_) | WatchRegistration::Children(_)) => {}
             None => assert!(operation != OpCode::Notification, "nobody calls a notification"),
         }
@@ -163,11 +163,11 @@ impl SessionState {
             Some(EventType::None) | None => return Err(ProtocolError),
         };
         if kind != WatchKind::ChildrenChanged {
-            self.data.remove(&path);
-            self.exists.remove(&path);
+            self.data_watches.remove(&path);
+            self.exist_watches.remove(&path);
         }
         if matches!(kind, WatchKind::ChildrenChanged | WatchKind::Deleted) {
-            self.children.remove(&path);
+            self.child_watches.remove(&path);
         }
         Ok(ServerMessage::WatchEvent(path, kind))
     }
@@ -178,8 +178,8 @@ mod tests {
     use super::*;
 
     fn call(request: Request, watch: Option<WatchRegistration>) -> (Call, oneshot::Receiver<CallResult>) {
-        let (reply, replied) = oneshot::channel();
-        (Call { cause: EventId::ROOT, request, watch, reply }, replied)
+        let (reply, reply_receiver) = oneshot::channel();
+        (Call { cause: EventId::ROOT, request, watch, reply }, reply_receiver)
     }
 
     fn exists(path: &str) -> (Call, oneshot::Receiver<CallResult>) {
@@ -193,20 +193,20 @@ mod tests {
     #[test]
     fn in_flight_calls_fail_with_connection_loss_on_disconnect() {
         let mut state = SessionState::default();
-        let (first, mut replied) = exists("/a");
+        let (first, mut reply_receiver) = exists("/a");
         state.start_call(first);
         state.on_connection_loss();
-        assert_eq!(replied.try_recv().unwrap(), Err(ZkError::ConnectionLoss));
+        assert_eq!(reply_receiver.try_recv().unwrap(), Err(ZkError::ConnectionLoss));
     }
 
     #[test]
     fn an_exists_watch_on_a_missing_znode_is_reregistered_until_it_fires() {
         let mut state = SessionState::default();
-        let (first, mut replied) = exists("/a");
+        let (first, mut reply_receiver) = exists("/a");
         state.start_call(first);
         let reply = jute::encode_error(1, 9, jute::ErrorCode::NoNode);
         assert_eq!(state.handle_frame(reply, EventId(4)), Ok(ServerMessage::Reply));
-        let reply = replied.try_recv().unwrap().unwrap();
+        let reply = reply_receiver.try_recv().unwrap().unwrap();
         assert_eq!((reply.value, reply.zxid, reply.cause), (Err(ErrorCode::NoNode), 9, EventId(4)));
         assert_eq!(state.last_zxid, 9);
         assert!(state.set_watches().is_some());
@@ -218,13 +218,13 @@ mod tests {
     #[test]
     fn an_out_of_order_reply_is_a_protocol_error() {
         let mut state = SessionState::default();
-        let (first, mut replied) = exists("/a");
+        let (first, mut reply_receiver) = exists("/a");
         state.start_call(first);
         assert_eq!(
             state.handle_frame(jute::encode_error(7, 9, jute::ErrorCode::NoNode), EventId(4)),
             Err(ProtocolError)
         );
-        assert_eq!(replied.try_recv().unwrap(), Err(ZkError::ConnectionLoss));
+        assert_eq!(reply_receiver.try_recv().unwrap(), Err(ZkError::ConnectionLoss));
         assert_eq!(state.handle_frame(Bytes::from_static(b"\0\0\0\x01x"), EventId(4)), Err(ProtocolError));
     }
 }

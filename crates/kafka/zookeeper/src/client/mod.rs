@@ -344,10 +344,10 @@ impl Client {
         if self.0.closed.get() {
             return Err(ZkError::Closed);
         }
-        let (reply, replied) = oneshot::channel();
+        let (reply, reply_receiver) = oneshot::channel();
         self.0.calls.borrow_mut().push_back(Call { cause, request, watch, reply });
         self.0.wake_task.notify_one();
-        replied.await.unwrap_or(Err(ZkError::Closed))
+        reply_receiver.await.unwrap_or(Err(ZkError::Closed))
     }
 
     async fn call(
@@ -365,9 +365,9 @@ impl Client {
 
 impl Reply<Response> {
     /// Extracts the expected response type. Any other type is a server bug, and fails with `Marshalling`.
-    fn extract<T>(self, part: impl FnOnce(Response) -> Option<T>) -> Result<Reply<T>, ZkError> {
+    fn extract<T>(self, select: impl FnOnce(Response) -> Option<T>) -> Result<Reply<T>, ZkError> {
         let Reply { value, zxid, cause } = self;
-        let value = part(value).ok_or(ZkError::Refused(ErrorCode::Marshalling))?;
+        let value = select(value).ok_or(ZkError::Refused(ErrorCode::Marshalling))?;
         Ok(Reply { value, zxid, cause })
     }
 }

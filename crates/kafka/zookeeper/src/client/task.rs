@@ -61,7 +61,7 @@ pub(super) async fn run(shared: Rc<Shared>) {
                 }
                 shared.push_event(ClientEvent::Disconnected { cause });
             }
-            Err(failed) => cause = failed,
+            Err(failure_event) => cause = failure_event,
         }
     }
     shared.closed.set(true);
@@ -150,11 +150,11 @@ enum Wakeup {
 
 async fn run_connection(shared: &Rc<Shared>, state: &mut SessionState, link: &mut Link) -> Disconnect {
     let host = shared.host.clone();
-    let mut closing = None;
+    let mut close_deadline = None;
     loop {
         send_calls(shared, state, link);
-        if shared.closed.get() && closing.is_none() {
-            closing = Some(host.now() + CLOSE_TIMEOUT);
+        if shared.closed.get() && close_deadline.is_none() {
+            close_deadline = Some(host.now() + CLOSE_TIMEOUT);
             let cause = link.outbox.last_sent();
             link.outbox.send(cause, jute::encode_request(i32::MAX, &Request::CloseSession));
         }
@@ -162,21 +162,23 @@ async fn run_connection(shared: &Rc<Shared>, state: &mut SessionState, link: &mu
         let next = tokio::select! {
             biased;
             frame = link.receiver.next() => Wakeup::Frame(frame),
-            () = shared.wake_task.notified(), if closing.is_none() => Wakeup::Signal,
-            () = host.sleep_until(closing.unwrap_or(deadline)) => Wakeup::Time,
+            () = shared.wake_task.notified(), if close_deadline.is_none() => Wakeup::Signal,
+            () = host.sleep_until(close_deadline.unwrap_or(deadline)) => Wakeup::Time,
         };
         match next {
             Wakeup::Signal => {}
             Wakeup::Frame(Ok(frame)) => {
                 link.last_heard = host.now();
                 if handle_frame(shared, state, &frame).is_err() {
-                    return Disconnect { cause: frame.cause, closed: closing.is_some() };
+                    return Disconnect { cause: frame.cause, closed: close_deadline.is_some() };
                 }
             }
             Wakeup::Frame(Err(_)) => {
-                return Disconnect { cause: link.receiver.last_event(), closed: closing.is_some() };
+                return Disconnect { cause: link.receiver.last_event(), closed: close_deadline.is_some() };
             }
-            Wakeup::Time if closing.is_some() => return Disconnect { cause: link.outbox.last_sent(), closed: true },
+            Wakeup::Time if close_deadline.is_some() => {
+                return Disconnect { cause: link.outbox.last_sent(), closed: true };
+            }
             Wakeup::Time => {
                 let now = host.now();
                 if now >= link.last_heard + link.timeout * 2 / 3 {
@@ -204,10 +206,10 @@ fn send_calls(shared: &Shared, state: &mut SessionState, link: &mut Link) {
 }
 
 fn handle_frame(shared: &Shared, state: &mut SessionState, frame: &host::Frame) -> Result<(), ()> {
-    let before = state.last_zxid;
+    let previous_zxid = state.last_zxid;
     let received = state.handle_frame(frame.bytes.clone(), frame.cause).map_err(|_| ())?;
     let session = state.id;
-    if state.last_zxid != before {
+    if state.last_zxid != previous_zxid {
         shared.host.emit(frame.cause, EventKind::SessionView { session, zxid: state.last_zxid });
     }
     if let ServerMessage::WatchEvent(path, kind) = received {

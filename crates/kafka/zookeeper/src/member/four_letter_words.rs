@@ -130,8 +130,9 @@ mod tests {
     #[test]
     fn supported_commands_respond_in_zookeepers_format() {
         assert_response_has("ruok", Mode::Leader, &["imok"]);
-        let named = |name: &str| format!("{name}{VERSION}");
-        let summary = [&named("Zookeeper version: "), "Connections: 1", "Zxid: 0x0", "Mode: leader", "Node count: 3"];
+        let with_version = |name: &str| format!("{name}{VERSION}");
+        let summary =
+            [&with_version("Zookeeper version: "), "Connections: 1", "Zxid: 0x0", "Mode: leader", "Node count: 3"];
         assert_response_has("srvr", Mode::Leader, &summary);
         assert_response_has(
             "stat",
@@ -144,7 +145,7 @@ mod tests {
             &["zk_server_state\tstandalone", "zk_peer_id\t2", "zk_znode_count\t3"],
         );
         assert_response_has("conf", Mode::Leader, &["tickTime=2000", "minSessionTimeout=4000", "serverId=2"]);
-        assert_response_has("envi", Mode::Leader, &[&named("zookeeper.version=")]);
+        assert_response_has("envi", Mode::Leader, &[&with_version("zookeeper.version=")]);
     }
 
     #[test]

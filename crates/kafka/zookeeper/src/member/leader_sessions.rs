@@ -38,9 +38,9 @@ impl LeaderSessions {
 
     /// Builds the transaction for a request. It fails with `SessionMoved` if another member owns the session.
     pub(super) fn build_txn(&mut self, origin: Origin, session: u64, action: Action, time: i64) -> Txn {
-        let opens = matches!(action, Action::CreateSession { .. });
-        let owns = opens || self.tracker.check_owner(session, origin.member);
-        let action = if owns { action } else { Action::Fail(ErrorCode::SessionMoved) };
+        let creates_session = matches!(action, Action::CreateSession { .. });
+        let is_owner = creates_session || self.tracker.check_owner(session, origin.member);
+        let action = if is_owner { action } else { Action::Fail(ErrorCode::SessionMoved) };
         Txn { time, session, origin, action }
     }
 
@@ -112,9 +112,12 @@ mod tests {
         leader_sessions.on_delivered(&txn, &applied, 0, EventId(2));
         assert_eq!(leader_sessions.revalidate(&tree, 5, 2, 0, EventId(3)), 6000);
         let close = Action::CloseSession { expired: false };
-        let at = |member| Origin { member, tag: 1 };
-        assert_eq!(leader_sessions.build_txn(at(1), 5, close.clone(), 0).action, Action::Fail(ErrorCode::SessionMoved));
-        assert_eq!(leader_sessions.build_txn(at(2), 5, close.clone(), 0).action, close);
+        let origin_at = |member| Origin { member, tag: 1 };
+        assert_eq!(
+            leader_sessions.build_txn(origin_at(1), 5, close.clone(), 0).action,
+            Action::Fail(ErrorCode::SessionMoved)
+        );
+        assert_eq!(leader_sessions.build_txn(origin_at(2), 5, close.clone(), 0).action, close);
     }
 
     #[test]

@@ -100,7 +100,7 @@ impl Member {
         let tick = Duration::from_millis(u64::from(config.tick_time_ms)).as_nanos() as Nanos;
         let members = config.members.keys().copied().collect();
         let (init_limit, sync_limit) = (config.init_limit, config.sync_limit);
-        let core = zab::Config { me: config.id, members, tick, init_limit, sync_limit };
+        let zab_config = zab::Config { me: config.id, members, tick, init_limit, sync_limit };
         let limits = config.session_timeout_limits();
         let first_tag = host.entropy("zookeeper-tags").random();
         let others = config.members.iter().filter(|(id, _)| **id != config.id);
@@ -110,7 +110,7 @@ impl Member {
         let (fsync_queue, queue) = mpsc::unbounded_channel();
         host.spawn("fsync", sync_log(queue, mailbox.clone()));
         Ok(Member {
-            zab: Zab::new(core, persisted, host.now().as_nanos(), cause),
+            zab: Zab::new(zab_config, persisted, host.now().as_nanos(), cause),
             server: Server::new(config.id, limits, tree, first_tag),
             storage,
             leader_sessions: None,
@@ -160,8 +160,8 @@ impl Member {
                 self.tick();
                 continue;
             }
-            let waiting = inputs.recv();
-            if let Ok(input) = self.host.timeout(Duration::from_nanos(deadline - now), waiting).await {
+            let next_input = inputs.recv();
+            if let Ok(input) = self.host.timeout(Duration::from_nanos(deadline - now), next_input).await {
                 self.handle_input(input.expect("the member holds a sender itself"))?;
             }
         }
@@ -231,8 +231,8 @@ impl Member {
     }
 
     fn accept(&mut self, port: Port, connection: Connection) {
-        let refuses = || self.host.buggify("zookeeper/client-refused", connection.receiver.last_event());
-        if port == Port::Client && (!self.zab.is_serving() || refuses()) {
+        let buggify_refusal = || self.host.buggify("zookeeper/client-refused", connection.receiver.last_event());
+        if port == Port::Client && (!self.zab.is_serving() || buggify_refusal()) {
             return;
         }
         let peer = connection.peer;
@@ -281,11 +281,11 @@ impl Member {
                 break;
             }
             for (cause, effect) in zab_effects {
-                let done = self.run_zab_effect(cause, effect).await;
-                if done.is_err() {
+                let result = self.run_zab_effect(cause, effect).await;
+                if result.is_err() {
                     // Exit, as ZooKeeper does: a transaction that cannot be logged must not be acknowledged.
                     self.host.exit(cause);
-                    return done;
+                    return result;
                 }
             }
             self.complete_syncs();
@@ -332,8 +332,8 @@ impl Member {
             zab::Effect::Proposed(zxid) => drop(self.host.emit(cause, EventKind::ZabProposed { zxid: zxid.0 })),
             zab::Effect::Serve => {
                 let (now, tick) = (self.now(), Nanos::from(self.config.tick_time_ms) * 1_000_000);
-                let leads = self.zab.is_leading();
-                self.leader_sessions = leads.then(|| LeaderSessions::new(tick, self.server.tree(), now, cause));
+                let is_leader = self.zab.is_leading();
+                self.leader_sessions = is_leader.then(|| LeaderSessions::new(tick, self.server.tree(), now, cause));
             }
             zab::Effect::StopServing => {
                 self.leader_sessions = None;
@@ -378,7 +378,7 @@ impl Member {
         let cause = self.host.emit(cause, EventKind::ZabDelivered { zxid: entry.zxid.0, digest, tree });
         self.last_delivered = cause;
         let txn = Txn::decode(entry.payload.clone()).expect("leaders propose whole transactions");
-        let stale =
+        let stale_tree =
             self.config.flaws.snapshot_ahead_of_its_tree.then(|| self.server.tree().clone().with_last_zxid(entry.zxid));
         let applied = self.server.deliver(cause, entry.zxid, &txn);
         if self.zab.is_leading() {
@@ -390,10 +390,13 @@ impl Member {
         }
         self.txns_since_snapshot += 1;
         self.bytes_since_snapshot += entry.payload.len();
-        let early = self.host.buggify("zookeeper/snapshot-early", cause);
-        if early || self.txns_since_snapshot >= self.config.snap_count || self.bytes_since_snapshot >= SNAPSHOT_BYTES {
+        let snapshot_early = self.host.buggify("zookeeper/snapshot-early", cause);
+        if snapshot_early
+            || self.txns_since_snapshot >= self.config.snap_count
+            || self.bytes_since_snapshot >= SNAPSHOT_BYTES
+        {
             (self.txns_since_snapshot, self.bytes_since_snapshot) = (0, 0);
-            self.start_snapshot(cause, stale.as_ref())?;
+            self.start_snapshot(cause, stale_tree.as_ref())?;
         }
         Ok(())
     }
@@ -420,9 +423,9 @@ impl Member {
         }
     }
 
-    /// Writes a snapshot of the current tree in the background. With the flaw enabled, writes `stale` instead.
-    fn start_snapshot(&mut self, cause: EventId, stale: Option<&Tree>) -> io::Result<()> {
-        let tree = stale.unwrap_or(self.server.tree());
+    /// Writes a snapshot of the current tree in the background. With the flaw enabled, writes `stale_tree` instead.
+    fn start_snapshot(&mut self, cause: EventId, stale_tree: Option<&Tree>) -> io::Result<()> {
+        let tree = stale_tree.unwrap_or(self.server.tree());
         let zxid = tree.last_zxid();
         let (path, bytes) = self.storage.begin_snapshot(tree)?;
         let (disk, mailbox) = (self.host.disk(), self.mailbox.clone());

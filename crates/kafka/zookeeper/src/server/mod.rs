@@ -286,8 +286,8 @@ impl Server {
             panic!("a session opens once");
         };
         state.phase = Phase::Open { session };
-        if let Some(older) = self.by_session.insert(session, connection) {
-            self.close(cause, older);
+        if let Some(old_connection) = self.by_session.insert(session, connection) {
+            self.close(cause, old_connection);
             self.by_session.insert(session, connection);
         }
         self.touched.insert(session, cause);
@@ -465,8 +465,8 @@ impl Server {
         }
         let tag = txn.origin.tag;
         self.complete(cause, connection, tag, |_, xid, kind| replies::write(xid, zxid, kind, &applied.result));
-        let lost = |error| matches!(error, ErrorCode::SessionMoved | ErrorCode::SessionExpired);
-        if applied.result.as_ref().is_err_and(|failure| lost(failure.error)) {
+        let is_session_error = |error| matches!(error, ErrorCode::SessionMoved | ErrorCode::SessionExpired);
+        if applied.result.as_ref().is_err_and(|failure| is_session_error(failure.error)) {
             self.close(cause, connection);
         }
     }
@@ -485,9 +485,9 @@ impl Server {
         reply: impl FnOnce(&Tree, i32, &ReplyKind) -> Bytes,
     ) {
         let state = self.connections.get_mut(&connection).expect("a closed connection has no tags");
-        let waits =
+        let has_tag =
             |pending: &&mut QueuedRequest| matches!(pending, QueuedRequest::Waiting(waiting, ..) if *waiting == tag);
-        let pending = state.queue.iter_mut().find(waits).expect("a request waits until it is answered");
+        let pending = state.queue.iter_mut().find(has_tag).expect("a request waits until it is answered");
         let QueuedRequest::Waiting(_, xid, kind) = &*pending else { unreachable!("just found") };
         let frame = reply(&self.tree, *xid, kind);
         *pending = QueuedRequest::Done(frame);

@@ -131,9 +131,10 @@ fn read_response(
     request: &Request,
 ) -> Result<Response, ErrorCode> {
     let stat = |path: &str| tree.stat(path).map(jute::Stat::from).ok_or(ErrorCode::NoNode);
-    let readable = |path: &str| tree.check_access(path, permission::READ, credentials).and_then(|()| stat(path));
+    let stat_if_readable =
+        |path: &str| tree.check_access(path, permission::READ, credentials).and_then(|()| stat(path));
     let mut children = |path: &str, watch: bool| {
-        let stat = readable(path)?;
+        let stat = stat_if_readable(path)?;
         if watch {
             watches.watch_children(watcher, path);
         }
@@ -147,7 +148,7 @@ fn read_response(
         }
         Request::GetAcl { path } => Response::GetAcl { acl: tree.acl(path, credentials)?, stat: stat(path)? },
         Request::GetData { path, watch } => {
-            let stat = readable(path)?;
+            let stat = stat_if_readable(path)?;
             if *watch {
                 watches.watch_data(watcher, path);
             }

@@ -2,18 +2,19 @@ use super::*;
 use crate::txn::Origin;
 use wire::jute::{Acl, Id, OpCode, Operation, OperationResult, Reply, Response, WatcherEvent, permission};
 
+/// An arbitrary event, passed as the cause of every input.
 const CAUSE: EventId = EventId(7);
-const APP: ConnectionId = 1;
+const CLIENT_CONNECTION: ConnectionId = 1;
 
 struct Fixture {
     server: Server,
-    next: u32,
+    next_counter: u32,
 }
 
 impl Fixture {
     fn new() -> Fixture {
         let limits = SessionTimeoutLimits { min_timeout_ms: 4000, max_timeout_ms: 40_000 };
-        Fixture { server: Server::new(1, limits, Tree::default(), 100), next: 1 }
+        Fixture { server: Server::new(1, limits, Tree::default(), 100), next_counter: 1 }
     }
 
     fn effects(&mut self) -> Vec<Effect> {
@@ -30,24 +31,25 @@ impl Fixture {
     fn with_client() -> Fixture {
         let mut fixture = Fixture::new();
         let password = Bytes::from_static(&[0; 16]);
-        let effects = fixture.connect(APP, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
+        let effects = fixture
+            .connect(CLIENT_CONNECTION, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
         let Effect::Submit { tag, session: 55, action } = effects[0].clone() else { panic!("{effects:?}") };
         fixture.deliver(55, tag, action);
         let replied = fixture.effects();
-        let Effect::Send(APP, frame) = &replied[0] else { panic!("{replied:?}") };
+        let Effect::Send(CLIENT_CONNECTION, frame) = &replied[0] else { panic!("{replied:?}") };
         let response = ConnectResponse::decode(frame.clone()).unwrap();
         assert_eq!((response.session_id, response.timeout), (55, 6000));
         fixture
     }
 
     fn send(&mut self, xid: i32, request: Request) -> Vec<Effect> {
-        self.server.on_frame(CAUSE, APP, jute::encode_request(xid, &request), 0);
+        self.server.on_frame(CAUSE, CLIENT_CONNECTION, jute::encode_request(xid, &request), 0);
         self.effects()
     }
 
     fn deliver(&mut self, session: u64, tag: u64, action: Action) {
-        let zxid = Zxid::new(1, self.next);
-        self.next += 1;
+        let zxid = Zxid::new(1, self.next_counter);
+        self.next_counter += 1;
         self.server.deliver(CAUSE, zxid, &Txn { time: 0, session, origin: Origin { member: 1, tag }, action });
     }
 }
@@ -63,7 +65,7 @@ fn get_data(path: &str, watch: bool) -> Request {
 /// The xids of the replies sent, with -1 for a watch event.
 fn reply_xids(effects: &[Effect]) -> Vec<i32> {
     let xid = |effect: &Effect| match effect {
-        Effect::Send(APP, frame) => match jute::decode_reply(frame.clone()).unwrap() {
+        Effect::Send(CLIENT_CONNECTION, frame) => match jute::decode_reply(frame.clone()).unwrap() {
             Reply::Event { .. } => Some(-1),
             Reply::Answer { header, .. } => Some(header.xid),
         },
@@ -139,7 +141,7 @@ fn resuming_a_session_requires_its_password_and_revalidation() {
     let Effect::Revalidate { tag, session: 55 } = effects[0] else { panic!("{effects:?}") };
     fixture.server.on_revalidated(CAUSE, tag, 6000);
     let opened = fixture.effects();
-    assert!(matches!(opened[0], Effect::Close(APP)), "the session has one connection: {opened:?}");
+    assert!(matches!(opened[0], Effect::Close(CLIENT_CONNECTION)), "the session has one connection: {opened:?}");
     assert!(
         matches!(&opened[1], Effect::Send(3, frame) if ConnectResponse::decode(frame.clone()).unwrap().session_id == 55)
     );
@@ -155,7 +157,7 @@ fn an_expired_session_closes_its_connection() {
         zxid,
         &Txn { time: 0, session: 55, origin, action: Action::CloseSession { expired: true } },
     );
-    assert_eq!(fixture.effects(), [Effect::Close(APP)]);
+    assert_eq!(fixture.effects(), [Effect::Close(CLIENT_CONNECTION)]);
 }
 
 #[test]
@@ -186,8 +188,8 @@ fn invalid_requests_get_a_reply_and_a_bad_header_closes_the_connection() {
     let container = Request::Write(Operation::Create { path: "/c".into(), data: None, acl: Acl::open(), flags: 4 });
     assert_eq!(reply_xids(&fixture.send(1, container)), [1]);
     assert_eq!(reply_xids(&fixture.send(2, Request::SetAcl { path: "/".into(), acl: vec![], version: -1 })), [2]);
-    fixture.server.on_frame(CAUSE, APP, Bytes::from_static(b"\0\0\0\x02xx"), 0);
-    assert_eq!(fixture.effects(), [Effect::Close(APP)]);
+    fixture.server.on_frame(CAUSE, CLIENT_CONNECTION, Bytes::from_static(b"\0\0\0\x02xx"), 0);
+    assert_eq!(fixture.effects(), [Effect::Close(CLIENT_CONNECTION)]);
 }
 
 #[test]
@@ -221,7 +223,7 @@ impl Fixture {
         for (request, expected) in cases {
             let sent = self.round_trip(request.clone());
             let error = sent.iter().find_map(|effect| match effect {
-                Effect::Send(APP, frame) => match jute::decode_reply(frame.clone()).unwrap() {
+                Effect::Send(CLIENT_CONNECTION, frame) => match jute::decode_reply(frame.clone()).unwrap() {
                     Reply::Answer { header, .. } => Some(header.error),
                     Reply::Event { .. } => None,
                 },
@@ -233,7 +235,7 @@ impl Fixture {
 
     fn events(sent: &[Effect]) -> Vec<(i32, String)> {
         let event = |effect: &Effect| match effect {
-            Effect::Send(APP, frame) => match jute::decode_reply(frame.clone()).unwrap() {
+            Effect::Send(CLIENT_CONNECTION, frame) => match jute::decode_reply(frame.clone()).unwrap() {
                 Reply::Event { event: WatcherEvent { event_type, path, .. }, .. } => Some((event_type, path)),
                 Reply::Answer { .. } => None,
             },
@@ -243,7 +245,7 @@ impl Fixture {
     }
 
     fn results(sent: &[Effect]) -> Vec<OperationResult> {
-        let Effect::Send(APP, frame) = &sent[0] else { panic!("{sent:?}") };
+        let Effect::Send(CLIENT_CONNECTION, frame) = &sent[0] else { panic!("{sent:?}") };
         let Reply::Answer { header, body } = jute::decode_reply(frame.clone()).unwrap() else {
             panic!("expected a reply")
         };
@@ -276,7 +278,7 @@ fn acl_rejects_requests_until_the_connection_authenticates() {
     let set = Request::Write(Operation::SetData { path: path(), data: None, version: -1 });
     let set_acl = |acl| Request::SetAcl { path: path(), acl, version: -1 };
     let get_acl = Request::GetAcl { path: path() };
-    let mine = vec![acl(permission::ALL, "digest", "me:n2uO7gCPjc2LrOtmYJVrrlGgYp8=")];
+    let owner_acl = vec![acl(permission::ALL, "digest", "me:n2uO7gCPjc2LrOtmYJVrrlGgYp8=")];
     let (no_auth, invalid) = (ErrorCode::NoAuth.code(), ErrorCode::InvalidAcl.code());
     fixture.assert_error_codes(&[
         (Request::Write(create_with("/mine", vec![])), invalid),
@@ -291,8 +293,8 @@ fn acl_rejects_requests_until_the_connection_authenticates() {
     // Credentials belong to the connection, so they are lost on a reconnect.
     let password = Bytes::copy_from_slice(&password(55));
     let request = ConnectRequest { session_id: 55, password, ..ConnectRequest::default() };
-    fixture.server.on_closed(APP);
-    let effects = fixture.connect(APP, &request);
+    fixture.server.on_closed(CLIENT_CONNECTION);
+    let effects = fixture.connect(CLIENT_CONNECTION, &request);
     let Effect::Revalidate { tag, .. } = effects[0] else { panic!("{effects:?}") };
     fixture.server.on_revalidated(CAUSE, tag, 6000);
     fixture.effects();
@@ -301,7 +303,7 @@ fn acl_rejects_requests_until_the_connection_authenticates() {
         (list(true), no_auth),
         (set.clone(), no_auth),
         (get_acl.clone(), no_auth),
-        (set_acl(mine.clone()), no_auth),
+        (set_acl(owner_acl.clone()), no_auth),
         (create("/mine/child"), no_auth),
         (Request::Write(Operation::Delete { path: "/mine/child".into(), version: -1 }), no_auth),
         (Request::Exists { path: path(), watch: false }, 0),
@@ -321,37 +323,38 @@ fn acl_rejects_requests_until_the_connection_authenticates() {
 fn failed_authentication_returns_auth_failed_and_closes_the_connection() {
     let mut fixture = Fixture::with_client();
     let sent = fixture.send(-4, auth("kerberos"));
-    let Effect::Send(APP, frame) = &sent[0] else { panic!("{sent:?}") };
+    let Effect::Send(CLIENT_CONNECTION, frame) = &sent[0] else { panic!("{sent:?}") };
     let Reply::Answer { header, .. } = jute::decode_reply(frame.clone()).unwrap() else { panic!("expected a reply") };
     assert_eq!((header.xid, header.error), (xid::AUTH, ErrorCode::AuthFailed.code()));
-    assert_eq!(sent[1], Effect::Close(APP));
+    assert_eq!(sent[1], Effect::Close(CLIENT_CONNECTION));
 }
 
 #[test]
 fn requests_buffered_behind_a_failed_authentication_are_dropped() {
     let mut fixture = Fixture::new();
     let password = Bytes::from_static(&[0; 16]);
-    let effects = fixture.connect(APP, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
+    let effects =
+        fixture.connect(CLIENT_CONNECTION, &ConnectRequest { timeout: 6000, password, ..ConnectRequest::default() });
     let (tag, action) = submitted(&effects);
     assert!(fixture.send(-4, auth("kerberos")).is_empty(), "the session is not open yet");
     assert!(fixture.send(1, get_data("/", false)).is_empty());
     fixture.deliver(55, tag, action);
-    assert_eq!(fixture.effects().last(), Some(&Effect::Close(APP)));
+    assert_eq!(fixture.effects().last(), Some(&Effect::Close(CLIENT_CONNECTION)));
 }
 
 #[test]
 fn a_multi_fails_at_its_first_invalid_operation() {
-    let good = |path: &str| create_with(path, Acl::open());
+    let valid_create = |path: &str| create_with(path, Acl::open());
     let bad_acl = || create_with("/acl", vec![]);
     let bad_mode = || Operation::Create { path: "/mode".into(), data: None, acl: Acl::open(), flags: 9 };
     let container = || Operation::Create2 { path: "/container".into(), data: None, acl: Acl::open(), flags: 4 };
     let missing = || Operation::Check { path: "/none".into(), version: -1 };
     let cases: [(Vec<Operation>, Vec<i32>); 5] = [
-        (vec![good("/a"), bad_acl(), good("/b")], vec![0, -114, -2]),
+        (vec![valid_create("/a"), bad_acl(), valid_create("/b")], vec![0, -114, -2]),
         (vec![missing(), bad_acl()], vec![-101, -2]),
-        (vec![good("/a"), bad_mode()], vec![0, -8]),
-        (vec![container(), good("/a")], vec![-6, -2]),
-        (vec![good("/a"), good("/a")], vec![0, -110]),
+        (vec![valid_create("/a"), bad_mode()], vec![0, -8]),
+        (vec![container(), valid_create("/a")], vec![-6, -2]),
+        (vec![valid_create("/a"), valid_create("/a")], vec![0, -110]),
     ];
     for (operations, codes) in cases {
         let mut fixture = Fixture::with_client();
@@ -370,14 +373,14 @@ fn an_added_watch_fires_until_it_is_removed() {
     let path = || "/a".to_owned();
     let add = |mode| Request::AddWatch { path: path(), mode };
     let removal = |kind| Request::RemoveWatches { path: path(), kind };
-    let (no_watcher, bad) = (ErrorCode::NoWatcher.code(), ErrorCode::BadArguments.code());
+    let (no_watcher, bad_arguments) = (ErrorCode::NoWatcher.code(), ErrorCode::BadArguments.code());
     let check_for = |kind| Request::CheckWatches { path: path(), kind };
     fixture.assert_error_codes(&[
-        (add(7), bad),
+        (add(7), bad_arguments),
         (check_for(3), no_watcher),
         (add(1), 0),
         (check_for(3), 0),
-        (check_for(9), bad),
+        (check_for(9), bad_arguments),
     ]);
     for (created, event) in [("/a", 1), ("/a/b", 1)] {
         assert_eq!(Fixture::events(&fixture.round_trip(create(created))), [(event, created.to_owned())]);
@@ -402,8 +405,8 @@ fn a_four_letter_word_is_accepted_only_as_the_first_frame() {
     fixture.server.on_accepted(2, Name::new("10.0.0.9"));
     fixture.server.on_frame(CAUSE, 2, Bytes::from_static(b"ruok"), 0);
     assert_eq!(fixture.effects(), [Effect::FourLetterWord(2, "ruok"), Effect::Close(2)]);
-    fixture.server.on_frame(CAUSE, APP, Bytes::from_static(b"ruok"), 0);
-    assert_eq!(fixture.effects(), [Effect::Close(APP)]);
+    fixture.server.on_frame(CAUSE, CLIENT_CONNECTION, Bytes::from_static(b"ruok"), 0);
+    assert_eq!(fixture.effects(), [Effect::Close(CLIENT_CONNECTION)]);
 }
 
 #[test]
@@ -420,24 +423,30 @@ fn connect_response_has_the_read_only_byte_only_if_the_request_does() {
 
 #[test]
 fn malformed_frames_affect_only_their_own_connection() {
-    let framed = |body: &[u8]| Bytes::from([&(body.len() as i32).to_be_bytes(), body].concat());
-    let request =
-        |operation: i32, body: &[u8]| framed(&[&1i32.to_be_bytes(), &operation.to_be_bytes()[..], body].concat());
-    let huge = i32::MAX.to_be_bytes();
-    let closes = [framed(b""), framed(b"short"), Bytes::from_static(b"GET / HTTP/1.1"), framed(&[0xff; 7])];
+    let with_length_prefix = |body: &[u8]| Bytes::from([&(body.len() as i32).to_be_bytes(), body].concat());
+    let request = |operation: i32, body: &[u8]| {
+        with_length_prefix(&[&1i32.to_be_bytes(), &operation.to_be_bytes()[..], body].concat())
+    };
+    let huge_length = i32::MAX.to_be_bytes();
+    let fatal_frames = [
+        with_length_prefix(b""),
+        with_length_prefix(b"short"),
+        Bytes::from_static(b"GET / HTTP/1.1"),
+        with_length_prefix(&[0xff; 7]),
+    ];
     let unimplemented = [16, 19, 20, 21, 22, 102, 107, -1, 0, -10, 9999, i32::MIN];
     let malformed = [
         request(1, b""),
-        request(4, &huge),
+        request(4, &huge_length),
         request(4, &[0xff; 4]),
-        request(5, &[&[0, 0, 0, 2], &b"/a"[..], &huge, &[0; 4]].concat()),
+        request(5, &[&[0, 0, 0, 2], &b"/a"[..], &huge_length, &[0; 4]].concat()),
         request(14, &[0xff; 3]),
         request(14, &[&4i32.to_be_bytes()[..], &[0; 5], b"\0\0\0\x02/a\x01"].concat()),
-        request(101, &[&[0; 8][..], &huge].concat()),
+        request(101, &[&[0; 8][..], &huge_length].concat()),
         request(7, &[&b"\0\0\0\x02/a"[..], &(-7i32).to_be_bytes()].concat()),
     ];
     let mut fixture = Fixture::with_client();
-    for (index, frame) in closes.into_iter().enumerate() {
+    for (index, frame) in fatal_frames.into_iter().enumerate() {
         for opened in [false, true] {
             let connection = 10 + 2 * index as u64 + u64::from(opened);
             fixture.server.on_accepted(connection, Name::new("10.0.0.9"));
@@ -454,9 +463,9 @@ fn malformed_frames_affect_only_their_own_connection() {
     let marshalling = malformed.map(|frame| (frame, ErrorCode::Marshalling));
     let unknown = unimplemented.map(|operation| (request(operation, b"anything"), ErrorCode::Unimplemented));
     for (frame, error) in marshalling.into_iter().chain(unknown) {
-        fixture.server.on_frame(CAUSE, APP, frame.clone(), 0);
+        fixture.server.on_frame(CAUSE, CLIENT_CONNECTION, frame.clone(), 0);
         let zxid = fixture.server.tree().last_zxid();
-        assert_eq!(fixture.effects(), [Effect::Send(APP, replies::error(1, zxid, error))], "{frame:?}");
+        assert_eq!(fixture.effects(), [Effect::Send(CLIENT_CONNECTION, replies::error(1, zxid, error))], "{frame:?}");
     }
     fixture.assert_error_codes(&[(get_data("/", false), 0)]);
 }
@@ -464,21 +473,21 @@ fn malformed_frames_affect_only_their_own_connection() {
 #[test]
 fn an_oversized_request_or_reply_closes_the_connection() {
     let mut fixture = Fixture::with_client();
-    let longest = jute::MAXIMUM_REQUEST;
-    let long = |length: usize| Bytes::from([&(length as i32).to_be_bytes()[..], &vec![7; length]].concat());
+    let max_length = jute::MAXIMUM_REQUEST;
+    let frame_of_length = |length: usize| Bytes::from([&(length as i32).to_be_bytes()[..], &vec![7; length]].concat());
     let set = |length| Operation::SetData {
         path: "/zookeeper".into(),
         data: Some(Bytes::from(vec![7; length])),
         version: -1,
     };
-    fixture.assert_error_codes(&[(Request::Write(set(longest - 40)), 0), (get_data("/zookeeper", false), 0)]);
+    fixture.assert_error_codes(&[(Request::Write(set(max_length - 40)), 0), (get_data("/zookeeper", false), 0)]);
     for name in 0..40 {
         let path = format!("/zookeeper/{}{name}", "x".repeat(120_000));
         fixture.assert_error_codes(&[(create(&path), 0)]);
     }
     let list = Request::GetChildren { path: "/zookeeper".into(), watch: false };
-    assert_eq!(fixture.send(1, list), [Effect::Close(APP)], "the reply exceeds the frame limit");
+    assert_eq!(fixture.send(1, list), [Effect::Close(CLIENT_CONNECTION)], "the reply exceeds the frame limit");
     fixture.server.on_accepted(2, Name::new("10.0.0.9"));
-    fixture.server.on_frame(CAUSE, 2, long(longest + 1), 0);
+    fixture.server.on_frame(CAUSE, 2, frame_of_length(max_length + 1), 0);
     assert_eq!(fixture.effects(), [Effect::Close(2)]);
 }

@@ -37,8 +37,13 @@ impl Server {
     }
 
     /// Restores persistent watches. As in ZooKeeper, they do not fire for missed events.
-    pub(super) fn set_persistent_watches(&mut self, connection: ConnectionId, plain: &[String], recursive: &[String]) {
-        plain.iter().for_each(|path| self.watches.watch_persistently(connection, path));
+    pub(super) fn set_persistent_watches(
+        &mut self,
+        connection: ConnectionId,
+        persistent: &[String],
+        recursive: &[String],
+    ) {
+        persistent.iter().for_each(|path| self.watches.watch_persistently(connection, path));
         recursive.iter().for_each(|path| self.watches.watch_recursively(connection, path));
     }
 

@@ -30,7 +30,7 @@ pub(crate) struct Storage {
     snapshot: Zxid,
     last: Zxid,
     /// Segments with bytes that no [`FsyncJob`] covers yet.
-    dirty: Vec<(Zxid, File)>,
+    dirty_segments: Vec<(Zxid, File)>,
     directory_dirty: bool,
     generation: u64,
 }
@@ -85,7 +85,7 @@ impl Storage {
             record_ends: VecDeque::new(),
             snapshot,
             last: snapshot,
-            dirty: Vec::new(),
+            dirty_segments: Vec::new(),
             directory_dirty: true,
             generation: 0,
         };
@@ -166,7 +166,7 @@ impl Storage {
         // A crash may have left an unused file with this name.
         file.set_len(0)?;
         self.directory_dirty = true;
-        self.dirty.push((after, file.clone()));
+        self.dirty_segments.push((after, file.clone()));
         self.segments.push(Segment { after, path, file });
         Ok(())
     }
@@ -179,19 +179,19 @@ impl Storage {
         let start = segment.file.append(&record)?;
         self.record_ends.push_back((entry.zxid, segment.after, start + record.len() as u64));
         self.last = entry.zxid;
-        if self.dirty.is_empty() {
-            self.dirty.push((segment.after, segment.file.clone()));
+        if self.dirty_segments.is_empty() {
+            self.dirty_segments.push((segment.after, segment.file.clone()));
         }
         Ok(())
     }
 
     /// Returns a job that makes all appends so far durable, or `None` if there are no new ones.
     pub(crate) fn take_fsync_job(&mut self) -> Option<FsyncJob> {
-        if self.dirty.is_empty() {
+        if self.dirty_segments.is_empty() {
             return None;
         }
         let directory = std::mem::take(&mut self.directory_dirty).then(|| self.directory.clone());
-        let files = std::mem::take(&mut self.dirty);
+        let files = std::mem::take(&mut self.dirty_segments);
         Some(FsyncJob { disk: self.disk.clone(), directory, files, last: self.last, generation: self.generation })
     }
 
@@ -203,7 +203,7 @@ impl Storage {
 
     /// Fsyncs all segments now, including those that an unfinished [`FsyncJob`] covers.
     pub(crate) async fn flush(&mut self) -> io::Result<()> {
-        self.dirty.clear();
+        self.dirty_segments.clear();
         self.directory_dirty = false;
         for segment in &self.segments {
             segment.file.sync().await?;

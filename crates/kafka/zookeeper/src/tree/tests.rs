@@ -4,12 +4,12 @@ use wire::jute::Id;
 
 struct Fixture {
     tree: Tree,
-    next: u32,
+    next_counter: u32,
 }
 
 impl Fixture {
     fn new(sessions: &[u64]) -> Fixture {
-        let mut fixture = Fixture { tree: Tree::default(), next: 1 };
+        let mut fixture = Fixture { tree: Tree::default(), next_counter: 1 };
         for session in sessions {
             fixture
                 .apply_action(*session, Action::CreateSession { timeout_ms: 6000 })
@@ -20,8 +20,8 @@ impl Fixture {
     }
 
     fn apply_action(&mut self, session: u64, action: Action) -> Applied {
-        let zxid = Zxid::new(1, self.next);
-        self.next += 1;
+        let zxid = Zxid::new(1, self.next_counter);
+        self.next_counter += 1;
         self.tree.apply(zxid, &Txn { time: 100, session, origin: Origin { member: 1, tag: 0 }, action })
     }
 
@@ -237,8 +237,8 @@ fn each_operation_needs_its_permission_on_the_znode_or_its_parent() {
             .apply_as(&me, 1, create_with("/n", CreateMode::Persistent, &acl_owned_by(&me, permission::ALL & !missing)))
             .unwrap();
         fixture.apply_as(&me, 1, create("/n/child", CreateMode::Persistent)).unwrap();
-        for stranger in [&anonymous, &user("me:other")] {
-            assert_eq!(fixture.apply_as(stranger, 1, operation.clone()), Err(ErrorCode::NoAuth), "{operation:?}");
+        for other_user in [&anonymous, &user("me:other")] {
+            assert_eq!(fixture.apply_as(other_user, 1, operation.clone()), Err(ErrorCode::NoAuth), "{operation:?}");
         }
         assert!(fixture.apply_as(&me, 1, operation.clone()).is_ok(), "{operation:?}");
     }
@@ -261,8 +261,8 @@ fn error_precedence_matches_zookeeper() {
         (delete("/mine/none", -1), ErrorCode::NoAuth, "NoAuth precedes NoNode"),
         (set_acl("/mine", &AccessControl::default(), 7), ErrorCode::NoAuth, "NoAuth precedes BadVersion"),
     ];
-    for (operation, error, why) in cases {
-        assert_eq!(fixture.apply(1, operation.clone()), Err(error), "{why}: {operation:?}");
+    for (operation, error, reason) in cases {
+        assert_eq!(fixture.apply(1, operation.clone()), Err(error), "{reason}: {operation:?}");
     }
 }
 

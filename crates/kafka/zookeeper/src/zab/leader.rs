@@ -188,12 +188,12 @@ impl Zab {
 
     /// Discovery, step 1: once a quorum has registered, proposes an epoch higher than any that it has accepted.
     fn maybe_propose_epoch(&mut self, now: Nanos, cause: EventId) {
-        let (quorum, own, me) = (self.quorum(), self.accepted_epoch, self.config.me);
+        let (quorum, own_epoch, me) = (self.quorum(), self.accepted_epoch, self.config.me);
         let leader = self.leader();
         if leader.learners.len() + 1 < quorum {
             return;
         }
-        let highest = leader.learners.values().map(|learner| learner.accepted_epoch).max().unwrap_or(0).max(own);
+        let highest = leader.learners.values().map(|learner| learner.accepted_epoch).max().unwrap_or(0).max(own_epoch);
         let epoch = highest + 1;
         leader.epoch = epoch;
         leader.accepted.insert(me);
@@ -281,14 +281,14 @@ impl Zab {
 
     /// Once a quorum has the leader's log, commits all of it and starts the broadcast phase.
     fn maybe_establish_epoch(&mut self, now: Nanos, cause: EventId) {
-        let (quorum, half) = (self.quorum(), self.config.tick / 2);
+        let (quorum, half_tick) = (self.quorum(), self.config.tick / 2);
         let leader = self.leader();
         let synchronized = leader.links_where(|learner| learner.progress == LearnerProgress::Synchronized);
         if synchronized.len() + 1 < quorum {
             return;
         }
         leader.phase = Phase::Broadcast;
-        leader.next_tick = now + half;
+        leader.next_tick = now + half_tick;
         let epoch = leader.epoch;
         self.start_serving(cause, ZabRole::Leading, epoch, self.history.last());
         for link in synchronized {
@@ -316,9 +316,9 @@ impl Zab {
             return None;
         };
         let zxid = Zxid::new(leader.epoch, counter);
-        let receives = |learner: &Learner| learner.progress >= LearnerProgress::Synchronizing;
-        let links = leader.links_where(receives);
-        for learner in leader.learners.values_mut().filter(|learner| receives(learner)) {
+        let receives_proposals = |learner: &Learner| learner.progress >= LearnerProgress::Synchronizing;
+        let links = leader.links_where(receives_proposals);
+        for learner in leader.learners.values_mut().filter(|learner| receives_proposals(learner)) {
             learner.ack_pending_since.get_or_insert(now);
         }
         self.push_effect(cause, Effect::Proposed(zxid));
@@ -341,8 +341,8 @@ impl Zab {
         if leader.phase != Phase::Broadcast {
             return;
         }
-        let counted = leader.learners.values().filter(|learner| learner.progress >= LearnerProgress::Synchronized);
-        let mut acked: Vec<Zxid> = counted.map(|learner| learner.acked).chain([synced]).collect();
+        let synchronized = leader.learners.values().filter(|learner| learner.progress >= LearnerProgress::Synchronized);
+        let mut acked: Vec<Zxid> = synchronized.map(|learner| learner.acked).chain([synced]).collect();
         acked.sort_unstable_by(|a, b| b.cmp(a));
         let Some(commit) = acked.get(quorum - 1).copied().filter(|commit| *commit > delivered) else { return };
         let links = leader.links_where(|learner| learner.progress == LearnerProgress::Serving);
@@ -356,18 +356,22 @@ impl Zab {
         if now < self.leader().next_tick {
             return;
         }
-        let (half, quorum) = (self.config.tick / 2, self.quorum());
-        let init = self.config.tick * Nanos::from(self.config.init_limit);
-        let sync = self.config.tick * Nanos::from(self.config.sync_limit);
+        let (half_tick, quorum) = (self.config.tick / 2, self.quorum());
+        let init_timeout = self.config.tick * Nanos::from(self.config.init_limit);
+        let sync_timeout = self.config.tick * Nanos::from(self.config.sync_limit);
         let leader = self.leader();
-        leader.next_tick = now + half;
+        leader.next_tick = now + half_tick;
         leader.half_ticks += 1;
         let full_tick = leader.half_ticks.is_multiple_of(2);
         let timed_out = leader.links_where(|learner| {
             let serving = learner.progress == LearnerProgress::Serving;
-            let late = |since: Nanos, limit: Nanos| now.saturating_sub(since) >= limit;
-            let ack_overdue = learner.ack_pending_since.is_some_and(|since| late(since, sync));
-            if serving { late(learner.last_heard, sync) || ack_overdue } else { late(learner.connected_at, init) }
+            let has_elapsed = |since: Nanos, limit: Nanos| now.saturating_sub(since) >= limit;
+            let ack_overdue = learner.ack_pending_since.is_some_and(|since| has_elapsed(since, sync_timeout));
+            if serving {
+                has_elapsed(learner.last_heard, sync_timeout) || ack_overdue
+            } else {
+                has_elapsed(learner.connected_at, init_timeout)
+            }
         });
         for link in timed_out {
             let cause = self.leader().learners[&link].cause;
@@ -376,20 +380,20 @@ impl Zab {
         let leader = self.leader();
         let cause = leader.cause;
         let serving = leader.links_where(|learner| learner.progress == LearnerProgress::Serving).len() + 1;
-        let steps_down = match leader.phase {
+        let must_step_down = match leader.phase {
             Phase::Broadcast => full_tick && serving < quorum,
-            Phase::Discovery | Phase::Synchronization => now.saturating_sub(leader.started) >= init,
+            Phase::Discovery | Phase::Synchronization => now.saturating_sub(leader.started) >= init_timeout,
         };
-        if steps_down {
+        if must_step_down {
             return self.become_looking(now, cause);
         }
-        let pinged: Vec<(LinkId, EventId)> = leader
+        let ping_targets: Vec<(LinkId, EventId)> = leader
             .learners
             .iter()
             .filter(|(_, learner)| learner.progress >= LearnerProgress::Synchronizing)
             .map(|(link, learner)| (*link, learner.cause))
             .collect();
-        for (link, cause) in pinged {
+        for (link, cause) in ping_targets {
             self.push_effect(cause, Effect::Send(link, Message::Ping { sessions: Vec::new() }));
         }
     }

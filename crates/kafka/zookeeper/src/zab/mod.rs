@@ -276,13 +276,13 @@ impl Zab {
                 let notification = self.election.notification(self.server_state());
                 self.push_effect(cause, Effect::Notify(to, notification));
             }
-            Outcome::Decided(leader, decisive) if leader == self.config.me => {
-                self.become_leader(now, decisive);
-                self.broadcast_vote(decisive);
+            Outcome::Decided(leader, deciding_event) if leader == self.config.me => {
+                self.become_leader(now, deciding_event);
+                self.broadcast_vote(deciding_event);
             }
-            Outcome::Decided(leader, decisive) => {
-                self.become_follower(now, decisive, leader);
-                self.broadcast_vote(decisive);
+            Outcome::Decided(leader, deciding_event) => {
+                self.become_follower(now, deciding_event, leader);
+                self.broadcast_vote(deciding_event);
             }
         }
     }
@@ -293,11 +293,11 @@ impl Zab {
             let outcome = self.election.receive(now, cause, notification);
             self.handle_election_outcome(now, cause, outcome);
         } else if notification.standing == ServerState::Looking {
-            let known = self.config.members.contains(&notification.from);
+            let is_member = self.config.members.contains(&notification.from);
             self.handle_election_outcome(
                 now,
                 cause,
-                if known { Outcome::Reply(notification.from) } else { Outcome::Nothing },
+                if is_member { Outcome::Reply(notification.from) } else { Outcome::Nothing },
             );
         }
     }

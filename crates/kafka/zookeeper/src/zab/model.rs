@@ -12,7 +12,7 @@ use crate::Nanos;
 use crate::election::Notification;
 use crate::types::Zxid;
 
-const CAUSE: EventId = EventId::ROOT;
+const NO_CAUSE: EventId = EventId::ROOT;
 const MILLISECOND: Nanos = 1_000_000;
 const TICK: Nanos = 2000 * MILLISECOND;
 
@@ -35,8 +35,8 @@ impl Random {
 /// A member's disk: a snapshot (zxid and transaction count), a log with a durable prefix, and the two epochs.
 #[derive(Default)]
 struct Disk {
-    accepted: u32,
-    current: u32,
+    accepted_epoch: u32,
+    current_epoch: u32,
     snapshot: (Zxid, usize),
     log: Vec<Entry>,
     durable: usize,
@@ -91,7 +91,7 @@ struct World {
 struct Coverage {
     truncations: usize,
     snapshots: usize,
-    lost: usize,
+    lost_entries: usize,
     crashes: usize,
 }
 
@@ -125,8 +125,9 @@ impl World {
         node.delivered = disk.snapshot.1;
         let config = Config { me: id, members, tick: TICK, init_limit: 10, sync_limit: 5 };
         let history = History::new(disk.snapshot.0, disk.log.iter().cloned());
-        let durable = PersistentState { accepted_epoch: disk.accepted, current_epoch: disk.current, history };
-        node.zab = Some(Zab::new(config, durable, self.now, CAUSE));
+        let persisted =
+            PersistentState { accepted_epoch: disk.accepted_epoch, current_epoch: disk.current_epoch, history };
+        node.zab = Some(Zab::new(config, persisted, self.now, NO_CAUSE));
         self.run_effects(id);
     }
 
@@ -138,7 +139,7 @@ impl World {
         if power_loss {
             let unsynced = (node.disk.log.len() - node.disk.durable) as u64;
             let kept = self.random.below(unsynced + 1);
-            self.coverage.lost += (unsynced - kept) as usize;
+            self.coverage.lost_entries += (unsynced - kept) as usize;
             node.disk.log.truncate(node.disk.durable + kept as usize);
         }
         for connection in &mut self.connections {
@@ -187,8 +188,8 @@ impl World {
                     self.connections[connection].closed[side] = true;
                 }
             }
-            Effect::AcceptEpoch(epoch) => disk.accepted = epoch,
-            Effect::EnterEpoch(epoch) => disk.current = epoch,
+            Effect::AcceptEpoch(epoch) => disk.accepted_epoch = epoch,
+            Effect::EnterEpoch(epoch) => disk.current_epoch = epoch,
             Effect::Append(entry) => disk.log.push(entry),
             Effect::Flush => disk.durable = disk.log.len(),
             Effect::Truncate(zxid) => {
@@ -244,18 +245,18 @@ impl World {
         }
     }
 
-    fn with_zab(&mut self, id: u32, act: impl FnOnce(&mut Zab, Nanos)) {
+    fn with_zab(&mut self, id: u32, action: impl FnOnce(&mut Zab, Nanos)) {
         let now = self.now;
         if let Some(zab) = &mut self.nodes.get_mut(&id).expect("unknown member id").zab {
-            act(zab, now);
+            action(zab, now);
             self.run_effects(id);
         }
     }
 
-    fn connect(&mut self, index: usize, fails: bool) {
+    fn connect(&mut self, index: usize, should_fail: bool) {
         let (from, to, attempt) = self.connecting.remove(index);
-        if fails || self.nodes[&to].zab.is_none() {
-            return self.with_zab(from, |zab, now| zab.on_connect_failed(now, CAUSE, attempt));
+        if should_fail || self.nodes[&to].zab.is_none() {
+            return self.with_zab(from, |zab, now| zab.on_connect_failed(now, NO_CAUSE, attempt));
         }
         let mut end = |id: u32| {
             let node = self.nodes.get_mut(&id).expect("unknown member id");
@@ -264,7 +265,7 @@ impl World {
         };
         let ends = [end(from), end(to)];
         self.connections.push(Connection { ends, queues: Default::default(), closed: [false; 2] });
-        self.with_zab(from, |zab, now| zab.on_connected(now, CAUSE, attempt, ends[0].1));
+        self.with_zab(from, |zab, now| zab.on_connected(now, NO_CAUSE, attempt, ends[0].1));
     }
 
     /// Delivers the next message to one side of a connection, or reports that the other side has closed.
@@ -274,10 +275,10 @@ impl World {
         if connection.closed[side] {
             connection.queues[side].clear();
         } else if let Some(message) = connection.queues[side].pop_front() {
-            self.with_zab(id, |zab, now| zab.on_message(now, CAUSE, link, message));
+            self.with_zab(id, |zab, now| zab.on_message(now, NO_CAUSE, link, message));
         } else if connection.closed[1 - side] {
             connection.closed[side] = true;
-            self.with_zab(id, |zab, now| zab.on_closed(now, CAUSE, link));
+            self.with_zab(id, |zab, now| zab.on_closed(now, NO_CAUSE, link));
         }
         self.connections.retain(|connection| connection.closed != [true; 2]);
     }
@@ -289,7 +290,7 @@ impl World {
             None => disk.syncing = disk.log.last().map(|last| (last.zxid, disk.log.len())),
             Some((zxid, entries)) => {
                 disk.durable = disk.durable.max(entries);
-                self.with_zab(id, |zab, now| zab.on_synced(now, CAUSE, zxid));
+                self.with_zab(id, |zab, now| zab.on_synced(now, NO_CAUSE, zxid));
             }
         }
     }
@@ -298,7 +299,7 @@ impl World {
         self.proposals += 1;
         let payload = Bytes::copy_from_slice(&self.proposals.to_be_bytes());
         self.with_zab(id, |zab, now| {
-            zab.propose(now, CAUSE, payload);
+            zab.propose(now, NO_CAUSE, payload);
         });
     }
 
@@ -332,14 +333,14 @@ impl World {
             let key = *self.votes.keys().nth(choice).expect("in range");
             let vote = self.votes.remove(&key).expect("in range");
             if !(faults && self.random.chance(5)) {
-                self.with_zab(key.1, |zab, now| zab.on_notification(now, CAUSE, vote));
+                self.with_zab(key.1, |zab, now| zab.on_notification(now, NO_CAUSE, vote));
             }
             return true;
         }
         choice -= self.votes.len();
         if choice < self.connecting.len() {
-            let fails = faults && self.random.chance(10);
-            self.connect(choice, fails);
+            let should_fail = faults && self.random.chance(10);
+            self.connect(choice, should_fail);
             return true;
         }
         choice -= self.connecting.len();
@@ -347,8 +348,8 @@ impl World {
         true
     }
 
-    fn tick_all(&mut self, by: Nanos) {
-        self.now += by;
+    fn tick_all(&mut self, elapsed: Nanos) {
+        self.now += elapsed;
         for id in 1..=self.nodes.len() as u32 {
             self.with_zab(id, |zab, now| {
                 if zab.deadline() <= now {
@@ -370,8 +371,8 @@ impl World {
                 self.propose(id);
             }
             860..960 => {
-                let by = self.random.below(120) * MILLISECOND;
-                self.tick_all(by);
+                let elapsed = self.random.below(120) * MILLISECOND;
+                self.tick_all(elapsed);
             }
             960..970 => {
                 let id = self.random_member();
@@ -403,7 +404,7 @@ impl World {
         let ends = self.connections[index].ends;
         self.connections.remove(index);
         for (id, link) in ends {
-            self.with_zab(id, |zab, now| zab.on_closed(now, CAUSE, link));
+            self.with_zab(id, |zab, now| zab.on_closed(now, NO_CAUSE, link));
         }
     }
 
@@ -414,7 +415,7 @@ impl World {
         for id in 1..=self.nodes.len() as u32 {
             self.start(id);
         }
-        let known = self.committed.len();
+        let committed_before = self.committed.len();
         for _ in 0..60_000 {
             for _ in 0..4 {
                 self.deliver_random(false);
@@ -423,7 +424,7 @@ impl World {
                 self.sync(id);
             }
             self.tick_all(5 * MILLISECOND);
-            if self.committed.len() == known || self.random.chance(1) {
+            if self.committed.len() == committed_before || self.random.chance(1) {
                 let leader = self
                     .nodes
                     .iter()
@@ -434,16 +435,19 @@ impl World {
                     self.propose(leader);
                 }
             }
-            let all = self.nodes.values().all(|node| node.delivered == self.committed.len());
-            if all
-                && self.committed.len() > known
+            let all_caught_up = self.nodes.values().all(|node| node.delivered == self.committed.len());
+            if all_caught_up
+                && self.committed.len() > committed_before
                 && self.nodes.values().all(|node| node.zab.as_ref().is_some_and(Zab::is_serving))
             {
                 return;
             }
         }
         let delivered: Vec<usize> = self.nodes.values().map(|node| node.delivered).collect();
-        panic!("no progress after healing: {delivered:?} delivered of {} ({known} before)", self.committed.len());
+        panic!(
+            "no progress after healing: {delivered:?} delivered of {} ({committed_before} before)",
+            self.committed.len()
+        );
     }
 }
 
@@ -476,7 +480,7 @@ fn random_steps_cover_truncation_snapshots_data_loss_and_leader_changes() {
     let sum = |count: fn(&World) -> usize| worlds.iter().map(count).sum::<usize>();
     assert!(sum(|world| world.coverage.truncations) > 20, "too few truncations");
     assert!(sum(|world| world.coverage.snapshots) > 5, "too few snapshots sent");
-    assert!(sum(|world| world.coverage.lost) > 20, "too few unsynced entries lost");
+    assert!(sum(|world| world.coverage.lost_entries) > 20, "too few unsynced entries lost");
     assert!(sum(|world| world.leaders.len()) > 100, "too few leader changes");
     assert!(sum(|world| world.committed.len()) > 500, "too few committed transactions");
 }

@@ -5,7 +5,7 @@ use host::sim::Keep;
 use trace::{Event, EventKind, Name};
 use zookeeper::{Client, CreateMode, ZkError};
 
-use crate::setup::{CAUSE, Ensemble, create, with_snapshots};
+use crate::setup::{Ensemble, NO_CAUSE, create, with_snapshots};
 
 /// The results of one client's compare-and-set increments.
 #[derive(Default)]
@@ -19,14 +19,14 @@ struct Tally {
 async fn increment_counter(ensemble: Ensemble, client: Client, name: String, stop: f64) -> Tally {
     let mut tally = Tally::default();
     while ensemble.now() < stop {
-        let ephemeral = client.create(CAUSE, &format!("/live-{name}"), Bytes::new(), CreateMode::Ephemeral).await;
+        let ephemeral = client.create(NO_CAUSE, &format!("/live-{name}"), Bytes::new(), CreateMode::Ephemeral).await;
         assert!(
             !matches!(ephemeral, Err(ZkError::Refused(_))) || ephemeral == Err(ZkError::NodeExists),
             "{ephemeral:?}"
         );
-        let Ok(reply) = client.get_data(CAUSE, "/counter", false).await else { continue };
+        let Ok(reply) = client.get_data(NO_CAUSE, "/counter", false).await else { continue };
         let version = reply.value.1.version;
-        match client.set_data(CAUSE, "/counter", Bytes::new(), version).await {
+        match client.set_data(NO_CAUSE, "/counter", Bytes::new(), version).await {
             Ok(reply) => {
                 assert_eq!(reply.value.version, version + 1);
                 tally.acknowledged.push(version + 1);
@@ -53,10 +53,10 @@ async fn inject_faults(ensemble: Ensemble, stop: f64) {
         let handle = ensemble.clone();
         let other = all_nodes[random.below(all_nodes.len() as u64) as usize];
         match kind {
-            0 => _ = world.kill(member, CAUSE),
-            1 => _ = world.power_loss(member, CAUSE, Keep::Random),
-            2 => _ = world.power_loss(member, CAUSE, Keep::None),
-            5 if world.is_up(other) && !world.is_paused(other) => _ = world.pause(other, CAUSE),
+            0 => _ = world.kill(member, NO_CAUSE),
+            1 => _ = world.power_loss(member, NO_CAUSE, Keep::Random),
+            2 => _ = world.power_loss(member, NO_CAUSE, Keep::None),
+            5 if world.is_up(other) && !world.is_paused(other) => _ = world.pause(other, NO_CAUSE),
             _ => {}
         }
         let fault = match kind {
@@ -67,9 +67,9 @@ async fn inject_faults(ensemble: Ensemble, stop: f64) {
         let task = async move {
             handle.sleep(seconds).await;
             match (kind, fault) {
-                (0..3, _) if !handle.world.is_up(member) => _ = handle.world.start(member, CAUSE),
+                (0..3, _) if !handle.world.is_up(member) => _ = handle.world.start(member, NO_CAUSE),
                 (_, Some(fault)) => handle.world.heal(fault),
-                (5, _) if handle.world.is_paused(other) => _ = handle.world.resume(other, CAUSE),
+                (5, _) if handle.world.is_paused(other) => _ = handle.world.resume(other, NO_CAUSE),
                 _ => {}
             }
         };
@@ -96,9 +96,9 @@ fn run(seed: u64, members: u32) -> Vec<Event> {
             tallies.push(done.recv().await.expect("a client task ended without a tally"));
         }
         let reader = ensemble.client("reader").await;
-        while reader.sync(CAUSE, "/counter").await.is_err() {}
+        while reader.sync(NO_CAUSE, "/counter").await.is_err() {}
         let version = reader
-            .get_data(CAUSE, "/counter", false)
+            .get_data(NO_CAUSE, "/counter", false)
             .await
             .expect("the read failed after all faults were healed")
             .value
@@ -142,8 +142,8 @@ fn equal_seeds_give_equal_runs() {
 #[test]
 fn every_decision_of_a_member_has_a_cause() {
     let events = run(3, 3);
-    let uncaused = |event: &&Event| {
-        let quorum = match event.kind {
+    let lacks_cause = |event: &&Event| {
+        let needs_cause = match event.kind {
             EventKind::FrameSent(frame) => frame.protocol == trace::Protocol::Quorum,
             EventKind::ZabRoleChanged { .. }
             | EventKind::ZabProposed { .. }
@@ -158,7 +158,7 @@ fn every_decision_of_a_member_has_a_cause() {
             | EventKind::WatchFired { .. } => true,
             _ => false,
         };
-        quorum && event.cause == CAUSE
+        needs_cause && event.cause == NO_CAUSE
     };
-    assert_eq!(events.iter().find(uncaused), None);
+    assert_eq!(events.iter().find(lacks_cause), None);
 }

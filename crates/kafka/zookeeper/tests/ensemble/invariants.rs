@@ -50,7 +50,7 @@ fn assert_next_in_order(order: &mut Vec<u64>, before: u64, zxid: u64, node: Name
 #[derive(Default)]
 struct EphemeralChecker {
     /// The newest zxid and the event of its first delivery. Changes with any other cause are redeliveries.
-    first: (u64, EventId),
+    first_delivery: (u64, EventId),
     ended: BTreeSet<u64>,
     ephemerals: BTreeMap<Name, u64>,
 }
@@ -58,11 +58,11 @@ struct EphemeralChecker {
 impl EphemeralChecker {
     fn check(&mut self, event: &Event) {
         if let EventKind::ZabDelivered { zxid, .. } = event.kind
-            && zxid > self.first.0
+            && zxid > self.first_delivery.0
         {
-            self.first = (zxid, event.id);
+            self.first_delivery = (zxid, event.id);
         }
-        if event.cause != self.first.1 {
+        if event.cause != self.first_delivery.1 {
             return;
         }
         match event.kind {
@@ -75,9 +75,9 @@ impl EphemeralChecker {
             }
             EventKind::SessionEnded { session, .. } => {
                 assert!(self.ended.insert(session), "a session ends twice");
-                let left: Vec<&Name> =
+                let leftover: Vec<&Name> =
                     self.ephemerals.iter().filter(|(_, owner)| **owner == session).map(|(path, _)| path).collect();
-                assert!(left.is_empty(), "{left:?} outlive their session");
+                assert!(leftover.is_empty(), "{leftover:?} outlive their session");
             }
             _ => {}
         }

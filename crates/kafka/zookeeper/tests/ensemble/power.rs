@@ -4,13 +4,13 @@ use bytes::Bytes;
 use host::sim::Keep;
 use zookeeper::{Client, CreateMode, ZkError};
 
-use crate::setup::{CAUSE, create, with_snapshots};
+use crate::setup::{NO_CAUSE, create, with_snapshots};
 
 /// Writes 1, 2, 3... to `/n`, repeating each value until it is acknowledged, and updates `acknowledged`.
 async fn write_sequence(client: &Client, acknowledged: &mut u32, rounds: u32) {
     for _ in 0..rounds {
         let next = *acknowledged + 1;
-        let written = client.set_data(CAUSE, "/n", Bytes::from(next.to_string()), -1).await;
+        let written = client.set_data(NO_CAUSE, "/n", Bytes::from(next.to_string()), -1).await;
         match written {
             Ok(_) => *acknowledged = next,
             Err(ZkError::ConnectionLoss | ZkError::SessionExpired) => {}
@@ -21,8 +21,8 @@ async fn write_sequence(client: &Client, acknowledged: &mut u32, rounds: u32) {
 
 async fn read(client: &Client) -> u32 {
     loop {
-        if client.sync(CAUSE, "/n").await.is_ok()
-            && let Ok(reply) = client.get_data(CAUSE, "/n", false).await
+        if client.sync(NO_CAUSE, "/n").await.is_ok()
+            && let Ok(reply) = client.get_data(NO_CAUSE, "/n", false).await
         {
             return std::str::from_utf8(&reply.value.0).unwrap().parse().unwrap();
         }
@@ -41,11 +41,11 @@ fn a_power_loss_of_all_members_loses_nothing_acknowledged() {
                 write_sequence(&client, &mut acknowledged, 10 + round * 3).await;
                 let keep = [Keep::None, Keep::Random, Keep::All][(seed as usize + round as usize) % 3];
                 for member in &ensemble.members {
-                    ensemble.world.power_loss(*member, CAUSE, keep);
+                    ensemble.world.power_loss(*member, NO_CAUSE, keep);
                 }
                 ensemble.sleep(0.5).await;
                 for member in &ensemble.members {
-                    ensemble.world.start(*member, CAUSE);
+                    ensemble.world.start(*member, NO_CAUSE);
                 }
                 let found = read(&client).await;
                 assert!(found >= acknowledged, "read {found}, but {acknowledged} was acknowledged");
@@ -68,9 +68,9 @@ fn members_that_lose_power_in_turn_lose_nothing_acknowledged() {
                 ensemble.world.spawn(async move {
                     // Cut the power in the middle of the writes.
                     world.sleep(40_000_000).await;
-                    world.power_loss(victim, CAUSE, Keep::Random);
+                    world.power_loss(victim, NO_CAUSE, Keep::Random);
                     world.sleep(2_000_000_000).await;
-                    world.start(victim, CAUSE);
+                    world.start(victim, NO_CAUSE);
                 });
                 write_sequence(&client, &mut acknowledged, 20).await;
                 ensemble.sleep(3.0).await;
@@ -117,7 +117,7 @@ fn a_member_exits_on_a_full_disk_and_rejoins_after_a_restart() {
         }
         assert!(!ensemble.world.is_up(leader), "a member that cannot write its log must exit");
         ensemble.world.heal(fault);
-        ensemble.world.start(leader, CAUSE);
+        ensemble.world.start(leader, NO_CAUSE);
         ensemble.sleep(3.0).await;
         assert_eq!(ensemble.roles()[&leader].0, trace::ZabRole::Following);
         assert_eq!(read(&client).await, acknowledged);

@@ -12,10 +12,10 @@ use zookeeper::{Client, ClientEvent, CreateMode, MemberConfig, Op, run_member};
 
 use crate::invariants::assert_invariants;
 
-/// The cause of the actions that a test takes itself.
-pub const CAUSE: EventId = EventId::ROOT;
+/// Marks an event that no earlier event caused, such as an action that a test takes itself.
+pub const NO_CAUSE: EventId = EventId::ROOT;
 /// The session timeout of the tests' clients.
-pub const TIMEOUT_MS: u32 = 6000;
+pub const SESSION_TIMEOUT_MS: u32 = 6000;
 pub const SECOND: u64 = 1_000_000_000;
 
 /// A running ensemble and its simulated world.
@@ -63,7 +63,7 @@ impl Ensemble {
         for (id, name) in &names {
             let config = MemberConfig { snap_count, ..MemberConfig::new(*id, names.clone()) };
             world.add_node(*name, move |host| Box::pin(run_member(host, config.clone())));
-            world.start(*name, CAUSE);
+            world.start(*name, NO_CAUSE);
         }
         Ensemble { world, members: names.into_values().collect(), events: Rc::default() }
     }
@@ -71,13 +71,13 @@ impl Ensemble {
     /// Starts a node with a client that may connect to any member.
     pub async fn client(&self, node: &str) -> Client {
         let slot: Rc<RefCell<Option<Client>>> = Rc::default();
-        let (filled, servers) = (Rc::clone(&slot), self.members.clone());
+        let (node_slot, servers) = (Rc::clone(&slot), self.members.clone());
         self.world.add_node(node, move |host| {
             let servers = servers.iter().map(|member| Address::new(*member, 2181)).collect();
-            *filled.borrow_mut() = Some(Client::connect(host, servers, TIMEOUT_MS));
+            *node_slot.borrow_mut() = Some(Client::connect(host, servers, SESSION_TIMEOUT_MS));
             Box::pin(std::future::pending())
         });
-        self.world.start(node, CAUSE);
+        self.world.start(node, NO_CAUSE);
         while slot.borrow().is_none() {
             self.sleep(0.001).await;
         }
@@ -94,9 +94,9 @@ impl Ensemble {
 
     /// All events so far.
     pub fn events(&self) -> Vec<Event> {
-        let mut fresh = Vec::new();
-        self.world.take_events(&mut fresh);
-        self.events.borrow_mut().extend(fresh);
+        let mut new_events = Vec::new();
+        self.world.take_events(&mut new_events);
+        self.events.borrow_mut().extend(new_events);
         self.events.borrow().clone()
     }
 
@@ -120,8 +120,10 @@ impl Ensemble {
             let leader =
                 roles.iter().filter(|(_, (role, _))| *role == ZabRole::Leading).max_by_key(|(_, (_, epoch))| *epoch);
             if let Some((leader, (_, epoch))) = leader {
-                let members_in_epoch =
-                    roles.values().filter(|(role, of)| *role != ZabRole::Looking && of == epoch).count();
+                let members_in_epoch = roles
+                    .values()
+                    .filter(|(role, member_epoch)| *role != ZabRole::Looking && member_epoch == epoch)
+                    .count();
                 if members_in_epoch > self.members.len() / 2 {
                     return *leader;
                 }
@@ -145,7 +147,7 @@ impl Ensemble {
     /// Begins a fault that cuts these links, one way.
     pub fn cut_links(&self, name: &str, links: &[(Name, Name)]) -> EventId {
         let (fault, kind) = (Name::new(name), Name::new("partition"));
-        let fault = self.world.emit(CAUSE, EventKind::FaultBegan { fault, kind, target: Name::new("links") });
+        let fault = self.world.emit(NO_CAUSE, EventKind::FaultBegan { fault, kind, target: Name::new("links") });
         self.world.cut(fault, links);
         fault
     }
@@ -153,7 +155,7 @@ impl Ensemble {
 
 /// Creates a znode and returns its path.
 pub async fn create(client: &Client, path: &str, mode: CreateMode) -> String {
-    client.create(CAUSE, path, Bytes::from_static(b"x"), mode).await.expect("cannot create the znode").value.path
+    client.create(NO_CAUSE, path, Bytes::from_static(b"x"), mode).await.expect("cannot create the znode").value.path
 }
 
 /// An operation that creates an empty znode, for a multi.
@@ -162,7 +164,7 @@ pub fn create_op(path: &str, mode: CreateMode) -> Op {
 }
 
 /// Waits for the next event for which `select` returns a value.
-pub async fn next<T>(client: &Client, select: impl Fn(&ClientEvent) -> Option<T>) -> T {
+pub async fn wait_for_event<T>(client: &Client, select: impl Fn(&ClientEvent) -> Option<T>) -> T {
     loop {
         let event = client.next_event().await;
         if let Some(value) = select(&event) {
@@ -172,8 +174,8 @@ pub async fn next<T>(client: &Client, select: impl Fn(&ClientEvent) -> Option<T>
 }
 
 /// Waits for the next connection. Returns the session id and whether the session is new.
-pub async fn connected(client: &Client) -> (u64, bool) {
-    next(client, |event| match event {
+pub async fn wait_for_connection(client: &Client) -> (u64, bool) {
+    wait_for_event(client, |event| match event {
         ClientEvent::Connected { session, new, .. } => Some((*session, *new)),
         _ => None,
     })

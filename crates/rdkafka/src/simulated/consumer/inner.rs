@@ -63,7 +63,7 @@ pub struct ConsumerInner {
     commit_queued: Notify,
     commit_results: RefCell<VecDeque<(KafkaResult<()>, TopicPartitionList)>>,
     /// Partitions whose current error was already reported.
-    reported: RefCell<BTreeSet<Partition>>,
+    reported_errors: RefCell<BTreeSet<Partition>>,
     /// Seeks to apply before the next poll. A logical offset needs a lookup first.
     pending_seeks: RefCell<Vec<(Partition, Offset)>>,
     poll_lock: Mutex<()>,
@@ -79,24 +79,24 @@ impl ConsumerInner {
         let settings = to_java_settings(&config.sorted_settings(), Role::Consumer)?;
         let settings = ConsumerConfig::from_settings(&settings);
         let settings = settings.map_err(|error| KafkaError::ClientCreation(error.to_string()))?;
-        let is_on =
+        let is_enabled =
             |name: &str| config.get(name).or(default_value(name)).is_some_and(|value| matches!(value, "true" | "1"));
         let interval = config.get("auto.commit.interval.ms").and_then(|value| value.parse().ok()).unwrap_or(5_000);
         let host = node::host();
-        let auto_commit = is_on("enable.auto.commit") && interval > 0 && settings.group.is_some();
+        let auto_commit = is_enabled("enable.auto.commit") && interval > 0 && settings.group.is_some();
         let inner = Rc::new(ConsumerInner {
             kafka: Rc::new(::client::Consumer::new(host.clone(), bootstrap(config)?, settings)),
             subscribed: RefCell::default(),
             buffered: RefCell::default(),
             current_record: RefCell::default(),
-            auto_store: is_on("enable.auto.offset.store"),
+            auto_store: is_enabled("enable.auto.offset.store"),
             auto_commit,
             stored: RefCell::default(),
             committed: RefCell::default(),
             commit_queue: RefCell::default(),
             commit_queued: Notify::new(),
             commit_results: RefCell::default(),
-            reported: RefCell::default(),
+            reported_errors: RefCell::default(),
             pending_seeks: RefCell::default(),
             poll_lock: Mutex::new(()),
             closed: Cell::new(false),
@@ -104,8 +104,8 @@ impl ConsumerInner {
         });
         host.spawn("rdkafka commits", run_async_commits(Rc::downgrade(&inner), host.clone()));
         if auto_commit {
-            let every = Duration::from_millis(interval);
-            host.spawn("rdkafka auto-commit", run_auto_commit(Rc::downgrade(&inner), host.clone(), every));
+            let period = Duration::from_millis(interval);
+            host.spawn("rdkafka auto-commit", run_auto_commit(Rc::downgrade(&inner), host.clone(), period));
         }
         Ok(inner)
     }
@@ -113,8 +113,8 @@ impl ConsumerInner {
     /// Waits for the next record, error, commit result or rebalance.
     pub async fn next(&self) -> ConsumerEvent {
         let _guard = self.poll_lock.lock().await;
-        if let Some(done) = self.current_record.take() {
-            self.kafka.processed(&done);
+        if let Some(previous_record) = self.current_record.take() {
+            self.kafka.processed(&previous_record);
         }
         loop {
             if let Some((result, offsets)) = self.commit_results.borrow_mut().pop_front() {
@@ -163,16 +163,16 @@ impl ConsumerInner {
     /// Returns a partition's error, once for as long as the partition keeps failing.
     fn next_unreported_error(&self) -> Option<KafkaError> {
         let errors = self.kafka.errors();
-        let mut reported = self.reported.borrow_mut();
-        reported.retain(|partition| errors.iter().any(|(failing, _)| failing == partition));
-        let (_, error) = errors.into_iter().find(|(partition, _)| reported.insert(*partition))?;
+        let mut reported_errors = self.reported_errors.borrow_mut();
+        reported_errors.retain(|partition| errors.iter().any(|(failing, _)| failing == partition));
+        let (_, error) = errors.into_iter().find(|(partition, _)| reported_errors.insert(*partition))?;
         Some(KafkaError::MessageConsumption(consumer_error_code(error)))
     }
 
     /// Applies the pending seeks, looking up logical offsets. A failed lookup stays pending.
     async fn resolve_seeks(&self) {
         for (partition, target) in self.pending_seeks.take() {
-            let (spec, before) = match target {
+            let (spec, distance) = match target {
                 Offset::Beginning => (OffsetSpec::Earliest, 0),
                 Offset::End => (OffsetSpec::Latest, 0),
                 Offset::OffsetTail(records) => (OffsetSpec::Latest, records),
@@ -184,7 +184,7 @@ impl ConsumerInner {
             };
             match self.kafka.offsets(&[partition], spec, SHORT_TIMEOUT).await {
                 Ok(found) => {
-                    let offset = found.get(&partition).map_or(0, |offset| (offset - before).max(0));
+                    let offset = found.get(&partition).map_or(0, |offset| (offset - distance).max(0));
                     self.kafka.seek(self.host.started(), partition, offset);
                 }
                 Err(_) => self.pending_seeks.borrow_mut().push((partition, target)),
@@ -304,9 +304,10 @@ impl ConsumerInner {
     /// Fetches the group's committed offsets. Blocks.
     pub fn committed(&self, list: &TopicPartitionList, timeout: Duration) -> KafkaResult<TopicPartitionList> {
         let partitions = list.partitions();
-        let known = block_on(self.kafka.committed(&partitions, timeout));
-        let known = known.map_err(|error| KafkaError::OffsetFetch(client_error_code(error)))?;
-        let offset = |partition| known.get(partition).map_or(Offset::Invalid, |it| Offset::Offset(it.offset));
+        let committed_offsets = block_on(self.kafka.committed(&partitions, timeout));
+        let committed_offsets = committed_offsets.map_err(|error| KafkaError::OffsetFetch(client_error_code(error)))?;
+        let offset =
+            |partition| committed_offsets.get(partition).map_or(Offset::Invalid, |it| Offset::Offset(it.offset));
         Ok(TopicPartitionList::from_offsets(partitions.iter().map(|partition| (*partition, offset(partition)))))
     }
 

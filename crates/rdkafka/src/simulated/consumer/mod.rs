@@ -224,8 +224,8 @@ where
     /// # Errors
     /// Never fails in a simulation.
     fn assignment(&self) -> KafkaResult<TopicPartitionList> {
-        let all = self.base().inner().kafka.assignment();
-        Ok(TopicPartitionList::from_offsets(all.into_iter().map(|partition| (partition, Offset::Invalid))))
+        let partitions = self.base().inner().kafka.assignment();
+        Ok(TopicPartitionList::from_offsets(partitions.into_iter().map(|partition| (partition, Offset::Invalid))))
     }
 
     /// Whether the consumer lost its assignment involuntarily. Always false in a simulation.

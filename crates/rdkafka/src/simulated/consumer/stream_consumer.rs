@@ -56,12 +56,12 @@ impl<C: ConsumerContext + 'static, R> Consumer<C> for StreamConsumer<C, R> {
     }
 }
 
-type Next<'a> = SendWrapper<Pin<Box<dyn Future<Output = KafkaResult<BorrowedMessage<'a>>> + 'a>>>;
+type NextMessageFuture<'a> = SendWrapper<Pin<Box<dyn Future<Output = KafkaResult<BorrowedMessage<'a>>> + 'a>>>;
 
 /// The endless stream of records returned by [`StreamConsumer::stream`].
 pub struct MessageStream<'a, C: ConsumerContext + 'static> {
     base: &'a BaseConsumer<C>,
-    next: Option<Next<'a>>,
+    next: Option<NextMessageFuture<'a>>,
 }
 
 impl<'a, C: ConsumerContext + 'static> Stream for MessageStream<'a, C> {

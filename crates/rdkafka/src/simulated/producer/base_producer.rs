@@ -160,12 +160,12 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> BaseProducer<C, Part
         self.enqueue(record, move |report| reports.borrow_mut().push_back(report))
     }
 
-    /// Queues a record, and calls `done` with its delivery report.
+    /// Queues a record, and calls `on_delivery` with its delivery report.
     #[allow(clippy::result_large_err, reason = "rdkafka's interface")]
     fn enqueue<'a, K, P>(
         &self,
         record: BaseRecord<'a, K, P, C::DeliveryOpaque>,
-        done: impl FnOnce(Report<C::DeliveryOpaque>) + 'static,
+        on_delivery: impl FnOnce(Report<C::DeliveryOpaque>) + 'static,
     ) -> Result<(), RejectedRecord<'a, K, P, C::DeliveryOpaque>>
     where
         K: ToBytes + ?Sized,
@@ -176,7 +176,7 @@ impl<C: ProducerContext<Part> + 'static, Part: Partitioner> BaseProducer<C, Part
             Err(error) => Err((error, record)),
             Ok(outcome) => {
                 let opaque = record.delivery_opaque;
-                self.inner.spawn(async move { done((outcome.await, message, opaque)) });
+                self.inner.spawn(async move { on_delivery((outcome.await, message, opaque)) });
                 Ok(())
             }
         }

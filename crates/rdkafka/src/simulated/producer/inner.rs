@@ -27,7 +27,7 @@ thread_local! {
 /// A record's partition and offset, or its delivery error.
 pub type SendResult = Result<(i32, i64), RDKafkaErrorCode>;
 
-struct Job {
+struct SendJob {
     record: Record,
     reply: oneshot::Sender<SendResult>,
     in_flight: InFlightGuard,
@@ -37,7 +37,7 @@ struct Job {
 pub struct ProducerInner {
     host: Host,
     kafka: Rc<::client::Producer>,
-    jobs: mpsc::UnboundedSender<Job>,
+    jobs: mpsc::UnboundedSender<SendJob>,
     in_flight: Rc<Cell<usize>>,
     max_in_flight: usize,
 }
@@ -61,7 +61,7 @@ impl ProducerInner {
         let (host, bootstrap) = (node::host(), bootstrap(config)?);
         let kafka = Rc::new(::client::Producer::new(host.clone(), bootstrap, settings));
         let (jobs, queue) = mpsc::unbounded_channel();
-        host.spawn("rdkafka producer", forward(host.clone(), kafka.clone(), queue));
+        host.spawn("rdkafka producer", forward_records(host.clone(), kafka.clone(), queue));
         Ok(ProducerInner { host, kafka, jobs, in_flight: Rc::default(), max_in_flight })
     }
 
@@ -86,7 +86,7 @@ impl ProducerInner {
         record.cause = host::current_cause().unwrap_or(EventId::ROOT);
         let (reply, receiver) = oneshot::channel();
         // The receiver lives as long as the process.
-        let _ = self.jobs.send(Job { record, reply, in_flight: InFlightGuard::new(&self.in_flight) });
+        let _ = self.jobs.send(SendJob { record, reply, in_flight: InFlightGuard::new(&self.in_flight) });
         Ok(async move { receiver.await.unwrap_or(Err(RDKafkaErrorCode::BrokerDestroy)) })
     }
 
@@ -103,14 +103,14 @@ impl ProducerInner {
     /// Waits until every record has a result. Returns false on a timeout.
     pub async fn flush(&self, timeout: Duration) -> bool {
         const POLL_INTERVAL: Duration = Duration::from_millis(1);
-        let done = async {
+        let all_delivered = async {
             while self.in_flight.get() > 0 {
                 self.host.sleep(POLL_INTERVAL).await;
             }
             // Let the task that awaits the last result run.
             self.host.sleep(POLL_INTERVAL).await;
         };
-        self.host.timeout(timeout, done).await.is_ok()
+        self.host.timeout(timeout, all_delivered).await.is_ok()
     }
 
     /// Spawns a task on this producer's machine.
@@ -135,8 +135,8 @@ impl Drop for InFlightGuard {
     }
 }
 
-async fn forward(host: Host, kafka: Rc<::client::Producer>, mut queue: mpsc::UnboundedReceiver<Job>) {
-    while let Some(Job { record, reply, in_flight }) = queue.recv().await {
+async fn forward_records(host: Host, kafka: Rc<::client::Producer>, mut queue: mpsc::UnboundedReceiver<SendJob>) {
+    while let Some(SendJob { record, reply, in_flight }) = queue.recv().await {
         match kafka.send_reported(record).await {
             Err(error) => drop(reply.send(Err(send_error_code(error)))),
             Ok(delivery) => {

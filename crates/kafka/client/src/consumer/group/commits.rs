@@ -14,14 +14,14 @@ use crate::network::timeout_at;
 
 impl Shared {
     /// The current position of each partition: just after the last record that poll returned.
-    pub(in crate::consumer) fn consumed(&self) -> BTreeMap<Partition, CommitOffset> {
+    pub(in crate::consumer) fn consumed_offsets(&self) -> BTreeMap<Partition, CommitOffset> {
         let partitions = self.partitions.borrow();
-        let consumed = partitions.iter().filter_map(|(partition, state)| {
+        let consumed_offsets = partitions.iter().filter_map(|(partition, state)| {
             let position = state.consumed()?;
             let leader_epoch = position.epoch.unwrap_or(-1);
             Some((*partition, CommitOffset { offset: position.offset, leader_epoch }))
         });
-        consumed.collect()
+        consumed_offsets.collect()
     }
 
     /// With `enable.auto.commit`, commits the records returned by earlier polls once the interval has passed.
@@ -32,7 +32,7 @@ impl Shared {
             return;
         }
         group.next_auto_commit.set(now + interval);
-        let mut offsets = self.consumed();
+        let mut offsets = self.consumed_offsets();
         // Partitions being revoked were committed already, or must not be committed any more.
         offsets.retain(|partition, _| self.partitions.borrow().get(partition).is_some_and(|state| !state.revoking));
         // A failure is reported as a `CommitFailed` event.
@@ -90,7 +90,7 @@ impl Shared {
     ) -> Result<(), CommitError> {
         let group = self.group.as_ref().ok_or(GroupError::NoGroup)?;
         let deadline = self.host.now() + timeout;
-        let offsets = offsets.unwrap_or_else(|| self.consumed());
+        let offsets = offsets.unwrap_or_else(|| self.consumed_offsets());
         let mut failures = 0;
         loop {
             let (result_sender, outcome) = oneshot::channel();
@@ -102,7 +102,7 @@ impl Shared {
                 Some(Ok(Err(CommitFailure::Fatal(error)))) => return Err(error),
                 Some(Ok(Err(CommitFailure::Retriable))) => failures += 1,
             }
-            let wait = self.network.config().retry().delay(failures, self.network.random());
+            let wait = self.network.config().retry_policy().delay(failures, self.network.random());
             if self.host.now() + wait >= deadline {
                 return Err(CommitError::TimedOut);
             }
@@ -115,7 +115,7 @@ impl Shared {
         offsets: Option<BTreeMap<Partition, CommitOffset>>,
     ) -> Result<(), CommitError> {
         let group = self.group.as_ref().ok_or(GroupError::NoGroup)?;
-        self.queue_commit(group, offsets.unwrap_or_else(|| self.consumed()), None)
+        self.queue_commit(group, offsets.unwrap_or_else(|| self.consumed_offsets()), None)
     }
 
     pub(in crate::consumer) async fn committed_offsets(
@@ -131,18 +131,23 @@ impl Shared {
                 let request = fetch_request(&group.config, partitions.iter().copied());
                 group.enqueue_request(group.latest_cause(), request, RequestContext::Committed(result_sender));
                 let fetched = response.await.map_err(|_| ClientError::Closed)?;
-                let all = fetched.and_then(|fetched| {
+                let offsets = fetched.and_then(|fetched| {
                     fetched
                         .into_iter()
                         .map(|(partition, offset)| Ok((partition, offset?)))
                         .collect::<Result<Vec<_>, _>>()
                 });
-                match all {
-                    Ok(all) => return Ok(all.into_iter().filter_map(|(at, offset)| Some((at, offset?))).collect()),
+                match offsets {
+                    Ok(offsets) => {
+                        return Ok(offsets
+                            .into_iter()
+                            .filter_map(|(partition, offset)| Some((partition, offset?)))
+                            .collect());
+                    }
                     Err(error) if error.retriable() => failures += 1,
                     Err(error) => return Err(ClientError::Broker(error)),
                 }
-                self.host.sleep(self.network.config().retry().delay(failures, self.network.random())).await;
+                self.host.sleep(self.network.config().retry_policy().delay(failures, self.network.random())).await;
             }
         };
         let deadline = self.host.now() + timeout;

@@ -18,7 +18,7 @@ use super::super::{GroupMetadata, Shared};
 use super::membership::{HeartbeatAction, Membership};
 use super::offsets::{CommitOffset, CommittedOffsets, commit_errors, fetch_request, parse_fetch_response};
 use super::pattern::Pattern;
-use super::protocol::{heartbeat_request, leave_request, text};
+use super::protocol::{heartbeat_request, leave_request, str_bytes};
 use super::rebalance::{PreJoinCommit, Revocation};
 use crate::backoff::Backoff;
 use crate::config::GroupConfig;
@@ -194,7 +194,7 @@ impl Shared {
             let Some(node) = group.coordinator.get() else {
                 failures = if self.find_coordinator(group).await { 0 } else { failures + 1 };
                 if failures > 0 {
-                    self.host.sleep(self.network.config().retry().delay(failures, self.network.random())).await;
+                    self.host.sleep(self.network.config().retry_policy().delay(failures, self.network.random())).await;
                 }
                 continue;
             };
@@ -289,7 +289,7 @@ impl Shared {
         let Some(node) = self.network.least_loaded() else { return false };
         let request: Request = FindCoordinatorRequest::default()
             .with_key_type(0)
-            .with_coordinator_keys(vec![text(group.config.id)])
+            .with_coordinator_keys(vec![str_bytes(group.config.id)])
             .into();
         let result = self.network.call(node, group.last_response.get(), &request).await;
         let (Ok(Reply { cause, .. }) | Err(Failure { cause, .. })) = &result;
@@ -320,12 +320,12 @@ impl Shared {
             Some(at) if !group.connect_attempted.get() => return at,
             Some(_) => {
                 group.mark_coordinator_unknown();
-                let failed = |pending: PendingRequest| {
+                let to_failed_completion = |pending: PendingRequest| {
                     let failure = Failure { reason: FailureReason::NotConnected, sent: None, cause: pending.cause };
                     (pending.context, Err(failure))
                 };
                 let requests = std::mem::take(&mut *group.unsent.borrow_mut());
-                group.completions.borrow_mut().extend(requests.into_iter().map(failed));
+                group.completions.borrow_mut().extend(requests.into_iter().map(to_failed_completion));
                 return self.host.now();
             }
         }

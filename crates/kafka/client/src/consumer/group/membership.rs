@@ -97,7 +97,7 @@ pub(crate) struct Membership {
     /// The member id at the last assignment.
     assigned_member_id: Option<Name>,
     /// On the leader, the partition counts that the assignment was computed from.
-    snapshot: Option<Map<Name, Option<i32>>>,
+    assignment_snapshot: Option<Map<Name, Option<i32>>>,
     rejoin_needed: bool,
     /// Whether the revocations required before JoinGroup are done.
     join_prepared: bool,
@@ -106,7 +106,7 @@ pub(crate) struct Membership {
     not_before: Time,
     /// Incremented to invalidate JoinGroup and SyncGroup requests in flight.
     attempt: u64,
-    polling: bool,
+    is_polling: bool,
     last_poll: Time,
     heartbeat_in_flight: bool,
     next_heartbeat: Time,
@@ -130,14 +130,14 @@ impl Membership {
             assigned: Set::new(),
             assigned_generation: -1,
             assigned_member_id: None,
-            snapshot: None,
+            assignment_snapshot: None,
             rejoin_needed: true,
             join_prepared: false,
             failure: None,
             failures: 0,
             not_before: Time::ZERO,
             attempt: 0,
-            polling: false,
+            is_polling: false,
             last_poll: Time::ZERO,
             heartbeat_in_flight: false,
             next_heartbeat: Time::NEVER,
@@ -217,16 +217,17 @@ impl Membership {
     }
 
     /// Records the start or end of a poll. Only the time between polls counts toward `max.poll.interval.ms`.
-    pub(crate) fn set_polling(&mut self, now: Time, polling: bool) {
-        (self.polling, self.last_poll) = (polling, now);
+    pub(crate) fn set_polling(&mut self, now: Time, is_polling: bool) {
+        (self.is_polling, self.last_poll) = (is_polling, now);
     }
 
     /// Makes the leader rejoin if a partition count has changed since it computed the assignment.
     pub(crate) fn check_partition_counts(&mut self, count: impl Fn(Name) -> Option<i32>, cause: EventId) {
-        let changed =
-            |snapshot: &Map<Name, Option<i32>>| snapshot.iter().any(|(topic, previous)| count(*topic) != *previous);
-        if self.state == MemberState::Stable && self.snapshot.as_ref().is_some_and(changed) {
-            self.snapshot = None;
+        let changed = |assignment_snapshot: &Map<Name, Option<i32>>| {
+            assignment_snapshot.iter().any(|(topic, previous)| count(*topic) != *previous)
+        };
+        if self.state == MemberState::Stable && self.assignment_snapshot.as_ref().is_some_and(changed) {
+            self.assignment_snapshot = None;
             self.request_rejoin(cause);
         }
     }
@@ -264,8 +265,8 @@ impl Membership {
         }
         if !self.join_prepared {
             let lost = self.generation < 0;
-            let keeps = |partition: &Partition| !lost && !self.is_eager() && self.topics.contains(&partition.topic);
-            let partitions: Set<_> = self.owned.iter().filter(|partition| !keeps(partition)).copied().collect();
+            let is_kept = |partition: &Partition| !lost && !self.is_eager() && self.topics.contains(&partition.topic);
+            let partitions: Set<_> = self.owned.iter().filter(|partition| !is_kept(partition)).copied().collect();
             if !partitions.is_empty() {
                 return RebalanceStep::Revoke { partitions, lost };
             }
@@ -284,7 +285,7 @@ impl Membership {
         self.state = MemberState::Joining;
         self.joined_topics = self.topics.clone();
         self.attempt += 1;
-        self.snapshot = None;
+        self.assignment_snapshot = None;
     }
 
     /// Applies the result of JoinGroup, unless `attempt` is stale.
@@ -331,10 +332,10 @@ impl Membership {
         self.not_before = now + self.backoff.delay(self.failures, random);
     }
 
-    /// On the leader, `snapshot` has the partition counts that the assignment was computed from.
-    pub(crate) fn on_sync_sent(&mut self, snapshot: Option<Map<Name, Option<i32>>>) {
+    /// On the leader, `assignment_snapshot` has the partition counts that the assignment was computed from.
+    pub(crate) fn on_sync_sent(&mut self, assignment_snapshot: Option<Map<Name, Option<i32>>>) {
         self.state = MemberState::Syncing;
-        self.snapshot = snapshot;
+        self.assignment_snapshot = assignment_snapshot;
         self.attempt += 1;
     }
 
@@ -399,7 +400,7 @@ impl Membership {
         if self.generation < 0 || self.state == MemberState::Joining || self.failure.is_some() {
             return HeartbeatAction::Wait(Time::NEVER);
         }
-        let poll_deadline = if self.polling { Time::NEVER } else { self.last_poll + self.config.max_poll_interval };
+        let poll_deadline = if self.is_polling { Time::NEVER } else { self.last_poll + self.config.max_poll_interval };
         if now >= poll_deadline {
             HeartbeatAction::Leave
         } else if now >= self.session_deadline {
@@ -517,7 +518,7 @@ impl Membership {
         }
         self.state = MemberState::Unjoined;
         (self.rejoin_needed, self.join_prepared, self.heartbeat_in_flight) = (true, false, false);
-        self.snapshot = None;
+        self.assignment_snapshot = None;
         self.attempt += 1;
     }
 }

@@ -26,16 +26,16 @@ fn member(settings: &[(&str, &str)]) -> Membership {
         settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     all.insert("group.id".to_owned(), "g".to_owned());
     let config = ConsumerConfig::from_settings(&all).unwrap();
-    let mut member = Membership::new(config.group.unwrap(), config.client.retry());
+    let mut member = Membership::new(config.group.unwrap(), config.client.retry_policy());
     member.subscribe(Set::from([Name::new("t")]));
     member
 }
 
-fn eager() -> Membership {
+fn eager_member() -> Membership {
     member(&[])
 }
 
-fn cooperative() -> Membership {
+fn cooperative_member() -> Membership {
     member(&[("partition.assignment.strategy", "cooperative-sticky")])
 }
 
@@ -59,7 +59,7 @@ fn join_and_sync(member: &mut Membership, now: Time, generation: i32, assigned: 
 }
 
 /// A member of generation 1 that polled and was assigned these partitions of `t` at time 0.
-fn stable(mut member: Membership, assigned: &[i32]) -> Membership {
+fn stable_member(mut member: Membership, assigned: &[i32]) -> Membership {
     member.set_polling(at(0), false);
     join_and_sync(&mut member, at(0), 1, assigned);
     assert_eq!(member.next_step(at(0)), RebalanceStep::Assign(partitions(assigned)));
@@ -74,7 +74,7 @@ fn revoke(indexes: &[i32], lost: bool) -> RebalanceStep {
 
 #[test]
 fn member_id_required_causes_an_immediate_rejoin_with_that_id() {
-    let mut member = eager();
+    let mut member = eager_member();
     fail_join(&mut member, at(0), ErrorCode::MemberIdRequired);
     assert_eq!((member.member(), member.generation()), (Some(Name::new("m-1")), -1));
     assert_eq!(member.next_step(at(0)), RebalanceStep::Join);
@@ -89,7 +89,7 @@ fn retriable_join_errors_are_retried_after_a_backoff() {
         ErrorCode::RebalanceInProgress,
         ErrorCode::NetworkException,
     ] {
-        let mut member = eager();
+        let mut member = eager_member();
         fail_join(&mut member, at(0), error);
         assert_eq!(member.next_step(at(0)), RebalanceStep::Idle(at(100)), "{error}");
         assert_eq!(member.next_step(at(100)), RebalanceStep::Join);
@@ -101,7 +101,7 @@ fn non_retriable_join_errors_are_fatal() {
     for error in
         [ErrorCode::InconsistentGroupProtocol, ErrorCode::GroupMaxSizeReached, ErrorCode::InvalidSessionTimeout]
     {
-        let mut member = eager();
+        let mut member = eager_member();
         fail_join(&mut member, at(0), error);
         assert_eq!(member.next_step(at(0)), RebalanceStep::Fail(GroupError::Refused(error)));
     }
@@ -109,7 +109,7 @@ fn non_retriable_join_errors_are_fatal() {
 
 #[test]
 fn an_eager_member_revokes_all_partitions_before_it_rejoins() {
-    let mut member = stable(eager(), &[0, 1]);
+    let mut member = stable_member(eager_member(), &[0, 1]);
     member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
     assert_eq!((member.next_step(at(10)), member.cause()), (revoke(&[0, 1], false), cause(9)));
     member.on_partitions_revoked(&partitions(&[0, 1]));
@@ -119,7 +119,7 @@ fn an_eager_member_revokes_all_partitions_before_it_rejoins() {
 
 #[test]
 fn a_cooperative_member_revokes_only_moved_partitions_and_then_rejoins() {
-    let mut member = stable(cooperative(), &[0, 1]);
+    let mut member = stable_member(cooperative_member(), &[0, 1]);
     member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
     join_and_sync(&mut member, at(10), 2, &[1, 2]);
     assert_eq!(member.next_step(at(10)), revoke(&[0], false));
@@ -132,14 +132,14 @@ fn a_cooperative_member_revokes_only_moved_partitions_and_then_rejoins() {
 
 #[test]
 fn a_member_with_any_eager_strategy_rebalances_eagerly() {
-    let mut member = stable(member(&[("partition.assignment.strategy", "cooperative-sticky,range")]), &[0]);
+    let mut member = stable_member(member(&[("partition.assignment.strategy", "cooperative-sticky,range")]), &[0]);
     member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
     assert_eq!(member.next_step(at(10)), revoke(&[0], false));
 }
 
 #[test]
 fn heartbeats_are_sent_at_their_interval_and_one_at_a_time() {
-    let mut member = stable(eager(), &[0]);
+    let mut member = stable_member(eager_member(), &[0]);
     assert_eq!(member.heartbeat_action(at(0)), HeartbeatAction::Wait(at(3 * SECOND)));
     assert_eq!(member.heartbeat_action(at(3 * SECOND)), HeartbeatAction::Send);
     member.on_heartbeat_sent(at(3 * SECOND));
@@ -150,7 +150,7 @@ fn heartbeats_are_sent_at_their_interval_and_one_at_a_time() {
 
 #[test]
 fn a_session_timeout_triggers_coordinator_rediscovery_and_an_immediate_heartbeat() {
-    let mut member = stable(eager(), &[0]);
+    let mut member = stable_member(eager_member(), &[0]);
     member.on_heartbeat_sent(at(3 * SECOND));
     assert_eq!(member.heartbeat_action(at(45 * SECOND)), HeartbeatAction::SessionTimeout);
     member.on_session_timeout(at(45 * SECOND));
@@ -165,7 +165,7 @@ fn a_session_timeout_triggers_coordinator_rediscovery_and_an_immediate_heartbeat
 
 #[test]
 fn after_a_lost_join_response_a_member_keeps_its_partitions_and_rejoins() {
-    let mut member = stable(cooperative(), &[0, 1]);
+    let mut member = stable_member(cooperative_member(), &[0, 1]);
     member.handle_heartbeat_response(at(10), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
     fail_join(&mut member, at(10), ErrorCode::NetworkException);
     member.handle_heartbeat_response(at(20), 0, 1, ErrorCode::IllegalGeneration, cause(9));
@@ -176,7 +176,7 @@ fn after_a_lost_join_response_a_member_keeps_its_partitions_and_rejoins() {
 
 #[test]
 fn a_member_whose_subscription_becomes_empty_still_rejoins() {
-    let mut member = stable(cooperative(), &[0]);
+    let mut member = stable_member(cooperative_member(), &[0]);
     member.subscribe(Set::new());
     assert_eq!(member.next_step(at(10)), revoke(&[0], false));
     member.on_partitions_revoked(&partitions(&[0]));
@@ -186,7 +186,7 @@ fn a_member_whose_subscription_becomes_empty_still_rejoins() {
 
 #[test]
 fn exceeding_max_poll_interval_leaves_the_group_and_loses_the_partitions() {
-    let mut member = stable(eager(), &[0]);
+    let mut member = stable_member(eager_member(), &[0]);
     member.handle_heartbeat_response(at(299 * SECOND), 0, 1, ErrorCode::None, cause(5));
     assert_eq!(member.heartbeat_action(at(300 * SECOND)), HeartbeatAction::Leave);
     assert_eq!(member.leave(cause(6)), Some(Name::new("m-1")));
@@ -198,7 +198,7 @@ fn exceeding_max_poll_interval_leaves_the_group_and_loses_the_partitions() {
 
 #[test]
 fn a_poll_may_wait_longer_than_the_poll_interval() {
-    let mut member = stable(eager(), &[0]);
+    let mut member = stable_member(eager_member(), &[0]);
     member.handle_heartbeat_response(at(299 * SECOND), 0, 1, ErrorCode::None, cause(5));
     member.set_polling(at(1), true);
     assert_eq!(member.heartbeat_action(at(301 * SECOND)), HeartbeatAction::Send);
@@ -206,14 +206,14 @@ fn a_poll_may_wait_longer_than_the_poll_interval() {
 
 #[test]
 fn a_static_member_sends_no_leave_group() {
-    let mut member = stable(member(&[("group.instance.id", "one")]), &[0]);
+    let mut member = stable_member(member(&[("group.instance.id", "one")]), &[0]);
     assert_eq!(member.leave(cause(6)), None);
     assert_eq!(member.next_step(at(1)), revoke(&[0], true));
 }
 
 #[test]
 fn a_fenced_static_member_loses_its_partitions_and_fails() {
-    let mut member = stable(member(&[("group.instance.id", "one")]), &[0]);
+    let mut member = stable_member(member(&[("group.instance.id", "one")]), &[0]);
     member.handle_heartbeat_response(at(1), 0, 1, ErrorCode::FencedInstanceId, cause(9));
     assert_eq!(member.next_step(at(1)), revoke(&[0], true));
     member.on_partitions_revoked(&partitions(&[0]));
@@ -224,7 +224,7 @@ fn a_fenced_static_member_loses_its_partitions_and_fails() {
 #[test]
 fn an_expelled_member_loses_its_partitions_even_if_cooperative() {
     for (error, id) in [(ErrorCode::UnknownMemberId, None), (ErrorCode::IllegalGeneration, Some(Name::new("m-1")))] {
-        let mut member = stable(cooperative(), &[0, 1]);
+        let mut member = stable_member(cooperative_member(), &[0, 1]);
         member.handle_heartbeat_response(at(1), 0, 1, error, cause(9));
         assert_eq!((member.next_step(at(1)), member.member()), (revoke(&[0, 1], true), id), "{error}");
     }
@@ -232,14 +232,14 @@ fn an_expelled_member_loses_its_partitions_even_if_cooperative() {
 
 #[test]
 fn a_heartbeat_response_from_an_earlier_generation_is_ignored() {
-    let mut member = stable(eager(), &[0]);
+    let mut member = stable_member(eager_member(), &[0]);
     member.handle_heartbeat_response(at(1), 0, 0, ErrorCode::UnknownMemberId, cause(9));
     assert_eq!(member.next_step(at(1)), RebalanceStep::Idle(Time::NEVER));
 }
 
 #[test]
 fn a_cooperative_member_keeps_its_partitions_when_a_rebalance_interrupts_sync() {
-    let mut member = stable(cooperative(), &[0]);
+    let mut member = stable_member(cooperative_member(), &[0]);
     member.handle_heartbeat_response(at(1), 0, 1, ErrorCode::RebalanceInProgress, cause(9));
     assert_eq!(member.next_step(at(1)), RebalanceStep::Join);
     member.on_join_sent();
@@ -256,7 +256,7 @@ fn a_cooperative_member_keeps_its_partitions_when_a_rebalance_interrupts_sync() 
 
 #[test]
 fn illegal_generation_expels_the_member_only_for_a_commit_of_the_current_generation() {
-    let mut member = stable(eager(), &[0]);
+    let mut member = stable_member(eager_member(), &[0]);
     assert_eq!(member.handle_commit_error(0, ErrorCode::IllegalGeneration, cause(9)), CommitError::NotAMember);
     assert_eq!(member.next_step(at(1)), RebalanceStep::Idle(Time::NEVER));
     assert_eq!(member.handle_commit_error(1, ErrorCode::IllegalGeneration, cause(9)), CommitError::NotAMember);
@@ -265,14 +265,14 @@ fn illegal_generation_expels_the_member_only_for_a_commit_of_the_current_generat
 
 #[test]
 fn rebalance_in_progress_on_a_commit_triggers_a_rejoin() {
-    let mut member = stable(cooperative(), &[0]);
+    let mut member = stable_member(cooperative_member(), &[0]);
     assert_eq!(member.handle_commit_error(1, ErrorCode::RebalanceInProgress, cause(9)), CommitError::Rebalancing);
     assert_eq!(member.next_step(at(1)), RebalanceStep::Join);
 }
 
 #[test]
 fn a_changed_subscription_triggers_a_rejoin() {
-    let mut member = stable(cooperative(), &[0]);
+    let mut member = stable_member(cooperative_member(), &[0]);
     member.subscribe(Set::from([Name::new("u")]));
     assert_eq!(member.next_step(at(1)), revoke(&[0], false), "the topic is no longer subscribed");
     member.on_partitions_revoked(&partitions(&[0]));
@@ -281,7 +281,7 @@ fn a_changed_subscription_triggers_a_rejoin() {
 
 #[test]
 fn the_leader_rejoins_when_a_partition_count_changes() {
-    let mut member = eager();
+    let mut member = eager_member();
     assert_eq!(member.next_step(at(0)), RebalanceStep::Join);
     member.on_join_sent();
     let strategy = member.strategy();
@@ -299,7 +299,7 @@ fn the_leader_rejoins_when_a_partition_count_changes() {
 
 #[test]
 fn without_a_subscription_offsets_are_committed_outside_any_generation() {
-    let mut member = eager();
+    let mut member = eager_member();
     member.subscribe(Set::new());
     assert_eq!(member.commit_identity(), Ok((None, -1)));
     assert_eq!(member.next_step(at(0)), RebalanceStep::Idle(Time::NEVER));

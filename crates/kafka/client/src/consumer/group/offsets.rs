@@ -9,7 +9,7 @@ use wire::kafka::messages::offset_fetch_response::OffsetFetchResponsePartitions;
 use wire::kafka::messages::{OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse};
 use wire::kafka::{ErrorCode, Request, StrBytes};
 
-use super::protocol::{group_id, member_id, text};
+use super::protocol::{group_id, member_id, str_bytes};
 use crate::config::GroupConfig;
 use crate::network::topic_name;
 
@@ -47,7 +47,7 @@ pub(super) fn commit_request(
         .with_group_id(group_id(config))
         .with_generation_id_or_member_epoch(generation)
         .with_member_id(member_id(member))
-        .with_group_instance_id(config.instance.filter(|_| generation >= 0).map(text))
+        .with_group_instance_id(config.instance.filter(|_| generation >= 0).map(str_bytes))
         .with_topics(topics)
         .into()
 }
@@ -58,8 +58,8 @@ pub(super) fn commit_errors(response: &OffsetCommitResponse) -> BTreeMap<Partiti
     for topic in &response.topics {
         let name = Name::new(topic.name.as_str());
         for partition in &topic.partitions {
-            let at = Partition { topic: name, index: partition.partition_index };
-            errors.insert(at, ErrorCode::from_code(partition.error_code));
+            let topic_partition = Partition { topic: name, index: partition.partition_index };
+            errors.insert(topic_partition, ErrorCode::from_code(partition.error_code));
         }
     }
     errors

@@ -27,17 +27,17 @@ use assignor::{Assignment, Member, Strategy};
 
 const PROTOCOL_TYPE: &str = "consumer";
 
-pub(super) fn text(name: Name) -> StrBytes {
+pub(super) fn str_bytes(name: Name) -> StrBytes {
     StrBytes::from_static_str(name.as_str())
 }
 
 pub(super) fn group_id(config: &GroupConfig) -> GroupId {
-    GroupId(text(config.id))
+    GroupId(str_bytes(config.id))
 }
 
 /// A missing member id is an empty string on the wire.
 pub(super) fn member_id(member: Option<Name>) -> StrBytes {
-    member.map_or_else(StrBytes::default, text)
+    member.map_or_else(StrBytes::default, str_bytes)
 }
 
 fn millis(duration: Duration) -> i32 {
@@ -56,7 +56,7 @@ pub(super) fn join_request(config: &GroupConfig, membership: &Membership, rack: 
         .with_session_timeout_ms(millis(config.session_timeout))
         .with_rebalance_timeout_ms(millis(config.max_poll_interval))
         .with_member_id(member_id(membership.member()))
-        .with_group_instance_id(config.instance.map(text))
+        .with_group_instance_id(config.instance.map(str_bytes))
         .with_protocol_type(StrBytes::from_static_str(PROTOCOL_TYPE))
         .with_protocols(config.strategies.iter().map(protocol).collect())
         .into()
@@ -73,11 +73,11 @@ fn subscription(membership: &Membership, strategy: Strategy, rack: Option<Name>)
         Strategy::CooperativeSticky => Some(Bytes::copy_from_slice(&generation.to_be_bytes())),
     };
     ConsumerProtocolSubscription::default()
-        .with_topics(membership.topics().iter().map(|topic| text(*topic)).collect())
+        .with_topics(membership.topics().iter().map(|topic| str_bytes(*topic)).collect())
         .with_owned_partitions(owned.collect())
         .with_generation_id(generation)
         .with_user_data(user_data)
-        .with_rack_id(rack.map(text))
+        .with_rack_id(rack.map(str_bytes))
 }
 
 fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a Partition>) -> Map<Name, Vec<i32>> {
@@ -159,23 +159,23 @@ fn read_member(member: &JoinGroupResponseMember, strategy: Strategy) -> Option<M
 }
 
 pub(super) fn sync_request(config: &GroupConfig, membership: &Membership, assignment: &Assignment) -> Request {
-    let assigned = |(member, partitions): (&Name, &BTreeSet<Partition>)| {
+    let member_assignment = |(member, partitions): (&Name, &BTreeSet<Partition>)| {
         let topics = by_topic(partitions).into_iter().map(|(topic, partitions)| {
             AssignedTopic::default().with_topic(topic_name(topic)).with_partitions(partitions)
         });
         let assignment = ConsumerProtocolAssignment::default().with_assigned_partitions(topics.collect());
         SyncGroupRequestAssignment::default()
-            .with_member_id(text(*member))
+            .with_member_id(str_bytes(*member))
             .with_assignment(encode_assignment(&assignment))
     };
     SyncGroupRequest::default()
         .with_group_id(group_id(config))
         .with_generation_id(membership.generation())
         .with_member_id(member_id(membership.member()))
-        .with_group_instance_id(config.instance.map(text))
+        .with_group_instance_id(config.instance.map(str_bytes))
         .with_protocol_type(Some(StrBytes::from_static_str(PROTOCOL_TYPE)))
         .with_protocol_name(Some(StrBytes::from_static_str(membership.strategy().name())))
-        .with_assignments(assignment.iter().map(assigned).collect())
+        .with_assignments(assignment.iter().map(member_assignment).collect())
         .into()
 }
 
@@ -196,13 +196,14 @@ pub(super) fn heartbeat_request(config: &GroupConfig, membership: &Membership) -
         .with_group_id(group_id(config))
         .with_generation_id(membership.generation())
         .with_member_id(member_id(membership.member()))
-        .with_group_instance_id(config.instance.map(text))
+        .with_group_instance_id(config.instance.map(str_bytes))
         .into()
 }
 
 pub(super) fn leave_request(config: &GroupConfig, member: Name, reason: &'static str) -> Request {
-    let identity =
-        MemberIdentity::default().with_member_id(text(member)).with_reason(Some(StrBytes::from_static_str(reason)));
+    let identity = MemberIdentity::default()
+        .with_member_id(str_bytes(member))
+        .with_reason(Some(StrBytes::from_static_str(reason)));
     LeaveGroupRequest::default().with_group_id(group_id(config)).with_members(vec![identity]).into()
 }
 

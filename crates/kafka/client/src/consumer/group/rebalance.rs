@@ -255,7 +255,7 @@ impl Shared {
 
     /// Commits the current positions. Returns `None` if there are none or the member cannot commit.
     fn commit_all(&self, group: &Group) -> Option<oneshot::Receiver<Result<(), CommitFailure>>> {
-        let offsets = self.consumed();
+        let offsets = self.consumed_offsets();
         let (result_sender, outcome) = oneshot::channel();
         (!offsets.is_empty() && self.queue_commit(group, offsets, Some(result_sender)).is_ok()).then_some(outcome)
     }
@@ -265,7 +265,7 @@ impl Shared {
         if group.config.auto_commit.is_none() {
             return Revocation::None;
         }
-        let mut offsets = self.consumed();
+        let mut offsets = self.consumed_offsets();
         offsets.retain(|partition, _| partitions.contains(partition));
         if offsets.is_empty() {
             return Revocation::None;
@@ -286,9 +286,9 @@ impl Shared {
     /// Removes partitions from the assignment and emits `PartitionsRevoked`.
     pub(super) fn drop_partitions(&self, group: &Group, partitions: &Set<Partition>, lost: bool) {
         if self.config.flaws.store_offset_after_revoke {
-            let mut consumed = self.consumed();
-            consumed.retain(|partition, _| partitions.contains(partition));
-            group.revoked_offsets.borrow_mut().extend(consumed);
+            let mut consumed_offsets = self.consumed_offsets();
+            consumed_offsets.retain(|partition, _| partitions.contains(partition));
+            group.revoked_offsets.borrow_mut().extend(consumed_offsets);
         }
         self.partitions.borrow_mut().retain(|partition, _| !partitions.contains(partition));
         let mut membership = group.membership.borrow_mut();
@@ -321,10 +321,10 @@ impl Shared {
         self.apply_metadata();
         self.wake.notify_one();
         if self.config.flaws.store_offset_after_revoke {
-            let mut kept = group.revoked_offsets.borrow_mut();
+            let mut stored_offsets = group.revoked_offsets.borrow_mut();
             let revoked_offsets =
-                added.iter().filter_map(|partition| Some((*partition, kept.remove(partition)?))).collect();
-            drop(kept);
+                added.iter().filter_map(|partition| Some((*partition, stored_offsets.remove(partition)?))).collect();
+            drop(stored_offsets);
             // A failure is reported as a `CommitFailed` event.
             let _ = self.queue_commit(group, revoked_offsets, None);
         }
@@ -345,9 +345,9 @@ impl Shared {
         if let Some(members) = membership.members_to_assign() {
             let topics: Set<Name> = members.iter().flat_map(|member| member.topics.iter().copied()).collect();
             let Some(counts) = self.partition_counts(group, &topics) else { return false };
-            let known = counts.iter().filter_map(|(topic, count)| Some((*topic, (*count)?))).collect();
+            let known_counts = counts.iter().filter_map(|(topic, count)| Some((*topic, (*count)?))).collect();
             let trust_stale_claims = self.config.flaws.sticky_double_ownership;
-            assignment = assign(membership.strategy(), members, &known, trust_stale_claims);
+            assignment = assign(membership.strategy(), members, &known_counts, trust_stale_claims);
             snapshot = Some(counts);
         }
         let request = sync_request(&group.config, &membership, &assignment);
@@ -384,8 +384,8 @@ impl Shared {
     fn check_topic_metadata(&self, group: &Group) {
         let mut membership = group.membership.borrow_mut();
         if let Some(pattern) = &*group.pattern.borrow() {
-            let known: Vec<Name> = self.network.with_metadata(|metadata| metadata.topics().collect());
-            let matching = known.into_iter().filter(|topic| pattern.matches(topic.as_str()));
+            let known_topics: Vec<Name> = self.network.with_metadata(|metadata| metadata.topics().collect());
+            let matching = known_topics.into_iter().filter(|topic| pattern.matches(topic.as_str()));
             membership.subscribe(matching.filter(|topic| self.partition_count(*topic).is_some()).collect());
         }
         membership.check_partition_counts(|topic| self.partition_count(topic), group.latest_cause());

@@ -33,7 +33,7 @@ pub(super) struct TransactionManager {
     timeout: Duration,
     state: Cell<TransactionState>,
     /// Whether a partition or a group's offsets may have been added to the open transaction, which then needs EndTxn.
-    started: Cell<bool>,
+    transaction_started: Cell<bool>,
     /// Whether AddPartitionsToTxn is in progress.
     adding_partitions: Cell<bool>,
     /// Coordinator node ids by key: `(true, transactional id)` or `(false, group id)`.
@@ -46,7 +46,7 @@ impl TransactionManager {
             id,
             timeout,
             state: Cell::new(TransactionState::Uninitialized),
-            started: Cell::new(false),
+            transaction_started: Cell::new(false),
             adding_partitions: Cell::new(false),
             coordinators: RefCell::default(),
         }
@@ -56,7 +56,7 @@ impl TransactionManager {
     ///
     /// # Errors
     /// If no transaction is open, or it can only be aborted.
-    pub(super) fn may_send(&self) -> Result<(), TransactionError> {
+    pub(super) fn check_can_send(&self) -> Result<(), TransactionError> {
         self.state.get().check_open()
     }
 
@@ -141,7 +141,7 @@ impl Shared {
         if partitions.is_empty() || !is_open || transactions.adding_partitions.replace(true) {
             return;
         }
-        transactions.started.set(true);
+        transactions.transaction_started.set(true);
         if self.network.has_transactions_v2() {
             transactions.adding_partitions.set(false);
             self.core.borrow_mut().add_txn_partitions(partitions);
@@ -185,7 +185,7 @@ impl Shared {
             }
             transactions.fail(reason);
             let dropped = self.core.borrow_mut().drop_unsent(Name::new("TRANSACTION_ABORTED"));
-            self.apply(dropped);
+            self.apply_effects(dropped);
         }
     }
 
@@ -196,13 +196,13 @@ impl Shared {
         timeout: Duration,
     ) -> Result<(), TransactionError> {
         let transactions = self.transaction_manager()?;
-        transactions.may_send()?;
+        transactions.check_can_send()?;
         if offsets.is_empty() {
             return Ok(());
         }
         let deadline = self.host.now() + timeout;
         let producer = self.producer()?;
-        transactions.started.set(true);
+        transactions.transaction_started.set(true);
         if !self.network.has_transactions_v2() {
             let request = add_offsets(transactions.id, producer, group.group);
             self.call_coordinator(transactions, CoordinatorKey::Transaction(transactions.id), request, deadline)
@@ -219,14 +219,14 @@ impl Shared {
         transactions.state.get().end(commit)?;
         if !commit {
             let dropped = self.core.borrow_mut().drop_unsent(Name::new("TRANSACTION_ABORTED"));
-            self.apply(dropped);
+            self.apply_effects(dropped);
         }
         if timeout_at(&self.host, deadline, self.quiesce(transactions)).await.is_none() {
             return Err(TransactionError::TimedOut);
         }
         if self.config.flaws.renews_epoch_within_transaction && commit && self.core.borrow().has_gaps() {
             self.request_producer_id(transactions, None, deadline).await?;
-            transactions.started.set(false);
+            transactions.transaction_started.set(false);
         }
         let is_id_expired = transactions.state.get()
             == TransactionState::AbortableError(Name::new(ErrorCode::InvalidProducerIdMapping.name()));
@@ -234,13 +234,13 @@ impl Shared {
         if is_id_expired {
             // The coordinator no longer knows the `transactional.id`, so there is no transaction to end.
             self.request_producer_id(transactions, Some(self.producer()?), deadline).await?;
-            transactions.started.set(false);
-        } else if transactions.started.get() {
+            transactions.transaction_started.set(false);
+        } else if transactions.transaction_started.get() {
             let request = end_txn(transactions.id, self.producer()?, commit);
             let reply = self
                 .call_coordinator(transactions, CoordinatorKey::Transaction(transactions.id), request, deadline)
                 .await?;
-            transactions.started.set(false);
+            transactions.transaction_started.set(false);
             self.adopt_bumped_epoch(&reply);
         }
         self.core.borrow_mut().clear_txn_partitions();
@@ -301,7 +301,7 @@ impl Shared {
                     Err(_) if self.closed.get() => return Err(TransactionError::Closed),
                     Err(_) => {
                         failures += 1;
-                        self.network.config().retry().delay(failures, self.network.random())
+                        self.network.config().retry_policy().delay(failures, self.network.random())
                     }
                 };
                 self.host.sleep(wait).await;
@@ -321,8 +321,8 @@ impl Shared {
             CoordinatorKey::Transaction(name) => (true, name),
             CoordinatorKey::Group(name) => (false, name),
         };
-        let known = transactions.coordinators.borrow().get(&key).copied();
-        let node = match known {
+        let cached_node = transactions.coordinators.borrow().get(&key).copied();
+        let node = match cached_node {
             Some(node) => node,
             None => self.lookup_coordinator(key).await.ok_or(None)?,
         };

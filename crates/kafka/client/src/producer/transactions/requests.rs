@@ -17,17 +17,17 @@ use super::super::sequences::ProducerIdAndEpoch;
 use crate::consumer::{CommitOffset, GroupMetadata};
 use crate::network::topic_name;
 
-fn text(name: Name) -> StrBytes {
+fn str_bytes(name: Name) -> StrBytes {
     StrBytes::from_static_str(name.as_str())
 }
 
 fn id(name: Name) -> TransactionalId {
-    TransactionalId(text(name))
+    TransactionalId(str_bytes(name))
 }
 
 pub(super) fn find_coordinator(key: Name, is_transaction: bool) -> Request {
     let key_type = i8::from(is_transaction);
-    FindCoordinatorRequest::default().with_key_type(key_type).with_coordinator_keys(vec![text(key)]).into()
+    FindCoordinatorRequest::default().with_key_type(key_type).with_coordinator_keys(vec![str_bytes(key)]).into()
 }
 
 /// A producer that recovers from an error passes its `current` id and epoch.
@@ -62,7 +62,7 @@ pub(super) fn add_offsets(name: Name, producer: ProducerIdAndEpoch, group: Name)
         .with_transactional_id(id(name))
         .with_producer_id(ProducerId(producer.id))
         .with_producer_epoch(producer.epoch)
-        .with_group_id(GroupId(text(group)))
+        .with_group_id(GroupId(str_bytes(group)))
         .into()
 }
 
@@ -87,12 +87,12 @@ pub(super) fn commit_offsets(
     });
     TxnOffsetCommitRequest::default()
         .with_transactional_id(id(name))
-        .with_group_id(GroupId(text(group.group)))
+        .with_group_id(GroupId(str_bytes(group.group)))
         .with_producer_id(ProducerId(producer.id))
         .with_producer_epoch(producer.epoch)
         .with_generation_id(group.generation)
-        .with_member_id(group.member.map_or_else(StrBytes::default, text))
-        .with_group_instance_id(group.instance.map(text))
+        .with_member_id(group.member.map_or_else(StrBytes::default, str_bytes))
+        .with_group_instance_id(group.instance.map(str_bytes))
         .with_topics(topics.collect())
         .into()
 }
