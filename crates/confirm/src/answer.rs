@@ -40,23 +40,24 @@ impl Comparison {
         let rows = compare(plan, simulated, on_kafka);
         let (mut obstacles, mut notes) = (real.left_out.clone(), Vec::from_iter(real.version_note.clone()));
         // Random differences between the runs. They may explain a row that differs, but do not invalidate an agreement.
-        let mut by_chance = Vec::new();
-        if is_warm(&simulated.events) && !is_warm(&on_kafka.events) {
+        let mut random_differences = Vec::new();
+        if acked_during_warmup(&simulated.events) && !acked_during_warmup(&on_kafka.events) {
             let reason =
                 "real Kafka acknowledged no record before the faults began: make it longer, or use an idle machine";
-            by_chance.push(Obstacle::new("phases.warmup", reason));
+            random_differences.push(Obstacle::new("phases.warmup", reason));
         }
         if let (None, Some(broker)) = (late_broker(&simulated.events), late_broker(&on_kafka.events)) {
             let reason =
                 "its JVM was still starting at the next fault or at the end: leave more time, or use an idle machine";
-            by_chance.push(Obstacle::new(format!("restart of {broker}"), reason));
+            random_differences.push(Obstacle::new(format!("restart of {broker}"), reason));
         }
         for fault in &plan.faults {
-            let part = format!("fault {} ({})", fault.id, fault.kind.name());
+            let label = format!("fault {} ({})", fault.id, fault.kind.name());
             let (ours, theirs) = (effect(fault, &simulated.events), effect(fault, &on_kafka.events));
-            obstacles.extend(unequal_effect(fault, &ours, &theirs).map(|reason| Obstacle::new(&part, reason)));
+            obstacles.extend(unequal_effect(fault, &ours, &theirs).map(|reason| Obstacle::new(&label, reason)));
             if let (Ok(ours), Ok(theirs)) = (&ours, &theirs) {
-                by_chance.extend(unequal_random_choice(fault, ours, theirs).map(|reason| Obstacle::new(&part, reason)));
+                random_differences
+                    .extend(unequal_random_choice(fault, ours, theirs).map(|reason| Obstacle::new(&label, reason)));
             }
         }
         obstacles.extend(missing_evidence(simulated, on_kafka));
@@ -67,8 +68,8 @@ impl Comparison {
             false => obstacles.extend(unchecked),
         }
         match rows.iter().all(|row| row.agrees) {
-            true => notes.extend(by_chance.iter().map(Obstacle::to_string)),
-            false => obstacles.extend(by_chance),
+            true => notes.extend(random_differences.iter().map(Obstacle::to_string)),
+            false => obstacles.extend(random_differences),
         }
         Comparison { rows, obstacles, notes }
     }
@@ -86,7 +87,7 @@ impl Comparison {
 }
 
 /// Whether a record was acknowledged during the warm-up.
-fn is_warm(events: &[Event]) -> bool {
+fn acked_during_warmup(events: &[Event]) -> bool {
     warmup(events).iter().any(|event| matches!(event.kind, EventKind::RecordAcked { .. }))
 }
 
@@ -175,7 +176,7 @@ mod tests {
     use crate::fixtures::{kafka, simulated};
 
     /// Compares a simulated run with a copy that stands for the real one, after `change` has edited the plan and both runs.
-    fn compared(change: impl FnOnce(&mut RealPlan, &mut Outcome, &mut Outcome)) -> Comparison {
+    fn compare_after(change: impl FnOnce(&mut RealPlan, &mut Outcome, &mut Outcome)) -> Comparison {
         let (plan, mut ours) = simulated();
         let (mut real, mut theirs) =
             (RealPlan::with_shim(&plan, &ours.events, &kafka("3.6.1"), Ok(None)), ours.clone());
@@ -183,7 +184,7 @@ mod tests {
         Comparison::new(&real, &ours, &theirs)
     }
 
-    fn violate(outcome: &mut Outcome, signature: &str) {
+    fn add_violation(outcome: &mut Outcome, signature: &str) {
         let oracle = signature.split('/').next().unwrap().to_owned();
         let (signature, at, summary) = (signature.to_owned(), String::new(), String::new());
         outcome.record.violations.push(ViolationRecord { oracle, expected: false, signature, event: 1, at, summary });
@@ -201,23 +202,23 @@ mod tests {
 
     #[test]
     fn equal_runs_of_the_whole_plan_agree() {
-        let comparison = compared(|_, _, _| {});
+        let comparison = compare_after(|_, _, _| {});
         assert_eq!(comparison.answer(), Answer::Agrees, "{comparison:?}");
     }
 
     #[test]
     fn equal_runs_are_not_comparable_if_something_was_left_out() {
-        let comparison = compared(|real, _, _| real.left_out.push(Obstacle::new("fault power", "no cc")));
+        let comparison = compare_after(|real, _, _| real.left_out.push(Obstacle::new("fault power", "no cc")));
         assert!(comparison.rows.iter().all(|row| row.agrees));
         assert_not_comparable(&comparison, "fault power: no cc");
     }
 
     #[test]
     fn a_fault_without_effect_in_either_run_makes_them_not_comparable() {
-        assert_not_comparable(&compared(|_, _, theirs| remove_fault(theirs)), "not applied on real Kafka");
-        assert_not_comparable(&compared(|_, ours, _| remove_fault(ours)), "not applied in the simulation");
+        assert_not_comparable(&compare_after(|_, _, theirs| remove_fault(theirs)), "not applied on real Kafka");
+        assert_not_comparable(&compare_after(|_, ours, _| remove_fault(ours)), "not applied in the simulation");
         let in_neither = |optional| {
-            compared(|real, ours, theirs| {
+            compare_after(|real, ours, theirs| {
                 real.plan.faults[0].optional = optional;
                 remove_fault(ours);
                 remove_fault(theirs);
@@ -229,13 +230,14 @@ mod tests {
 
     #[test]
     fn a_rolling_restart_that_stalls_or_stops_early_on_kafka_is_not_comparable() {
-        let stalled = compared(|_, _, theirs| {
+        let stalled = compare_after(|_, _, theirs| {
             let (fault, reason) = (Name::new("roll"), Name::new("`in-sync()` did not become true"));
             theirs.events.last_mut().unwrap().kind = EventKind::FaultWithoutEffect { fault, reason };
         });
         assert_not_comparable(&stalled, "fault roll (rolling-restart): it was not applied on real Kafka: `in-sync()`");
-        let short =
-            compared(|_, _, theirs| theirs.events.retain(|it| it.kind != EventKind::NodeStarted { incarnation: 1 }));
+        let short = compare_after(|_, _, theirs| {
+            theirs.events.retain(|it| it.kind != EventKind::NodeStarted { incarnation: 1 })
+        });
         assert_not_comparable(&short, "1 nodes in the simulation and 0 on real Kafka");
     }
 
@@ -245,8 +247,8 @@ mod tests {
             ("duplicate/read", "violation of duplicate"),
             ("never/failed(orders) > 0", "violation of never failed(orders) > 0"),
         ] {
-            let real_only = compared(|_, _, theirs| violate(theirs, signature));
-            let simulated_only = compared(|_, ours, _| violate(ours, signature));
+            let real_only = compare_after(|_, _, theirs| add_violation(theirs, signature));
+            let simulated_only = compare_after(|_, ours, _| add_violation(ours, signature));
             for (comparison, on_kafka) in [(real_only, "yes"), (simulated_only, "no")] {
                 assert_eq!(comparison.answer(), Answer::Differs);
                 let differing = comparison.rows.iter().filter(|row| !row.agrees);
@@ -257,11 +259,14 @@ mod tests {
 
     #[test]
     fn a_failure_that_only_the_simulator_can_see_is_not_comparable() {
-        assert_not_comparable(&compared(|_, ours, _| violate(ours, "liveness/leaderless")), "violation of liveness");
-        let with_loss = compared(|_, ours, theirs| {
-            violate(ours, "committed-durability/truncated");
-            violate(ours, "lost-write/acked-all/power-loss");
-            violate(theirs, "lost-write/acked-all/unknown");
+        assert_not_comparable(
+            &compare_after(|_, ours, _| add_violation(ours, "liveness/leaderless")),
+            "violation of liveness",
+        );
+        let with_loss = compare_after(|_, ours, theirs| {
+            add_violation(ours, "committed-durability/truncated");
+            add_violation(ours, "lost-write/acked-all/power-loss");
+            add_violation(theirs, "lost-write/acked-all/unknown");
         });
         assert_eq!(with_loss.answer(), Answer::Agrees);
         assert!(with_loss.notes[0].starts_with("violation of committed-durability"), "{:?}", with_loss.notes);
@@ -269,8 +274,8 @@ mod tests {
 
     #[test]
     fn a_difference_is_not_comparable_if_the_fault_hit_another_broker() {
-        let elsewhere = |lost| {
-            compared(|_, _, theirs| {
+        let with_other_target = |lost| {
+            compare_after(|_, _, theirs| {
                 theirs.record.records.lost = lost;
                 for event in &mut theirs.events {
                     if let EventKind::FaultBegan { target, .. } = &mut event.kind {
@@ -279,13 +284,13 @@ mod tests {
                 }
             })
         };
-        assert_eq!(elsewhere(0).answer(), Answer::Agrees);
-        assert_not_comparable(&elsewhere(1), "it hit broker-2 in the simulation and broker-3 on real Kafka");
+        assert_eq!(with_other_target(0).answer(), Answer::Agrees);
+        assert_not_comparable(&with_other_target(1), "it hit broker-2 in the simulation and broker-3 on real Kafka");
     }
 
     #[test]
     fn a_difference_is_not_comparable_if_kafka_was_not_ready_for_the_faults() {
-        let late = compared(|_, _, theirs| {
+        let late = compare_after(|_, _, theirs| {
             theirs.record.records.failed = 100;
             theirs.events.retain(|event| !matches!(event.kind, EventKind::RecordAcked { .. }));
         });
@@ -294,7 +299,7 @@ mod tests {
 
     #[test]
     fn a_difference_is_not_comparable_if_a_jvm_did_not_start_in_time() {
-        let late = compared(|_, _, theirs| {
+        let late = compare_after(|_, _, theirs| {
             theirs.record.records.failed = 100;
             let is_role =
                 |kind: &EventKind| matches!(kind, EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. });
@@ -305,8 +310,8 @@ mod tests {
 
     #[test]
     fn runs_with_an_error_or_without_records_are_not_comparable() {
-        assert_not_comparable(&compared(|_, _, theirs| theirs.record.verdict = Verdict::Error), "the real run");
-        let idle = compared(|_, ours, theirs| (ours.record.records, theirs.record.records) = Default::default());
+        assert_not_comparable(&compare_after(|_, _, theirs| theirs.record.verdict = Verdict::Error), "the real run");
+        let idle = compare_after(|_, ours, theirs| (ours.record.records, theirs.record.records) = Default::default());
         assert_not_comparable(&idle, "neither run sent one");
     }
 }

@@ -81,8 +81,8 @@ fn violation_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
     let ours: BTreeSet<String> = checked.map(violation_name).collect();
     let theirs: BTreeSet<String> = theirs.record.violations.iter().map(violation_name).collect();
     let row = |name: &String| {
-        let shown = |all: &BTreeSet<String>| if all.contains(name) { "yes" } else { "no" }.to_owned();
-        let (ours, theirs) = (shown(&ours), shown(&theirs));
+        let format_cell = |all: &BTreeSet<String>| if all.contains(name) { "yes" } else { "no" }.to_owned();
+        let (ours, theirs) = (format_cell(&ours), format_cell(&theirs));
         Row { what: format!("violation of {name}"), agrees: ours == theirs, ours, theirs }
     };
     ours.union(&theirs).map(row).collect()

@@ -37,9 +37,9 @@ pub fn reexec_in_namespaces() -> Result<ExitStatus, ConfirmError> {
     }
     // `ip netns` keeps its namespaces below /run.
     let setup = format!("mount -t tmpfs odradek /run && mkdir {MEMORY_FOLDER} && ip link set lo up");
-    let allowed = Command::new("unshare").args(&flags).args(["sh", "-c", &setup]).output()?;
-    if !allowed.status.success() {
-        return Err(ConfirmError::NoNamespaces(String::from_utf8_lossy(&allowed.stderr).trim().to_owned()));
+    let trial_run = Command::new("unshare").args(&flags).args(["sh", "-c", &setup]).output()?;
+    if !trial_run.status.success() {
+        return Err(ConfirmError::NoNamespaces(String::from_utf8_lossy(&trial_run.stderr).trim().to_owned()));
     }
     let mut command = Command::new("unshare");
     command.args(&flags).args(["sh", "-c", &format!("{setup} && exec \"$0\" \"$@\"")]);

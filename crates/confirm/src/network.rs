@@ -24,7 +24,7 @@ pub struct Network {
     /// For each active fault, the machines that have its drop rules.
     cuts: RefCell<Map<EventId, Set<Name>>>,
     /// The number of packets that each healed fault dropped.
-    healed: RefCell<Map<EventId, u64>>,
+    healed_hits: RefCell<Map<EventId, u64>>,
     /// The machines without power.
     disconnected: RefCell<Set<Name>>,
 }
@@ -56,7 +56,7 @@ impl Network {
         Ok(Network {
             addresses,
             cuts: RefCell::default(),
-            healed: RefCell::default(),
+            healed_hits: RefCell::default(),
             disconnected: RefCell::default(),
         })
     }
@@ -98,7 +98,7 @@ impl Network {
     pub fn heal(&self, fault: EventId) {
         let hits = self.hits(fault);
         let Some(affected) = self.cuts.borrow_mut().remove(&fault) else { return };
-        self.healed.borrow_mut().insert(fault, hits);
+        self.healed_hits.borrow_mut().insert(fault, hits);
         let chain = chain_name(fault);
         let heal = |machine: &Name| {
             let nft = format!("ip netns exec {machine} nft");
@@ -131,7 +131,9 @@ impl Network {
     /// The number of packets that a fault has dropped.
     pub fn hits(&self, fault: EventId) -> u64 {
         let cuts = self.cuts.borrow();
-        let Some(affected) = cuts.get(&fault) else { return self.healed.borrow().get(&fault).copied().unwrap_or(0) };
+        let Some(affected) = cuts.get(&fault) else {
+            return self.healed_hits.borrow().get(&fault).copied().unwrap_or(0);
+        };
         let list =
             |machine: &Name| format!("ip netns exec {machine} nft list chain inet odradek {}\n", chain_name(fault));
         sum_packet_counters(&run_or_panic(&affected.iter().map(list).collect::<String>()))
@@ -148,8 +150,8 @@ fn run_or_panic(script: &str) -> String {
 }
 
 /// Sums the counters in the output of `nft list`.
-fn sum_packet_counters(listed: &str) -> u64 {
-    let counted = listed.split("counter packets ").skip(1);
+fn sum_packet_counters(listing: &str) -> u64 {
+    let counted = listing.split("counter packets ").skip(1);
     counted.filter_map(|rest| rest.split_whitespace().next()?.parse::<u64>().ok()).sum()
 }
 
@@ -159,8 +161,8 @@ mod tests {
 
     #[test]
     fn a_faults_counters_are_summed() {
-        let listed = "chain fault7 {\n ip saddr 10.77.0.1 counter packets 12 bytes 720 drop\n ip saddr 10.77.0.2 counter packets 3 bytes 1 drop\n}";
-        assert_eq!(sum_packet_counters(listed), 15);
+        let listing = "chain fault7 {\n ip saddr 10.77.0.1 counter packets 12 bytes 720 drop\n ip saddr 10.77.0.2 counter packets 3 bytes 1 drop\n}";
+        assert_eq!(sum_packet_counters(listing), 15);
         assert_eq!(sum_packet_counters(""), 0);
     }
 }

@@ -69,16 +69,16 @@ impl RealPlan {
         kafka: &Kafka,
         shim: Result<Option<PathBuf>, String>,
     ) -> RealPlan {
-        let impossible = sim::for_kafka(full_plan).1;
+        let unsupported_faults = sim::for_kafka(full_plan).1;
         let (mut plan, skipped) = sim::without_faults(full_plan, |fault| {
-            let by_kind = impossible.iter().find(|it| it.fault == fault.id).map(|it| it.reason.clone());
-            let by_tools = || shim.clone().err().filter(|_| drops_unsynced_data(fault));
-            by_kind.or_else(by_tools).or_else(|| unsupported_reason(full_plan, fault))
+            let kind_reason = unsupported_faults.iter().find(|it| it.fault == fault.id).map(|it| it.reason.clone());
+            let shim_reason = || shim.clone().err().filter(|_| drops_unsynced_data(fault));
+            kind_reason.or_else(shim_reason).or_else(|| unsupported_reason(full_plan, fault))
         });
         let faults = skipped.iter().map(|it| Obstacle::new(format!("fault {} ({})", it.fault, it.kind), &it.reason));
         let mut left_out: Vec<Obstacle> = faults.collect();
         left_out.extend(simulator_only(full_plan));
-        left_out.extend(version::obstacles(full_plan, kafka));
+        left_out.extend(version::unsupported_settings(full_plan, kafka));
         left_out.extend(remove_unobservable_checks(&mut plan));
         left_out.extend(topics::compacted_topics(simulated).iter().map(|topic| {
             let reason = "real Kafka does not report how far it has compacted, so a compacted record cannot be told from a lost one";
@@ -163,14 +163,14 @@ fn remove_unobservable_checks(plan: &mut Plan) -> Vec<Obstacle> {
     expect.never.retain(|condition| keep("never", condition.clone()));
     expect.eventually.retain(|eventually| keep("eventually", eventually.that.clone()));
     let selected = full_plan.expect.oracles();
-    let judges = |slug: &str| selected.contains(&slug) && observable::can_judge(&full_plan, slug);
-    for named in expect.always.iter().filter(|slug| selected.contains(&slug.as_str()) && !judges(slug)) {
+    let is_judged = |slug: &str| selected.contains(&slug) && observable::can_judge(&full_plan, slug);
+    for named in expect.always.iter().filter(|slug| selected.contains(&slug.as_str()) && !is_judged(slug)) {
         obstacles.push(Obstacle::new(format!("oracle {named}"), "it needs events from inside the brokers"));
     }
     // Selects oracles by exclusion, because an oracle that `always` names fails a run in which it is vacuous.
-    let excluded = ORACLES.iter().filter(|oracle| !judges(oracle.slug)).map(|oracle| format!("-{}", oracle.slug));
+    let excluded = ORACLES.iter().filter(|oracle| !is_judged(oracle.slug)).map(|oracle| format!("-{}", oracle.slug));
     expect.always = std::iter::once("default".to_owned()).chain(excluded).collect();
-    expect.violation.retain(|slug| judges(slug) || ["never", "eventually"].contains(&slug.as_str()));
+    expect.violation.retain(|slug| is_judged(slug) || ["never", "eventually"].contains(&slug.as_str()));
     expect.sometimes.clear();
     plan.notes.clear();
     obstacles
@@ -181,7 +181,7 @@ mod tests {
     use super::*;
     use crate::fixtures::{kafka, plan};
 
-    fn adapted(cluster: &str, rest: &str, shim: Result<Option<PathBuf>, String>) -> RealPlan {
+    fn real_plan(cluster: &str, rest: &str, shim: Result<Option<PathBuf>, String>) -> RealPlan {
         RealPlan::with_shim(&plan(&format!("controllers = 3\n{cluster}"), rest), &[], &kafka("4.3.2"), shim)
     }
 
@@ -200,7 +200,7 @@ mod tests {
             fault("roll", "when = 'hw(orders/0) > 5'; kind = 'rolling-restart'; nodes = 'brokers'; wait_for = 'in-sync()'"),
             "[expect]\nnever = ['send-failed']\neventually = [{ that = 'in-sync() and lag(mail) == 0', within = '2s' }]".into(),
         ];
-        let real = adapted("", &rest.concat(), Ok(Some("shim.so".into())));
+        let real = real_plan("", &rest.concat(), Ok(Some("shim.so".into())));
         assert_eq!(real.left_out, []);
         assert_eq!(
             (real.plan.faults.len(), real.plan.expect.never.len(), real.plan.expect.eventually.len()),
@@ -218,7 +218,7 @@ mod tests {
             fault("next", "when = 'done(power)'; kind = 'crash'; node = 'broker-2'"),
             fault("harmless", "at = '1s'; kind = 'power-loss'; node = 'broker-3'; keep = 'all'"),
         ];
-        let real = adapted("", &faults.concat(), Err("no cc".into()));
+        let real = real_plan("", &faults.concat(), Err("no cc".into()));
         assert_eq!(left_out(&real), ["fault power (power-loss)", "fault next (crash)"]);
         assert_eq!((real.left_out[0].reason.as_str(), real.plan.faults.len()), ("no cc", 1));
     }
@@ -242,9 +242,9 @@ mod tests {
             ("[network]\nloss = '5%'".into(), "network.loss"),
             ("[disk]\nsync = { p50 = '1s', p99 = '2s' }".into(), "disk.sync"),
         ] {
-            assert_eq!(left_out(&adapted("", &rest, Ok(None))), [named]);
+            assert_eq!(left_out(&real_plan("", &rest, Ok(None))), [named]);
         }
-        let flawed = adapted("flaws = ['canary']", "", Ok(None));
+        let flawed = real_plan("flaws = ['canary']", "", Ok(None));
         assert_eq!((left_out(&flawed), flawed.plan.cluster.flaws.len()), (vec!["flaw canary"], 0));
     }
 }

@@ -158,12 +158,12 @@ fn machine_runner(world: RealWorld, targets: Rc<FaultTargets>) -> ExternalNodeFn
 
 async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWorld, guard: ProcessGuard) {
     let (name, FaultTargets { real, machines, network }) = (guard.name, &*guard.targets);
-    let ended = async || {
+    let wait_for_exit = async || {
         while !machines.has_ended(name.as_str()) {
             host.sleep(EXIT_POLL_INTERVAL).await;
         }
     };
-    if machines.is_terminating(name.as_str()) && host.timeout(SHUTDOWN_TIMEOUT, ended()).await.is_err() {
+    if machines.is_terminating(name.as_str()) && host.timeout(SHUTDOWN_TIMEOUT, wait_for_exit()).await.is_err() {
         machines.kill(name.as_str());
     }
     network.reconnect(name);
@@ -175,10 +175,10 @@ async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWor
         machines.start(name.as_str()).unwrap_or_else(|error| panic!("{error}"));
         tokio::select! {
             biased;
-            () = ended() => {}
+            () = wait_for_exit() => {}
             _ = &mut stop => {
                 machines.terminate(name.as_str());
-                return ended().await;
+                return wait_for_exit().await;
             }
         }
         let Some(after) = real.plan.cluster.restart.filter(|_| trace::broker_id(name).is_some()) else { return };

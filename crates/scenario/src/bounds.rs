@@ -1,4 +1,8 @@
-//! Computes the range of a condition's functions under a plan, to find comparisons whose result is fixed.
+//! Finds comparisons whose result is the same in every run of a plan.
+//!
+//! A condition compares functions of the cluster's state with constants. In `hw(orders/0) >= 100`, the function
+//! `hw(orders/0)` is the high watermark of partition 0 of `orders`. This module computes the range of each function: if
+//! nothing writes to `orders`, the high watermark stays 0 and that comparison is never true.
 
 use std::fmt;
 
@@ -71,41 +75,48 @@ impl fmt::Display for Bound {
 impl Bounds<'_> {
     /// The reason why a condition of `never` cannot become true, if there is one.
     pub fn always_false(&self, condition: &Condition) -> Option<Bound> {
-        let result = condition.for_any_partition().evaluate(&|part| self.decide(part));
+        let result = condition.for_any_partition().evaluate(&|comparison| self.decide(comparison));
         (result == Some(false)).then(|| self.first_reason(condition))
     }
 
     /// The reason why a condition of `eventually` cannot stay false, if there is one.
     pub fn always_true(&self, condition: &Condition) -> Option<Bound> {
-        let result = condition.evaluate(&|part| self.decide(part).filter(|_| !self.needs_leader(part)));
+        let result =
+            condition.evaluate(&|comparison| self.decide(comparison).filter(|_| !self.needs_leader(comparison)));
         (result == Some(true)).then(|| self.first_reason(condition))
     }
 
     /// The reason why a comparison has one result in every state, if there is one.
-    pub fn reason(&self, part: &Comparison) -> Option<Bound> {
-        self.decide(part).map(|_| self.bound(part.function, &part.target))
+    pub fn reason(&self, comparison: &Comparison) -> Option<Bound> {
+        self.decide(comparison).map(|_| self.bound(comparison.function, &comparison.target))
     }
 
     /// Whether the comparison is unknown while its partition has no leader. `hw(orders/0) >= 0` therefore waits for a
     /// leader.
-    pub(crate) fn needs_leader(&self, part: &Comparison) -> bool {
-        LEADER_FUNCTIONS.contains(&part.function.name) && self.unwritten_topics(part.function, &part.target).is_none()
+    pub(crate) fn needs_leader(&self, comparison: &Comparison) -> bool {
+        LEADER_FUNCTIONS.contains(&comparison.function.name)
+            && self.unwritten_topics(comparison.function, &comparison.target).is_none()
     }
 
     fn first_reason(&self, condition: &Condition) -> Bound {
-        let mut reasons = condition.comparisons().into_iter().filter_map(|part| {
-            let targets = part.targets(|topic| self.partitions(topic))?;
-            let mut bounds = targets.iter().map(|target| self.bound(part.function, target));
-            let of_one_partition = bounds.find(|bound| bound.decide(part.operator, part.value).is_some())?;
-            let of_all = self.bound(part.function, &part.target);
-            Some(if of_all.decide(part.operator, part.value).is_some() { of_all } else { of_one_partition })
+        let mut reasons = condition.comparisons().into_iter().filter_map(|comparison| {
+            let targets = comparison.targets(|topic| self.partitions(topic))?;
+            let mut bounds = targets.iter().map(|target| self.bound(comparison.function, target));
+            let partition_bound = bounds.find(|bound| bound.decide(comparison.operator, comparison.value).is_some())?;
+            let overall_bound = self.bound(comparison.function, &comparison.target);
+            Some(if overall_bound.decide(comparison.operator, comparison.value).is_some() {
+                overall_bound
+            } else {
+                partition_bound
+            })
         });
         reasons.next().expect("a decided condition has a decided comparison")
     }
 
-    fn decide(&self, part: &Comparison) -> Option<bool> {
-        let decide = |target: &Target| self.bound(part.function, target).decide(part.operator, part.value);
-        part.for_all_targets(|topic| self.partitions(topic), decide)
+    fn decide(&self, comparison: &Comparison) -> Option<bool> {
+        let decide =
+            |target: &Target| self.bound(comparison.function, target).decide(comparison.operator, comparison.value);
+        comparison.for_all_targets(|topic| self.partitions(topic), decide)
     }
 
     fn partitions(&self, topic: &str) -> Option<u32> {
@@ -132,8 +143,8 @@ impl Bounds<'_> {
     fn max_replicas(&self, topic: &str) -> u32 {
         let brokers = self.plan.cluster.brokers;
         let Some(topic) = self.plan.topics.iter().find(|it| it.name == topic) else { return brokers };
-        let is_operated = self.plan.faults.iter().any(|fault| fault.kind.operated_topic() == Some(&topic.name));
-        if is_operated { brokers } else { topic.replication }
+        let has_admin_action = self.plan.faults.iter().any(|fault| fault.kind.operated_topic() == Some(&topic.name));
+        if has_admin_action { brokers } else { topic.replication }
     }
 
     /// The topics that the function measures, if it counts records and none is written to them.
@@ -141,7 +152,7 @@ impl Bounds<'_> {
         let (topics, partition) = match target {
             _ if !RECORD_FUNCTIONS.contains(&function.name) => return None,
             Target::Cluster => return None,
-            Target::Error(of, _) => return self.unwritten_topics(function, of),
+            Target::Error(inner, _) => return self.unwritten_topics(function, inner),
             Target::Partition(topic, partition) => (vec![topic.as_str()], Some(*partition)),
             Target::EveryPartition(topic) => (vec![topic.as_str()], None),
             Target::Name(name) if function.name != "lag" && self.plan.topics.iter().any(|it| it.name == *name) => {

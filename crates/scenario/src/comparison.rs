@@ -5,7 +5,7 @@ use std::fmt;
 use crate::diagnostic::unknown;
 use crate::functions::{Argument, Function, Unit};
 use crate::syntax::Call;
-use crate::system::of_every_system;
+use crate::system::all_catalogue_entries;
 use crate::{Duration, Problem};
 
 /// `FUNCTION(ARGUMENT) OPERATOR VALUE`, evaluated by [`Comparison::holds`].
@@ -102,16 +102,16 @@ impl Target {
     fn every_partition_of(&self) -> Option<&str> {
         match self {
             Target::EveryPartition(topic) => Some(topic),
-            Target::Error(of, _) => of.every_partition_of(),
+            Target::Error(inner, _) => inner.every_partition_of(),
             _ => None,
         }
     }
 
     /// Replaces the `*` of `T/*` with `partition`.
-    fn at(&self, partition: u32) -> Target {
+    fn with_partition(&self, partition: u32) -> Target {
         match self {
             Target::EveryPartition(topic) => Target::Partition(topic.clone(), partition),
-            Target::Error(of, error) => Target::Error(Box::new(of.at(partition)), error.clone()),
+            Target::Error(inner, error) => Target::Error(Box::new(inner.with_partition(partition)), error.clone()),
             other => other.clone(),
         }
     }
@@ -132,21 +132,21 @@ impl Comparison {
         let Some(topic) = self.target.every_partition_of() else {
             return holds(&self.target);
         };
-        let mut all = Some(true);
+        let mut result = Some(true);
         for partition in 0..partitions(topic)? {
-            match holds(&self.target.at(partition)) {
+            match holds(&self.target.with_partition(partition)) {
                 Some(false) => return Some(false),
                 Some(true) => {}
-                None => all = None,
+                None => result = None,
             }
         }
-        all
+        result
     }
 
     /// Each partition of `T/*`, or the single target.
     pub(crate) fn targets(&self, partitions: impl Fn(&str) -> Option<u32>) -> Option<Vec<Target>> {
         let count = self.target.every_partition_of().map_or(Some(1), partitions)?;
-        Some((0..count).map(|partition| self.target.at(partition)).collect())
+        Some((0..count).map(|partition| self.target.with_partition(partition)).collect())
     }
 
     /// For `T/*`, the comparison that is true if no partition satisfies this one.
@@ -179,37 +179,37 @@ impl Comparison {
 
 /// Parses the function and its target. A bare mark is short for `reached(MARK)`.
 fn parse_operand(call: &Call) -> Result<(&'static Function, Target), Problem> {
-    let functions = || of_every_system(|it| it.functions).map(|function| function.name);
-    if let Some(function) = of_every_system(|it| it.functions).find(|function| function.name == call.name) {
-        return Ok((function, target(function, call)?));
+    let functions = || all_catalogue_entries(|it| it.functions).map(|function| function.name);
+    if let Some(function) = all_catalogue_entries(|it| it.functions).find(|function| function.name == call.name) {
+        return Ok((function, parse_target(function, call)?));
     }
-    if call.called {
+    if call.has_parentheses {
         return Err(unknown("function", &call.name, functions()));
     }
     match is_mark(&call.name) {
-        true => Ok((reached(), Target::Name(call.name.clone()))),
+        true => Ok((mark_function(), Target::Name(call.name.clone()))),
         false => Err(unknown(
             "function or mark",
             &call.name,
-            functions().chain(of_every_system(|it| it.marks).map(|mark| mark.slug)),
+            functions().chain(all_catalogue_entries(|it| it.marks).map(|mark| mark.slug)),
         )),
     }
 }
 
-fn reached() -> &'static Function {
-    of_every_system(|it| it.functions)
+fn mark_function() -> &'static Function {
+    all_catalogue_entries(|it| it.functions)
         .find(|function| function.argument == Argument::Mark)
         .expect("the catalogue has a function for marks")
 }
 
 /// Whether any system has a mark or buggify mark with this name.
 pub(crate) fn is_mark(name: &str) -> bool {
-    of_every_system(|it| it.marks).any(|mark| mark.slug == name)
-        || of_every_system(|it| it.buggify).any(|mark| mark.name == name)
+    all_catalogue_entries(|it| it.marks).any(|mark| mark.slug == name)
+        || all_catalogue_entries(|it| it.buggify).any(|mark| mark.name == name)
 }
 
-fn target(function: &'static Function, call: &Call) -> Result<Target, Problem> {
-    let needs = |expected: &str| {
+fn parse_target(function: &'static Function, call: &Call) -> Result<Target, Problem> {
+    let arity_error = |expected: &str| {
         Problem::with_help(
             format!("`{}` takes {expected}", function.name),
             format!("write for example `{}`", function.example),
@@ -222,22 +222,22 @@ fn target(function: &'static Function, call: &Call) -> Result<Target, Problem> {
         (_, [argument, error]) if function.by_error => {
             return Ok(Target::Error(Box::new(parse_argument(function, argument)?), error.word()?));
         }
-        (Argument::Replicas, _) => return Err(needs("one argument, or none")),
-        _ if function.by_error => return Err(needs("one argument, or two")),
-        _ => return Err(needs("one argument")),
+        (Argument::Replicas, _) => return Err(arity_error("one argument, or none")),
+        _ if function.by_error => return Err(arity_error("one argument, or two")),
+        _ => return Err(arity_error("one argument")),
     };
     parse_argument(function, argument)
 }
 
 fn parse_argument(function: &'static Function, argument: &Call) -> Result<Target, Problem> {
     let word = argument.word()?;
-    let of_partitions = match function.argument {
+    let names_partitions = match function.argument {
         Argument::Partition => true,
         Argument::TopicOrPartition | Argument::Records | Argument::Replicas => word.contains('/'),
         _ => false,
     };
     match word.strip_suffix("/*") {
-        _ if !of_partitions => Ok(Target::Name(word)),
+        _ if !names_partitions => Ok(Target::Name(word)),
         Some(topic) if !topic.is_empty() => Ok(Target::EveryPartition(topic.into())),
         _ => argument.partition().map(|(topic, partition)| Target::Partition(topic, partition)),
     }
@@ -281,7 +281,7 @@ impl fmt::Display for BareTarget<'_> {
             Target::Partition(topic, partition) => write!(f, "{topic}/{partition}"),
             Target::EveryPartition(topic) => write!(f, "{topic}/*"),
             Target::Name(name) => f.write_str(name),
-            Target::Error(of, error) => write!(f, "{}, {error}", BareTarget(of)),
+            Target::Error(inner, error) => write!(f, "{}, {error}", BareTarget(inner)),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 
 use crate::Problem;
 use crate::comparison::{Comparison, Metrics};
-use crate::syntax::{Call, MAX_DEPTH, is_word};
+use crate::syntax::{Call, MAX_DEPTH, is_name_char};
 
 /// A boolean expression such as `isr(orders/1) == 1 and not done(cut)`.
 ///
@@ -47,7 +47,7 @@ impl Condition {
             ));
         }
         let mut rest = text;
-        let condition = any(text, &mut rest, 0)?;
+        let condition = parse_disjunction(text, &mut rest, 0)?;
         match rest.trim() {
             "" => Ok(condition),
             left => Err(Problem::new(format!("unexpected `{left}` in `{text}`"))),
@@ -60,7 +60,7 @@ impl Condition {
     }
 
     /// The condition's result in three-valued logic, given that of each comparison.
-    pub(crate) fn evaluate(&self, result: &Results<'_>) -> Option<bool> {
+    pub(crate) fn evaluate(&self, result: &ComparisonEvaluator<'_>) -> Option<bool> {
         match self {
             Condition::Compare(comparison) => result(comparison),
             Condition::Not(inner) => inner.evaluate(result).map(|holds| !holds),
@@ -77,15 +77,15 @@ impl Condition {
 
     /// Turns "every partition" into "any partition" if `any`; each `not` reverses that.
     fn quantified(&self, any: bool) -> Condition {
-        let each = |parts: &[Condition]| parts.iter().map(|part| part.quantified(any)).collect();
+        let quantify_all = |parts: &[Condition]| parts.iter().map(|part| part.quantified(any)).collect();
         match self {
             Condition::Compare(comparison) => match comparison.for_no_partition().filter(|_| any) {
                 Some(none) => Condition::Not(Box::new(Condition::Compare(none))),
                 None => self.clone(),
             },
             Condition::Not(inner) => Condition::Not(Box::new(inner.quantified(!any))),
-            Condition::All(parts) => Condition::All(each(parts)),
-            Condition::Any(parts) => Condition::Any(each(parts)),
+            Condition::All(parts) => Condition::All(quantify_all(parts)),
+            Condition::Any(parts) => Condition::Any(quantify_all(parts)),
         }
     }
 
@@ -104,39 +104,45 @@ impl Condition {
     }
 }
 
-type Results<'a> = dyn Fn(&Comparison) -> Option<bool> + 'a;
+type ComparisonEvaluator<'a> = dyn Fn(&Comparison) -> Option<bool> + 'a;
 
 /// Returns `decisive` if any part has that result. Otherwise the result is unknown if any part is.
-fn evaluate_junction(parts: &[Condition], result: &Results<'_>, decisive: bool) -> Option<bool> {
-    let mut whole = Some(!decisive);
+fn evaluate_junction(parts: &[Condition], result: &ComparisonEvaluator<'_>, decisive: bool) -> Option<bool> {
+    let mut combined = Some(!decisive);
     for part in parts {
         match part.evaluate(result) {
             Some(holds) if holds == decisive => return Some(decisive),
             Some(_) => {}
-            None => whole = None,
+            None => combined = None,
         }
     }
-    whole
+    combined
 }
 
-fn any(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
-    joined(text, rest, "or", depth, &all).map(|parts| single(parts, Condition::Any))
+fn parse_disjunction(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
+    parse_separated(text, rest, "or", depth, &parse_conjunction).map(|parts| join_unless_single(parts, Condition::Any))
 }
 
-fn all(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
-    joined(text, rest, "and", depth, &parse_operand).map(|parts| single(parts, Condition::All))
+fn parse_conjunction(text: &str, rest: &mut &str, depth: usize) -> Result<Condition, Problem> {
+    parse_separated(text, rest, "and", depth, &parse_operand).map(|parts| join_unless_single(parts, Condition::All))
 }
 
-fn single(mut parts: Vec<Condition>, join: fn(Vec<Condition>) -> Condition) -> Condition {
+fn join_unless_single(mut parts: Vec<Condition>, join: fn(Vec<Condition>) -> Condition) -> Condition {
     if parts.len() == 1 { parts.remove(0) } else { join(parts) }
 }
 
-type Part = dyn Fn(&str, &mut &str, usize) -> Result<Condition, Problem>;
+type OperandParser = dyn Fn(&str, &mut &str, usize) -> Result<Condition, Problem>;
 
-fn joined(text: &str, rest: &mut &str, by: &str, depth: usize, part: &Part) -> Result<Vec<Condition>, Problem> {
-    let mut parts = vec![part(text, rest, depth)?];
-    while take(rest, by) {
-        parts.push(part(text, rest, depth)?);
+fn parse_separated(
+    text: &str,
+    rest: &mut &str,
+    keyword: &str,
+    depth: usize,
+    parse_part: &OperandParser,
+) -> Result<Vec<Condition>, Problem> {
+    let mut parts = vec![parse_part(text, rest, depth)?];
+    while consume_keyword(rest, keyword) {
+        parts.push(parse_part(text, rest, depth)?);
     }
     Ok(parts)
 }
@@ -145,18 +151,18 @@ fn parse_operand(text: &str, rest: &mut &str, depth: usize) -> Result<Condition,
     if depth > MAX_DEPTH {
         return Err(Problem::new(format!("`{text}` is nested too deeply")));
     }
-    if take(rest, "not") {
+    if consume_keyword(rest, "not") {
         return parse_operand(text, rest, depth + 1).map(|inner| Condition::Not(Box::new(inner)));
     }
     if let Some(inside) = rest.trim_start().strip_prefix('(') {
         *rest = inside;
-        let inner = any(text, rest, depth + 1)?;
+        let inner = parse_disjunction(text, rest, depth + 1)?;
         *rest =
             rest.trim_start().strip_prefix(')').ok_or_else(|| Problem::new(format!("a `)` is missing in `{text}`")))?;
         return Ok(inner);
     }
     let from = *rest;
-    let (call, after) = Call::prefix(from)?;
+    let (call, after) = Call::parse_prefix(from)?;
     let end = after
         .char_indices()
         .find(|(at, c)| *c == ')' || is_connective_at(after, *at))
@@ -167,13 +173,13 @@ fn parse_operand(text: &str, rest: &mut &str, depth: usize) -> Result<Condition,
 
 /// Whether the keyword `and` or `or` starts at byte `at`.
 fn is_connective_at(text: &str, at: usize) -> bool {
-    !text[..at].ends_with(is_word) && ["and", "or"].iter().any(|word| take(&mut &text[at..], word))
+    !text[..at].ends_with(is_name_char) && ["and", "or"].iter().any(|word| consume_keyword(&mut &text[at..], word))
 }
 
 /// Consumes `word` if `rest` starts with it as a whole word.
-fn take(rest: &mut &str, word: &str) -> bool {
+fn consume_keyword(rest: &mut &str, word: &str) -> bool {
     match rest.trim_start().strip_prefix(word) {
-        Some(after) if !after.starts_with(is_word) => {
+        Some(after) if !after.starts_with(is_name_char) => {
             *rest = after;
             true
         }
@@ -194,14 +200,15 @@ impl Condition {
 
 impl fmt::Display for Condition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let inside = |part: &Condition| match part.precedence() > self.precedence() || part.precedence() == 2 {
+        let format_operand = |part: &Condition| match part.precedence() > self.precedence() || part.precedence() == 2 {
             true => part.to_string(),
             false => format!("({part})"),
         };
-        let joined = |parts: &[Condition], by: &str| parts.iter().map(inside).collect::<Vec<_>>().join(by);
+        let joined =
+            |parts: &[Condition], keyword: &str| parts.iter().map(format_operand).collect::<Vec<_>>().join(keyword);
         match self {
             Condition::Compare(comparison) => write!(f, "{comparison}"),
-            Condition::Not(inner) => write!(f, "not {}", inside(inner)),
+            Condition::Not(inner) => write!(f, "not {}", format_operand(inner)),
             Condition::All(parts) => f.write_str(&joined(parts, " and ")),
             Condition::Any(parts) => f.write_str(&joined(parts, " or ")),
         }

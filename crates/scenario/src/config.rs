@@ -67,8 +67,8 @@ impl Config {
     /// The subset that belongs to `scope`, such as the broker settings of a cluster.
     #[must_use]
     pub fn only(&self, scope: Scope) -> Config {
-        let fits = |name: &String| settings::find(scope, name).is_some();
-        let values = self.values.iter().filter(|(name, _)| fits(name));
+        let is_in_scope = |name: &String| settings::find(scope, name).is_some();
+        let values = self.values.iter().filter(|(name, _)| is_in_scope(name));
         Config { scope, values: values.map(|(name, value)| (name.clone(), value.clone())).collect() }
     }
 
@@ -200,7 +200,11 @@ impl Setting {
             (Kind::Decimal, Value::Decimal(n)) if (0.0..=1.0).contains(n) => Ok(()),
             (Kind::Decimal, Value::Decimal(_)) => Err(Problem::new(format!("`{}` must be from 0 to 1", self.name))),
             (Kind::Choice(choices), Value::Text(text)) if choices.contains(&text.as_str()) => Ok(()),
-            (Kind::Choice(choices), Value::Text(text)) if self.name == ASSIGNORS && is_list_of(text, choices) => Ok(()),
+            (Kind::Choice(choices), Value::Text(text))
+                if self.name == ASSIGNMENT_STRATEGY && is_list_of(text, choices) =>
+            {
+                Ok(())
+            }
             (Kind::Choice(choices), Value::Text(text)) => {
                 Err(crate::diagnostic::unknown("value", &hide_secrets(text), choices.iter().copied()))
             }
@@ -210,7 +214,7 @@ impl Setting {
 }
 
 /// The setting that takes several of its choices, in order of preference.
-const ASSIGNORS: &str = "partition.assignment.strategy";
+const ASSIGNMENT_STRATEGY: &str = "partition.assignment.strategy";
 
 /// Whether `text` is a comma-separated list of distinct `choices`.
 fn is_list_of(text: &str, choices: &[&str]) -> bool {
@@ -228,7 +232,7 @@ fn normalize(setting: &str, text: &str) -> String {
             policies.join(",")
         }
         "inter.broker.protocol.version" => modelled_version(text).unwrap_or(text).to_owned(),
-        ASSIGNORS => text.split(',').map(|name| assignor_name(name.trim())).collect::<Vec<_>>().join(","),
+        ASSIGNMENT_STRATEGY => text.split(',').map(|name| assignor_name(name.trim())).collect::<Vec<_>>().join(","),
         _ => text.to_owned(),
     }
 }

@@ -80,56 +80,56 @@ pub(crate) fn parse(source: usize, text: &str, report: &mut Report) -> Option<It
         return None;
     }
     let span = Span::new(source, 0..0);
-    Some(Item { span, node: Node::Table(entries(source, table.get_ref(), report)) })
+    Some(Item { span, node: Node::Table(to_entries(source, table.get_ref(), report)) })
 }
 
 /// Parses one value, as after `--set PATH=`. Invalid TOML is taken as a string.
 pub(crate) fn value(source: usize, text: &str, report: &mut Report) -> Item {
     let span = Span::new(source, 0..0);
-    let quoted = || Item { span, node: Node::Text(text.to_string()) };
+    let as_string = || Item { span, node: Node::Text(text.to_string()) };
     match DeValue::parse(text) {
-        Ok(value) => match node(source, span, value.get_ref(), report) {
-            Node::Datetime => quoted(),
+        Ok(value) => match to_node(source, span, value.get_ref(), report) {
+            Node::Datetime => as_string(),
             node => Item { span, node },
         },
-        Err(_) => quoted(),
+        Err(_) => as_string(),
     }
 }
 
 /// The table's entries in the order of the file.
-fn entries(source: usize, table: &DeTable<'_>, report: &mut Report) -> Vec<Entry> {
+fn to_entries(source: usize, table: &DeTable<'_>, report: &mut Report) -> Vec<Entry> {
     let mut entries: Vec<Entry> = table
         .iter()
         .map(|(key, value)| Entry {
             key: key.get_ref().to_string(),
             span: Span::new(source, key.span()),
-            item: item(source, value, report),
+            item: to_item(source, value, report),
         })
         .collect();
     entries.sort_by_key(|entry| entry.span.start);
     entries
 }
 
-fn item(source: usize, value: &toml::Spanned<DeValue<'_>>, report: &mut Report) -> Item {
+fn to_item(source: usize, value: &toml::Spanned<DeValue<'_>>, report: &mut Report) -> Item {
     let span = Span::new(source, value.span());
-    Item { span, node: node(source, span, value.get_ref(), report) }
+    Item { span, node: to_node(source, span, value.get_ref(), report) }
 }
 
-fn node(source: usize, span: Span, value: &DeValue<'_>, report: &mut Report) -> Node {
+fn to_node(source: usize, span: Span, value: &DeValue<'_>, report: &mut Report) -> Node {
     match value {
         DeValue::String(text) => Node::Text(text.to_string()),
-        DeValue::Integer(integer) => Node::Integer(whole(integer).unwrap_or_else(|| {
+        DeValue::Integer(integer) => Node::Integer(parse_integer(integer).unwrap_or_else(|| {
             report.error(span, Problem::new("this number does not fit 64 bits"));
             0
         })),
         DeValue::Float(float) => Node::Decimal(float.as_str().parse().unwrap_or(f64::NAN)),
         DeValue::Boolean(value) => Node::Boolean(*value),
         DeValue::Datetime(_) => Node::Datetime,
-        DeValue::Array(items) => Node::Array(items.iter().map(|value| item(source, value, report)).collect()),
-        DeValue::Table(table) => Node::Table(entries(source, table, report)),
+        DeValue::Array(items) => Node::Array(items.iter().map(|value| to_item(source, value, report)).collect()),
+        DeValue::Table(table) => Node::Table(to_entries(source, table, report)),
     }
 }
 
-fn whole(integer: &DeInteger<'_>) -> Option<i64> {
+fn parse_integer(integer: &DeInteger<'_>) -> Option<i64> {
     i64::from_str_radix(integer.as_str(), integer.radix()).ok()
 }

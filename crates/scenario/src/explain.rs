@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use crate::glossary::terms;
 use crate::kafka::exits::EXITS;
-use crate::system::of_every_system;
+use crate::system::all_catalogue_entries;
 use crate::{
     ALLOWANCES, FAULTS, Key, ORACLES, SERVICE_KEYS, Setting, TABLES, TableForm, Unit, WRITE_ERRORS, fault_form, keys,
     keys_of, oracle, settings,
@@ -16,31 +16,31 @@ use crate::{
 pub fn explain(word: &str) -> Option<String> {
     let named = terms().filter(|term| term.names.iter().any(|name| name.eq_ignore_ascii_case(word)));
     let mut parts: Vec<String> = named.map(|term| format!("{}\n  {}\n", term.names.join(", "), term.meaning)).collect();
-    if let Some(catalogue) = catalogue(word) {
+    if let Some(catalogue) = explain_catalogue(word) {
         parts.push(catalogue);
         return Some(parts.join("\n"));
     }
-    let is_called =
+    let has_name =
         |form: &&TableForm| !word.is_empty() && (form.name == word || form.name.ends_with(&format!(".{word}")));
-    parts.extend(TABLES.iter().filter(is_called).map(table));
-    parts.extend(fault_form(word).map(|_| fault(word)));
+    parts.extend(TABLES.iter().filter(has_name).map(explain_table));
+    parts.extend(fault_form(word).map(|_| explain_fault(word)));
     let stem = word.split('(').next().unwrap_or(word);
     parts.extend(
-        of_every_system(|it| it.selectors)
+        all_catalogue_entries(|it| it.selectors)
             .filter(|selector| selector.name == stem)
             .map(|selector| format!("{}: a selector\n  {}\n", selector.form, selector.meaning)),
     );
-    parts.extend(of_every_system(|it| it.functions).filter(|function| function.name == stem).map(|function| {
-        let unit = unit(function.unit);
+    parts.extend(all_catalogue_entries(|it| it.functions).filter(|function| function.name == stem).map(|function| {
+        let unit = unit_label(function.unit);
         format!(
             "{}: a function in conditions ({unit})\n  {}\n  Example: {}\n",
             function.name, function.meaning, function.example
         )
     }));
-    parts.extend(keys().filter(|key| key.name == word).map(key));
-    parts.extend(parameter(word));
-    parts.extend(settings().filter(|setting| setting.name == word).map(setting));
-    parts.extend(of_every_system(|it| it.flaws).filter(|flaw| flaw.name == word).map(|flaw| {
+    parts.extend(keys().filter(|key| key.name == word).map(explain_key));
+    parts.extend(explain_parameter(word));
+    parts.extend(settings().filter(|setting| setting.name == word).map(explain_setting));
+    parts.extend(all_catalogue_entries(|it| it.flaws).filter(|flaw| flaw.name == word).map(|flaw| {
         let state = unsupported_clause(flaw.implemented);
         let reference = if flaw.reference.is_empty() { "from memory" } else { flaw.reference };
         format!(
@@ -59,10 +59,10 @@ pub fn explain(word: &str) -> Option<String> {
             .filter(|entry| entry.slug == word)
             .map(|entry| format!("{}: an anomaly that `expect.allow` may permit\n  {}\n", entry.slug, entry.meaning)),
     );
-    parts.extend(of_every_system(|it| it.marks).filter(|mark| mark.slug == word).map(|mark| {
+    parts.extend(all_catalogue_entries(|it| it.marks).filter(|mark| mark.slug == word).map(|mark| {
         format!("{}: a mark that `expect.sometimes` and conditions may name\n  {}\n", mark.slug, mark.meaning)
     }));
-    parts.extend(of_every_system(|it| it.buggify).filter(|mark| mark.name == word).map(|mark| {
+    parts.extend(all_catalogue_entries(|it| it.buggify).filter(|mark| mark.name == word).map(|mark| {
         format!("{}: a buggify mark, a rare path that a run may take often\n  {}\n", mark.name, mark.meaning)
     }));
     parts.extend(WRITE_ERRORS.iter().filter(|error| error.name == word).map(|error| {
@@ -96,13 +96,13 @@ pub fn explain_index() -> String {
     line("faults", FAULTS.iter().map(|form| form.name).collect());
     let parameters = FAULTS.iter().flat_map(|form| form.parameters).map(|parameter| parameter.name);
     line("parameters of faults", unique(parameters.collect()));
-    line("selectors", of_every_system(|it| it.selectors).map(|selector| selector.name).collect());
-    line("conditions", of_every_system(|it| it.functions).map(|function| function.name).collect());
+    line("selectors", all_catalogue_entries(|it| it.selectors).map(|selector| selector.name).collect());
+    line("conditions", all_catalogue_entries(|it| it.functions).map(|function| function.name).collect());
     line("oracles", ORACLES.iter().map(|oracle| oracle.slug).collect());
     line("allowances", ALLOWANCES.iter().map(|entry| entry.slug).collect());
-    line("marks", of_every_system(|it| it.marks).map(|mark| mark.slug).collect());
-    line("buggify", of_every_system(|it| it.buggify).map(|mark| mark.name).collect());
-    line("flaws", of_every_system(|it| it.flaws).map(|flaw| flaw.name).collect());
+    line("marks", all_catalogue_entries(|it| it.marks).map(|mark| mark.slug).collect());
+    line("buggify", all_catalogue_entries(|it| it.buggify).map(|mark| mark.name).collect());
+    line("flaws", all_catalogue_entries(|it| it.flaws).map(|flaw| flaw.name).collect());
     line("errors", WRITE_ERRORS.iter().map(|error| error.name).collect());
     line("exits", EXITS.iter().map(|(name, _)| *name).collect());
     line("settings", unique(settings().map(|setting| setting.name).collect()));
@@ -133,7 +133,7 @@ const CATALOGUES: &[&str] = &[
     "settings",
 ];
 
-fn catalogue(name: &str) -> Option<String> {
+fn explain_catalogue(name: &str) -> Option<String> {
     let rows: Vec<(String, String)> = match name {
         "glossary" => terms().map(|term| (term.names[0].into(), term.meaning.into())).collect(),
         "scenario" => TABLES.iter().map(|table| (table.header.into(), table.meaning.to_owned())).collect(),
@@ -142,11 +142,11 @@ fn catalogue(name: &str) -> Option<String> {
             .map(|key| (format!("[[{}]] {} = {}", key.table, key.name, key.example), key.meaning.into()))
             .collect(),
         "faults" => FAULTS.iter().map(|form| (form.name.into(), form.meaning.to_owned())).collect(),
-        "selectors" => {
-            of_every_system(|it| it.selectors).map(|selector| (selector.form.into(), selector.meaning.into())).collect()
-        }
-        "conditions" => of_every_system(|it| it.functions)
-            .map(|function| (function.example.into(), format!("{} ({})", function.meaning, unit(function.unit))))
+        "selectors" => all_catalogue_entries(|it| it.selectors)
+            .map(|selector| (selector.form.into(), selector.meaning.into()))
+            .collect(),
+        "conditions" => all_catalogue_entries(|it| it.functions)
+            .map(|function| (function.example.into(), format!("{} ({})", function.meaning, unit_label(function.unit))))
             .chain([("send-failed".into(), "Any mark: true once the run has reached it.".into()), operators_row()])
             .collect(),
         "oracles" => ORACLES
@@ -159,9 +159,11 @@ fn catalogue(name: &str) -> Option<String> {
             })
             .collect(),
         "allowances" => ALLOWANCES.iter().map(|entry| (entry.slug.into(), entry.meaning.into())).collect(),
-        "marks" => of_every_system(|it| it.marks).map(|mark| (mark.slug.into(), mark.meaning.into())).collect(),
-        "buggify" => of_every_system(|it| it.buggify).map(|mark| (mark.name.into(), mark.meaning.into())).collect(),
-        "flaws" => of_every_system(|it| it.flaws)
+        "marks" => all_catalogue_entries(|it| it.marks).map(|mark| (mark.slug.into(), mark.meaning.into())).collect(),
+        "buggify" => {
+            all_catalogue_entries(|it| it.buggify).map(|mark| (mark.name.into(), mark.meaning.into())).collect()
+        }
+        "flaws" => all_catalogue_entries(|it| it.flaws)
             .map(|flaw| {
                 (
                     format!("{} {}", flaw.number, flaw.name),
@@ -181,7 +183,7 @@ fn catalogue(name: &str) -> Option<String> {
             .collect(),
         _ => return None,
     };
-    Some(aligned(&rows))
+    Some(format_columns(&rows))
 }
 
 /// The row that explains the boolean operators.
@@ -190,46 +192,52 @@ fn operators_row() -> (String, String) {
     (example.into(), "Conditions are joined by `and`, `or`, `not` and parentheses.".into())
 }
 
-fn aligned(rows: &[(String, String)]) -> String {
+fn format_columns(rows: &[(String, String)]) -> String {
     let width = rows.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     rows.iter().map(|(name, meaning)| format!("{name:width$}  {meaning}\n")).collect()
 }
 
 /// Explains a table with all its keys.
-fn table(form: &TableForm) -> String {
+fn explain_table(form: &TableForm) -> String {
     let row = |key: &Key| (format!("  {} = {}", key.name, key.example), key.meaning.to_owned());
     let rows: Vec<(String, String)> = keys_of(form.name).map(row).collect();
-    format!("{}: a table of a scenario\n  {}\n{}", form.header, form.meaning, aligned(&rows))
+    format!("{}: a table of a scenario\n  {}\n{}", form.header, form.meaning, format_columns(&rows))
 }
 
-fn key(key: &Key) -> String {
+fn explain_key(key: &Key) -> String {
     let header = TABLES.iter().find(|table| table.name == key.table).map_or("", |table| table.header);
     let (name, meaning) = (key.name, key.meaning);
     format!("{name}: a key of {header}\n  {meaning}\n  Example: {name} = {}\n", key.example)
 }
 
 /// Explains a parameter for each fault kind that has it.
-fn parameter(name: &str) -> Option<String> {
+fn explain_parameter(name: &str) -> Option<String> {
     let row_of = |form: &'static crate::FaultForm| {
         let parameter = form.parameters.iter().find(|parameter| parameter.name == name)?;
         Some((format!("  {}", form.name), parameter.meaning.to_string()))
     };
     let rows: Vec<(String, String)> = FAULTS.iter().filter_map(row_of).collect();
-    (!rows.is_empty()).then(|| format!("{name}: a parameter of these faults\n{}", aligned(&rows)))
+    (!rows.is_empty()).then(|| format!("{name}: a parameter of these faults\n{}", format_columns(&rows)))
 }
 
-fn fault(name: &str) -> String {
+fn explain_fault(name: &str) -> String {
     let form = fault_form(name).expect("the caller checked that the kind exists");
     let mut out = format!("{}: a fault\n  {}\n", form.name, form.meaning);
     for parameter in form.parameters {
-        let needed = if parameter.required { "" } else { ", optional" };
-        writeln!(out, "  {}: {}{needed}. {}", parameter.name, parameter.takes.description(), parameter.meaning)
-            .expect("writing to a String cannot fail");
+        let optional_suffix = if parameter.required { "" } else { ", optional" };
+        writeln!(
+            out,
+            "  {}: {}{optional_suffix}. {}",
+            parameter.name,
+            parameter.takes.description(),
+            parameter.meaning
+        )
+        .expect("writing to a String cannot fail");
     }
     out
 }
 
-fn setting(setting: &Setting) -> String {
+fn explain_setting(setting: &Setting) -> String {
     let default = match setting.default.value() {
         crate::Value::Integer(i64::MAX) => "never (Long.MAX_VALUE)".to_string(),
         value => value.to_string(),
@@ -244,7 +252,7 @@ fn setting(setting: &Setting) -> String {
     )
 }
 
-fn unit(unit: Unit) -> &'static str {
+fn unit_label(unit: Unit) -> &'static str {
     match unit {
         Unit::Count => "a count",
         Unit::Duration => "a duration",

@@ -62,7 +62,7 @@ pub(crate) const fn function(
 }
 
 /// A function that counts errors: all of them, or those with one name.
-pub(crate) const fn errors(
+pub(crate) const fn error_counter(
     name: &'static str,
     argument: Argument,
     example: &'static str,

@@ -36,7 +36,7 @@ impl SourceText {
     }
 
     /// Rounds a byte index down to a character boundary.
-    fn floor(&self, index: usize) -> usize {
+    fn floor_char_boundary(&self, index: usize) -> usize {
         (0..=index.min(self.text.len())).rfind(|index| self.text.is_char_boundary(*index)).unwrap_or(0)
     }
 }
@@ -58,7 +58,7 @@ impl std::fmt::Debug for Location {
 /// Builds a diagnostic at a location. Quotes the line, unless the location is inside or after a secret.
 pub(crate) fn locate(file: &str, Location { source, bytes }: Location, problem: Problem) -> Diagnostic {
     let (text, lines) = (&source.text, source.lines());
-    let start = source.floor(bytes.start);
+    let start = source.floor_char_boundary(bytes.start);
     let index = lines.starts.partition_point(|line_start| *line_start <= start) - 1;
     let line_start = lines.starts[index];
     let line_end = lines.starts.get(index + 1).map_or(text.len(), |next| next - 1);
@@ -73,6 +73,6 @@ pub(crate) fn locate(file: &str, Location { source, bytes }: Location, problem: 
         message: problem.message,
         suggestion: problem.help,
         source: if is_quoted { hide_secrets(line).into_owned() } else { String::new() },
-        width: text[start..source.floor(bytes.end).clamp(start, line_end)].chars().count(),
+        width: text[start..source.floor_char_boundary(bytes.end).clamp(start, line_end)].chars().count(),
     }
 }

@@ -6,13 +6,13 @@ use crate::overrides::flatten;
 use crate::settings::{self, BROKER_DEFAULT_OF, Scope};
 
 /// Help for a setting that `scope` lacks: its proper table, or its name in `scope`.
-pub(crate) fn setting(scope: Scope, name: &str) -> Option<String> {
-    let same = |(topic, broker): &&(&'static str, &'static str)| match scope {
+pub(crate) fn setting_help(scope: Scope, name: &str) -> Option<String> {
+    let is_equivalent = |(topic, broker): &&(&'static str, &'static str)| match scope {
         Scope::Topic => *broker == name,
         Scope::Cluster | Scope::Broker => *topic == name,
         _ => false,
     };
-    if let Some((topic, broker)) = BROKER_DEFAULT_OF.iter().find(same) {
+    if let Some((topic, broker)) = BROKER_DEFAULT_OF.iter().find(is_equivalent) {
         return Some(match scope {
             Scope::Topic => format!("that is the broker setting; the topic setting is `{topic}`"),
             _ => format!("brokers call it `{broker}`; `{topic}` belongs in the `config` of [[topic]]"),
@@ -29,23 +29,23 @@ pub(crate) fn setting(scope: Scope, name: &str) -> Option<String> {
 }
 
 /// Help for an unknown key of `table` that is really a setting, in this table's `config` or in another's.
-pub(crate) fn key(table: &str, entry: &Entry) -> Option<String> {
-    let own = scope_of(table);
+pub(crate) fn key_help(table: &str, entry: &Entry) -> Option<String> {
+    let own_scope = scope_of(table);
     for (name, ..) in flatten(std::slice::from_ref(entry)) {
         let owners = || settings::all().filter(|setting| setting.name == name);
-        if let Some(scope) = own.filter(|scope| owners().any(|setting| scope.accepts(setting.scope))) {
+        if let Some(scope) = own_scope.filter(|scope| owners().any(|setting| scope.accepts(setting.scope))) {
             let example = if scope == Scope::Cluster { "the cluster's" } else { "the table's" };
             return Some(format!("it is a setting: write it in {example} `config`, as in config = {{ {name} = ... }}"));
         }
         if owners().next().is_some() {
-            return setting(own.unwrap_or(Scope::Cluster), &name);
+            return setting_help(own_scope.unwrap_or(Scope::Cluster), &name);
         }
     }
     None
 }
 
 /// Help that names the tables that have this key.
-pub(crate) fn elsewhere(name: &str) -> Option<String> {
+pub(crate) fn other_table_help(name: &str) -> Option<String> {
     let has_key = |path: &str| grammar::keys_of(path).any(|key| key.name == name);
     let headers: Vec<&str> = TABLES.iter().filter(|table| has_key(table.name)).map(|table| table.header).collect();
     match headers.as_slice() {
@@ -66,7 +66,7 @@ fn header_of(scope: Scope) -> &'static str {
 }
 
 /// The tables that have a `config`, with its scope.
-const CONFIGURED: [(&str, Scope); 5] = [
+const CONFIG_TABLES: [(&str, Scope); 5] = [
     ("cluster", Scope::Cluster),
     ("cluster.broker", Scope::Broker),
     ("topic", Scope::Topic),
@@ -75,9 +75,9 @@ const CONFIGURED: [(&str, Scope); 5] = [
 ];
 
 fn scope_of(table: &str) -> Option<Scope> {
-    CONFIGURED.iter().find(|(path, _)| *path == table).map(|(_, scope)| *scope)
+    CONFIG_TABLES.iter().find(|(path, _)| *path == table).map(|(_, scope)| *scope)
 }
 
 fn table_of(scope: Scope) -> &'static str {
-    CONFIGURED.iter().find(|(_, of)| *of == scope).map_or("cluster", |(path, _)| path)
+    CONFIG_TABLES.iter().find(|(_, of)| *of == scope).map_or("cluster", |(path, _)| path)
 }

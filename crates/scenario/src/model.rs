@@ -355,9 +355,9 @@ impl Expect {
     pub fn oracles(&self) -> Vec<&'static str> {
         let mut chosen = Vec::new();
         for oracle in crate::ORACLES {
-            let named = |slug: &str| self.always.iter().any(|entry| entry == slug);
-            let included = (named("default") && oracle.implemented) || named(oracle.slug);
-            if included && !named(&format!("-{}", oracle.slug)) {
+            let is_listed = |slug: &str| self.always.iter().any(|entry| entry == slug);
+            let included = (is_listed("default") && oracle.implemented) || is_listed(oracle.slug);
+            if included && !is_listed(&format!("-{}", oracle.slug)) {
                 chosen.push(oracle.slug);
             }
         }
@@ -380,8 +380,8 @@ impl Cluster {
 
     /// How many log directories each broker has.
     pub fn log_dirs(&self) -> u32 {
-        let named = self.config.only(crate::Scope::Broker).text("log.dirs").unwrap_or_default();
-        named.split(',').filter(|path| !path.trim().is_empty()).count().max(1) as u32
+        let paths = self.config.only(crate::Scope::Broker).text("log.dirs").unwrap_or_default();
+        paths.split(',').filter(|path| !path.trim().is_empty()).count().max(1) as u32
     }
 
     /// The rack of broker `id`.
@@ -422,8 +422,8 @@ impl Producer {
 /// Whether a producer with these settings is idempotent. As in Kafka, conflicting settings disable idempotence unless
 /// it is enabled explicitly.
 pub fn is_idempotent(config: &Config) -> bool {
-    let fits = config.text("acks").as_deref() == Some("all")
+    let is_compatible = config.text("acks").as_deref() == Some("all")
         && config.integer("max.in.flight.requests.per.connection") <= 5
         && config.integer("retries") > 0;
-    config.boolean("enable.idempotence") && (fits || config.gives("enable.idempotence"))
+    config.boolean("enable.idempotence") && (is_compatible || config.gives("enable.idempotence"))
 }

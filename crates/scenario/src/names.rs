@@ -28,9 +28,9 @@ pub(crate) struct Names {
     pub(crate) readers: Set<String>,
     pub(crate) faults: BTreeSet<String>,
     /// The number of nodes that faults add, by consumer.
-    pub(crate) added: Map<String, u32>,
+    pub(crate) added_nodes: Map<String, u32>,
     /// Consumers that producers call directly, with the span of the `direct` value.
-    pub(crate) called: Map<String, Span>,
+    pub(crate) direct_targets: Map<String, Span>,
 }
 
 impl Names {
@@ -38,12 +38,12 @@ impl Names {
     pub(crate) fn check_selector(&self, selector: &Selector, span: Span, report: &mut Report) {
         selector.walk(&mut |part| {
             let result = match part {
-                Selector::Node(name) => self.node(name),
-                Selector::Group(name) => self.group_of_nodes(name),
+                Selector::Node(name) => self.check_node(name),
+                Selector::Group(name) => self.check_node_group(name),
                 Selector::Leader(topic, partition) | Selector::Follower(topic, partition) => {
-                    self.partition(topic, *partition)
+                    self.check_partition(topic, *partition)
                 }
-                Selector::GroupCoordinator(group) => self.group(group),
+                Selector::GroupCoordinator(group) => self.check_group(group),
                 _ => Ok(()),
             };
             report.check(span, result);
@@ -53,35 +53,37 @@ impl Names {
     /// Reports every name in a condition that the scenario does not have.
     pub(crate) fn check_condition(&self, condition: &Condition, span: Span, report: &mut Report) {
         for comparison in condition.comparisons() {
-            report.check(span, self.target(comparison.function, &comparison.target));
+            report.check(span, self.check_target(comparison.function, &comparison.target));
         }
     }
 
-    fn target(&self, function: &Function, target: &Target) -> Result<(), Problem> {
+    fn check_target(&self, function: &Function, target: &Target) -> Result<(), Problem> {
         match (function.argument, target) {
             (_, Target::Cluster) => Ok(()),
-            (_, Target::Error(of, error)) => self.target(function, of).and_then(|()| write_error(function, error)),
-            (_, Target::Partition(topic, partition)) => self.partition(topic, *partition),
-            (_, Target::EveryPartition(topic)) => self.topic(topic),
-            (Argument::Group, Target::Name(name)) => self.group(name),
-            (Argument::Reader, Target::Name(name)) => self.reader(name),
-            (Argument::Fault, Target::Name(name)) => self.fault(name),
-            (Argument::Records, Target::Name(name)) => self.topic_or_client(name),
-            (Argument::Mark, Target::Name(name)) => mark(self.system, name),
-            (_, Target::Name(name)) => self.topic(name),
+            (_, Target::Error(inner, error)) => {
+                self.check_target(function, inner).and_then(|()| check_write_error(function, error))
+            }
+            (_, Target::Partition(topic, partition)) => self.check_partition(topic, *partition),
+            (_, Target::EveryPartition(topic)) => self.check_topic(topic),
+            (Argument::Group, Target::Name(name)) => self.check_group(name),
+            (Argument::Reader, Target::Name(name)) => self.check_reader(name),
+            (Argument::Fault, Target::Name(name)) => self.check_fault(name),
+            (Argument::Records, Target::Name(name)) => self.check_topic_or_client(name),
+            (Argument::Mark, Target::Name(name)) => check_mark(self.system, name),
+            (_, Target::Name(name)) => self.check_topic(name),
         }
     }
 
     /// Checks that the topic is declared.
-    pub(crate) fn topic(&self, name: &str) -> Result<(), Problem> {
+    pub(crate) fn check_topic(&self, name: &str) -> Result<(), Problem> {
         match self.topics.contains_key(name) {
             true => Ok(()),
             false => Err(unknown("topic", name, self.topics.keys().map(String::as_str))),
         }
     }
 
-    fn partition(&self, topic: &str, partition: u32) -> Result<(), Problem> {
-        self.topic(topic)?;
+    fn check_partition(&self, topic: &str, partition: u32) -> Result<(), Problem> {
+        self.check_topic(topic)?;
         match self.topics[topic] {
             count if partition < count => Ok(()),
             count => Err(Problem::new(format!(
@@ -90,7 +92,7 @@ impl Names {
         }
     }
 
-    fn node(&self, name: &str) -> Result<(), Problem> {
+    fn check_node(&self, name: &str) -> Result<(), Problem> {
         let (stem, number) = name.rsplit_once('-').unwrap_or((name, ""));
         let number: u32 = number.parse().unwrap_or(u32::MAX);
         let (first, count) = match stem {
@@ -103,7 +105,7 @@ impl Names {
             "controller" if self.controllers > 0 => (1, self.controllers),
             _ => match self.clients.get(stem) {
                 Some(count) => (0, *count),
-                None => return Err(self.unknown_node("node", name, self.groups_of_nodes())),
+                None => return Err(self.unknown_node("node", name, self.node_group_names())),
             },
         };
         if number >= first && number - first < count {
@@ -116,14 +118,14 @@ impl Names {
         Err(Problem::with_help(format!("unknown node `{name}`"), range))
     }
 
-    fn groups_of_nodes(&self) -> Vec<&str> {
+    fn node_group_names(&self) -> Vec<&str> {
         let controllers = (self.controllers > 0).then_some("controllers");
         let groups = ["brokers", "zookeepers"].into_iter().chain(controllers).chain(["clients"]);
         groups.chain(self.clients.keys().map(String::as_str)).collect()
     }
 
-    fn group_of_nodes(&self, name: &str) -> Result<(), Problem> {
-        let mut known = self.groups_of_nodes();
+    fn check_node_group(&self, name: &str) -> Result<(), Problem> {
+        let mut known = self.node_group_names();
         if known.contains(&name) {
             return Ok(());
         }
@@ -150,18 +152,19 @@ impl Names {
         let problem = unknown(kind, name, known.into_iter());
         let (Some(stem), Ok(number)) = (stem, number) else { return problem };
         let node = format!("{stem}-{number}");
-        let help = self.node(&node).map_or_else(|absent| absent.help, |()| Some(format!("did you mean `{node}`?")));
+        let help =
+            self.check_node(&node).map_or_else(|absent| absent.help, |()| Some(format!("did you mean `{node}`?")));
         Problem { help, ..problem }
     }
 
-    fn group(&self, name: &str) -> Result<(), Problem> {
+    fn check_group(&self, name: &str) -> Result<(), Problem> {
         match self.groups.contains(name) {
             true => Ok(()),
             false => Err(unknown("consumer group", name, self.groups.iter().map(String::as_str))),
         }
     }
 
-    fn reader(&self, name: &str) -> Result<(), Problem> {
+    fn check_reader(&self, name: &str) -> Result<(), Problem> {
         match self.groups.contains(name) || self.readers.contains(name) {
             true => Ok(()),
             false => {
@@ -171,14 +174,14 @@ impl Names {
         }
     }
 
-    fn fault(&self, name: &str) -> Result<(), Problem> {
+    fn check_fault(&self, name: &str) -> Result<(), Problem> {
         match self.faults.contains(name) {
             true => Ok(()),
             false => Err(unknown("fault id", name, self.faults.iter().map(String::as_str))),
         }
     }
 
-    fn topic_or_client(&self, name: &str) -> Result<(), Problem> {
+    fn check_topic_or_client(&self, name: &str) -> Result<(), Problem> {
         match self.topics.contains_key(name) || self.clients.contains_key(name) {
             true => Ok(()),
             false => {
@@ -190,7 +193,7 @@ impl Names {
 }
 
 /// Checks that the mark exists.
-pub(crate) fn mark(system: System, name: &str) -> Result<(), Problem> {
+pub(crate) fn check_mark(system: System, name: &str) -> Result<(), Problem> {
     match crate::comparison::is_mark(name) {
         true => Ok(()),
         false => Err(unknown("mark", name, system.catalogue().marks.iter().map(|mark| mark.slug))),
@@ -198,7 +201,7 @@ pub(crate) fn mark(system: System, name: &str) -> Result<(), Problem> {
 }
 
 /// Checks that `function` can count the error with this name.
-fn write_error(function: &Function, name: &str) -> Result<(), Problem> {
+fn check_write_error(function: &Function, name: &str) -> Result<(), Problem> {
     let refusals_only = function.name == "refused";
     let known = || WRITE_ERRORS.iter().filter(|error| error.by_broker || !refusals_only).map(|error| error.name);
     match known().any(|error| error == name) {

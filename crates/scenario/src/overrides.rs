@@ -8,7 +8,7 @@ use crate::document::{Entry, Item, Node};
 use crate::report::Span;
 
 /// The arrays of tables in the grammar. The next segment of a path names an element.
-const ARRAYS: [&str; 8] = ["topic", "producer", "consumer", "processor", "fault", "note", "variant", "reseed"];
+const ARRAY_TABLES: [&str; 8] = ["topic", "producer", "consumer", "processor", "fault", "note", "variant", "reseed"];
 
 /// The mutually exclusive keys of `[cluster]` for the metadata nodes.
 const METADATA_NODE_KEYS: [&str; 2] = ["zookeepers", "controllers"];
@@ -26,7 +26,7 @@ pub(crate) fn apply(root: &mut Item, path: &str, item: Item) -> Result<(), Probl
     }
     // Check only the first segment: later ones may be part of a setting's name, such as offsets.topic.num.partitions.
     if let Some((first, _)) = path.split_once('.')
-        && ARRAYS.contains(&first)
+        && ARRAY_TABLES.contains(&first)
         && root.get(first).is_none()
     {
         return Err(Problem::new(format!("the scenario has no [[{first}]]")));
@@ -36,9 +36,9 @@ pub(crate) fn apply(root: &mut Item, path: &str, item: Item) -> Result<(), Probl
 
 fn descend(parent: &mut Item, name: &str, path: &str, item: Item) -> Result<(), Problem> {
     match &mut parent.node {
-        Node::Table(entries) => in_table(entries, path, item),
+        Node::Table(entries) => set_in_table(entries, path, item),
         Node::Array(items) => {
-            let (index, rest) = element(items, name, path)?;
+            let (index, rest) = find_element(items, name, path)?;
             match rest {
                 "" => {
                     items[index] = item;
@@ -51,10 +51,10 @@ fn descend(parent: &mut Item, name: &str, path: &str, item: Item) -> Result<(), 
     }
 }
 
-fn in_table(entries: &mut Vec<Entry>, path: &str, item: Item) -> Result<(), Problem> {
+fn set_in_table(entries: &mut Vec<Entry>, path: &str, item: Item) -> Result<(), Problem> {
     // A quoted key can contain dots ("min.insync.replicas"), so the longest matching key wins.
-    let whole = |key: &str| path == key || path.strip_prefix(key).is_some_and(|rest| rest.starts_with('.'));
-    let key = entries.iter().map(|entry| entry.key.clone()).filter(|key| whole(key)).max_by_key(String::len);
+    let is_path_prefix = |key: &str| path == key || path.strip_prefix(key).is_some_and(|rest| rest.starts_with('.'));
+    let key = entries.iter().map(|entry| entry.key.clone()).filter(|key| is_path_prefix(key)).max_by_key(String::len);
     let key = key.unwrap_or_else(|| path.split('.').next().expect("a path has a first part").to_string());
     let rest = path[key.len()..].trim_start_matches('.');
     let span = item.span;
@@ -76,10 +76,10 @@ fn in_table(entries: &mut Vec<Entry>, path: &str, item: Item) -> Result<(), Prob
 }
 
 /// Finds the array element that a path names by name, id or index. Returns its index and the rest of the path.
-fn element<'p>(items: &[Item], array: &str, path: &'p str) -> Result<(usize, &'p str), Problem> {
+fn find_element<'p>(items: &[Item], array: &str, path: &'p str) -> Result<(usize, &'p str), Problem> {
     let names = names(items);
-    let fits = |name: &str| path == name || path.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'));
-    let found = (0..items.len()).filter(|&index| fits(&names[index])).max_by_key(|&index| names[index].len());
+    let is_path_prefix = |name: &str| path == name || path.strip_prefix(name).is_some_and(|rest| rest.starts_with('.'));
+    let found = (0..items.len()).filter(|&index| is_path_prefix(&names[index])).max_by_key(|&index| names[index].len());
     match found {
         Some(index) => Ok((index, path[names[index].len()..].trim_start_matches('.'))),
         None => {
@@ -92,15 +92,20 @@ fn element<'p>(items: &[Item], array: &str, path: &'p str) -> Result<(usize, &'p
 /// The name of each array element: `name`, `id`, a fault's default id, or else its index.
 fn names(items: &[Item]) -> Vec<String> {
     let ids = default_ids(items);
-    let own = |item: &Item| {
-        let named = |key: &str| match item.get(key).map(|item| &item.node) {
+    let explicit_name = |item: &Item| {
+        let value_of = |key: &str| match item.get(key).map(|item| &item.node) {
             Some(Node::Text(text)) => Some(text.clone()),
             Some(Node::Integer(number)) => Some(number.to_string()),
             _ => None,
         };
-        named("name").or_else(|| named("id"))
+        value_of("name").or_else(|| value_of("id"))
     };
-    items.iter().zip(ids).enumerate().map(|(index, (item, id))| own(item).or(id).unwrap_or(index.to_string())).collect()
+    items
+        .iter()
+        .zip(ids)
+        .enumerate()
+        .map(|(index, (item, id))| explicit_name(item).or(id).unwrap_or(index.to_string()))
+        .collect()
 }
 
 /// The default id of each fault: `KIND-N`, where N counts the faults of that kind from 1.

@@ -104,8 +104,8 @@ impl Plan {
 
     /// The topic as declared, followed by its state after each `set-config` or `reassign` fault on it.
     pub fn versions<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = Topic> + 'a {
-        let operated = self.faults.iter().filter(|fault| fault.kind.operated_topic() == Some(&topic.name));
-        let changed = operated.filter_map(|fault| match &fault.kind {
+        let topic_faults = self.faults.iter().filter(|fault| fault.kind.operated_topic() == Some(&topic.name));
+        let changed = topic_faults.filter_map(|fault| match &fault.kind {
             FaultKind::SetConfig { config, .. } => Some(Topic { config: config.over(&topic.config), ..topic.clone() }),
             FaultKind::Reassign { replicas, .. } => Some(Topic { replication: replicas.len() as u32, ..topic.clone() }),
             _ => None,
@@ -115,11 +115,11 @@ impl Plan {
 
     /// The topic's final number of partitions if every `add-partitions` fault succeeds.
     pub fn max_partitions(&self, topic: &Topic) -> u32 {
-        let added = self.faults.iter().filter_map(|fault| match &fault.kind {
-            FaultKind::AddPartitions { topic: grown, partitions } if *grown == topic.name => Some(*partitions),
+        let partition_counts = self.faults.iter().filter_map(|fault| match &fault.kind {
+            FaultKind::AddPartitions { topic: target, partitions } if *target == topic.name => Some(*partitions),
             _ => None,
         });
-        added.fold(topic.partitions, u32::max)
+        partition_counts.fold(topic.partitions, u32::max)
     }
 
     /// The names of all nodes: brokers, metadata nodes, then clients in the scenario's order.
@@ -130,14 +130,14 @@ impl Plan {
 
     /// The nodes of `brokers`, `zookeepers`, `controllers`, `clients` or a client's name; `None` if there is no such group.
     pub fn group(&self, name: &str) -> Option<Vec<String>> {
-        let from_one = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
+        let numbered_nodes = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
         match name {
-            "brokers" => Some(from_one("broker", self.cluster.brokers)),
+            "brokers" => Some(numbered_nodes("broker", self.cluster.brokers)),
             "controllers" if self.cluster.controllers == 0 => None,
             // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
             "zookeepers" | "controllers" => {
                 let metadata_nodes = self.cluster.metadata_nodes();
-                Some(from_one(metadata_nodes.stem, metadata_nodes.count))
+                Some(numbered_nodes(metadata_nodes.stem, metadata_nodes.count))
             }
             "clients" => Some(self.clients().flat_map(|(name, count)| client_nodes(name, count)).collect()),
             _ => self.clients().find(|(client, _)| *client == name).map(|(name, count)| client_nodes(name, count)),
@@ -155,17 +155,19 @@ impl Plan {
     }
 
     /// How many nodes faults may add to a consumer.
-    fn added(&self, consumer: &str) -> u32 {
-        let adds = |fault: &&crate::Fault| matches!(&fault.kind, crate::FaultKind::AddMember { consumer: crate::Selector::Group(name) } if name == consumer);
-        self.faults.iter().filter(adds).count() as u32
+    fn added_node_count(&self, consumer: &str) -> u32 {
+        let adds_member = |fault: &&crate::Fault| matches!(&fault.kind, crate::FaultKind::AddMember { consumer: crate::Selector::Group(name) } if name == consumer);
+        self.faults.iter().filter(adds_member).count() as u32
     }
 
     /// The name and node count of each client, including nodes that faults add: producers, then consumers and
     /// processors.
     pub fn clients(&self) -> impl Iterator<Item = (&str, u32)> {
         let producers = self.producers.iter().map(|client| (client.name.as_str(), client.count));
-        let consumers =
-            self.consumers.iter().map(|client| (client.name.as_str(), client.count + self.added(&client.name)));
+        let consumers = self
+            .consumers
+            .iter()
+            .map(|client| (client.name.as_str(), client.count + self.added_node_count(&client.name)));
         producers.chain(consumers)
     }
 

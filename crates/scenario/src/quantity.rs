@@ -49,7 +49,7 @@ const BANDWIDTH: Units = &[("bit/s", 1), ("kbit/s", 1_000), ("Mbit/s", 1_000_000
 const RATIO: Units = &[("ppm", 1), ("%", 10_000)];
 const PERIOD: Units = &[("/s", 1_000_000_000), ("/m", 60_000_000_000), ("/h", 3_600_000_000_000)];
 
-fn listed(units: Units) -> String {
+fn list_units(units: Units) -> String {
     let names: Vec<&str> = units.iter().map(|(name, _)| *name).collect();
     let (last, rest) = names.split_last().expect("every unit table has units");
     format!("{} or {last}", rest.join(", "))
@@ -66,11 +66,11 @@ fn split(text: &str) -> (&str, &str) {
 fn parse_quantity(text: &str, units: Units, expected: &str) -> Result<u128, Problem> {
     let (digits, unit) = split(text);
     if digits.is_empty() {
-        return Err(Problem::new(format!("`{text}` is not {expected}: a number with a unit ({})", listed(units))));
+        return Err(Problem::new(format!("`{text}` is not {expected}: a number with a unit ({})", list_units(units))));
     }
     // Ignore case: "1KB" is as clear as "1kB".
     let Some((_, factor)) = units.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit)) else {
-        let help = format!("{expected} takes {}", listed(units));
+        let help = format!("{expected} takes {}", list_units(units));
         let message = if unit.is_empty() {
             format!("`{text}` has no unit")
         } else {
@@ -78,11 +78,12 @@ fn parse_quantity(text: &str, units: Units, expected: &str) -> Result<u128, Prob
         };
         return Err(Problem::with_help(message, help));
     };
-    decimal(digits, *factor).ok_or_else(|| Problem::new(format!("`{text}` is too precise or too large for {expected}")))
+    scale_decimal(digits, *factor)
+        .ok_or_else(|| Problem::new(format!("`{text}` is too precise or too large for {expected}")))
 }
 
 /// `digits` times `factor`, if that is a whole number that fits 64 bits.
-fn decimal(digits: &str, factor: u128) -> Option<u128> {
+fn scale_decimal(digits: &str, factor: u128) -> Option<u128> {
     let digits = digits.replace('_', "");
     let (whole, fraction) = digits.split_once('.').unwrap_or((&digits, ""));
     if whole.len() > 20 || fraction.len() > 12 || fraction.contains('.') || whole.is_empty() {
@@ -213,7 +214,7 @@ impl Rate {
             .and_then(|per| match digits.replace('_', "").parse::<u64>() {
                 Ok(0) => Err(Problem::new("a rate of 0 sends nothing: leave the producer out instead")),
                 Ok(count) if u128::from(count) <= per => Ok(Rate { count, per: Duration(per as u64) }),
-                _ => Err(Problem::new(format!("`{text}` is not a rate: a whole number and {}", listed(PERIOD)))),
+                _ => Err(Problem::new(format!("`{text}` is not a rate: a whole number and {}", list_units(PERIOD)))),
             })
     }
 }

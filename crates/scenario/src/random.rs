@@ -53,24 +53,24 @@ impl Stream {
     }
 
     /// Picks one element uniformly.
-    pub(crate) fn pick<'a, T>(&mut self, of: &'a [T]) -> &'a T {
-        &of[self.below(of.len() as u64) as usize]
+    pub(crate) fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+        &items[self.below(items.len() as u64) as usize]
     }
 
     /// A uniform number in (0, 1].
-    fn unit(&mut self) -> f64 {
+    fn unit_interval(&mut self) -> f64 {
         ((self.next() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
 
     /// An exponentially distributed duration. Uses libm because the C library's results differ between machines.
     pub(crate) fn exponential(&mut self, mean: Duration) -> Duration {
-        Duration::from_nanos((-libm::log(self.unit()) * mean.nanos() as f64) as u64)
+        Duration::from_nanos((-libm::log(self.unit_interval()) * mean.nanos() as f64) as u64)
     }
 
     /// A log-uniform number: every order of magnitude between `low` and `high` is equally likely.
     pub(crate) fn log_uniform(&mut self, low: u64, high: u64) -> u64 {
         let (min, max) = (low.max(1) as f64, high.max(1) as f64);
-        let drawn = min * libm::pow(max / min, self.unit());
+        let drawn = min * libm::pow(max / min, self.unit_interval());
         (drawn as u64).clamp(low, high)
     }
 

@@ -31,21 +31,21 @@ impl Producer {
     pub fn renderer(&self, seed: u64, client_index: u32) -> Renderer {
         let client = format!("{}-{client_index}", self.name);
         let template = |text: &str| Template::new(text, &["n", "k", "key", "client"]);
-        let form = match &self.payload {
+        let value_format = match &self.payload {
             Payload::Bytes(size) => {
-                Form::Filler(usize::try_from(size.0).expect("a value's size was checked when it was read"))
+                ValueFormat::Filler(usize::try_from(size.0).expect("a value's size was checked when it was read"))
             }
-            Payload::Template(text) => Form::Text(template(text)),
+            Payload::Template(text) => ValueFormat::Text(template(text)),
             Payload::Fields(fields) => {
-                Form::Fields(fields.iter().map(|(name, text)| (name.clone(), template(text))).collect())
+                ValueFormat::Fields(fields.iter().map(|(name, text)| (name.clone(), template(text))).collect())
             }
         };
         Renderer {
             stream: mix(seed ^ hash_name(&client)),
             client,
             keys: Divisor::new(self.keys.max(1)),
-            key_form: Template::new(&self.key, &["k"]),
-            form,
+            key_template: Template::new(&self.key, &["k"]),
+            value_format,
             cached_keys: vec![String::new(); (self.keys as usize).clamp(1, CACHED_KEYS)],
             key: String::new(),
             text: String::new(),
@@ -62,8 +62,8 @@ pub struct Renderer {
     client: String,
     stream: u64,
     keys: Divisor,
-    key_form: Template,
-    form: Form,
+    key_template: Template,
+    value_format: ValueFormat,
     /// The cache of keys, by key number. An entry is empty until its first use.
     cached_keys: Vec<String>,
     key: String,
@@ -72,7 +72,7 @@ pub struct Renderer {
 }
 
 /// A [`Payload`], parsed.
-enum Form {
+enum ValueFormat {
     Filler(usize),
     Text(Template),
     Fields(Vec<(String, Template)>),
@@ -87,22 +87,22 @@ impl Renderer {
         let (n, k) = (n_digits.format(n), self.keys.remainder(draw));
         let key = match cached_keys.get_mut(k as usize) {
             Some(known) if !known.is_empty() => known,
-            unknown => self.key_form.fill(&[k_digits.format(k)], unknown.unwrap_or(key)),
+            unknown => self.key_template.fill(&[k_digits.format(k)], unknown.unwrap_or(key)),
         };
         value.clear();
-        match &self.form {
-            Form::Filler(size) => filler(value, (client, n), *size, draw),
-            Form::Text(template) => {
+        match &self.value_format {
+            ValueFormat::Filler(size) => write_filler(value, (client, n), *size, draw),
+            ValueFormat::Text(template) => {
                 value.extend_from_slice(template.fill(&[n, k_digits.format(k), key, client], text).as_bytes());
             }
-            Form::Fields(fields) => {
+            ValueFormat::Fields(fields) => {
                 let values = [n, k_digits.format(k), key, client];
                 value.push(b'{');
                 for (index, (name, template)) in fields.iter().enumerate() {
                     value.extend((index > 0).then_some(b','));
-                    json(value, name);
+                    write_json_string(value, name);
                     value.push(b':');
-                    json(value, template.fill(&values, text));
+                    write_json_string(value, template.fill(&values, text));
                 }
                 value.push(b'}');
             }
@@ -122,15 +122,15 @@ impl Divisor {
         Divisor { divisor: divisor.into(), reciprocal: u64::MAX / u64::from(divisor) }
     }
 
-    fn remainder(&self, of: u64) -> u64 {
+    fn remainder(&self, dividend: u64) -> u64 {
         // The estimate is the quotient, or one less.
-        let quotient = ((u128::from(of) * u128::from(self.reciprocal)) >> 64) as u64;
-        let rest = of - quotient * self.divisor;
+        let quotient = ((u128::from(dividend) * u128::from(self.reciprocal)) >> 64) as u64;
+        let rest = dividend - quotient * self.divisor;
         rest.min(rest.wrapping_sub(self.divisor))
     }
 }
 
-fn json(out: &mut Vec<u8>, text: &str) {
+fn write_json_string(out: &mut Vec<u8>, text: &str) {
     serde_json::to_writer(out, text).expect("writing to a Vec cannot fail");
 }
 
@@ -140,15 +140,15 @@ struct Template(Vec<(String, Option<usize>)>);
 impl Template {
     /// Finds `{name}` for each of `names`; braces around anything else stay as they are.
     fn new(text: &str, names: &[&str]) -> Template {
-        let (mut pieces, mut done) = (Vec::new(), 0);
+        let (mut pieces, mut parsed_end) = (Vec::new(), 0);
         for (open, _) in text.match_indices('{') {
             let Some((name, _)) = text[open + 1..].split_once('}') else { break };
             if let Some(index) = names.iter().position(|known| *known == name) {
-                pieces.push((text[done..open].to_owned(), Some(index)));
-                done = open + name.len() + 2;
+                pieces.push((text[parsed_end..open].to_owned(), Some(index)));
+                parsed_end = open + name.len() + 2;
             }
         }
-        pieces.extend((done < text.len()).then(|| (text[done..].to_owned(), None)));
+        pieces.extend((parsed_end < text.len()).then(|| (text[parsed_end..].to_owned(), None)));
         Template(pieces)
     }
 
@@ -164,7 +164,7 @@ impl Template {
 }
 
 /// Writes `size` bytes: the record's identity, followed by random letters.
-fn filler(value: &mut Vec<u8>, (client, n): (&str, &str), size: usize, draw: u64) {
+fn write_filler(value: &mut Vec<u8>, (client, n): (&str, &str), size: usize, draw: u64) {
     value.extend_from_slice(client.as_bytes());
     value.push(b'/');
     value.extend_from_slice(n.as_bytes());
@@ -172,13 +172,13 @@ fn filler(value: &mut Vec<u8>, (client, n): (&str, &str), size: usize, draw: u64
     let mut state = draw;
     value.extend((0..size.saturating_sub(value.len()).div_ceil(8)).flat_map(|_| {
         state = mix(state);
-        letters(state).to_le_bytes()
+        to_letters(state).to_le_bytes()
     }));
     value.truncate(size);
 }
 
 /// Turns each byte into the letter `b'a' + byte % 26`, all at once. For a byte, `* 79 >> 11` divides by 26.
-fn letters(bytes: u64) -> u64 {
+fn to_letters(bytes: u64) -> u64 {
     let quotients = |bytes: u64| ((bytes & 0x00ff_00ff_00ff_00ff).wrapping_mul(79) >> 11) & 0x000f_000f_000f_000f;
     let multiples = (quotients(bytes) | quotients(bytes >> 8) << 8).wrapping_mul(26);
     bytes.wrapping_sub(multiples).wrapping_add(u64::from_le_bytes([b'a'; 8]))
@@ -191,8 +191,8 @@ mod tests {
     #[test]
     fn barrett_remainder_equals_the_modulo_operator() {
         for divisor in (1..100).chain([1 << 31, u32::MAX]) {
-            for of in (0..200).flat_map(|near| [near, u64::MAX - near, mix(near)]) {
-                assert_eq!(Divisor::new(divisor).remainder(of), of % u64::from(divisor));
+            for dividend in (0..200).flat_map(|near| [near, u64::MAX - near, mix(near)]) {
+                assert_eq!(Divisor::new(divisor).remainder(dividend), dividend % u64::from(divisor));
             }
         }
     }
@@ -201,7 +201,7 @@ mod tests {
     fn letters_maps_each_byte_independently() {
         for first in 0..=u8::MAX {
             let bytes = [0, 255, 1, 26, 100, 25, 77, 200].map(|step| first.wrapping_add(step));
-            assert_eq!(letters(u64::from_le_bytes(bytes)).to_le_bytes(), bytes.map(|byte| b'a' + byte % 26));
+            assert_eq!(to_letters(u64::from_le_bytes(bytes)).to_le_bytes(), bytes.map(|byte| b'a' + byte % 26));
         }
     }
 
@@ -209,7 +209,7 @@ mod tests {
     fn filler_has_the_requested_size_and_is_a_prefix_of_longer_fillers() {
         let of_size = |size| {
             let mut value = Vec::new();
-            filler(&mut value, ("mail-0", "7"), size, 1);
+            write_filler(&mut value, ("mail-0", "7"), size, 1);
             value
         };
         let long = of_size(100);

@@ -48,9 +48,9 @@ pub(crate) fn secret_start(text: &str) -> Option<usize> {
 pub(crate) fn continuations<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<bool> {
     let mut terminator: Option<&str> = None;
     let mut after_backslash = false;
-    let continues = |line: &str| {
-        let continues = terminator.is_some() || after_backslash;
-        let secret = if continues { Some(line) } else { secret_start(line).map(|start| &line[start..]) };
+    let is_continuation = |line: &str| {
+        let is_continuation = terminator.is_some() || after_backslash;
+        let secret = if is_continuation { Some(line) } else { secret_start(line).map(|start| &line[start..]) };
         let secret = secret.unwrap_or_default();
         after_backslash = secret.trim_end().ends_with('\\');
         terminator = match terminator {
@@ -60,9 +60,9 @@ pub(crate) fn continuations<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<boo
             None if line.contains("jaas") && secret.contains(" required") && !secret.contains(';') => Some(";"),
             None => ["\"\"\"", "'''"].into_iter().find(|quotes| secret.matches(quotes).count() == 1),
         };
-        continues
+        is_continuation
     };
-    lines.map(continues).collect()
+    lines.map(is_continuation).collect()
 }
 
 #[cfg(test)]

@@ -84,7 +84,7 @@ impl Selector {
     }
 
     fn from_call(call: &Call) -> Result<Self, Problem> {
-        if !call.called {
+        if !call.has_parentheses {
             return Ok(match call.name.as_str() {
                 "controller" => Selector::Controller,
                 "zk-leader" => Selector::ZkLeader,
@@ -116,7 +116,7 @@ impl Selector {
     /// `from` are the nodes that the fault's `from` (or, for `isolate`, `node`) resolved to, which `other` leaves out.
     pub fn resolve(&self, view: &dyn ClusterView, draw: &mut dyn Draw, from: &[String]) -> Vec<String> {
         match self {
-            Selector::Follower(..) => take(self.candidates(view, draw, from), 1, draw),
+            Selector::Follower(..) => sample(self.candidates(view, draw, from), 1, draw),
             _ => self.candidates(view, draw, from),
         }
     }
@@ -133,7 +133,7 @@ impl Selector {
             Selector::QuorumLeader => view.quorum_leader().into_iter().collect(),
             Selector::GroupCoordinator(group) => view.group_coordinator(group).into_iter().collect(),
             Selector::TransactionCoordinator(id) => view.transaction_coordinator(id).into_iter().collect(),
-            Selector::Any(inner) => take(inner.candidates(view, draw, from), 1, draw),
+            Selector::Any(inner) => sample(inner.candidates(view, draw, from), 1, draw),
             Selector::All(inner) => inner.candidates(view, draw, from),
             Selector::Other(inner) => {
                 inner.candidates(view, draw, from).into_iter().filter(|name| !from.contains(name)).collect()
@@ -141,12 +141,12 @@ impl Selector {
             Selector::Minority(inner) => {
                 let all = inner.candidates(view, draw, from);
                 let size = all.len().saturating_sub(1) / 2;
-                take(all, size, draw)
+                sample(all, size, draw)
             }
             Selector::Majority(inner) => {
                 let all = inner.candidates(view, draw, from);
                 let size = if all.is_empty() { 0 } else { all.len() / 2 + 1 };
-                take(all, size, draw)
+                sample(all, size, draw)
             }
             Selector::List(parts) => {
                 let mut all: Vec<String> = Vec::new();
@@ -175,12 +175,12 @@ impl Selector {
     }
 }
 
-/// Keeps `size` random elements of `all`, in their original order.
-fn take(mut all: Vec<String>, size: usize, draw: &mut dyn Draw) -> Vec<String> {
-    while all.len() > size {
-        all.remove(draw.below(all.len()));
+/// Keeps `size` random elements of `nodes`, in their original order.
+fn sample(mut nodes: Vec<String>, size: usize, draw: &mut dyn Draw) -> Vec<String> {
+    while nodes.len() > size {
+        nodes.remove(draw.below(nodes.len()));
     }
-    all
+    nodes
 }
 
 fn is_node_name(name: &str) -> bool {
@@ -190,7 +190,7 @@ fn is_node_name(name: &str) -> bool {
 }
 
 fn unknown(name: &str) -> Problem {
-    let names = crate::system::of_every_system(|catalogue| catalogue.selectors).map(|selector| selector.name);
+    let names = crate::system::all_catalogue_entries(|catalogue| catalogue.selectors).map(|selector| selector.name);
     crate::diagnostic::unknown("selector", name, names)
 }
 

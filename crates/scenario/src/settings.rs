@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::Value;
-use crate::system::of_every_system;
+use crate::system::all_catalogue_entries;
 
 /// The kind of component that a setting configures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -138,7 +138,7 @@ pub fn find(scope: Scope, name: &str) -> Option<&'static Setting> {
 
 /// Every setting: of brokers, ZooKeeper, topics, producers, consumers.
 pub fn all() -> impl Iterator<Item = &'static Setting> {
-    of_every_system(|catalogue| catalogue.settings).copied().flatten()
+    all_catalogue_entries(|catalogue| catalogue.settings).copied().flatten()
 }
 
 /// Each topic setting, with the broker setting that provides its default.

@@ -10,53 +10,53 @@ pub(crate) const MAX_DEPTH: usize = crate::limits::NESTING;
 pub(crate) struct Call {
     pub(crate) name: String,
     /// Whether parentheses follow the name.
-    pub(crate) called: bool,
+    pub(crate) has_parentheses: bool,
     pub(crate) arguments: Vec<Call>,
 }
 
 impl Call {
     /// Reads the whole text as one call.
     pub(crate) fn parse(text: &str) -> Result<Self, Problem> {
-        match Self::prefix(text)? {
+        match Self::parse_prefix(text)? {
             (call, rest) if rest.trim().is_empty() => Ok(call),
             (_, rest) => Err(Problem::new(format!("`{}` is left over in `{text}`", rest.trim()))),
         }
     }
 
     /// Reads one call from the start of `text` and returns what follows it.
-    pub(crate) fn prefix(text: &str) -> Result<(Self, &str), Problem> {
+    pub(crate) fn parse_prefix(text: &str) -> Result<(Self, &str), Problem> {
         let mut rest = text;
         let call = Self::read(text, &mut rest, 0)?;
         Ok((call, rest))
     }
 
-    fn read(whole: &str, rest: &mut &str, depth: usize) -> Result<Self, Problem> {
+    fn read(text: &str, rest: &mut &str, depth: usize) -> Result<Self, Problem> {
         if depth > MAX_DEPTH {
-            return Err(Problem::new(format!("`{whole}` is nested too deeply")));
+            return Err(Problem::new(format!("`{text}` is nested too deeply")));
         }
         *rest = rest.trim_start();
-        let end = rest.find(|c: char| !is_word(c)).unwrap_or(rest.len());
+        let end = rest.find(|c: char| !is_name_char(c)).unwrap_or(rest.len());
         let name = rest[..end].to_string();
         if name.is_empty() {
-            return Err(Problem::new(match whole.trim().is_empty() {
+            return Err(Problem::new(match text.trim().is_empty() {
                 true => "a name is missing here".to_string(),
-                false => format!("a name is missing in `{whole}`"),
+                false => format!("a name is missing in `{text}`"),
             }));
         }
         *rest = &rest[end..];
-        let mut call = Call { name, called: false, arguments: Vec::new() };
+        let mut call = Call { name, has_parentheses: false, arguments: Vec::new() };
         if !rest.starts_with('(') {
             return Ok(call);
         }
-        call.called = true;
+        call.has_parentheses = true;
         *rest = rest[1..].trim_start();
         while !rest.starts_with(')') {
-            call.arguments.push(Self::read(whole, rest, depth + 1)?);
+            call.arguments.push(Self::read(text, rest, depth + 1)?);
             *rest = rest.trim_start();
             if let Some(after) = rest.strip_prefix(',') {
                 *rest = after;
             } else if !rest.starts_with(')') {
-                return Err(Problem::new(format!("a `)` is missing in `{whole}`")));
+                return Err(Problem::new(format!("a `)` is missing in `{text}`")));
             }
         }
         *rest = &rest[1..];
@@ -65,7 +65,7 @@ impl Call {
 
     /// The argument as a plain word.
     pub(crate) fn word(&self) -> Result<String, Problem> {
-        match self.called {
+        match self.has_parentheses {
             false => Ok(self.name.clone()),
             true => Err(Problem::new(format!("a name is expected here, not `{}(...)`", self.name))),
         }
@@ -87,6 +87,6 @@ impl Call {
 }
 
 /// Whether a name may contain this character.
-pub(crate) fn is_word(c: char) -> bool {
+pub(crate) fn is_name_char(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '/' | '*')
 }

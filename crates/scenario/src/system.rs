@@ -70,6 +70,8 @@ impl Catalogue {
 }
 
 /// The entries of one table of every system's catalogue.
-pub(crate) fn of_every_system<T>(table: fn(&Catalogue) -> &'static [T]) -> impl Iterator<Item = &'static T> + Clone {
+pub(crate) fn all_catalogue_entries<T>(
+    table: fn(&Catalogue) -> &'static [T],
+) -> impl Iterator<Item = &'static T> + Clone {
     System::ALL.iter().flat_map(move |system| table(system.catalogue()))
 }

@@ -43,7 +43,7 @@ impl<'d> Table<'d> {
                 Some(Table { entries, span, label, path: None, known: Vec::new() })
             }
             None => {
-                wrong_type(item, &format!("{label} must be a table"), report);
+                report_wrong_type(item, &format!("{label} must be a table"), report);
                 None
             }
         }
@@ -55,8 +55,8 @@ impl<'d> Table<'d> {
     }
 
     /// Opens a nested table.
-    fn inner(&self, key: &str, item: &'d Item, label: String, report: &mut Report) -> Option<Table<'d>> {
-        let path = self.path.as_deref().map(|path| inside(path, key));
+    fn open_nested(&self, key: &str, item: &'d Item, label: String, report: &mut Report) -> Option<Table<'d>> {
+        let path = self.path.as_deref().map(|path| child_path(path, key));
         Table::open(item, label, report).map(|table| Table { path, ..table })
     }
 
@@ -98,10 +98,10 @@ impl<'d> Table<'d> {
         let Some(entry) = self.entry(key) else { return Vec::new() };
         match &entry.item.node {
             Node::Array(items) => {
-                items.iter().filter_map(|item| self.inner(key, item, format!("[[{key}]]"), report)).collect()
+                items.iter().filter_map(|item| self.open_nested(key, item, format!("[[{key}]]"), report)).collect()
             }
             _ => {
-                wrong_type(&entry.item, &format!("`{key}` must be a list of tables: [[{key}]]"), report);
+                report_wrong_type(&entry.item, &format!("`{key}` must be a list of tables: [[{key}]]"), report);
                 Vec::new()
             }
         }
@@ -110,7 +110,7 @@ impl<'d> Table<'d> {
     /// A table that may be left out.
     pub(crate) fn table(&mut self, key: &'static str, report: &mut Report) -> Option<Table<'d>> {
         let entry = self.entry(key)?;
-        self.inner(key, &entry.item, format!("[{key}]"), report)
+        self.open_nested(key, &entry.item, format!("[{key}]"), report)
     }
 
     /// All entries, for tables whose keys are arbitrary names.
@@ -121,7 +121,7 @@ impl<'d> Table<'d> {
     /// Reports every key that was never requested, or that the grammar does not list.
     pub(crate) fn finish(self, report: &mut Report) {
         for entry in self.entries {
-            if !self.known.contains(&entry.key.as_str()) || !self.lists(&entry.key) {
+            if !self.known.contains(&entry.key.as_str()) || !self.is_in_grammar(&entry.key) {
                 let help = self.help_for(entry);
                 report.error(
                     entry.span,
@@ -134,12 +134,12 @@ impl<'d> Table<'d> {
 
 impl Table<'_> {
     /// Whether the grammar has `key` in this table; a fault also has the parameters of its kind.
-    fn lists(&self, key: &str) -> bool {
+    fn is_in_grammar(&self, key: &str) -> bool {
         let has_table = |path: &str| TABLES.iter().any(|table| table.name == path);
         let Some(path) = self.path.as_deref().filter(|path| has_table(path)) else { return true };
         let is_parameter = || FAULTS.iter().flat_map(|form| form.parameters).any(|parameter| parameter.name == key);
         keys_of(path).any(|known| known.name == key)
-            || has_table(&inside(path, key))
+            || has_table(&child_path(path, key))
             || (path == "fault" && is_parameter())
     }
 
@@ -147,25 +147,25 @@ impl Table<'_> {
     /// nearest key, the table that has this key, or a list of the unused keys.
     fn help_for(&self, entry: &Entry) -> Option<String> {
         let key = entry.key.as_str();
-        if let Some(help) = self.path.as_deref().and_then(|path| misplaced::key(path, entry)) {
+        if let Some(help) = self.path.as_deref().and_then(|path| misplaced::key_help(path, entry)) {
             return Some(help);
         }
-        let free: Vec<&str> =
+        let unused_keys: Vec<&str> =
             self.known.iter().copied().filter(|known| !self.entries.iter().any(|entry| entry.key == *known)).collect();
-        match nearest(key, &free).or_else(|| nearest(key, &self.known)) {
+        match nearest(key, &unused_keys).or_else(|| nearest(key, &self.known)) {
             Some(near) => Some(format!("did you mean `{near}`?")),
-            None => misplaced::elsewhere(key).or_else(|| suggest(key, &free)),
+            None => misplaced::other_table_help(key).or_else(|| suggest(key, &unused_keys)),
         }
     }
 }
 
 /// Appends `key` to a table's path.
-fn inside(path: &str, key: &str) -> String {
+fn child_path(path: &str, key: &str) -> String {
     if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
 }
 
 /// Reports that a value has the wrong type.
-pub(crate) fn wrong_type(item: &Item, expected: &str, report: &mut Report) {
+pub(crate) fn report_wrong_type(item: &Item, expected: &str, report: &mut Report) {
     report.error(item.span, Problem::new(format!("{expected}, not {}", item.type_name())));
 }
 
@@ -173,7 +173,7 @@ impl Read for String {
     const EXPECTED: &'static str = "a text";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         if item.text().is_none() {
-            wrong_type(item, "expected a quoted string", report);
+            report_wrong_type(item, "expected a quoted string", report);
         }
         item.text().map(str::to_string)
     }
@@ -185,7 +185,7 @@ impl Read for bool {
         match item.node {
             Node::Boolean(value) => Some(value),
             _ => {
-                wrong_type(item, "expected true or false", report);
+                report_wrong_type(item, "expected true or false", report);
                 None
             }
         }
@@ -202,7 +202,7 @@ impl Read for u64 {
                 None
             }
             _ => {
-                wrong_type(item, "expected a whole number", report);
+                report_wrong_type(item, "expected a whole number", report);
                 None
             }
         }
@@ -221,7 +221,7 @@ impl<T: Read> Read for Vec<T> {
     const EXPECTED: &'static str = "a list";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
         let Node::Array(items) = &item.node else {
-            wrong_type(item, "expected a list in brackets", report);
+            report_wrong_type(item, "expected a list in brackets", report);
             return None;
         };
         let values: Vec<Option<T>> = items.iter().map(|item| T::read(item, report)).collect();
@@ -276,7 +276,7 @@ impl Read for Range {
             Node::Integer(value) => report.check(item.span, Range::parse(&value.to_string())),
             Node::Text(text) => report.check(item.span, Range::parse(text)),
             _ => {
-                wrong_type(item, "expected a range such as \"1..4\"", report);
+                report_wrong_type(item, "expected a range such as \"1..4\"", report);
                 None
             }
         }
@@ -301,7 +301,7 @@ impl Read for Selector {
                 }
             }
             _ => {
-                wrong_type(item, "expected a selector such as \"leader(orders/0)\", or a list of them", report);
+                report_wrong_type(item, "expected a selector such as \"leader(orders/0)\", or a list of them", report);
                 None
             }
         }

@@ -18,7 +18,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
     out.key("seed", plan.seed);
     out.key("schedule_seed", plan.schedule_seed);
     if !plan.buggify.is_empty() {
-        out.key("buggify", texts(&plan.buggify));
+        out.key("buggify", string_array(&plan.buggify));
     }
     out.cluster(plan);
     out.topics(plan);
@@ -38,7 +38,7 @@ pub(crate) fn plan(plan: &Plan) -> String {
         Core::All => out.key("settle", quoted(plan.phases.settle)),
         Core::Random => out.key("settle", format!("{{ for = {}, core = \"random\" }}", quoted(plan.phases.settle))),
         Core::Nodes(names) => {
-            out.key("settle", format!("{{ for = {}, core = {} }}", quoted(plan.phases.settle), texts(names)));
+            out.key("settle", format!("{{ for = {}, core = {} }}", quoted(plan.phases.settle), string_array(names)));
         }
     }
     plan.faults.iter().for_each(|fault| out.fault(fault));
@@ -58,12 +58,12 @@ pub(crate) fn plan(plan: &Plan) -> String {
             .iter()
             .map(|(language, translation)| format!("{} = {}", key(language), text(translation)))
             .collect();
-        out.key("text", inline(&texts));
+        out.key("text", inline_table(&texts));
     }
     out.expect(plan);
     if !plan.control.is_empty() {
         out.header("[control]");
-        out.key("set", inline(&literals(&plan.control)));
+        out.key("set", inline_table(&format_overrides(&plan.control)));
     }
     out.out
 }
@@ -80,7 +80,7 @@ pub(crate) fn item(item: &Item) -> String {
         Node::Table(entries) => {
             let parts: Vec<String> =
                 entries.iter().map(|entry| format!("{} = {}", key(&entry.key), self::item(&entry.item))).collect();
-            inline(&parts)
+            inline_table(&parts)
         }
     }
 }
@@ -127,7 +127,7 @@ impl Writer {
         }
         // Even an empty `flaws` list would change the default Kafka version to 2.6.
         if !cluster.flaws.is_empty() {
-            self.key("flaws", texts(&cluster.flaws));
+            self.key("flaws", string_array(&cluster.flaws));
         }
         if let Some(restart) = cluster.restart.filter(|restart| *restart != Cluster::RESTART) {
             self.key("restart", quoted(restart));
@@ -176,7 +176,7 @@ impl Writer {
                 Payload::Fields(fields) => {
                     let parts: Vec<String> =
                         fields.iter().map(|(name, value)| format!("{} = {}", key(name), text(value))).collect();
-                    self.key("fields", inline(&parts));
+                    self.key("fields", inline_table(&parts));
                 }
             }
             if let Some(transactions) = producer.transactions {
@@ -198,7 +198,7 @@ impl Writer {
             match &consumer.pattern {
                 Some(pattern) => self.key("pattern", text(pattern)),
                 None if consumer.topics.is_empty() => {}
-                None => self.key("topics", texts(&consumer.topics)),
+                None => self.key("topics", string_array(&consumer.topics)),
             }
             self.key("process", quoted(consumer.process));
             let commit = Commit::NAMES.iter().find(|(_, commit)| *commit == consumer.commit);
@@ -222,7 +222,7 @@ impl Writer {
         if let Some(group) = &processor.group {
             self.key("group", text(group));
         }
-        self.key("from", texts(&processor.topics));
+        self.key("from", string_array(&processor.topics));
         self.key("to", text(&output.to));
         self.key("exactly_once", output.exactly_once);
         self.key("process", quoted(processor.process));
@@ -260,17 +260,17 @@ impl Writer {
     fn expect(&mut self, plan: &Plan) {
         let expect = &plan.expect;
         self.header("[expect]");
-        self.key("always", texts(&expect.always));
-        self.key("never", texts(&expect.never.iter().map(ToString::to_string).collect::<Vec<_>>()));
-        self.key("sometimes", texts(&expect.sometimes));
-        self.key("allow", texts(&expect.allow));
+        self.key("always", string_array(&expect.always));
+        self.key("never", string_array(&expect.never.iter().map(ToString::to_string).collect::<Vec<_>>()));
+        self.key("sometimes", string_array(&expect.sometimes));
+        self.key("allow", string_array(&expect.allow));
         let eventually: Vec<String> = expect
             .eventually
             .iter()
             .map(|entry| format!("{{ that = {}, within = {} }}", quoted(&entry.that), quoted(entry.within)))
             .collect();
         self.key("eventually", format!("[{}]", eventually.join(", ")));
-        self.key("violation", texts(&expect.violation));
+        self.key("violation", string_array(&expect.violation));
     }
 }
 
@@ -293,7 +293,7 @@ fn quoted(value: impl Display) -> String {
     text(&value.to_string())
 }
 
-fn texts(values: &[String]) -> String {
+fn string_array(values: &[String]) -> String {
     format!("[{}]", values.iter().map(|value| text(value)).collect::<Vec<_>>().join(", "))
 }
 
@@ -303,11 +303,11 @@ fn key(name: &str) -> String {
     if bare { name.to_string() } else { text(name) }
 }
 
-fn inline(parts: &[String]) -> String {
+fn inline_table(parts: &[String]) -> String {
     if parts.is_empty() { "{}".to_string() } else { format!("{{ {} }}", parts.join(", ")) }
 }
 
-fn literals(set: &BTreeMap<String, String>) -> Vec<String> {
+fn format_overrides(set: &BTreeMap<String, String>) -> Vec<String> {
     set.iter().map(|(path, literal)| format!("{} = {literal}", text(path))).collect()
 }
 
@@ -324,7 +324,7 @@ pub(crate) fn settings(config: &Config) -> String {
             other => format!("{name} = {other}"),
         })
         .collect();
-    inline(&parts)
+    inline_table(&parts)
 }
 
 fn parameter(value: &ParameterValue) -> String {
@@ -349,7 +349,7 @@ fn parameter(value: &ParameterValue) -> String {
 
 fn selector(selector: &Selector) -> String {
     match selector {
-        Selector::List(parts) => texts(&parts.iter().map(ToString::to_string).collect::<Vec<_>>()),
+        Selector::List(parts) => string_array(&parts.iter().map(ToString::to_string).collect::<Vec<_>>()),
         one => quoted(one),
     }
 }

@@ -92,7 +92,7 @@ impl NodeDirectory {
     /// a node never share an incarnation.
     pub(crate) fn next_incarnation(&self) -> Result<u32, ServeError> {
         let file = self.path.join(INCARNATION);
-        let started = match fs::read_to_string(&file) {
+        let previous_starts = match fs::read_to_string(&file) {
             Ok(text) => text
                 .trim()
                 .parse::<u32>()
@@ -103,13 +103,13 @@ impl NodeDirectory {
         let written = (|| {
             let temporary = self.path.join("incarnation.tmp");
             let mut new = File::create(&temporary)?;
-            writeln!(new, "{}", started.saturating_add(1))?;
+            writeln!(new, "{}", previous_starts.saturating_add(1))?;
             new.sync_all()?;
             fs::rename(&temporary, &file)?;
             File::open(&self.path)?.sync_all()
         })();
         written.map_err(ServeError::file("write", &file))?;
-        Ok(started)
+        Ok(previous_starts)
     }
 }
 
@@ -120,9 +120,9 @@ mod tests {
     #[test]
     fn the_incarnation_count_survives_reopening_the_folder() {
         let root = DataDirectory::open(None).unwrap();
-        for started in 0..3 {
+        for previous_starts in 0..3 {
             let directory = NodeDirectory::open(root.path(), Node::Broker(1)).unwrap();
-            assert_eq!(directory.next_incarnation().unwrap(), started);
+            assert_eq!(directory.next_incarnation().unwrap(), previous_starts);
         }
         fs::write(root.path().join("broker-1").join(INCARNATION), "many").unwrap();
         let directory = NodeDirectory::open(root.path(), Node::Broker(1)).unwrap();

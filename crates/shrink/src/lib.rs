@@ -91,7 +91,7 @@ pub struct Search<R> {
     target: ShrinkTarget,
     runners: Vec<R>,
     /// The TOML of the candidates that did not reproduce the failure. They are not tried again.
-    passed: BTreeSet<String>,
+    passing_candidates: BTreeSet<String>,
     attempts: usize,
     max_attempts: usize,
 }
@@ -118,7 +118,7 @@ impl<R: Runner> Search<R> {
         assert!(!runners.is_empty(), "a search needs at least one runner");
         match target.wanted.starts_with("missing/") {
             true => Err(NothingToShrink),
-            false => Ok(Search { target, runners, passed: BTreeSet::new(), attempts: 0, max_attempts }),
+            false => Ok(Search { target, runners, passing_candidates: BTreeSet::new(), attempts: 0, max_attempts }),
         }
     }
 
@@ -130,8 +130,9 @@ impl<R: Runner> Search<R> {
     /// Returns the first of the candidates, in their order, that reproduces the failure.
     pub fn first_failing(&mut self, candidates: Vec<Plan>) -> Option<Plan> {
         let count = self.runners.len();
-        let fresh: Vec<Plan> = candidates.into_iter().filter(|plan| !self.passed.contains(&plan.to_toml())).collect();
-        for batch in fresh.chunks(count) {
+        let untried: Vec<Plan> =
+            candidates.into_iter().filter(|plan| !self.passing_candidates.contains(&plan.to_toml())).collect();
+        for batch in untried.chunks(count) {
             if self.attempts >= self.max_attempts {
                 return None;
             }
@@ -155,7 +156,7 @@ impl<R: Runner> Search<R> {
             for (plan, failed) in batch.iter().zip(found) {
                 match failed {
                     Some(smaller) => return Some(smaller),
-                    None => self.passed.insert(plan.to_toml()),
+                    None => self.passing_candidates.insert(plan.to_toml()),
                 };
             }
         }
@@ -173,9 +174,9 @@ impl<R: Runner> Search<R> {
         loop {
             let before = best.clone();
             // Shorten the run first, which makes all later candidates faster.
-            best = self.repeat(shorter, best);
+            best = self.apply_reductions(shorter, best);
             best = self.fewer_faults(best);
-            best = self.repeat(reductions, best);
+            best = self.apply_reductions(reductions, best);
             // A different schedule seed alone is not progress.
             let mut reseeded = before;
             reseeded.schedule_seed = best.schedule_seed;
@@ -186,7 +187,7 @@ impl<R: Runner> Search<R> {
     }
 
     /// Applies each reduction for as long as one of its candidates reproduces the failure.
-    fn repeat(&mut self, reductions: &[reductions::Reduction], plan: Plan) -> Plan {
+    fn apply_reductions(&mut self, reductions: &[reductions::Reduction], plan: Plan) -> Plan {
         let mut best = plan;
         for reduction in reductions {
             while let Some(smaller) = self.first_failing(reduction(&best)) {

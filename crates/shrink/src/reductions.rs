@@ -6,10 +6,11 @@ use scenario::{Duration, Plan, Rate, Trigger, Value};
 pub type Reduction = fn(&Plan) -> Vec<Plan>;
 
 /// The reductions that shorten the run.
-const SHORTER: &[Reduction] = &[shorter_run, shorter_settle];
+const DURATION_REDUCTIONS: &[Reduction] = &[shorter_run, shorter_settle];
 
 /// All other reductions, except for removing faults.
-const OTHERS: &[Reduction] = &[fewer_clients, fewer_partitions, fewer_nodes, shorter_faults, slower_clients, simpler];
+const OTHER_REDUCTIONS: &[Reduction] =
+    &[fewer_clients, fewer_partitions, fewer_nodes, shorter_faults, slower_clients, without_extras];
 
 /// Selects the reductions for a signature: those that shorten the run, and the others. Omits any that would cause the
 /// failure by themselves.
@@ -17,18 +18,18 @@ pub fn for_signature(signature: &str) -> (&'static [Reduction], &'static [Reduct
     match signature.split('/').next().unwrap_or_default() {
         // A shorter settle phase could itself cause the failure: the cluster has less time to recover, or a user's
         // service to finish.
-        "liveness" | "service" => (&[shorter_run], OTHERS),
+        "liveness" | "service" => (&[shorter_run], OTHER_REDUCTIONS),
         // Keep the brokers, clients and duration: two brokers never reach an ISR of three, and 300 records take time to
         // send.
-        "eventually" => (&[], &[fewer_partitions, shorter_faults, simpler]),
-        "never" => (&[shorter_run], &[fewer_partitions, shorter_faults, simpler]),
+        "eventually" => (&[], &[fewer_partitions, shorter_faults, without_extras]),
+        "never" => (&[shorter_run], &[fewer_partitions, shorter_faults, without_extras]),
         // Keep the durations: a fault that is too short or never begins hits nothing.
-        "vacuous" => (&[], &[fewer_partitions, simpler]),
-        _ => (SHORTER, OTHERS),
+        "vacuous" => (&[], &[fewer_partitions, without_extras]),
+        _ => (DURATION_REDUCTIONS, OTHER_REDUCTIONS),
     }
 }
 
-fn changed(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Plan> {
+fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Plan> {
     let mut smaller = plan.clone();
     change(&mut smaller);
     (smaller != *plan).then_some(smaller)
@@ -47,30 +48,30 @@ pub fn without_parts(plan: &Plan, parts: usize) -> Vec<Plan> {
         .step_by(size.max(1))
         // Remove the last faults first: those after the failure cannot matter.
         .rev()
-        .filter_map(|from| changed(plan, |plan| drop(plan.faults.drain(from..(from + size).min(count)))))
+        .filter_map(|from| candidate_with(plan, |plan| drop(plan.faults.drain(from..(from + size).min(count)))))
         .collect()
 }
 
 /// Removes notes and conditions, because they refer to topics and clients that could otherwise be removed.
 pub fn without_expectations(plan: &Plan) -> Vec<Plan> {
-    let simple = changed(plan, |plan| {
+    let simple = candidate_with(plan, |plan| {
         plan.notes.clear();
         plan.expect.never.clear();
         plan.expect.eventually.clear();
         plan.expect.sometimes.clear();
     });
-    simple.into_iter().chain(changed(plan, |plan| plan.notes.clear())).collect()
+    simple.into_iter().chain(candidate_with(plan, |plan| plan.notes.clear())).collect()
 }
 
 fn fewer_clients(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
     for index in 0..plan.consumers.len() {
-        smaller.extend(changed(plan, |plan| drop(plan.consumers.remove(index))));
-        smaller.extend(changed(plan, |plan| plan.consumers[index].count = 1));
+        smaller.extend(candidate_with(plan, |plan| drop(plan.consumers.remove(index))));
+        smaller.extend(candidate_with(plan, |plan| plan.consumers[index].count = 1));
     }
     for index in 0..plan.producers.len() {
-        smaller.extend(changed(plan, |plan| drop(plan.producers.remove(index))));
-        smaller.extend(changed(plan, |plan| plan.producers[index].count = 1));
+        smaller.extend(candidate_with(plan, |plan| drop(plan.producers.remove(index))));
+        smaller.extend(candidate_with(plan, |plan| plan.producers[index].count = 1));
     }
     smaller
 }
@@ -78,10 +79,10 @@ fn fewer_clients(plan: &Plan) -> Vec<Plan> {
 fn fewer_partitions(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
     for index in 0..plan.topics.len() {
-        smaller.extend(changed(plan, |plan| drop(plan.topics.remove(index))));
+        smaller.extend(candidate_with(plan, |plan| drop(plan.topics.remove(index))));
         for partitions in [1, plan.topics[index].partitions / 2, plan.topics[index].partitions - 1] {
             if (1..plan.topics[index].partitions).contains(&partitions) {
-                smaller.extend(changed(plan, |plan| {
+                smaller.extend(candidate_with(plan, |plan| {
                     let topic = &mut plan.topics[index];
                     topic.partitions = partitions;
                     if let Some(assignment) = &mut topic.assignment {
@@ -97,14 +98,14 @@ fn fewer_partitions(plan: &Plan) -> Vec<Plan> {
 fn fewer_nodes(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
     if plan.cluster.zookeepers > 1 {
-        smaller.extend(changed(plan, |plan| plan.cluster.zookeepers = 1));
+        smaller.extend(candidate_with(plan, |plan| plan.cluster.zookeepers = 1));
     }
     if plan.cluster.controllers > 1 && !plan.cluster.combined {
-        smaller.extend(changed(plan, |plan| plan.cluster.controllers = 1));
+        smaller.extend(candidate_with(plan, |plan| plan.cluster.controllers = 1));
     }
     if plan.cluster.brokers > 1 {
-        smaller.extend(changed(plan, remove_broker));
-        smaller.extend(changed(plan, |plan| {
+        smaller.extend(candidate_with(plan, remove_broker));
+        smaller.extend(candidate_with(plan, |plan| {
             remove_broker(plan);
             for topic in &mut plan.topics {
                 topic.replication = topic.replication.min(plan.cluster.brokers);
@@ -119,9 +120,11 @@ fn fewer_nodes(plan: &Plan) -> Vec<Plan> {
 fn remove_broker(plan: &mut Plan) {
     plan.cluster.brokers -= 1;
     let factor = "offsets.topic.replication.factor";
-    let fits = i64::from(plan.cluster.brokers);
-    if plan.consumers.iter().any(|consumer| consumer.group.is_some()) && plan.cluster.config.integer(factor) > fits {
-        plan.cluster.config.set(factor, Value::Integer(fits));
+    let max_factor = i64::from(plan.cluster.brokers);
+    if plan.consumers.iter().any(|consumer| consumer.group.is_some())
+        && plan.cluster.config.integer(factor) > max_factor
+    {
+        plan.cluster.config.set(factor, Value::Integer(max_factor));
     }
 }
 
@@ -136,17 +139,17 @@ fn min_chaos(plan: &Plan) -> Duration {
 
 fn shorter_run(plan: &Plan) -> Vec<Plan> {
     let needed = min_chaos(plan).min(plan.phases.chaos);
-    let all = changed(plan, |plan| plan.phases.chaos = needed);
-    let chaos = changed(plan, |plan| plan.phases.chaos = half(plan.phases.chaos, 1_000));
-    let warmup = changed(plan, |plan| plan.phases.warmup = half(plan.phases.warmup, 1_000));
-    [all, chaos, warmup].into_iter().flatten().collect()
+    let minimal_chaos = candidate_with(plan, |plan| plan.phases.chaos = needed);
+    let chaos = candidate_with(plan, |plan| plan.phases.chaos = half(plan.phases.chaos, 1_000));
+    let warmup = candidate_with(plan, |plan| plan.phases.warmup = half(plan.phases.warmup, 1_000));
+    [minimal_chaos, chaos, warmup].into_iter().flatten().collect()
 }
 
 /// Halves the settle phase, or cuts the idle end of chaos and adds half of it to settle.
 fn shorter_settle(plan: &Plan) -> Vec<Plan> {
-    let shorter = changed(plan, |plan| plan.phases.settle = half(plan.phases.settle, 5_000));
+    let shorter = candidate_with(plan, |plan| plan.phases.settle = half(plan.phases.settle, 5_000));
     let idle_ms = plan.phases.chaos.millis().saturating_sub(min_chaos(plan).millis());
-    let shifted = changed(plan, |plan| {
+    let shifted = candidate_with(plan, |plan| {
         plan.phases.chaos = Duration::from_millis(plan.phases.chaos.millis() - idle_ms);
         plan.phases.settle = plan.phases.settle.plus(Duration::from_millis(idle_ms / 2));
     });
@@ -154,29 +157,29 @@ fn shorter_settle(plan: &Plan) -> Vec<Plan> {
 }
 
 fn shorter_faults(plan: &Plan) -> Vec<Plan> {
-    let halves = |index: usize| {
+    let halve_duration = |index: usize| {
         let lasts = plan.faults[index].kind.lasts().filter(|lasts| lasts.millis() > 200)?;
-        changed(plan, |plan| plan.faults[index].kind.set_lasts(half(lasts, 200)))
+        candidate_with(plan, |plan| plan.faults[index].kind.set_lasts(half(lasts, 200)))
     };
-    (0..plan.faults.len()).filter_map(halves).collect()
+    (0..plan.faults.len()).filter_map(halve_duration).collect()
 }
 
 fn slower_clients(plan: &Plan) -> Vec<Plan> {
     let slower = |index: usize| {
         let rate = plan.producers[index].rate;
         let half = Rate { count: rate.count / 2, ..rate };
-        (half.count > 0).then(|| changed(plan, |plan| plan.producers[index].rate = half))?
+        (half.count > 0).then(|| candidate_with(plan, |plan| plan.producers[index].rate = half))?
     };
     (0..plan.producers.len()).filter_map(slower).collect()
 }
 
 /// Removes the faults' `max_down`, packet loss, the bandwidth limit, or buggify marks.
-fn simpler(plan: &Plan) -> Vec<Plan> {
-    let limits = changed(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
-    let loss = changed(plan, |plan| plan.network.loss = scenario::Ratio(0));
-    let bandwidth = changed(plan, |plan| plan.network.bandwidth = None);
-    let marks = (0..plan.buggify.len()).map(|index| changed(plan, |plan| drop(plan.buggify.remove(index))));
-    let marks: Vec<_> = std::iter::once(changed(plan, |plan| plan.buggify.clear())).chain(marks).collect();
+fn without_extras(plan: &Plan) -> Vec<Plan> {
+    let limits = candidate_with(plan, |plan| plan.faults.iter_mut().for_each(|fault| fault.max_down = None));
+    let loss = candidate_with(plan, |plan| plan.network.loss = scenario::Ratio(0));
+    let bandwidth = candidate_with(plan, |plan| plan.network.bandwidth = None);
+    let marks = (0..plan.buggify.len()).map(|index| candidate_with(plan, |plan| drop(plan.buggify.remove(index))));
+    let marks: Vec<_> = std::iter::once(candidate_with(plan, |plan| plan.buggify.clear())).chain(marks).collect();
     [limits, loss, bandwidth].into_iter().chain(marks).flatten().collect()
 }
 
@@ -197,7 +200,7 @@ mod tests {
     fn every_shorter_run_ends_sooner() {
         for (chaos, settle) in [("30s", "60s"), ("30s", "5s"), ("9s", "5s"), ("7s", "5s")] {
             let plan = plan(chaos, settle);
-            let shorter: Vec<Plan> = SHORTER.iter().flat_map(|reduction| reduction(&plan)).collect();
+            let shorter: Vec<Plan> = DURATION_REDUCTIONS.iter().flat_map(|reduction| reduction(&plan)).collect();
             assert!(!shorter.is_empty(), "{chaos}, {settle}");
             for shorter in shorter {
                 assert!(shorter.phases.end() < plan.phases.end(), "{:?} of {:?}", shorter.phases, plan.phases);
@@ -205,7 +208,7 @@ mod tests {
         }
     }
 
-    fn grouped() -> Plan {
+    fn plan_with_group() -> Plan {
         let text = "schema = 1\nname = \"s\"\nintent = \"i\"\nseed = 1\n[cluster]\nbrokers = 3\nzookeepers = 1\n\
                     [[topic]]\nname = \"t\"\npartitions = 4\nreplication = 1\n\
                     [[consumer]]\nname = \"c\"\ncount = 2\ngroup = \"g\"\ntopics = [\"t\"]\n\
@@ -215,7 +218,7 @@ mod tests {
 
     #[test]
     fn condition_and_vacuity_failures_keep_their_consumers_and_cluster() {
-        let plan = grouped();
+        let plan = plan_with_group();
         let keeps = |smaller: &Plan| (&smaller.consumers, &smaller.cluster) == (&plan.consumers, &plan.cluster);
         let all_keep = |signature| {
             for_signature(signature).1.iter().flat_map(|reduction| reduction(&plan)).all(|smaller| keeps(&smaller))
@@ -226,16 +229,16 @@ mod tests {
 
     #[test]
     fn removing_a_broker_lowers_the_offsets_replication_factor() {
-        let mut plan = grouped();
+        let mut plan = plan_with_group();
         remove_broker(&mut plan);
         assert_eq!((plan.cluster.brokers, plan.cluster.config.integer("offsets.topic.replication.factor")), (2, 2));
     }
 
     #[test]
     fn half_of_the_idle_chaos_time_moves_to_settle() {
-        let taken = shorter_settle(&plan("30501ms", "5s"));
+        let candidates = shorter_settle(&plan("30501ms", "5s"));
         let phases: Vec<_> =
-            taken.iter().map(|plan| (plan.phases.chaos.millis(), plan.phases.settle.millis())).collect();
+            candidates.iter().map(|plan| (plan.phases.chaos.millis(), plan.phases.settle.millis())).collect();
         assert_eq!(phases, [(8_501, 16_000)], "settle is at its minimum, and the last fault ends at 8 s");
     }
 }

@@ -18,13 +18,13 @@ use wire::kafka::{
 const METADATA_VERSION: i16 = 10;
 
 /// The ListOffsets timestamp that selects the high watermark.
-pub const LATEST: i64 = -1;
+pub const LATEST_TIMESTAMP: i64 = -1;
 /// The ListOffsets timestamp that selects the log start offset.
-pub const EARLIEST: i64 = -2;
+pub const EARLIEST_TIMESTAMP: i64 = -2;
 /// The replica id of a consumer. Only the leader serves requests with it.
-pub const CONSUMER: BrokerId = BrokerId(-1);
+pub const CONSUMER_REPLICA_ID: BrokerId = BrokerId(-1);
 /// Kafka's debugging replica id. Followers also serve requests with it.
-pub const DEBUGGING: BrokerId = BrokerId(-2);
+pub const DEBUGGING_REPLICA_ID: BrokerId = BrokerId(-2);
 
 /// Sends one request at a time. Each method returns `None` on an error or a timeout, after which the connection is unusable.
 pub struct Connection {
@@ -71,11 +71,11 @@ impl Connection {
         partitions: &[Partition],
         timestamp: i64,
     ) -> Option<ListOffsetsResponse> {
-        let wanted =
+        let to_request_partition =
             |it: &Partition| ListOffsetsPartition::default().with_partition_index(it.index).with_timestamp(timestamp);
         let topics = partitions.chunk_by(|a, b| a.topic == b.topic).map(|of_topic| {
             let topic = ListOffsetsTopic::default().with_name(topic_name(of_topic[0].topic.as_str()));
-            topic.with_partitions(of_topic.iter().map(wanted).collect())
+            topic.with_partitions(of_topic.iter().map(to_request_partition).collect())
         });
         match self.call(4, ListOffsetsRequest::default().with_replica_id(replica).with_topics(topics.collect())).await?
         {

@@ -12,14 +12,14 @@ use crate::compare::Row;
 pub fn leader_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
     let mut rows = Vec::new();
     for topic in plan.topics.iter().filter(|topic| !topic.is_internal()) {
-        let of = |outcome: &Outcome| leaders(&outcome.events, &topic.name);
-        let (ours, theirs) = (of(ours), of(theirs));
+        let leaders_of = |outcome: &Outcome| leaders(&outcome.events, &topic.name);
+        let (ours, theirs) = (leaders_of(ours), leaders_of(theirs));
         for partition in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
-            let shown = |all: &BTreeMap<Partition, Vec<i32>>| {
+            let format_cell = |all: &BTreeMap<Partition, Vec<i32>>| {
                 let ids = all.get(partition).into_iter().flatten().map(i32::to_string);
                 ids.collect::<Vec<_>>().join(", ")
             };
-            let (ours, theirs) = (shown(&ours), shown(&theirs));
+            let (ours, theirs) = (format_cell(&ours), format_cell(&theirs));
             rows.push(Row { what: format!("leaders of {partition}"), agrees: ours == theirs, ours, theirs });
         }
     }
@@ -34,9 +34,9 @@ fn leaders(events: &[Event], topic: &str) -> BTreeMap<Partition, Vec<i32>> {
             && partition.topic.as_str() == topic
             && *leader > 0
         {
-            let led = all.entry(*partition).or_default();
-            if led.last() != Some(leader) {
-                led.push(*leader);
+            let sequence = all.entry(*partition).or_default();
+            if sequence.last() != Some(leader) {
+                sequence.push(*leader);
             }
         }
     }

@@ -34,13 +34,13 @@ fn has_transactions(plan: &Plan) -> bool {
 
 /// The reason why a condition cannot be evaluated on real Kafka, if any.
 pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> {
-    let is_known = |part: &Comparison| match (part.function.name, &part.target) {
+    let is_known = |comparison: &Comparison| match (comparison.function.name, &comparison.target) {
         ("reached", Target::Name(mark)) => MARKS.contains(&mark.as_str()),
         // Markers and aborted records have offsets, and do not count as lag.
         ("lag", _) => !has_transactions(plan),
         (name, _) => FUNCTIONS.contains(&name),
     };
-    let unknown = condition.comparisons().into_iter().find(|part| !is_known(part))?;
+    let unknown = condition.comparisons().into_iter().find(|comparison| !is_known(comparison))?;
     let limit = if unknown.function.name == "lag" { " in a run with transactions" } else { "" };
     Some(format!("`{unknown}` cannot be observed on real Kafka{limit}"))
 }
@@ -52,10 +52,10 @@ pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
 
 /// Whether the real run of `plan` makes the check that found this violation.
 pub fn is_checked(plan: &Plan, violation: &ViolationRecord) -> bool {
-    let is_about = |condition: &Condition| violation.signature == format!("{}/{condition}", violation.oracle);
+    let matches_signature = |condition: &Condition| violation.signature == format!("{}/{condition}", violation.oracle);
     match violation.oracle.as_str() {
-        "never" => plan.expect.never.iter().any(is_about),
-        "eventually" => plan.expect.eventually.iter().any(|eventually| is_about(&eventually.that)),
+        "never" => plan.expect.never.iter().any(matches_signature),
+        "eventually" => plan.expect.eventually.iter().any(|eventually| matches_signature(&eventually.that)),
         oracle => can_judge(plan, oracle),
     }
 }

@@ -73,7 +73,7 @@ mod tests {
     fn only_a_start_that_ends_within_the_outage_counts() {
         let acked =
             simulated().1.events.into_iter().find(|it| matches!(it.kind, EventKind::RecordAcked { .. })).unwrap().kind;
-        let serves = EventKind::BecameFollower {
+        let became_follower = EventKind::BecameFollower {
             partition: Partition::new("orders", 0),
             leader_epoch: 1,
             leader: 2,
@@ -81,7 +81,7 @@ mod tests {
         };
         let startup = |serves_at: u64| {
             let started = EventKind::NodeStarted { incarnation: 1 };
-            let mut story = [(9, &acked), (10, &acked), (15, &started), (24, &acked), (serves_at, &serves)];
+            let mut story = [(9, &acked), (10, &acked), (15, &started), (24, &acked), (serves_at, &became_follower)];
             story.sort_by_key(|(second, _)| *second);
             let events = story.map(|(second, kind)| Event {
                 id: EventId(second),

@@ -60,13 +60,13 @@ impl Role {
 
 /// The content of a machine's properties file, with its data directories below `folder`.
 pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> String {
-    let mut all = match role {
+    let mut entries = match role {
         Role::ZooKeeper(_) => return zookeeper_properties(plan, folder),
         // There is no broker 0, so controllers get the common settings alone.
         Role::Controller(id) => settings(plan, kafka, 0, id + CONTROLLER_ID_OFFSET),
         Role::Broker(id) => settings(plan, kafka, id, id),
     };
-    let mut set = |name: &str, value: String| all.insert(name.to_owned(), value);
+    let mut set = |name: &str, value: String| entries.insert(name.to_owned(), value);
     let data = folder.join("data");
     let directories = (1..=plan.cluster.log_dirs()).map(|count| match count {
         1 => data.display().to_string(),
@@ -78,7 +78,7 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
         let members = (1..=plan.cluster.zookeepers).map(|id| format!("zk-{id}:{ZOOKEEPER_PORT}"));
         set("zookeeper.connect", members.collect::<Vec<_>>().join(","));
         set("listeners", format!("PLAINTEXT://{host}:{BROKER_PORT}"));
-        return render(&all);
+        return render(&entries);
     }
     let quorum = plan.cluster.metadata_nodes();
     let id_offset = if plan.cluster.combined { 0 } else { CONTROLLER_ID_OFFSET };
@@ -97,47 +97,47 @@ pub fn properties(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path) -> Stri
     };
     set("process.roles", roles.to_owned());
     set("listeners", listeners);
-    render(&all)
+    render(&entries)
 }
 
 /// The scenario's settings for `broker`, plus those that every Kafka process needs. `id` is the process's node id.
 fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String, String> {
-    let mut all = sim::settings(&plan.cluster.broker_config(broker));
-    all.remove(VERSION);
-    all.remove(version::ELR);
-    all.extend(version::protocol_version(plan, kafka, broker).map(|version| (VERSION.to_owned(), version)));
+    let mut entries = sim::settings(&plan.cluster.broker_config(broker));
+    entries.remove(VERSION);
+    entries.remove(version::ELR);
+    entries.extend(version::protocol_version(plan, kafka, broker).map(|version| (VERSION.to_owned(), version)));
     for topic in plan.topics.iter().filter(|topic| topic.is_internal()) {
         let prefix = if topic.name == OFFSETS_TOPIC { "offsets.topic" } else { "transaction.state.log" };
-        all.insert(format!("{prefix}.num.partitions"), topic.partitions.to_string());
+        entries.insert(format!("{prefix}.num.partitions"), topic.partitions.to_string());
     }
     if let Some(rack) = plan.cluster.rack(broker) {
-        all.insert("broker.rack".to_owned(), rack.to_owned());
+        entries.insert("broker.rack".to_owned(), rack.to_owned());
     }
-    all.insert(if plan.cluster.controllers == 0 { "broker.id" } else { "node.id" }.to_owned(), id.to_string());
-    all
+    entries.insert(if plan.cluster.controllers == 0 { "broker.id" } else { "node.id" }.to_owned(), id.to_string());
+    entries
 }
 
 fn zookeeper_properties(plan: &Plan, folder: &Path) -> String {
     let config = &plan.cluster.config;
-    let mut all: BTreeMap<String, String> =
+    let mut entries: BTreeMap<String, String> =
         ["tickTime", "initLimit", "syncLimit"].map(|name| (name.to_owned(), config.integer(name).to_string())).into();
     for name in ["minSessionTimeout", "maxSessionTimeout", "snapCount"].into_iter().filter(|name| config.gives(name)) {
-        all.insert(name.to_owned(), config.integer(name).to_string());
+        entries.insert(name.to_owned(), config.integer(name).to_string());
     }
-    all.insert("dataDir".to_owned(), folder.join("data").display().to_string());
-    all.insert("clientPort".to_owned(), ZOOKEEPER_PORT.to_string());
+    entries.insert("dataDir".to_owned(), folder.join("data").display().to_string());
+    entries.insert("clientPort".to_owned(), ZOOKEEPER_PORT.to_string());
     // In KiB. The transaction log is copied at each fsync (see `disk`), and by default 64 MiB are preallocated.
-    all.insert("preAllocSize".to_owned(), "64".to_owned());
-    all.insert("admin.enableServer".to_owned(), "false".to_owned());
+    entries.insert("preAllocSize".to_owned(), "64".to_owned());
+    entries.insert("admin.enableServer".to_owned(), "false".to_owned());
     if plan.cluster.zookeepers > 1 {
-        all.extend((1..=plan.cluster.zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
+        entries.extend((1..=plan.cluster.zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
     }
-    render(&all)
+    render(&entries)
 }
 
-fn render(all: &BTreeMap<String, String>) -> String {
+fn render(entries: &BTreeMap<String, String>) -> String {
     let mut text = String::new();
-    for (name, value) in all {
+    for (name, value) in entries {
         // Only backslashes need escaping in these values.
         let _ = writeln!(text, "{name}={}", value.replace('\\', "\\\\"));
     }

@@ -10,7 +10,7 @@ use wire::kafka::messages::create_topics_request::{CreatableReplicaAssignment, C
 use wire::kafka::messages::{CreateTopicsRequest, MetadataResponse};
 use wire::kafka::{BrokerId, Response};
 
-use super::connection::{Connection, DEBUGGING, LATEST, text, topic_name};
+use super::connection::{Connection, DEBUGGING_REPLICA_ID, LATEST_TIMESTAMP, text, topic_name};
 use super::properties::Role;
 use super::release::Kafka;
 use super::topics::InternalTopic;
@@ -32,7 +32,7 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// If a process ends, or a step takes too long.
 pub fn start(machines: &Machines, real: &RealPlan, kafka: &Kafka, progress: &dyn Fn(&str)) -> Result<(), ConfirmError> {
     let (plan, now) = (&real.plan, Instant::now());
-    let startup = Startup { machines, kafka, progress, began: now, reported: Cell::new(now) };
+    let startup = Startup { machines, kafka, progress, started_at: now, last_report: Cell::new(now) };
     let names = |roles: &[Role]| roles.iter().map(|role| role.name()).collect::<Vec<_>>();
     let roles = Role::all(plan);
     let (all, is_kraft) = (names(&roles), plan.cluster.controllers > 0);
@@ -60,14 +60,14 @@ pub fn start(machines: &Machines, real: &RealPlan, kafka: &Kafka, progress: &dyn
         all.iter().try_for_each(|name| machines.disk(name).sync_new_files())?;
     }
     if let Some(shim) = &real.fsync_shim {
-        all.iter().try_for_each(|name| check_loaded(machines, name, shim))?;
+        all.iter().try_for_each(|name| check_shim_loaded(machines, name, shim))?;
     }
     startup.report("ready");
     Ok(())
 }
 
 /// Checks that a process has loaded the fsync shim. Without it, a power loss would also drop synced data.
-fn check_loaded(machines: &Machines, name: &str, shim: &std::path::Path) -> Result<(), ConfirmError> {
+fn check_shim_loaded(machines: &Machines, name: &str, shim: &std::path::Path) -> Result<(), ConfirmError> {
     let maps = std::fs::read_to_string(format!("/proc/{}/maps", machines.process_id(name).unwrap_or_default()))?;
     if maps.contains(&*shim.to_string_lossy()) {
         return Ok(());
@@ -79,14 +79,14 @@ struct Startup<'a> {
     machines: &'a Machines,
     kafka: &'a Kafka,
     progress: &'a dyn Fn(&str),
-    began: Instant,
-    reported: Cell<Instant>,
+    started_at: Instant,
+    last_report: Cell<Instant>,
 }
 
 impl Startup<'_> {
     fn report(&self, step: &str) {
-        self.reported.set(Instant::now());
-        (self.progress)(&format!("Kafka {}, {} s: {step}", self.kafka.version, self.began.elapsed().as_secs()));
+        self.last_report.set(Instant::now());
+        (self.progress)(&format!("Kafka {}, {} s: {step}", self.kafka.version, self.started_at.elapsed().as_secs()));
     }
 
     /// Waits until `is_done` has been true for each machine.
@@ -104,7 +104,7 @@ impl Startup<'_> {
                 if Instant::now() > deadline {
                     return Err(ConfirmError::NotReady { seconds: STEP_TIMEOUT.as_secs(), waiting });
                 }
-                if self.reported.get().elapsed() >= REPORT_INTERVAL {
+                if self.last_report.get().elapsed() >= REPORT_INTERVAL {
                     self.report(&waiting);
                 }
                 std::thread::sleep(POLL_INTERVAL);
@@ -132,8 +132,8 @@ impl Startup<'_> {
         let brokers = real.plan.group("brokers").unwrap_or_default();
         let connect = async |name: &str| Connection::open(self.machines.socket(name)?, REQUEST_TIMEOUT).await;
         let metadata = |name: &str| runtime.block_on(async { connect(name).await?.metadata().await });
-        let knows_all = |it: MetadataResponse| it.brokers.len() == brokers.len() && it.controller_id.0 > 0;
-        self.wait_for_running("registering", &brokers, |name| metadata(name).is_some_and(knows_all))?;
+        let knows_all_brokers = |it: MetadataResponse| it.brokers.len() == brokers.len() && it.controller_id.0 > 0;
+        self.wait_for_running("registering", &brokers, |name| metadata(name).is_some_and(knows_all_brokers))?;
         for topic in &real.internal_topics {
             let is_served = |name: &str| {
                 let Some(metadata) = metadata(name) else { return false };
@@ -154,9 +154,10 @@ impl Startup<'_> {
 /// Whether a broker has created all its logs of the topic. Its metadata lists the topic long before that.
 async fn has_logs(mut connection: Connection, broker: &str, topic: &InternalTopic) -> Option<bool> {
     let id = trace::broker_id(Name::new(broker))? as u32;
-    let own = topic.assignment.iter().zip(0..).filter(|(replicas, _)| replicas.contains(&id));
-    let own: Vec<Partition> = own.map(|(_, index)| Partition::new(topic.name, index)).collect();
-    let response = connection.list_offsets(DEBUGGING, &own, LATEST).await?;
+    let local_partitions = topic.assignment.iter().zip(0..).filter(|(replicas, _)| replicas.contains(&id));
+    let local_partitions: Vec<Partition> =
+        local_partitions.map(|(_, index)| Partition::new(topic.name, index)).collect();
+    let response = connection.list_offsets(DEBUGGING_REPLICA_ID, &local_partitions, LATEST_TIMESTAMP).await?;
     Some(response.topics.iter().flat_map(|topic| &topic.partitions).all(|partition| partition.error_code == 0))
 }
 

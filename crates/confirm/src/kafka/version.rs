@@ -15,7 +15,7 @@ const OLDEST_WITH_ELR: (u32, u32) = (4, 0);
 /// The oldest metadata version for which Kafka 4 can format a directory.
 const OLDEST_KRAFT: (u32, u32) = (3, 3);
 /// From this release on, a `min.insync.replicas` above the replication factor counts as that factor, whatever the metadata version.
-const CAPS_MIN_INSYNC: (u32, u32) = (3, 7);
+const OLDEST_WITH_MIN_ISR_CAP: (u32, u32) = (3, 7);
 
 /// Parses the major and minor number of a version.
 fn parse_version(version: &str) -> (u32, u32) {
@@ -78,7 +78,7 @@ pub fn note(plan: &Plan, kafka: &Kafka) -> Option<String> {
 }
 
 /// The settings of the plan that this Kafka does not support.
-pub fn obstacles(plan: &Plan, kafka: &Kafka) -> Vec<Obstacle> {
+pub fn unsupported_settings(plan: &Plan, kafka: &Kafka) -> Vec<Obstacle> {
     let (release, brokers) = (&kafka.version, 1..=plan.cluster.brokers);
     let mut obstacles = Vec::new();
     if let Some(broker) = brokers.clone().find(|broker| supported_version(plan, kafka, *broker).is_none()) {
@@ -87,7 +87,9 @@ pub fn obstacles(plan: &Plan, kafka: &Kafka) -> Vec<Obstacle> {
         );
         obstacles.push(Obstacle::new(format!("setting {VERSION}={}", planned_version(plan, broker)), reason));
     }
-    if (parse_version(&planned_version(plan, 1)) >= CAPS_MIN_INSYNC) != (parse_version(release) >= CAPS_MIN_INSYNC) {
+    if (parse_version(&planned_version(plan, 1)) >= OLDEST_WITH_MIN_ISR_CAP)
+        != (parse_version(release) >= OLDEST_WITH_MIN_ISR_CAP)
+    {
         let has_too_few_replicas = |topic: scenario::Topic| {
             topic.effective_config(&plan.cluster).integer("min.insync.replicas") > i64::from(topic.replication)
         };
@@ -114,8 +116,8 @@ mod tests {
     use super::*;
     use crate::fixtures::{kafka, plan};
 
-    fn unsupported_settings(cluster: &str, release: &str) -> Vec<String> {
-        obstacles(&plan(cluster, ""), &kafka(release)).into_iter().map(|obstacle| obstacle.what).collect()
+    fn unsupported_names(cluster: &str, release: &str) -> Vec<String> {
+        unsupported_settings(&plan(cluster, ""), &kafka(release)).into_iter().map(|obstacle| obstacle.what).collect()
     }
 
     #[test]
@@ -128,7 +130,7 @@ mod tests {
         assert_eq!(format_options(&kraft, &kafka("4.3.2")), ["--release-version", "3.9"]);
         assert_eq!(protocol_version(&kraft, &kafka("4.3.2"), 1), None);
         assert_eq!(protocol_version(&plan("zookeepers = 1", ""), &kafka("3.9.1"), 1).as_deref(), Some("3.6"));
-        assert_eq!(obstacles(&kraft, &kafka("4.3.2")), []);
+        assert_eq!(unsupported_settings(&kraft, &kafka("4.3.2")), []);
     }
 
     #[test]
@@ -138,7 +140,7 @@ mod tests {
         };
         assert_eq!(options(""), "--release-version 4.1");
         assert_eq!(options(&format!("{ELR} = 0")), format!("--release-version 4.1 --feature {ELR}=0"));
-        assert_eq!(unsupported_settings("controllers = 3", "4.0.1"), [format!("setting {VERSION}=4.1")]);
+        assert_eq!(unsupported_names("controllers = 3", "4.0.1"), [format!("setting {VERSION}=4.1")]);
     }
 
     #[test]
@@ -149,7 +151,7 @@ mod tests {
             ("zookeepers", "min.insync.replicas = 4", "3.9.1", "min.insync.replicas of orders"),
         ] {
             assert_eq!(
-                unsupported_settings(&format!("{mode} = 1\nconfig = {{ {setting} }}"), release),
+                unsupported_names(&format!("{mode} = 1\nconfig = {{ {setting} }}"), release),
                 [format!("setting {named}")]
             );
         }

@@ -62,9 +62,9 @@ pub(crate) fn draw_core(plan: &mut Plan) {
     let mut stream = Stream::new(plan.seed, "chaos/core");
     let mut names = Vec::new();
     for group in ["brokers", plan.cluster.metadata_nodes().group] {
-        let mut left = plan.group(group).unwrap_or_default();
-        for _ in 0..left.len() / 2 + 1 {
-            names.push(left.remove(stream.below(left.len() as u64) as usize));
+        let mut candidates = plan.group(group).unwrap_or_default();
+        for _ in 0..candidates.len() / 2 + 1 {
+            names.push(candidates.remove(stream.below(candidates.len() as u64) as usize));
         }
     }
     names.sort();
@@ -88,17 +88,17 @@ fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'sta
         true => default,
         false => chaos.weights.get(kind).copied().unwrap_or(0),
     };
-    let mut all: BTreeMap<&'static str, u32> = catalogue
+    let mut candidates: BTreeMap<&'static str, u32> = catalogue
         .chaos_weights
         .iter()
         .map(|(kind, default)| (*kind, weight(kind, *default)))
         .filter(|(_, weight)| *weight > 0)
         .collect();
-    let wanted = stream.between(chaos.kinds.low, chaos.kinds.high) as usize;
+    let kind_count = stream.between(chaos.kinds.low, chaos.kinds.high) as usize;
     let mut chosen = BTreeMap::new();
-    while chosen.len() < wanted && !all.is_empty() {
-        let kind = pick_weighted(&all, &mut stream);
-        let weight = all.remove(kind).expect("the kind was drawn from this map");
+    while chosen.len() < kind_count && !candidates.is_empty() {
+        let kind = pick_weighted(&candidates, &mut stream);
+        let weight = candidates.remove(kind).expect("the kind was drawn from this map");
         chosen.insert(kind, weight.saturating_mul(1 << stream.below(4)));
     }
     chosen
@@ -106,10 +106,10 @@ fn draw_kinds(chaos: &Chaos, catalogue: &Catalogue, seed: u64) -> BTreeMap<&'sta
 
 fn pick_weighted(weights: &BTreeMap<&'static str, u32>, stream: &mut Stream) -> &'static str {
     let total: u64 = weights.values().map(|weight| u64::from(*weight)).sum();
-    let mut left = stream.below(total.max(1));
+    let mut remaining = stream.below(total.max(1));
     for (kind, weight) in weights {
-        match left.checked_sub(u64::from(*weight)) {
-            Some(rest) => left = rest,
+        match remaining.checked_sub(u64::from(*weight)) {
+            Some(rest) => remaining = rest,
             None => return kind,
         }
     }

@@ -13,10 +13,10 @@ enum Choice {
 
 fn parse(text: &str) -> Option<Choice> {
     if text.contains('|') {
-        let alternatives: Vec<String> = text.split('|').map(|toml_value| toml_value.trim().to_string()).collect();
+        let alternatives: Vec<String> = text.split('|').map(|alternative| alternative.trim().to_string()).collect();
         return alternatives
             .iter()
-            .all(|toml_value| !toml_value.is_empty())
+            .all(|alternative| !alternative.is_empty())
             .then_some(Choice::Alternatives(alternatives));
     }
     if let Ok(range) = Range::parse(text) {
@@ -35,29 +35,29 @@ pub(crate) fn check_range(text: &str) -> Option<()> {
     parse(text).map(|_| ())
 }
 
-fn toml_value(toml_value: &str) -> String {
-    match toml_value.parse::<i64>().is_ok() || matches!(toml_value, "true" | "false") {
-        true => toml_value.to_string(),
-        false => toml::Value::String(toml_value.to_string()).to_string(),
+fn toml_value(text: &str) -> String {
+    match text.parse::<i64>().is_ok() || matches!(text, "true" | "false") {
+        true => text.to_string(),
+        false => toml::Value::String(text.to_string()).to_string(),
     }
 }
 
 /// `brokers` is short for `cluster.brokers`.
-fn path(path: &str) -> String {
+fn expand_path(path: &str) -> String {
     match path {
         "brokers" | "zookeepers" => format!("cluster.{path}"),
         _ => path.to_string(),
     }
 }
 
-fn set(chaos: &Chaos, mut choose: impl FnMut(&str, Choice) -> String) -> Vec<String> {
+fn build_overrides(chaos: &Chaos, mut choose: impl FnMut(&str, Choice) -> String) -> Vec<String> {
     let parsed = chaos.vary.iter().filter_map(|(name, range)| Some((name, parse(range)?)));
-    parsed.map(|(name, choice)| format!("{}={}", path(name), choose(name, choice))).collect()
+    parsed.map(|(name, choice)| format!("{}={}", expand_path(name), choose(name, choice))).collect()
 }
 
 /// The settings of a seed, as `--set` takes them.
 pub(crate) fn draw_settings(chaos: &Chaos, seed: u64) -> Vec<String> {
-    set(chaos, |name, choice| {
+    build_overrides(chaos, |name, choice| {
         let mut stream = Stream::new(seed, &format!("chaos/vary/{name}"));
         match choice {
             Choice::Numbers(range) if range.high - range.low < 16 => stream.between(range.low, range.high).to_string(),
@@ -81,7 +81,7 @@ pub(crate) fn extremes(chaos: &Chaos) -> Vec<Vec<String>> {
         return Vec::new();
     }
     let ends = [true, false].map(|low| {
-        set(chaos, |_, choice| match choice {
+        build_overrides(chaos, |_, choice| match choice {
             Choice::Numbers(range) => if low { range.low } else { range.high }.to_string(),
             Choice::Durations(min, max) => format!("\"{}\"", Duration::from_nanos(if low { min } else { max })),
             Choice::Sizes(min, max) => format!("\"{}\"", Size(if low { min } else { max })),

@@ -28,8 +28,8 @@ pub(crate) struct FaultGenerator<'a> {
     stream: Stream,
     id: String,
     /// The partition in the fault's trigger condition. The fault prefers that partition's replicas as targets.
-    focus: Option<(String, u32)>,
-    /// The fault atlas: without `unrestricted`, only this broker's disk ever loses data, so that a good copy survives.
+    trigger_partition: Option<(String, u32)>,
+    /// Without `unrestricted`, only this broker's disk ever loses data, so that a good copy survives.
     data_loss_broker: Selector,
     /// Whether all machines may lose power at once. Without `unrestricted`, not if a copy may also be destroyed.
     correlated: bool,
@@ -58,7 +58,7 @@ const MAX_POSTPONEMENT: Duration = Duration::from_secs(15);
 /// The downtime of a broker whose disk is replaced: at least until no stored ISR lists it. If it returns earlier with
 /// an empty disk, a new controller may elect it, because ISRs list brokers and not their incarnations (KIP-903). Kafka
 /// in ZooKeeper mode then loses records. Returns `None` if chaos ends too early, because settle restarts every node.
-fn replacement_downtime(plan: &Plan, trigger: &Trigger, wanted: Duration) -> Option<Duration> {
+fn replacement_downtime(plan: &Plan, trigger: &Trigger, drawn: Duration) -> Option<Duration> {
     let Trigger::At(at) = trigger else { return None };
     let timeout =
         if plan.cluster.controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
@@ -67,7 +67,7 @@ fn replacement_downtime(plan: &Plan, trigger: &Trigger, wanted: Duration) -> Opt
     // A new ensemble leader restarts each session's timeout, and the controller needs time to react.
     let min = longest.plus(longest).plus(Duration::from_secs(5));
     let max = plan.phases.chaos.nanos().checked_sub(at.plus(MAX_POSTPONEMENT).nanos()).map(Duration::from_nanos)?;
-    (min <= max).then(|| wanted.clamp(min, max))
+    (min <= max).then(|| drawn.clamp(min, max))
 }
 
 /// Makes brokers flush every record if the seed draws power losses. With Kafka's default of never flushing, losing acknowledged
@@ -81,17 +81,26 @@ pub(crate) fn adapt_settings(chaos: &Chaos, kinds: &BTreeMap<&'static str, u32>,
 
 impl<'a> FaultGenerator<'a> {
     pub(crate) fn new(chaos: &'a Chaos, plan: &Plan, kinds: &BTreeMap<&'static str, u32>) -> FaultGenerator<'a> {
-        let destroys = [FaultType::ReplaceDisk, FaultType::BitRot].iter().any(|kind| kinds.contains_key(kind.name()));
-        let correlated = chaos.correlated && (chaos.unrestricted || !destroys);
+        let destroys_data =
+            [FaultType::ReplaceDisk, FaultType::BitRot].iter().any(|kind| kinds.contains_key(kind.name()));
+        let correlated = chaos.correlated && (chaos.unrestricted || !destroys_data);
         let mut stream = Stream::new(plan.seed, "chaos/atlas");
         let data_loss_broker = Selector::Node(format!("broker-{}", stream.between(1, u64::from(plan.cluster.brokers))));
-        FaultGenerator { chaos, seed: plan.seed, stream, id: String::new(), focus: None, data_loss_broker, correlated }
+        FaultGenerator {
+            chaos,
+            seed: plan.seed,
+            stream,
+            id: String::new(),
+            trigger_partition: None,
+            data_loss_broker,
+            correlated,
+        }
     }
 
     /// Starts the next fault on its own random stream, so that removing another fault does not change its draws.
     pub(crate) fn begin(&mut self, id: &str) {
         self.id = id.to_string();
-        self.focus = None;
+        self.trigger_partition = None;
         self.stream = Stream::new(self.seed, &format!("chaos/fault/{id}"));
     }
 
@@ -106,18 +115,18 @@ impl<'a> FaultGenerator<'a> {
             1 => format!("leader-epoch({topic}/{partition}) >= {}", self.stream.between(1, 6)),
             _ => format!("isr({topic}/{partition}) == 1"),
         };
-        self.focus = Some((topic, partition));
+        self.trigger_partition = Some((topic, partition));
         let condition = Condition::parse(&text).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
     }
 
     fn replication(&self, plan: &Plan, topic: &str) -> u32 {
-        plan.topics.iter().find(|known| known.name == topic).map_or(1, |topic| topic.replication)
+        plan.topics.iter().find(|declared| declared.name == topic).map_or(1, |topic| topic.replication)
     }
 
     fn partition(&mut self, plan: &Plan) -> (String, u32) {
-        if let Some(focus) = self.focus.clone() {
-            return focus;
+        if let Some(trigger_partition) = self.trigger_partition.clone() {
+            return trigger_partition;
         }
         let topic = self.stream.pick(&plan.topics);
         (topic.name.clone(), self.stream.below(u64::from(topic.partitions)) as u32)
@@ -126,7 +135,7 @@ impl<'a> FaultGenerator<'a> {
     /// Draws a broker, by name or by its role when the fault fires.
     fn broker(&mut self, plan: &Plan) -> Selector {
         let group = plan.consumers.iter().find_map(|consumer| consumer.group.clone());
-        match self.stream.below(if self.focus.is_some() { 3 } else { 4 }) {
+        match self.stream.below(if self.trigger_partition.is_some() { 3 } else { 4 }) {
             0 => match group {
                 Some(group) if self.stream.one_in(2) => Selector::GroupCoordinator(group),
                 _ => Selector::Controller,
@@ -192,12 +201,12 @@ impl<'a> FaultGenerator<'a> {
     }
 
     /// Draws the two sides of a link.
-    fn sides(&mut self, plan: &Plan) -> (Selector, Selector) {
+    fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector) {
         match self.stream.below(10) {
             0..3 => (self.broker(plan), other("brokers")),
             3..5 => (self.broker(plan), Selector::Group(plan.cluster.metadata_nodes().group.into())),
             5 => (self.metadata_node(plan), other(plan.cluster.metadata_nodes().group)),
-            6 if !plan.topics.is_empty() => self.replicas(plan),
+            6 if !plan.topics.is_empty() => self.follower_and_leader(plan),
             7 if plan.clients().next().is_some() => (self.broker(plan), Selector::Group("clients".into())),
             8 if plan.clients().next().is_some() => {
                 (self.client(plan), Selector::Majority(Box::new(Selector::Group("brokers".into()))))
@@ -207,7 +216,7 @@ impl<'a> FaultGenerator<'a> {
     }
 
     /// Draws a follower and its leader, to affect one replication link while the others keep working.
-    fn replicas(&mut self, plan: &Plan) -> (Selector, Selector) {
+    fn follower_and_leader(&mut self, plan: &Plan) -> (Selector, Selector) {
         let (topic, partition) = self.partition(plan);
         (Selector::Follower(topic.clone(), partition), Selector::Leader(topic, partition))
     }
@@ -242,7 +251,7 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws a duration of any order of magnitude. Some exceed session timeouts, the replica lag limit and whole
     /// elections.
-    fn lasts(&mut self) -> Duration {
+    fn draw_duration(&mut self) -> Duration {
         match self.stream.one_in(5) {
             true => self.stream.duration(10_000, 60_000),
             false => self.stream.duration(200, 30_000),
@@ -250,7 +259,7 @@ impl<'a> FaultGenerator<'a> {
     }
 
     fn kind(&mut self, plan: &Plan, name: &str) -> Option<FaultKind> {
-        let time = self.lasts();
+        let time = self.draw_duration();
         if name == REBALANCE {
             return self.rebalance(plan, None, time);
         }
@@ -261,8 +270,8 @@ impl<'a> FaultGenerator<'a> {
             FaultType::Shutdown => FaultKind::Shutdown { node: self.broker(plan), down: lasts },
             FaultType::PowerLoss => {
                 let keep = *self.stream.pick(&[Keep::Random, Keep::Random, Keep::None, Keep::All]);
-                let together = self.correlated && self.stream.one_in(4);
-                let node = if together { self.whole_group(plan) } else { self.machine(plan) };
+                let hits_whole_group = self.correlated && self.stream.one_in(4);
+                let node = if hits_whole_group { self.whole_group(plan) } else { self.machine(plan) };
                 FaultKind::PowerLoss { node, down: lasts, keep }
             }
             FaultType::Pause => FaultKind::Pause { node: self.machine(plan), lasts },
@@ -322,14 +331,14 @@ impl<'a> FaultGenerator<'a> {
     /// Draws an operator's action on a topic.
     fn operator_action(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
         let topics: Vec<&crate::Topic> = plan.topics.iter().filter(|topic| !topic.is_internal()).collect();
-        let known = if topics.is_empty() { return None } else { *self.stream.pick(&topics) };
-        let topic = known.name.clone();
+        let declared = if topics.is_empty() { return None } else { *self.stream.pick(&topics) };
+        let topic = declared.name.clone();
         Some(match kind {
             // Always recreate the topic, or most expectations would be vacuous.
             FaultType::DeleteTopic => FaultKind::DeleteTopic { topic, recreate: Some(self.stream.duration(0, 5_000)) },
             FaultType::ElectPreferred => FaultKind::ElectPreferred { topic },
             FaultType::AddPartitions => {
-                FaultKind::AddPartitions { topic, partitions: known.partitions + self.stream.between(1, 6) as u32 }
+                FaultKind::AddPartitions { topic, partitions: declared.partitions + self.stream.between(1, 6) as u32 }
             }
             FaultType::SetConfig => {
                 // These settings change the layout of logs, but not their guarantees.
@@ -341,10 +350,10 @@ impl<'a> FaultGenerator<'a> {
             }
             _ => {
                 let mut brokers: Vec<u32> = (1..=plan.cluster.brokers).collect();
-                let count = known.replication.min(plan.cluster.brokers);
+                let count = declared.replication.min(plan.cluster.brokers);
                 let replicas = (0..count).map(|_| brokers.remove(self.stream.below(brokers.len() as u64) as usize));
                 let replicas = replicas.collect();
-                let partition = self.stream.below(u64::from(known.partitions)) as u32;
+                let partition = self.stream.below(u64::from(declared.partitions)) as u32;
                 let throttle = self.stream.one_in(3).then(|| Bandwidth(self.stream.log_uniform(80_000, 80_000_000)));
                 FaultKind::Reassign { topic, partition, replicas, throttle }
             }
@@ -361,7 +370,7 @@ impl<'a> FaultGenerator<'a> {
         if kind == FaultType::Hold {
             return Some(self.hold(plan));
         }
-        let (from, to) = self.sides(plan);
+        let (from, to) = self.link_sides(plan);
         let direction = self.direction();
         Some(match kind {
             FaultType::Partition => FaultKind::Partition { from, to, direction, lasts },
@@ -389,7 +398,7 @@ impl<'a> FaultGenerator<'a> {
             9 => (COORDINATOR_APIS, self.broker(plan), other("brokers")),
             0..2 => (ENSEMBLE_APIS, self.broker(plan), Selector::Group("zookeepers".into())),
             2..4 if !plan.topics.is_empty() => {
-                let (from, to) = self.replicas(plan);
+                let (from, to) = self.follower_and_leader(plan);
                 (REPLICATION_APIS, from, to)
             }
             4 => (CONTROL_APIS, Selector::Controller, other("brokers")),
@@ -402,7 +411,7 @@ impl<'a> FaultGenerator<'a> {
         let api = *self.stream.pick(apis);
         // Fetches and heartbeats are frequent. The tenth request of another API may never be sent.
         let nth = self.stream.log_uniform(1, if matches!(api, "Fetch" | "Heartbeat") { 20 } else { 3 }) as u32;
-        let until = Until::Elapsed(self.lasts());
+        let until = Until::Elapsed(self.draw_duration());
         FaultKind::Hold { api: api.to_string(), from, to, nth, until, response: self.stream.one_in(2) }
     }
 
@@ -417,7 +426,7 @@ impl<'a> FaultGenerator<'a> {
         if let FaultKind::KillClient { .. } = kind {
             return self.chaos.max_down.get("clients").copied();
         }
-        let stops = matches!(
+        let takes_node_down = matches!(
             kind,
             FaultKind::Crash { .. }
                 | FaultKind::Shutdown { .. }
@@ -434,18 +443,19 @@ impl<'a> FaultGenerator<'a> {
         if matches!(kind.selectors().0, Selector::Group(_)) {
             return None; // that is what `correlated` asks for
         }
-        let ensemble = match kind.selectors().0 {
+        let is_metadata_node = match kind.selectors().0 {
             Selector::ZkLeader | Selector::QuorumLeader => true,
             Selector::Node(name) => name.starts_with("zk-") || name.starts_with("controller-"),
             _ => false,
         };
-        let group = if ensemble { "zookeepers" } else { "brokers" };
+        let group = if is_metadata_node { "zookeepers" } else { "brokers" };
         // A scenario that runs with ZooKeeper and with KRaft may use either key.
         let controllers_limit = || self.chaos.max_down.get("controllers").copied();
-        let limit = self.chaos.max_down.get(group).copied().or_else(|| controllers_limit().filter(|_| ensemble));
+        let limit =
+            self.chaos.max_down.get(group).copied().or_else(|| controllers_limit().filter(|_| is_metadata_node));
         // Without a limit, a disk that loses data must still leave a good copy elsewhere.
-        let destroys = matches!(kind, FaultKind::ReplaceDisk { .. } | FaultKind::BitRot { .. });
-        let atlas = (destroys && !self.chaos.unrestricted).then_some(1);
-        if stops { atlas.or(limit) } else { None }
+        let destroys_data = matches!(kind, FaultKind::ReplaceDisk { .. } | FaultKind::BitRot { .. });
+        let data_loss_limit = (destroys_data && !self.chaos.unrestricted).then_some(1);
+        if takes_node_down { data_loss_limit.or(limit) } else { None }
     }
 }

@@ -1,6 +1,6 @@
 //! The functions that conditions on a Kafka cluster can use.
 
-use crate::functions::{errors, function};
+use crate::functions::{error_counter, function};
 use crate::{Argument, Function, Unit};
 
 /// Kafka's functions for conditions, in the order of `odradek explain`.
@@ -18,8 +18,8 @@ pub static FUNCTIONS: &[Function] = &[
     function("blocked", Argument::TopicOrPartition, Unit::Duration, "blocked(orders) > 30s", "How long the oldest pending write has waited while nothing was acknowledged; for a topic, the maximum over its partitions."),
     function("leaderless", Argument::TopicOrPartition, Unit::Duration, "leaderless(orders/0) > 10s", "How long the partition has had no working leader; for a topic, the maximum over its partitions."),
     function("acked", Argument::Records, Unit::Count, "acked(orders) >= 100", "Records acknowledged to producers, for a topic, a partition or a producer."),
-    errors("failed", Argument::Records, "failed(orders, DELIVERY_TIMEOUT) > 0", "Records that producers reported as failed, including those with an unknown outcome, for a topic, a partition or a producer. A second argument counts only that error."),
-    errors("refused", Argument::TopicOrPartition, "refused(orders, NOT_ENOUGH_REPLICAS) == 0", "Writes that a broker rejected with an error, including retries, for a topic or a partition. A second argument counts only that error."),
+    error_counter("failed", Argument::Records, "failed(orders, DELIVERY_TIMEOUT) > 0", "Records that producers reported as failed, including those with an unknown outcome, for a topic, a partition or a producer. A second argument counts only that error."),
+    error_counter("refused", Argument::TopicOrPartition, "refused(orders, NOT_ENOUGH_REPLICAS) == 0", "Writes that a broker rejected with an error, including retries, for a topic or a partition. A second argument counts only that error."),
     function("delivered", Argument::Records, Unit::Count, "delivered(mail-service) >= 100", "Records returned by polls, for a topic, a partition or a consumer. A record that is read twice counts twice."),
     function("sessions", Argument::None, Unit::Count, "sessions() < 3", "The number of live ZooKeeper sessions in the ensemble's committed state."),
     function("done", Argument::Fault, Unit::Truth, "done(cut)", "1 when the fault has fired and is over: healed, resumed or restarted."),

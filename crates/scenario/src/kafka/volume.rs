@@ -21,8 +21,8 @@ pub(crate) struct Volume {
 impl Volume {
     /// The volume of all producers.
     pub(crate) fn of(plan: &Plan) -> Volume {
-        let each = plan.producers.iter().map(|producer| Volume::of_producer(producer, plan));
-        each.fold(Volume::default(), |sum, one| Volume {
+        let volumes = plan.producers.iter().map(|producer| Volume::of_producer(producer, plan));
+        volumes.fold(Volume::default(), |sum, one| Volume {
             records: sum.records + one.records,
             value_bytes: sum.value_bytes + one.value_bytes,
         })
@@ -39,8 +39,9 @@ impl Volume {
         // A value that is too large is rejected and uses no memory.
         let topic = plan.topics.iter().find(|topic| topic.name == producer.topic && producer.direct.is_none());
         let is_refused = topic.is_some_and(|topic| {
-            let accepted = topic.effective_config(&plan.cluster).integer("max.message.bytes");
-            i64::try_from(value).is_ok_and(|value| value > accepted.min(producer.config.integer("max.request.size")))
+            let max_message_bytes = topic.effective_config(&plan.cluster).integer("max.message.bytes");
+            i64::try_from(value)
+                .is_ok_and(|value| value > max_message_bytes.min(producer.config.integer("max.request.size")))
         });
         Volume { records, value_bytes: if is_refused { 0 } else { records * value } }
     }
@@ -72,7 +73,7 @@ impl Plan {
     }
 
     fn keeps_all_bytes(&self) -> bool {
-        let shrinks = |config: &Config| {
+        let reduces_stored_bytes = |config: &Config| {
             config
                 .given()
                 .any(|(name, _)| ["retention", "cleanup.policy", "compression"].iter().any(|it| name.contains(it)))
@@ -81,7 +82,7 @@ impl Plan {
         let topics = self.topics.iter().flat_map(|topic| self.versions(topic)).map(|topic| topic.config);
         let producers = self.producers.iter().map(|producer| producer.config.clone());
         let deletes_topic = self.faults.iter().any(|fault| matches!(fault.kind, FaultKind::DeleteTopic { .. }));
-        !deletes_topic && !brokers.chain(topics).chain(producers).any(|config| shrinks(&config))
+        !deletes_topic && !brokers.chain(topics).chain(producers).any(|config| reduces_stored_bytes(&config))
     }
 }
 

@@ -6,7 +6,9 @@ use super::Reader;
 use super::config::{self, config};
 use crate::diagnostic::unknown;
 use crate::document::{Entry, Item};
-use crate::kafka::read::client_config::{apply_version_defaults, conflicts, group_conflicts, transaction_conflicts};
+use crate::kafka::read::client_config::{
+    apply_version_defaults, group_conflicts, producer_conflicts, transaction_conflicts,
+};
 use crate::kafka::read::libraries::apply_library_defaults;
 use crate::pattern;
 use crate::report::{Report, Span};
@@ -20,7 +22,7 @@ const DEFAULT_VALUE: Size = Size(100);
 const PLACEHOLDERS: [&str; 4] = ["n", "k", "key", "client"];
 
 /// Whether a name has only letters, digits, `.`, `_` and `-`.
-pub(crate) fn is_word(name: &str) -> bool {
+pub(crate) fn is_valid_name(name: &str) -> bool {
     !name.is_empty()
         && name != "."
         && name != ".."
@@ -28,9 +30,9 @@ pub(crate) fn is_word(name: &str) -> bool {
 }
 
 /// Validates the name of a scenario, variant, fault or client. Names become directory and node names.
-pub(crate) fn name(name: &str) -> Result<(), Problem> {
+pub(crate) fn check_name(name: &str) -> Result<(), Problem> {
     let max = limits::NAME_LENGTH;
-    match is_word(name) && name.len() <= max {
+    match is_valid_name(name) && name.len() <= max {
         true => Ok(()),
         false => Err(Problem::new(format!(
             "invalid name `{name}`: use letters, digits, `.`, `_` and `-`, at most {max} characters"
@@ -47,7 +49,7 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
     }
     let count = count.map_or(1, |count| count.value);
     let Some(Spanned { value, span }) = given else { return (String::new(), count) };
-    reader.report.check(span, name(&value));
+    reader.report.check(span, check_name(&value));
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];
     let numbered = value.rsplit_once('-').is_some_and(|(_, number)| number.bytes().all(|byte| byte.is_ascii_digit()));
     if reserved.contains(&value.as_str()) {
@@ -56,15 +58,15 @@ pub(crate) fn client(reader: &mut Reader, table: &mut Table<'_>) -> (String, u32
         let help = "a client's nodes are numbered anyway: NAME-0, NAME-1, ...";
         reader.report.error(span, Problem::with_help(format!("`{value}` looks like the name of a node"), help));
     }
-    let added = reader.names.added.get(&value).copied().unwrap_or(0);
-    if reader.names.clients.insert(value.clone(), count + added).is_some() {
+    let added_nodes = reader.names.added_nodes.get(&value).copied().unwrap_or(0);
+    if reader.names.clients.insert(value.clone(), count + added_nodes).is_some() {
         reader.report.error(span, Problem::new(format!("duplicate client `{value}`")));
     }
     (value, count)
 }
 
-pub(crate) fn topic(reader: &mut Reader, topic: &Spanned<String>) {
-    let known = reader.names.topic(&topic.value);
+pub(crate) fn check_topic(reader: &mut Reader, topic: &Spanned<String>) {
+    let known = reader.names.check_topic(&topic.value);
     reader.report.check(topic.span, known);
 }
 
@@ -74,7 +76,7 @@ pub(crate) fn topics(reader: &mut Reader, table: &mut Table<'_>, key: &'static s
         reader.report.error(table.value_span(key), Problem::new(format!("`{key}` must name at least one topic")));
     }
     let topics = topics.unwrap_or_default();
-    topics.iter().for_each(|name| topic(reader, name));
+    topics.iter().for_each(|name| check_topic(reader, name));
     topics.into_iter().map(|topic| topic.value).collect()
 }
 
@@ -92,10 +94,10 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         None => table.required::<Spanned<String>>("topic", &mut reader.report),
     };
     if let Some(target) = &target {
-        topic(reader, target);
+        check_topic(reader, target);
     }
     if let Some(direct) = &direct {
-        reader.names.called.insert(direct.value.clone(), direct.span);
+        reader.names.direct_targets.insert(direct.value.clone(), direct.span);
     }
     let rate = table.required::<Rate>("rate", &mut reader.report);
     reader.record_location(format!("producer.{name}.rate"), table.value_span("rate"));
@@ -110,7 +112,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     }
     let key = table.optional::<Spanned<String>>("key", &mut reader.report);
     if let Some(key) = &key {
-        placeholders(&key.value, key.span, &["k"], &mut reader.report);
+        check_placeholders(&key.value, key.span, &["k"], &mut reader.report);
     }
     reader.record_location(format!("producer.{name}.value"), table.value_span("value"));
     let payload = payload(&mut table, &mut reader.report);
@@ -127,7 +129,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
         apply_version_defaults(reader, &mut config);
     }
     for (setting, problem) in
-        conflicts(&config).into_iter().chain(transaction_conflicts(&config, transactions.is_some()))
+        producer_conflicts(&config).into_iter().chain(transaction_conflicts(&config, transactions.is_some()))
     {
         reader.report.error(config::setting_span(&table, "config", setting), problem);
     }
@@ -150,7 +152,7 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     })
 }
 
-fn transactions(table: &mut Table<'_>, calls: bool, report: &mut Report) -> Option<Transactions> {
+fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> Option<Transactions> {
     let records = table.optional::<Spanned<u32>>("transaction", report);
     let aborted = table.optional::<Spanned<Ratio>>("aborts", report);
     let Some(records) = records else {
@@ -164,7 +166,7 @@ fn transactions(table: &mut Table<'_>, calls: bool, report: &mut Report) -> Opti
     if records.value == 0 {
         report.error(records.span, Problem::new("`transaction` must be at least 1 record"));
     }
-    if calls {
+    if is_direct {
         report.error(records.span, Problem::new("`direct` and `transaction` are mutually exclusive"));
     }
     Some(Transactions { records: records.value, aborted: aborted.map_or(Ratio(0), |aborted| aborted.value) })
@@ -189,7 +191,7 @@ fn payload(table: &mut Table<'_>, report: &mut Report) -> Option<Payload> {
         report.error(size.span, Problem::new(format!("a value must be at most {}", Size(limits::VALUE_BYTES))));
     }
     if let Some(template) = &template {
-        placeholders(&template.value, template.span, &PLACEHOLDERS, report);
+        check_placeholders(&template.value, template.span, &PLACEHOLDERS, report);
     }
     size.map(|size| Payload::Bytes(size.value))
         .or(template.map(|template| Payload::Template(template.value)))
@@ -206,7 +208,7 @@ impl Read for Fields {
         let mut fields = IndexMap::new();
         for Entry { key, item, .. } in table.all() {
             let text = String::read(item, report)?;
-            placeholders(&text, item.span, &PLACEHOLDERS, report);
+            check_placeholders(&text, item.span, &PLACEHOLDERS, report);
             fields.insert(key.clone(), text);
         }
         Some(Fields(fields))
@@ -214,7 +216,7 @@ impl Read for Fields {
 }
 
 /// Reports unknown placeholders, because a typo would otherwise be sent literally.
-fn placeholders(text: &str, span: Span, known: &[&str], report: &mut Report) {
+fn check_placeholders(text: &str, span: Span, known: &[&str], report: &mut Report) {
     for part in text.split('{').skip(1) {
         let Some((word, _)) = part.split_once('}') else { continue };
         if !word.is_empty() && word.chars().all(|c| c.is_ascii_lowercase()) && !known.contains(&word) {
@@ -226,7 +228,7 @@ fn placeholders(text: &str, span: Span, known: &[&str], report: &mut Report) {
 pub(crate) fn consumers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Consumer> {
     let consumers: Vec<Consumer> =
         root.tables("consumer", &mut reader.report).into_iter().map(|table| consumer(reader, table)).collect();
-    for (called, span) in std::mem::take(&mut reader.names.called) {
+    for (called, span) in std::mem::take(&mut reader.names.direct_targets) {
         if !consumers.iter().any(|consumer| consumer.name == called) {
             let known = consumers.iter().map(|consumer| consumer.name.as_str());
             reader.report.error(span, unknown("consumer", &called, known));
@@ -247,10 +249,10 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
             reader.names.readers.insert(name.clone());
         }
     }
-    let only_called = reader.names.called.contains_key(&name)
+    let is_only_called_directly = reader.names.direct_targets.contains_key(&name)
         && !table.all().iter().any(|entry| matches!(entry.key.as_str(), "topics" | "pattern"));
     let (topics, pattern) =
-        if only_called { Default::default() } else { subscription(reader, &mut table, group.is_some()) };
+        if is_only_called_directly { Default::default() } else { subscription(reader, &mut table, group.is_some()) };
     let process = table.optional::<Duration>("process", &mut reader.report).unwrap_or(Duration::ZERO);
     let commit = commit(reader, &mut table, group.is_some());
     let restart = restart(reader, &mut table, group.is_some());

@@ -89,8 +89,8 @@ pub(crate) fn phases(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
             *phase = table.optional(key, &mut reader.report).unwrap_or(*phase);
             check_phase_length(reader, table.value_span(key), key, *phase);
         }
-        let whole = table.entry("settle").is_some_and(|entry| entry.item.entries().is_some());
-        if !whole {
+        let settle_is_table = table.entry("settle").is_some_and(|entry| entry.item.entries().is_some());
+        if !settle_is_table {
             phases.settle = table.optional("settle", &mut reader.report).unwrap_or(phases.settle);
             check_phase_length(reader, table.value_span("settle"), "settle", phases.settle);
         } else if let Some(mut settle) = table.table("settle", &mut reader.report) {

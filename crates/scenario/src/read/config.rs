@@ -5,7 +5,7 @@ use crate::document::{Item, Node};
 use crate::overrides::flatten;
 use crate::report::{Report, Span};
 use crate::settings::{self, Scope, Setting};
-use crate::table::{Table, wrong_type};
+use crate::table::{Table, report_wrong_type};
 use crate::{Config, Duration, Kind, Problem, Size, Value, misplaced};
 
 /// Reads the settings under `key`. Returns an empty config if the key is missing.
@@ -20,7 +20,7 @@ pub(crate) fn config(table: &mut Table<'_>, key: &'static str, scope: Scope, rep
 pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config {
     let mut config = Config::new(scope);
     let Some(entries) = item.entries() else {
-        wrong_type(item, "settings must be a table such as { min.insync.replicas = 2 }", report);
+        report_wrong_type(item, "settings must be a table such as { min.insync.replicas = 2 }", report);
         return config;
     };
     let mut from_flag = Vec::new();
@@ -52,7 +52,7 @@ pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config
 
 fn unknown_setting(scope: Scope, name: &str) -> Problem {
     let message = format!("unknown {} setting `{name}`", scope.name());
-    if let Some(help) = misplaced::setting(scope, name) {
+    if let Some(help) = misplaced::setting_help(scope, name) {
         return Problem::with_help(message, help);
     }
     let known: Vec<&str> =
@@ -64,7 +64,7 @@ fn unknown_setting(scope: Scope, name: &str) -> Problem {
 fn value(setting: &Setting, item: &Item) -> Result<Value, Problem> {
     let value = match (&setting.kind, &item.node) {
         (Kind::Milliseconds, Node::Text(text)) => Value::Integer(milliseconds(text)?),
-        (Kind::Bytes, Node::Text(text)) => Value::Integer(signed(Size::parse(text)?.0)?),
+        (Kind::Bytes, Node::Text(text)) => Value::Integer(to_i64(Size::parse(text)?.0)?),
         (Kind::Milliseconds | Kind::Bytes | Kind::Count, Node::Integer(value)) => Value::Integer(*value),
         (Kind::Boolean, Node::Boolean(value)) => Value::Boolean(*value),
         (Kind::Decimal, Node::Decimal(value)) => Value::Decimal(*value),
@@ -85,12 +85,12 @@ fn value(setting: &Setting, item: &Item) -> Result<Value, Problem> {
 fn milliseconds(text: &str) -> Result<i64, Problem> {
     let duration = Duration::parse(text)?;
     match duration.nanos() % 1_000_000 {
-        0 => signed(duration.millis()),
+        0 => to_i64(duration.millis()),
         _ => Err(Problem::new(format!("`{text}` must be a whole number of milliseconds"))),
     }
 }
 
-fn signed(value: u64) -> Result<i64, Problem> {
+fn to_i64(value: u64) -> Result<i64, Problem> {
     i64::try_from(value).map_err(|_| Problem::new("the value is too large"))
 }
 

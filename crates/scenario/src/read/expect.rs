@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::Reader;
-use super::clients::name;
+use super::clients::check_name;
 use crate::diagnostic::unknown;
-use crate::names::mark;
+use crate::names::check_mark;
 use crate::oracles::{ALLOWANCES, ORACLES, oracle};
 use crate::overrides::flatten;
 use crate::table::{Spanned, Table};
@@ -27,7 +27,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
             expect.always.insert(0, "default".into());
         }
         // An unknown name has its own error.
-        let is_known = |entry: &String| entry == "default" || known_oracle(entry.trim_start_matches('-')).is_ok();
+        let is_known = |entry: &String| entry == "default" || check_oracle(entry.trim_start_matches('-')).is_ok();
         if expect.oracles().is_empty() && expect.always.iter().all(is_known) {
             let help = "leave `always` out for all oracles, name those that you want, or remove some with \"-name\"";
             let problem = Problem::with_help("`always` leaves no oracle, so nothing would judge the run", help);
@@ -40,11 +40,11 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         expect.never.push(never.value);
     }
     let system = reader.names.system;
-    expect.sometimes = slugs(reader, &mut table, "sometimes", "mark", &|slug| mark(system, slug));
+    expect.sometimes = slugs(reader, &mut table, "sometimes", "mark", &|slug| check_mark(system, slug));
     expect.allow = slugs(reader, &mut table, "allow", "anomaly", &|slug| {
         // A signature such as `lost-write/acked-one` begins with the oracle that raises it.
         let stem = slug.split('/').next().unwrap_or(slug);
-        if ALLOWANCES.iter().any(|allowance| allowance.slug == slug) || known_oracle(stem).is_ok() {
+        if ALLOWANCES.iter().any(|allowance| allowance.slug == slug) || check_oracle(stem).is_ok() {
             return Ok(());
         }
         let oracles = ORACLES.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug);
@@ -54,11 +54,11 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
         reader.record_location(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
         expect.eventually.extend(self::eventually(reader, eventually, phases));
     }
-    expect.violation = slugs(reader, &mut table, "violation", "oracle", &known_oracle);
+    expect.violation = slugs(reader, &mut table, "violation", "oracle", &check_oracle);
     for slug in &expect.violation {
         let problem = if expect.allow.contains(slug) {
             format!("`{slug}` is both expected as a violation and allowed")
-        } else if known_oracle(slug).is_ok() && !expect.oracles().contains(&slug.as_str()) {
+        } else if check_oracle(slug).is_ok() && !expect.oracles().contains(&slug.as_str()) {
             format!("`{slug}` is expected as a violation, but `always` leaves it out")
         } else {
             continue;
@@ -76,13 +76,13 @@ fn oracle_entry(reader: &mut Reader, entry: Spanned<String>) -> String {
         ("default", _) if slug == entry.value => Ok(()),
         // Excluding an unimplemented oracle is allowed, and has no effect.
         (_, Some(_)) if slug != entry.value => Ok(()),
-        _ => known_oracle(slug),
+        _ => check_oracle(slug),
     };
     reader.report.check(entry.span, result);
     entry.value
 }
 
-fn known_oracle(slug: &str) -> Result<(), Problem> {
+fn check_oracle(slug: &str) -> Result<(), Problem> {
     match oracle(slug) {
         Some(oracle) if oracle.implemented => Ok(()),
         Some(_) => Err(Problem::new(format!("oracle `{slug}` is not supported yet"))),
@@ -144,17 +144,17 @@ fn set(reader: &mut Reader, table: &mut Table<'_>) -> BTreeMap<String, String> {
     flatten(set.all()).into_iter().map(|(path, _, item)| (path, write::item(item))).collect()
 }
 
-pub(crate) fn variants(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Vec<Variant> {
+pub(crate) fn variants(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Vec<Variant> {
     let mut variants: Vec<Variant> = Vec::new();
     for mut table in root.tables("variant", &mut reader.report) {
-        if plan {
+        if is_plan {
             reader.report.error(table.span, Problem::new("a plan cannot have variants"));
         }
         let given = table.required::<Spanned<String>>("name", &mut reader.report);
         let set = set(reader, &mut table);
         table.finish(&mut reader.report);
         let Some(given) = given else { continue };
-        reader.report.check(given.span, name(&given.value));
+        reader.report.check(given.span, check_name(&given.value));
         if given.value.bytes().all(|byte| byte.is_ascii_digit()) {
             // Runs are stored in runs/SCENARIO/SEED and runs/SCENARIO/VARIANT/SEED, which must not collide.
             let message = format!("variant `{}` looks like a seed: add a letter to its name", given.value);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Reader;
-use super::clients::name;
+use super::clients::check_name;
 use super::config;
 use crate::diagnostic::{suggest, unknown};
 use crate::document::{Entry, Item, Node};
@@ -11,7 +11,7 @@ use crate::fault::ParameterValue;
 use crate::overrides::default_ids;
 use crate::report::{Report, Span};
 use crate::settings::Scope;
-use crate::table::{Read, Spanned, Table, wrong_type};
+use crate::table::{Read, Spanned, Table, report_wrong_type};
 use crate::{
     Bandwidth, Catalogue, Chaos, Condition, Direction, Distribution, Duration, Fault, FaultKind, Keep, Latency, Note,
     Phases, Problem, Range, Ratio, Reseed, SEED_LIMIT, Selector, Takes, Trigger, Until, limits,
@@ -19,13 +19,13 @@ use crate::{
 
 /// Declares the ids of all faults, so that a condition can name a later one, and counts the nodes that `add-member`
 /// adds.
-pub(crate) fn ids(reader: &mut Reader, root: &mut Table<'_>) {
+pub(crate) fn declare_ids(reader: &mut Reader, root: &mut Table<'_>) {
     let Some(Entry { item: Item { node: Node::Array(items), .. }, .. }) = root.entry("fault") else { return };
     for (item, default) in items.iter().zip(default_ids(items)) {
         if item.get("kind").and_then(Item::text) == Some("add-member")
             && let Some(consumer) = item.get("consumer").and_then(Item::text)
         {
-            *reader.names.added.entry(consumer.to_owned()).or_default() += 1;
+            *reader.names.added_nodes.entry(consumer.to_owned()).or_default() += 1;
         }
         let Some(id) = item.get("id").and_then(Item::text).map(str::to_string).or(default) else { continue };
         let span = item.get("id").map_or(item.span, |id| id.span);
@@ -47,7 +47,7 @@ pub(crate) fn faults(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
 fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, phases: &Phases) -> Option<Fault> {
     let id = table.optional::<Spanned<String>>("id", &mut reader.report);
     if let Some(id) = &id {
-        reader.report.check(id.span, name(&id.value));
+        reader.report.check(id.span, check_name(&id.value));
     }
     let id = id.map(|id| id.value).or(default_id);
     let trigger = trigger(reader, &mut table, phases);
@@ -186,7 +186,7 @@ fn partition(reader: &mut Reader, item: &Item) -> Option<ParameterValue> {
 /// Reads the topic of an operator's action, which must not be internal.
 fn topic(reader: &mut Reader, item: &Item) -> Option<String> {
     let name = String::read(item, &mut reader.report)?;
-    reader.report.check(item.span, reader.names.topic(&name));
+    reader.report.check(item.span, reader.names.check_topic(&name));
     if crate::model::is_internal(&name) {
         reader.report.error(item.span, Problem::new(format!("`{name}` is an internal topic")));
     }
@@ -206,9 +206,9 @@ fn consumer(reader: &mut Reader, item: &Item) -> Option<Selector> {
 fn selector(reader: &mut Reader, item: &Item, key: &str) -> Option<Selector> {
     let selector = Selector::read(item, &mut reader.report)?;
     reader.names.check_selector(&selector, item.span, &mut reader.report);
-    let mut other = false;
-    selector.walk(&mut |part| other |= matches!(part, Selector::Other(_)));
-    if other && !matches!(key, "to" | "except") {
+    let mut uses_other = false;
+    selector.walk(&mut |part| uses_other |= matches!(part, Selector::Other(_)));
+    if uses_other && !matches!(key, "to" | "except") {
         let message =
             format!("`other` in `{key}` has no nodes to exclude: it selects all nodes except those of `from`");
         reader.report.error(item.span, Problem::new(message));
@@ -319,10 +319,10 @@ pub(crate) fn buggify(reader: &mut Reader, root: &mut Table<'_>) -> Vec<String> 
     marks.into_iter().map(|mark| mark.value).collect()
 }
 
-pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Option<Chaos> {
+pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Option<Chaos> {
     let mut table = root.table("chaos", &mut reader.report)?;
     let span = root.key_span("chaos");
-    if plan {
+    if is_plan {
         reader.report.error(span, Problem::new("a plan cannot have [chaos]: its faults are already drawn"));
     }
     let kinds = table.optional::<Range>("kinds", &mut reader.report).unwrap_or(Range { low: 1, high: 4 });
@@ -332,13 +332,13 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Op
     let catalogue = reader.names.system.catalogue();
     let drawable: Vec<&str> = catalogue.chaos_weights.iter().map(|(name, _)| *name).collect();
     // A weight can also name a mix of kinds, such as `rebalance`.
-    let mut kinds_known: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
-    kinds_known.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));
-    let weights = counts(&mut table, "weights", &kinds_known, &mut reader.report);
+    let mut known_kinds: Vec<&str> = catalogue.faults().map(|fault_type| fault_type.name()).collect();
+    known_kinds.extend(drawable.iter().filter(|name| crate::fault_form(name).is_none()));
+    let weights = counts(&mut table, "weights", &known_kinds, &mut reader.report);
     if let Some(Entry { item: Item { node: Node::Table(entries), .. }, .. }) = table.entry("weights") {
-        let undrawn =
-            |entry: &&Entry| kinds_known.contains(&entry.key.as_str()) && !drawable.contains(&entry.key.as_str());
-        for entry in entries.iter().filter(undrawn) {
+        let is_not_drawable =
+            |entry: &&Entry| known_kinds.contains(&entry.key.as_str()) && !drawable.contains(&entry.key.as_str());
+        for entry in entries.iter().filter(is_not_drawable) {
             let message = format!("drawing `{}` is not supported yet", entry.key);
             reader.report.error(entry.span, Problem::new(message));
         }
@@ -349,7 +349,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, plan: bool) -> Op
     let mut vary = BTreeMap::new();
     if let Some(entry) = table.entry("vary") {
         if entry.item.entries().is_none() {
-            wrong_type(&entry.item, "`vary` must be a table of paths and ranges", &mut reader.report);
+            report_wrong_type(&entry.item, "`vary` must be a table of paths and ranges", &mut reader.report);
         }
         for (path, _, item) in crate::overrides::flatten(entry.item.entries().unwrap_or(&[])) {
             let Some(range) = String::read(item, &mut reader.report) else { continue };

@@ -123,14 +123,14 @@ fn read(
         scenario.draft.origin = Origin { file: file.into(), locations: std::mem::take(&mut reader.locations) };
         scenario
     });
-    if let (Some(wanted), Some(scenario)) = (&options.variant, &scenario)
-        && !scenario.variants.iter().any(|variant| variant.name == *wanted)
+    if let (Some(variant_name), Some(scenario)) = (&options.variant, &scenario)
+        && !scenario.variants.iter().any(|variant| variant.name == *variant_name)
     {
         let problem = match scenario.variants.as_slice() {
             [] => Problem::new(format!("{file} has no [[variant]]")),
-            variants => unknown("variant", wanted, variants.iter().map(|variant| variant.name.as_str())),
+            variants => unknown("variant", variant_name, variants.iter().map(|variant| variant.name.as_str())),
         };
-        reader.report.flag_error(&format!("--variant {wanted}"), problem);
+        reader.report.flag_error(&format!("--variant {variant_name}"), problem);
     }
     (scenario, reader.report)
 }
@@ -140,37 +140,37 @@ fn read(
 fn apply_overrides(document: &mut Item, options: &Options, drawn_settings: &[String], report: &mut Report) {
     let set = document.get("control").and_then(|control| control.get("set")).cloned();
     if let (true, Some(set)) = (options.without_flaws, &set) {
-        settings(document, set, report);
+        apply_set_table(document, set, report);
     }
     // Errors cite flags by number, and those of the command line come first.
     let flags = options.set.len();
-    drawn_settings.iter().enumerate().for_each(|(index, drawn)| flag(document, flags + index + 1, drawn, report));
-    if let Some(wanted) = &options.variant {
+    drawn_settings.iter().enumerate().for_each(|(index, drawn)| apply_flag(document, flags + index + 1, drawn, report));
+    if let Some(variant_name) = &options.variant {
         let variants = match document.get("variant").map(|variants| &variants.node) {
             Some(Node::Array(variants)) => variants.as_slice(),
             _ => &[],
         };
-        let variant = variants.iter().find(|variant| variant.get("name").and_then(Item::text) == Some(wanted));
+        let variant = variants.iter().find(|variant| variant.get("name").and_then(Item::text) == Some(variant_name));
         if let Some(set) = variant.and_then(|variant| variant.get("set")).cloned() {
-            settings(document, &set, report);
+            apply_set_table(document, &set, report);
         }
     }
-    options.set.iter().enumerate().for_each(|(index, set)| flag(document, index + 1, set, report));
+    options.set.iter().enumerate().for_each(|(index, set)| apply_flag(document, index + 1, set, report));
     if options.without_flaws {
         clear_list(document, "cluster", "flaws");
-        remove(document, "expect", "violation");
+        remove_key(document, "expect", "violation");
     }
 }
 
 /// Applies a table of paths and values.
-fn settings(document: &mut Item, set: &Item, report: &mut Report) {
+fn apply_set_table(document: &mut Item, set: &Item, report: &mut Report) {
     for (path, span, item) in overrides::flatten(set.entries().unwrap_or(&[])) {
         report.check(span, overrides::apply(document, &path, item.clone()));
     }
 }
 
 /// Applies the `PATH=VALUE` flag with this number.
-fn flag(document: &mut Item, number: usize, flag: &str, report: &mut Report) {
+fn apply_flag(document: &mut Item, number: usize, flag: &str, report: &mut Report) {
     let span = Span::new(number, 0..0);
     match flag.split_once('=') {
         Some((path, value)) => {
@@ -193,7 +193,7 @@ fn clear_list(document: &mut Item, table: &str, key: &str) {
     }
 }
 
-fn remove(document: &mut Item, table: &str, key: &str) {
+fn remove_key(document: &mut Item, table: &str, key: &str) {
     let Node::Table(entries) = &mut document.node else { return };
     for entry in entries.iter_mut().filter(|entry| entry.key == table) {
         if let Node::Table(inner) = &mut entry.item.node {
@@ -214,7 +214,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     }
     let name = table.required::<Spanned<String>>("name", &mut reader.report);
     if let Some(name) = &name {
-        reader.report.check(name.span, clients::name(&name.value));
+        reader.report.check(name.span, clients::check_name(&name.value));
     }
     let intent = table.required::<Spanned<String>>("intent", &mut reader.report);
     if let Some(intent) = intent.as_ref().filter(|intent| intent.value.trim().is_empty()) {
@@ -228,7 +228,7 @@ fn root(reader: &mut Reader, document: &Item) -> Option<Scenario> {
     let buggify = faults::buggify(reader, &mut table);
 
     size::check_faults(document, &mut reader.report)?;
-    faults::ids(reader, &mut table);
+    faults::declare_ids(reader, &mut table);
     let Deployment { cluster, topics, producers, consumers } = match system {
         System::Kafka => kafka::read::deployment(reader, &mut table, seed.is_some()),
     };

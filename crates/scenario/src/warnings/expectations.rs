@@ -8,35 +8,35 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let bounds = Bounds { plan, is_written: &is_written };
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
         if !consumer.topics.iter().any(|topic| topic.starts_with("__") || plan.has_writer(topic)) {
-            let message = format!("`{}` reads only {}", consumer.name, without_writer(&consumer.topics));
-            warnings.add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, HELP));
+            let message = format!("`{}` reads only {}", consumer.name, describe_unwritten(&consumer.topics));
+            warnings.add(&[format!("consumer.{}", consumer.name)], Problem::with_help(message, ADD_PRODUCER_HELP));
         }
     }
     for (index, condition) in plan.expect.never.iter().enumerate() {
         let path = [format!("expect.never.{index}")];
         let parts = condition.comparisons().into_iter();
-        parts.filter_map(|part| fixed_result(part, &bounds)).for_each(|it| warnings.add(&path, it));
+        parts.filter_map(|comparison| fixed_result_warning(comparison, &bounds)).for_each(|it| warnings.add(&path, it));
     }
     for (index, eventually) in plan.expect.eventually.iter().enumerate() {
         let path = [format!("expect.eventually.{index}")];
-        let parts = eventually.that.comparisons().into_iter().filter(|part| !bounds.needs_leader(part));
-        parts.filter_map(|part| fixed_result(part, &bounds)).for_each(|it| warnings.add(&path, it));
+        let parts = eventually.that.comparisons().into_iter().filter(|comparison| !bounds.needs_leader(comparison));
+        parts.filter_map(|comparison| fixed_result_warning(comparison, &bounds)).for_each(|it| warnings.add(&path, it));
     }
 }
 
-const HELP: &str = "add a [[producer]] for the topic, or name another one";
+const ADD_PRODUCER_HELP: &str = "add a [[producer]] for the topic, or name another one";
 
-fn without_writer(topics: &[impl AsRef<str>]) -> String {
+fn describe_unwritten(topics: &[impl AsRef<str>]) -> String {
     let names: Vec<String> = topics.iter().map(|topic| format!("`{}`", topic.as_ref())).collect();
     format!("{}, which no producer or processor of the scenario writes", names.join(", "))
 }
 
 /// The warning about a comparison that has one result in every state.
-fn fixed_result(part: &Comparison, bounds: &Bounds<'_>) -> Option<Problem> {
-    let (reason, help) = match bounds.reason(part)? {
-        Bound::Unwritten(topics) => (format!("it is about {}", without_writer(&topics)), HELP),
+fn fixed_result_warning(comparison: &Comparison, bounds: &Bounds<'_>) -> Option<Problem> {
+    let (reason, help) = match bounds.reason(comparison)? {
+        Bound::Unwritten(topics) => (format!("it is about {}", describe_unwritten(&topics)), ADD_PRODUCER_HELP),
         bound @ Bound::RunDuration(_) => (bound.to_string(), "change the bound, or make `chaos` under [phases] longer"),
         bound => (bound.to_string(), "change the bound, or remove the comparison"),
     };
-    Some(Problem::with_help(format!("`{part}` checks nothing: {reason}"), help))
+    Some(Problem::with_help(format!("`{comparison}` checks nothing: {reason}"), help))
 }

@@ -57,22 +57,24 @@ fn drawing_power_loss_enables_a_flush_of_every_message() {
 
 #[test]
 fn only_one_disk_loses_data_unless_chaos_is_unrestricted() {
-    let damaged = |chaos: &str| {
-        let of = |plan: &Plan| -> BTreeSet<String> {
+    let damaged_disks = |chaos: &str| {
+        let disks_of = |plan: &Plan| -> BTreeSet<String> {
             let disks = plan.faults.iter().filter_map(|fault| match &fault.kind {
                 FaultKind::BitRot { node, .. } | FaultKind::ReplaceDisk { node, .. } => Some((node, fault.max_down)),
                 _ => None,
             });
             disks.map(|(node, limit)| format!("{node} {limit:?}")).collect()
         };
-        plans(chaos, 40).iter().map(of).collect::<Vec<_>>()
+        plans(chaos, 40).iter().map(disks_of).collect::<Vec<_>>()
     };
     let weights = "kinds = \"2\"\ngap = \"1s\"\nweights = { bit-rot = 1, replace-disk = 1 }";
     assert!(
-        damaged(weights).iter().all(|nodes| nodes.len() <= 1 && nodes.iter().all(|node| node.ends_with("Some(1)")))
+        damaged_disks(weights)
+            .iter()
+            .all(|nodes| nodes.len() <= 1 && nodes.iter().all(|node| node.ends_with("Some(1)")))
     );
     let unrestricted = format!("{weights}\nunrestricted = true");
-    assert!(damaged(&unrestricted).iter().any(|nodes| nodes.len() > 1));
+    assert!(damaged_disks(&unrestricted).iter().any(|nodes| nodes.len() > 1));
     assert!(plans(&unrestricted, 5).iter().all(|plan| !plan.expect.oracles().contains(&"liveness")));
 }
 
@@ -80,14 +82,14 @@ fn only_one_disk_loses_data_unless_chaos_is_unrestricted() {
 fn max_down_is_set_on_every_fault_that_takes_a_machine_down() {
     for plan in plans("max_down = { brokers = 1, zookeepers = 1 }", 60) {
         for fault in plan.faults.iter().filter(|fault| fault.id.starts_with("chaos-")) {
-            let stops = matches!(
+            let takes_node_down = matches!(
                 fault.kind,
                 FaultKind::Crash { .. }
                     | FaultKind::PowerLoss { .. }
                     | FaultKind::Pause { .. }
                     | FaultKind::FullDisk { .. }
             );
-            assert!(!stops || fault.max_down == Some(1), "{fault:?}");
+            assert!(!takes_node_down || fault.max_down == Some(1), "{fault:?}");
         }
     }
 }
@@ -173,7 +175,7 @@ fn a_broker_with_a_replaced_disk_stays_down_until_it_has_left_every_isr() {
 
 #[test]
 fn correlated_power_loss_is_opt_in_and_never_combined_with_disk_replacement() {
-    let together = |chaos: &str| {
+    let correlated_plan_count = |chaos: &str| {
         let plans = plans(chaos, 200);
         let all = |plan: &Plan| {
             plan.faults.iter().any(|fault| {
@@ -182,9 +184,12 @@ fn correlated_power_loss_is_opt_in_and_never_combined_with_disk_replacement() {
         };
         plans.iter().filter(|plan| all(plan)).count()
     };
-    assert!(together("weights = { power-loss = 1 }\ncorrelated = true\nmax_down = { brokers = 1 }") > 100);
-    assert_eq!(together("weights = { power-loss = 1 }"), 0);
-    assert_eq!(together("kinds = \"2\"\nweights = { power-loss = 1, replace-disk = 1 }\ncorrelated = true"), 0);
+    assert!(correlated_plan_count("weights = { power-loss = 1 }\ncorrelated = true\nmax_down = { brokers = 1 }") > 100);
+    assert_eq!(correlated_plan_count("weights = { power-loss = 1 }"), 0);
+    assert_eq!(
+        correlated_plan_count("kinds = \"2\"\nweights = { power-loss = 1, replace-disk = 1 }\ncorrelated = true"),
+        0
+    );
 }
 
 #[test]
@@ -207,7 +212,7 @@ fn a_random_core_resolves_to_a_bare_majority_of_named_nodes() {
 #[test]
 fn transactional_requests_are_held_only_with_transactions_v2() {
     let text = include_str!("../../../../scenarios/chaos/transactions.toml");
-    let held = |text: &str| -> BTreeSet<String> {
+    let held_apis = |text: &str| -> BTreeSet<String> {
         let scenario = Scenario::parse("t.toml", text).unwrap_or_else(|error| panic!("{error}"));
         let plans = (0..200).map(|seed| scenario.resolve(seed, None).expect("a seed"));
         let apis = plans.flat_map(|plan| plan.faults).filter_map(|fault| match fault.kind {
@@ -216,8 +221,8 @@ fn transactional_requests_are_held_only_with_transactions_v2() {
         });
         apis.collect()
     };
-    let ends = ["EndTxn", "WriteTxnMarkers", "TxnOffsetCommit"];
-    assert!(ends.iter().all(|api| !held(text).contains(*api)));
-    let controllers = held(&text.replace("\nzookeepers = 3", "\ncontrollers = 3"));
-    assert!(ends.iter().all(|api| controllers.contains(*api)), "{controllers:?}");
+    let transaction_apis = ["EndTxn", "WriteTxnMarkers", "TxnOffsetCommit"];
+    assert!(transaction_apis.iter().all(|api| !held_apis(text).contains(*api)));
+    let controllers = held_apis(&text.replace("\nzookeepers = 3", "\ncontrollers = 3"));
+    assert!(transaction_apis.iter().all(|api| controllers.contains(*api)), "{controllers:?}");
 }

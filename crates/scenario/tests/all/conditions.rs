@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use odradek_scenario::{Condition, Function, Metrics, Target};
 
 /// Fake metrics, keyed by the text of function and target.
-struct Table(BTreeMap<&'static str, i64>);
+struct FakeMetrics(BTreeMap<&'static str, i64>);
 
-impl Metrics for Table {
+impl Metrics for FakeMetrics {
     fn value(&self, function: &Function, target: &Target) -> Option<i64> {
         self.0.get(format!("{}{target}", function.name).as_str()).copied()
     }
@@ -18,7 +18,7 @@ impl Metrics for Table {
 
 #[test]
 fn comparisons_evaluate_against_the_metrics() {
-    let table = Table(BTreeMap::from([
+    let metrics = FakeMetrics(BTreeMap::from([
         ("isr(t/0)", 3),
         ("isr(t/1)", 2),
         ("isr(u/0)", 1),
@@ -44,7 +44,7 @@ fn comparisons_evaluate_against_the_metrics() {
         ("done(cut)", Some(true)),
         ("done(cut) == false", Some(false)),
     ] {
-        assert_evaluates(text, &table, expected);
+        assert_evaluates(text, &metrics, expected);
     }
 }
 
@@ -57,8 +57,8 @@ fn assert_evaluates(text: &str, metrics: &dyn Metrics, expected: Option<bool>) {
 
 #[test]
 fn boolean_operators_follow_precedence_and_three_valued_logic() {
-    let table = Table(BTreeMap::from([("isr(t/0)", 3), ("lag(mail)", 5), ("sessions", 3)]));
-    let (yes, no, open) = ("isr(t/0) == 3", "lag(mail) == 0", "hw(t/0) > 0");
+    let metrics = FakeMetrics(BTreeMap::from([("isr(t/0)", 3), ("lag(mail)", 5), ("sessions", 3)]));
+    let (yes, no, unknown) = ("isr(t/0) == 3", "lag(mail) == 0", "hw(t/0) > 0");
     for (text, expected) in [
         (format!("{yes} and {no}"), Some(false)),
         (format!("{yes} or {no}"), Some(true)),
@@ -69,16 +69,16 @@ fn boolean_operators_follow_precedence_and_three_valued_logic() {
         (format!("({yes} or {yes}) and {no}"), Some(false)),
         (format!("not ({yes} and {no})"), Some(true)),
         (format!("({yes})and({yes})"), Some(true)),
-        (format!("(({yes} or {no}) and {yes}) or {open}"), Some(true)),
+        (format!("(({yes} or {no}) and {yes}) or {unknown}"), Some(true)),
         // An unknown operand makes the result unknown, unless the other operand decides it.
-        (open.to_owned(), None),
-        (format!("not {open}"), None),
-        (format!("{yes} and {open}"), None),
-        (format!("{no} and {open}"), Some(false)),
-        (format!("{yes} or {open}"), Some(true)),
-        (format!("{no} or {open}"), None),
+        (unknown.to_owned(), None),
+        (format!("not {unknown}"), None),
+        (format!("{yes} and {unknown}"), None),
+        (format!("{no} and {unknown}"), Some(false)),
+        (format!("{yes} or {unknown}"), Some(true)),
+        (format!("{no} or {unknown}"), None),
     ] {
-        assert_evaluates(&text, &table, expected);
+        assert_evaluates(&text, &metrics, expected);
     }
 }
 
@@ -96,17 +96,17 @@ fn a_compound_condition_prints_as_it_was_written() {
 
 #[test]
 fn truths_reports_the_result_of_each_comparison() {
-    let table = Table(BTreeMap::from([("isr(t/0)", 3), ("lag(mail)", 5)]));
+    let metrics = FakeMetrics(BTreeMap::from([("isr(t/0)", 3), ("lag(mail)", 5)]));
     let condition = Condition::parse("isr(t/0) == 3 and not (lag(mail) == 0 or hw(t/0) > 0)").expect("a condition");
     let truths: Vec<(String, Option<bool>)> =
-        condition.truths(&table).into_iter().map(|(part, truth)| (part.to_string(), truth)).collect();
+        condition.truths(&metrics).into_iter().map(|(part, truth)| (part.to_string(), truth)).collect();
     let expected = [("isr(t/0) == 3", Some(true)), ("lag(mail) == 0", Some(false)), ("hw(t/0) > 0", None)];
     assert_eq!(truths, expected.map(|(part, truth)| (part.to_owned(), truth)));
 }
 
 #[test]
 fn a_mark_is_true_once_it_was_reached_and_errors_are_counted_by_name() {
-    let table = Table(BTreeMap::from([
+    let metrics = FakeMetrics(BTreeMap::from([
         ("reached(send-failed)", 1),
         ("reached(broker/applies-late)", 0),
         ("failed(t)", 2),
@@ -125,7 +125,7 @@ fn a_mark_is_true_once_it_was_reached_and_errors_are_counted_by_name() {
         ("in-sync()", Some(true)),
         ("in-sync", Some(true)),
     ] {
-        assert_evaluates(text, &table, expected);
+        assert_evaluates(text, &metrics, expected);
     }
 }
 

@@ -27,7 +27,7 @@ fn code(text: &str) -> String {
 }
 
 /// Generates the table between `<!-- NAME -->` and `<!-- end -->`.
-fn listed(name: &str) -> String {
+fn generate_table(name: &str) -> String {
     let parameters = |form: &scenario::FaultForm| {
         let name = |it: &scenario::Parameter| if it.required { code(it.name) } else { format!("[{}]", code(it.name)) };
         form.parameters.iter().map(name).collect::<Vec<_>>().join(" ")
@@ -100,7 +100,8 @@ fn assert_current(page: &str) -> String {
     let text = read(page);
     let mut updated = text.clone();
     for (name, found) in blocks(&text) {
-        updated = updated.replace(&format!("<!-- {name} -->\n{found}"), &format!("<!-- {name} -->\n{}", listed(name)));
+        updated = updated
+            .replace(&format!("<!-- {name} -->\n{found}"), &format!("<!-- {name} -->\n{}", generate_table(name)));
     }
     if std::env::var_os("UPDATE_DOCS").is_some() {
         #[expect(clippy::disallowed_methods, reason = "it updates the repository's page")]
@@ -134,9 +135,9 @@ fn the_scenario_page_lists_exactly_the_tables_and_keys_of_the_grammar() {
 fn every_complete_scenario_in_the_docs_resolves_without_warnings() {
     let text = read("scenario.md");
     let examples: Vec<&str> = text.split("```toml\n").skip(1).filter_map(|block| block.split("```").next()).collect();
-    let whole: Vec<&&str> = examples.iter().filter(|example| example.contains("schema = 1")).collect();
-    assert!(!whole.is_empty());
-    for example in whole {
+    let complete_scenarios: Vec<&&str> = examples.iter().filter(|example| example.contains("schema = 1")).collect();
+    assert!(!complete_scenarios.is_empty());
+    for example in complete_scenarios {
         let scenario = Scenario::parse("docs/scenario.md", example).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(scenario.resolve(1, None).expect("1 is a seed").warnings(), []);
     }

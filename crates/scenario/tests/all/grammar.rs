@@ -2,7 +2,7 @@
 
 use odradek_scenario::{Diagnostic, Scenario};
 
-const WHOLE: &str = r#"schema = 1
+const FULL_GRAMMAR: &str = r#"schema = 1
 name   = "orders-survive-isr-churn"
 intent = "No acked order is lost or duplicated while leaders, disks and the ensemble fail."
 
@@ -111,7 +111,7 @@ set = {}
 
 #[test]
 fn the_whole_grammar_parses_except_for_an_unsupported_setting() {
-    let error = Scenario::parse("f.toml", WHOLE).expect_err("one setting is unsupported");
+    let error = Scenario::parse("f.toml", FULL_GRAMMAR).expect_err("one setting is unsupported");
     let messages: Vec<&str> = error.diagnostics.iter().map(|diagnostic| diagnostic.message.as_str()).collect();
     let expected = ["consumer setting `group.protocol` is not supported yet"];
     assert_eq!(messages, expected, "{error}");
@@ -119,13 +119,13 @@ fn the_whole_grammar_parses_except_for_an_unsupported_setting() {
 
 /// Replaces `old` with `new`, and asserts that `expected` is among the errors.
 fn assert_has_error(old: &str, new: &str, expected: &str) {
-    assert_eq!(WHOLE.matches(old).count(), 1, "`{old}` occurs once");
-    let error = Scenario::parse("f.toml", &WHOLE.replace(old, new)).expect_err("the scenario is invalid");
-    let brief = |diagnostic: &Diagnostic| match &diagnostic.suggestion {
+    assert_eq!(FULL_GRAMMAR.matches(old).count(), 1, "`{old}` occurs once");
+    let error = Scenario::parse("f.toml", &FULL_GRAMMAR.replace(old, new)).expect_err("the scenario is invalid");
+    let summarize = |diagnostic: &Diagnostic| match &diagnostic.suggestion {
         Some(help) => format!("{} [{help}]", diagnostic.message),
         None => diagnostic.message.clone(),
     };
-    let found: Vec<String> = error.diagnostics.iter().map(brief).collect();
+    let found: Vec<String> = error.diagnostics.iter().map(summarize).collect();
     assert!(found.iter().any(|message| message == expected), "{expected}\nis not among\n{found:#?}");
 }
 

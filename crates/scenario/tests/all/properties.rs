@@ -4,7 +4,7 @@ use odradek_scenario::{Condition, Duration, Options, Plan, Rate, Scenario, Selec
 use proptest::prelude::*;
 
 /// A plan that uses every part of the grammar that is supported.
-const EVERYTHING: &str = r#"schema = 1
+const ALL_FEATURES: &str = r#"schema = 1
 name = "everything"
 intent = "Every part of the grammar, with \"quotes\" and ümlauts."
 [cluster]
@@ -211,7 +211,7 @@ set = { "topic.orders.config.flush.messages" = 2, "producer.template.config.acks
 
 #[test]
 fn every_part_of_the_grammar_round_trips_through_a_plan() {
-    let scenario = Scenario::parse("f.toml", EVERYTHING).unwrap_or_else(|error| panic!("{error}"));
+    let scenario = Scenario::parse("f.toml", ALL_FEATURES).unwrap_or_else(|error| panic!("{error}"));
     let plan = scenario.resolve(3, Some(4)).expect("small seeds");
     let written = plan.to_toml();
     let read = Plan::parse("plan.toml", &written).unwrap_or_else(|error| panic!("{written}\n{error}"));
@@ -249,7 +249,7 @@ fn every_part_of_the_grammar_round_trips_through_a_plan() {
 #[test]
 fn a_plan_is_a_scenario_that_resolves_to_itself() {
     let plan =
-        Scenario::parse("f.toml", EVERYTHING).expect("the scenario is valid").resolve(3, None).expect("a small seed");
+        Scenario::parse("f.toml", ALL_FEATURES).expect("the scenario is valid").resolve(3, None).expect("a small seed");
     let pinned = Scenario::parse("plan.toml", &plan.to_toml()).expect("a plan is a scenario");
     assert!(pinned.is_plan());
     let again = pinned.resolve(pinned.seed.expect("it is a plan"), pinned.schedule_seed).expect("the same seeds");
@@ -259,9 +259,9 @@ fn a_plan_is_a_scenario_that_resolves_to_itself() {
 #[test]
 fn a_plan_and_its_scenario_have_the_same_control_run() {
     let options = Options { without_flaws: true, ..Options::default() };
-    let scenario = Scenario::parse_with("f.toml", EVERYTHING, &options).expect("the scenario is valid");
+    let scenario = Scenario::parse_with("f.toml", ALL_FEATURES, &options).expect("the scenario is valid");
     let flawed =
-        Scenario::parse("f.toml", EVERYTHING).expect("the scenario is valid").resolve(3, None).expect("a small seed");
+        Scenario::parse("f.toml", ALL_FEATURES).expect("the scenario is valid").resolve(3, None).expect("a small seed");
     let plan = Plan::parse_with("plan.toml", &flawed.to_toml(), &options).expect("the scenario is valid");
     assert_eq!(scenario.resolve(3, None).expect("a small seed"), plan);
     assert_eq!(plan.topics[0].config.integer("flush.messages"), 2, "quoted and dotted names are the same setting");
@@ -278,7 +278,7 @@ fn read_all(text: &str) {
     let _ = Condition::parse(text).map(|it| it.to_string());
     let _ = explain(text);
     let options = Options { set: vec![text.to_string()], without_flaws: true, ..Options::default() };
-    let _ = Scenario::parse_with("f.toml", EVERYTHING, &options).map_err(|error| error.to_string());
+    let _ = Scenario::parse_with("f.toml", ALL_FEATURES, &options).map_err(|error| error.to_string());
 }
 
 fn mutated(text: &str, at: usize, length: usize, insert: &str) -> String {
@@ -299,7 +299,7 @@ fn deep_nesting_is_an_error() {
     assert!(Selector::parse(&format!("{}t{}", "any(".repeat(5_000), ")".repeat(5_000))).is_err());
     let flag = format!("{}=1", "a.".repeat(1_000_000) + "a");
     let options = Options { set: vec![flag], ..Options::default() };
-    assert!(Scenario::parse_with("f.toml", EVERYTHING, &options).is_err());
+    assert!(Scenario::parse_with("f.toml", ALL_FEATURES, &options).is_err());
 }
 
 proptest! {
@@ -317,7 +317,7 @@ proptest! {
 
     #[test]
     fn a_mutated_scenario_never_panics(at in 0usize..4000, length in 0usize..40, insert in "\\PC{0,6}") {
-        let text = mutated(EVERYTHING, at, length, &insert);
+        let text = mutated(ALL_FEATURES, at, length, &insert);
         if let Ok(scenario) = Scenario::parse("f.toml", &text) {
             let plan = scenario.resolve(1, None).expect("1 is a seed");
             let _ = plan.warnings();
@@ -328,7 +328,7 @@ proptest! {
 
     #[test]
     fn dropping_or_swapping_lines_never_panics(first in 0usize..200, second in 0usize..200) {
-        let mut lines: Vec<&str> = EVERYTHING.lines().collect();
+        let mut lines: Vec<&str> = ALL_FEATURES.lines().collect();
         let (first, second) = (first % lines.len(), second % lines.len());
         lines.swap(first, second);
         read_all(&lines.join("\n"));

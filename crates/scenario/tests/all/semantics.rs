@@ -172,11 +172,11 @@ fn a_plan_lists_brokers_then_controllers_then_clients() {
 #[test]
 fn the_schedule_seed_follows_the_seed_unless_it_is_given() {
     let scenario = Scenario::parse("t.toml", &template("t")).expect("the scenario is valid");
-    let of = |seed, schedule| scenario.resolve(seed, schedule).expect("small seeds").schedule_seed;
-    assert_eq!(of(1, None), of(1, None));
-    assert_ne!(of(1, None), of(2, None));
-    assert!(of(1, None) < scenario::SEED_LIMIT);
-    assert_eq!(of(1, Some(9)), 9);
+    let schedule_seed_of = |seed, schedule| scenario.resolve(seed, schedule).expect("small seeds").schedule_seed;
+    assert_eq!(schedule_seed_of(1, None), schedule_seed_of(1, None));
+    assert_ne!(schedule_seed_of(1, None), schedule_seed_of(2, None));
+    assert!(schedule_seed_of(1, None) < scenario::SEED_LIMIT);
+    assert_eq!(schedule_seed_of(1, Some(9)), 9);
 }
 
 #[test]
@@ -344,10 +344,10 @@ fn every_fault_kind_parses_with_its_required_parameters() {
 
 #[test]
 fn the_default_oracles_are_the_implemented_ones() {
-    let judged = |always: &str| plan(|text| text.replace("[\"default\"]", always)).expect.oracles();
+    let selected_oracles = |always: &str| plan(|text| text.replace("[\"default\"]", always)).expect.oracles();
     let implemented: Vec<&str> =
         scenario::ORACLES.iter().filter(|oracle| oracle.implemented).map(|oracle| oracle.slug).collect();
-    assert_eq!(judged("[\"default\"]"), implemented);
-    assert_eq!(judged("[\"lost-write\", \"log-shape\"]"), ["log-shape", "lost-write"]);
-    assert_eq!(judged("[\"default\", \"-liveness\"]").len(), implemented.len() - 1);
+    assert_eq!(selected_oracles("[\"default\"]"), implemented);
+    assert_eq!(selected_oracles("[\"lost-write\", \"log-shape\"]"), ["log-shape", "lost-write"]);
+    assert_eq!(selected_oracles("[\"default\", \"-liveness\"]").len(), implemented.len() - 1);
 }

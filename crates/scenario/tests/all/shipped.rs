@@ -21,7 +21,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[expect(clippy::disallowed_methods, reason = "a test reads the repository's files")]
-fn shipped() -> Vec<(String, String)> {
+fn shipped_scenarios() -> Vec<(String, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
     let files = files(&folder);
     assert!(files.len() >= 12, "only {} scenarios found", files.len());
@@ -37,7 +37,7 @@ fn parse(file: &str, text: &str, options: &Options) -> Scenario {
 
 #[test]
 fn every_shipped_scenario_round_trips_through_its_plan() {
-    for (file, text) in shipped() {
+    for (file, text) in shipped_scenarios() {
         let plan = parse(&file, &text, &Options::default()).resolve(7, None).expect("7 is a seed");
         let written = plan.to_toml();
         let read = Plan::parse("plan.toml", &written).unwrap_or_else(|error| panic!("{file}:\n{written}\n{error}"));
@@ -48,7 +48,7 @@ fn every_shipped_scenario_round_trips_through_its_plan() {
 
 #[test]
 fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
-    for (file, text) in shipped() {
+    for (file, text) in shipped_scenarios() {
         let scenario = parse(&file, &text, &Options::default());
         let plan = scenario.resolve(0, None).expect("0 is a seed");
         for variant in &scenario.variants {
@@ -71,7 +71,7 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
 #[test]
 fn every_hazard_and_flaw_has_a_control_run_that_expects_no_violation() {
     let without_flaws = Options { without_flaws: true, ..Options::default() };
-    for (file, text) in shipped() {
+    for (file, text) in shipped_scenarios() {
         let flawed = parse(&file, &text, &Options::default()).resolve(1, None).expect("1 is a seed");
         let control = parse(&file, &text, &without_flaws).resolve(1, None).expect("1 is a seed");
         assert!(control.cluster.flaws.is_empty() && control.expect.violation.is_empty(), "{file}");

@@ -28,16 +28,23 @@ fn assert_warning(old: &str, new: &str, expected: &str) {
 
 #[test]
 fn warnings_for_a_kraft_cluster_use_kraft_timeouts() {
-    let warned = |old: &str, new: &str| {
+    let warnings_after = |old: &str, new: &str| {
         let warnings = plan_of(&template("t").replace(old, new)).warnings();
         warnings.iter().map(|warning| warning.message.clone()).collect::<Vec<_>>()
     };
     assert_eq!(
-        warned("down = \"20s\"", "down = \"5s\""),
+        warnings_after("down = \"20s\"", "down = \"5s\""),
         ["crash lasts 5s, broker.session.timeout.ms is 6s: the broker's registration does not expire meanwhile"]
     );
-    assert_eq!(warned("for  = \"20s\"", "for  = \"5s\""), [""; 0], "another controller takes over in two seconds");
-    assert_eq!(warned("controllers = 3  ", "controllers = 4  "), ["4 controllers tolerate no more failures than 3"]);
+    assert_eq!(
+        warnings_after("for  = \"20s\"", "for  = \"5s\""),
+        [""; 0],
+        "another controller takes over in two seconds"
+    );
+    assert_eq!(
+        warnings_after("controllers = 3  ", "controllers = 4  "),
+        ["4 controllers tolerate no more failures than 3"]
+    );
 }
 
 #[test]
@@ -79,7 +86,7 @@ fn short_faults_and_ineffective_settings_get_a_warning() {
     );
 }
 
-const GROUP: &str = r#"schema = 1
+const GROUP_SCENARIO: &str = r#"schema = 1
 name = "t"
 intent = "A group."
 [cluster]
@@ -105,17 +112,17 @@ chaos = "150s"
 
 /// The warnings of the group's scenario after these changes, as `LINE: message [help]`.
 fn group_warnings(changes: &[(&str, &str)]) -> Vec<String> {
-    let text = changes.iter().fold(GROUP.to_owned(), |text, (old, new)| {
+    let text = changes.iter().fold(GROUP_SCENARIO.to_owned(), |text, (old, new)| {
         assert_eq!(text.matches(old).count(), 1, "`{old}` occurs once");
         text.replace(old, new)
     });
     let scenario = Scenario::parse("t.toml", &text).unwrap_or_else(|error| panic!("{error}"));
     let warnings = scenario.resolve(1, None).expect("1 is a seed").warnings();
-    let brief = |it: &odradek_scenario::Diagnostic| match &it.suggestion {
+    let summarize = |it: &odradek_scenario::Diagnostic| match &it.suggestion {
         Some(help) => format!("{}: {} [{help}]", it.line, it.message),
         None => format!("{}: {}", it.line, it.message),
     };
-    warnings.iter().map(brief).collect()
+    warnings.iter().map(summarize).collect()
 }
 
 #[test]
@@ -129,8 +136,8 @@ fn a_group_that_cannot_work_gets_a_warning_at_the_line_to_change() {
     let expected = "20: session.timeout.ms of `worker` is 5s, and brokers accept 6s to 1800s: the consumer cannot join its group [raise it, or \
                     set group.min.session.timeout.ms = \"5s\" in the `config` of [cluster]]";
     assert_eq!(found, [expected]);
-    let named = ("session.timeout.ms", "group.instance.id = \"w\", session.timeout.ms");
-    let found = group_warnings(&[named, ("group = \"workers\"", "group = \"workers\"\ncount = 2")]);
+    let instance_id = ("session.timeout.ms", "group.instance.id = \"w\", session.timeout.ms");
+    let found = group_warnings(&[instance_id, ("group = \"workers\"", "group = \"workers\"\ncount = 2")]);
     let expected = "21: 2 nodes of `worker` have the same group.instance.id: each that joins fences the one before [write \
                     group.instance.id = \"w-{node}\"]";
     assert_eq!(found, [expected]);
@@ -147,11 +154,11 @@ fn auto_creation_before_a_create_topic_fault_gets_a_warning() {
     let expected = "25: `worker` subscribes to `events`, and so creates it earlier, without its settings [write \
                     auto.create.topics.enable = false in the `config` of [cluster]]";
     assert_eq!(group_warnings(&[(fault.0, &fault.1)]), [expected]);
-    let off = (
+    let no_auto_create = (
         "offsets.topic.replication.factor = 1",
         "auto.create.topics.enable = false, offsets.topic.replication.factor = 1",
     );
-    assert_eq!(group_warnings(&[(fault.0, &fault.1), off]), [""; 0]);
+    assert_eq!(group_warnings(&[(fault.0, &fault.1), no_auto_create]), [""; 0]);
 }
 
 #[test]
@@ -176,8 +183,8 @@ fn a_consumer_outage_longer_than_retention_gets_a_warning() {
         "the segment is not deleted that soon"
     );
     let short = "offsets.retention.minutes = 1, offsets.retention.check.interval.ms = \"5s\", offsets.topic";
-    let kept = ("retention.ms = \"20s\"", "retention.ms = \"1h\"");
-    let found = group_warnings(&[("chaos = \"150s\"", &outage("80s")), ("offsets.topic", short), kept]);
+    let long_retention = ("retention.ms = \"20s\"", "retention.ms = \"1h\"");
+    let found = group_warnings(&[("chaos = \"150s\"", &outage("80s")), ("offsets.topic", short), long_retention]);
     let expected = "7: offsets of an empty group are kept for 60s, and kill-client-1 keeps all of `workers` away for 80s: it reads \
                     everything again (auto.offset.reset=earliest) [keep them for longer than 80s]";
     assert_eq!(found, [expected]);

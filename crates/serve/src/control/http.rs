@@ -164,14 +164,14 @@ mod tests {
 
     #[test]
     fn only_loopback_host_headers_are_accepted() {
-        for (host, passes) in [
+        for (host, is_accepted) in [
             ("127.0.0.1:9190", true),
             ("LocalHost", true),
             ("[::1]:9190", true),
             ("evil.example:9190", false),
             ("", false),
         ] {
-            assert_eq!(is_loopback_host(host), passes, "{host}");
+            assert_eq!(is_loopback_host(host), is_accepted, "{host}");
         }
     }
 }

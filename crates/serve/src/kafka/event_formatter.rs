@@ -106,7 +106,7 @@ mod tests {
         Event { id: EventId(2), at: 1_500_000_000, node: Name::new("broker-1"), cause: EventId(1), kind }
     }
 
-    fn decided(index: i32, leader: i32, leader_epoch: i32) -> Event {
+    fn leadership_event(index: i32, leader: i32, leader_epoch: i32) -> Event {
         event(EventKind::LeadershipDecided {
             partition: Partition::new("orders", index),
             leader,
@@ -121,19 +121,22 @@ mod tests {
     #[test]
     fn topic_creation_and_leader_changes_are_grouped_into_one_line_each() {
         let mut formatter = EventFormatter::default();
-        let created: Vec<Event> = (0..20).map(|index| decided(index, 1, 0)).collect();
+        let created: Vec<Event> = (0..20).map(|index| leadership_event(index, 1, 0)).collect();
         assert_eq!(formatter.lines(&created), ["    1.500s broker-1   creates orders: partitions 20"]);
-        let shrunk = [decided(3, 1, 0)];
+        let shrunk = [leadership_event(3, 1, 0)];
         assert!(formatter.lines(&shrunk).is_empty(), "the leader is the same");
-        let moved: Vec<Event> = (0..10).map(|index| decided(index, 2, 1)).collect();
+        let moved: Vec<Event> = (0..10).map(|index| leadership_event(index, 2, 1)).collect();
         let expected = "orders/0,1,2,3,4,5,6,7 and 2 more: leader broker-1 -> broker-2";
         assert_eq!(formatter.lines(&moved), [format!("    1.500s broker-1   {expected}")]);
-        assert_eq!(formatter.lines(&[decided(3, -1, 2)]), ["    1.500s broker-1   orders/3: leader broker-2 -> none"]);
+        assert_eq!(
+            formatter.lines(&[leadership_event(3, -1, 2)]),
+            ["    1.500s broker-1   orders/3: leader broker-2 -> none"]
+        );
     }
 
     #[test]
     fn leaders_are_logged_after_a_restart() {
-        let line = EventFormatter::default().lines(&[decided(3, 2, 7)]);
+        let line = EventFormatter::default().lines(&[leadership_event(3, 2, 7)]);
         assert_eq!(line, ["    1.500s broker-1   orders/3: leader broker-2"]);
     }
 

@@ -20,7 +20,9 @@ use wire::kafka::messages::describe_quorum_request::{PartitionData, TopicData};
 use wire::kafka::messages::{DescribeGroupsRequest, DescribeQuorumRequest, OffsetFetchRequest};
 use wire::kafka::{GroupId, Response};
 
-use crate::kafka::connection::{CONSUMER, Connection, EARLIEST, LATEST, text, topic_name};
+use crate::kafka::connection::{
+    CONSUMER_REPLICA_ID, Connection, EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, text, topic_name,
+};
 use crate::kafka::properties::CONTROLLER_PORT;
 use crate::machines::Machines;
 use observed::{NodeEvents, ObservedState};
@@ -98,8 +100,8 @@ impl Observer {
 
     async fn poll_offsets(&self, connection: &mut Connection, id: i32) -> Option<()> {
         let led = self.observed.borrow().led_by(id);
-        for timestamp in [LATEST, EARLIEST].into_iter().filter(|_| !led.is_empty()) {
-            let response = connection.list_offsets(CONSUMER, &led, timestamp).await?;
+        for timestamp in [LATEST_TIMESTAMP, EARLIEST_TIMESTAMP].into_iter().filter(|_| !led.is_empty()) {
+            let response = connection.list_offsets(CONSUMER_REPLICA_ID, &led, timestamp).await?;
             self.record(broker_name(id), |observed| observed.on_offsets(id, timestamp, &response));
         }
         Some(())

@@ -5,7 +5,7 @@ use sorted::{Map, Set};
 use trace::{BrokerList, EventKind, GroupState, Name, Partition, QuorumRole, ZabRole, broker_name};
 use wire::kafka::messages::{DescribeGroupsResponse, ListOffsetsResponse, MetadataResponse, OffsetFetchResponse};
 
-use crate::kafka::connection::EARLIEST;
+use crate::kafka::connection::EARLIEST_TIMESTAMP;
 
 /// Events, each with the node that it is about.
 pub type NodeEvents = Vec<(Name, EventKind)>;
@@ -32,7 +32,7 @@ pub struct ObservedState {
     /// The process and epoch of each ZooKeeper member that led.
     zookeeper_leaders: Set<(u32, u32)>,
     /// The ids of deleted topics, which a broker that is cut off still lists.
-    deleted: Set<u128>,
+    deleted_topic_ids: Set<u128>,
     /// Each partition, and how often it changed.
     partitions: Map<Partition, (PartitionMetadata, i32)>,
     /// The leader and leader epoch that each connected broker reports for its own replicas.
@@ -59,7 +59,7 @@ impl ObservedState {
 
     /// Handles a broker's Metadata response for all topics.
     pub fn on_metadata(&mut self, broker: i32, mut response: MetadataResponse) -> NodeEvents {
-        response.topics.retain(|topic| !self.deleted.contains(&topic.topic_id.as_u128()));
+        response.topics.retain(|topic| !self.deleted_topic_ids.contains(&topic.topic_id.as_u128()));
         // A broker that does not list itself has not registered yet, or is fenced.
         if response.brokers.iter().all(|it| it.node_id.0 != broker) || self.metadata.get(&broker) == Some(&response) {
             return Vec::new();
@@ -83,7 +83,7 @@ impl ObservedState {
         for gone in before.iter().filter(|topic| !listed.contains(&(&topic.name, topic.topic_id))) {
             let Some(topic) = gone.name.as_ref().map(|name| Name::new(name.as_str())) else { continue };
             // Topics have no id before protocol version 2.8.
-            self.deleted.extend(Some(gone.topic_id.as_u128()).filter(|id| *id != 0));
+            self.deleted_topic_ids.extend(Some(gone.topic_id.as_u128()).filter(|id| *id != 0));
             for other in self.metadata.values_mut() {
                 other.topics.retain(|it| (&it.name, it.topic_id) != (&gone.name, gone.topic_id));
             }
@@ -108,7 +108,7 @@ impl ObservedState {
 
     fn update_partitions(&mut self, events: &mut NodeEvents) {
         let node = Name::new("world");
-        for (partition, info) in newest(&self.metadata) {
+        for (partition, info) in newest_partitions(&self.metadata) {
             let PartitionMetadata { leader, epoch: leader_epoch, isr, replicas } = info;
             let before = self.partitions.get(&partition).copied();
             match before {
@@ -138,8 +138,8 @@ impl ObservedState {
     /// Reports a replica as running once its own broker describes the partition. `in-sync()` waits for that, because
     /// the ISR may still include a killed process.
     fn update_replicas(&mut self, broker: i32, events: &mut NodeEvents) {
-        let own = partitions(&self.metadata[&broker]).filter(|(_, info)| info.replicas.contains(broker));
-        for (partition, PartitionMetadata { leader, epoch: leader_epoch, isr, .. }) in own {
+        let local_partitions = partitions(&self.metadata[&broker]).filter(|(_, info)| info.replicas.contains(broker));
+        for (partition, PartitionMetadata { leader, epoch: leader_epoch, isr, .. }) in local_partitions {
             if self.replicas.insert((broker, partition), (leader, leader_epoch)) == Some((leader, leader_epoch)) {
                 continue;
             }
@@ -174,7 +174,7 @@ impl ObservedState {
                 let (partition, to) = (Partition::new(topic.name.as_str(), listed.partition_index), listed.offset);
                 if self.offsets.insert((broker, partition, timestamp), to).unwrap_or(0) != to {
                     let moved = match timestamp {
-                        EARLIEST => EventKind::LogStartMoved { partition, to },
+                        EARLIEST_TIMESTAMP => EventKind::LogStartMoved { partition, to },
                         _ => EventKind::HighWatermarkMoved {
                             partition,
                             to,
@@ -265,7 +265,7 @@ fn partitions(response: &MetadataResponse) -> impl Iterator<Item = (Partition, P
 }
 
 /// Picks each partition's description with the highest leader epoch. On a tie, prefers the one from the leader itself.
-fn newest(responses: &Map<i32, MetadataResponse>) -> Map<Partition, PartitionMetadata> {
+fn newest_partitions(responses: &Map<i32, MetadataResponse>) -> Map<Partition, PartitionMetadata> {
     let mut all: Map<Partition, PartitionMetadata> = Map::new();
     for (broker, response) in responses {
         for (partition, info) in partitions(response) {
@@ -314,7 +314,7 @@ mod tests {
         led.collect()
     }
 
-    fn fold(state: &mut ClusterState, events: NodeEvents) {
+    fn apply_events(state: &mut ClusterState, events: NodeEvents) {
         for (node, kind) in events {
             state.apply(&Event { id: EventId(state.last.0 + 1), at: 0, node, cause: EventId::ROOT, kind });
         }
@@ -336,14 +336,14 @@ mod tests {
         let (mut observed, mut state) = (ObservedState::new(true), ClusterState::default());
         let role =
             |state: &ClusterState| state.partitions[&Partition::new("orders", 0)].replicas.get(&3).map(|it| it.role);
-        fold(&mut state, observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3])));
+        apply_events(&mut state, observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3])));
         assert_eq!(role(&state), None);
         for _ in 0..2 {
-            fold(&mut state, observed.on_metadata(3, metadata_response(1, 0, &[1, 2, 3])));
+            apply_events(&mut state, observed.on_metadata(3, metadata_response(1, 0, &[1, 2, 3])));
             assert_eq!(role(&state), Some(ReplicaRole::Follower(1)));
-            fold(&mut state, vec![(broker_name(3), EventKind::NodeStopped { reason: StopReason::Crash })]);
+            apply_events(&mut state, vec![(broker_name(3), EventKind::NodeStopped { reason: StopReason::Crash })]);
             observed.on_disconnect(3);
-            fold(&mut state, observed.on_metadata(2, metadata_response(1, 0, &[1, 2, 3])));
+            apply_events(&mut state, observed.on_metadata(2, metadata_response(1, 0, &[1, 2, 3])));
             assert_eq!(role(&state), Some(ReplicaRole::Offline));
         }
     }
@@ -351,10 +351,10 @@ mod tests {
     #[test]
     fn the_kraft_controller_is_the_quorum_leader_and_not_the_broker_that_metadata_names() {
         let (mut observed, mut state) = (ObservedState::new(true), ClusterState::default());
-        fold(&mut state, observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3])));
+        apply_events(&mut state, observed.on_metadata(1, metadata_response(1, 0, &[1, 2, 3])));
         assert_eq!(state.controller, None);
         let (new, deposed) = (Name::new("controller-3"), Name::new("controller-1"));
-        fold(&mut state, [observed.on_quorum_leader(new, 5), observed.on_quorum_leader(deposed, 4)].concat());
+        apply_events(&mut state, [observed.on_quorum_leader(new, 5), observed.on_quorum_leader(deposed, 4)].concat());
         assert_eq!((state.controller, state.quorum_leader()), (Some((new, 5)), Some(new)));
     }
 

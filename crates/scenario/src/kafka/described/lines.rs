@@ -46,19 +46,19 @@ pub(super) fn records(text: &str) -> (Vec<Record>, Vec<usize>) {
             continue;
         }
         if let Some(start) = record_start(text) {
-            let mut whole = text[start..].to_owned();
+            let mut record_text = text[start..].to_owned();
             table = Table::None;
             if let Some(title) =
-                whole.trim_end().strip_suffix(" Configuration").filter(|title| title.trim() != "Topic:")
+                record_text.trim_end().strip_suffix(" Configuration").filter(|title| title.trim() != "Topic:")
             {
-                (whole, table) = (title.to_owned(), Table::Settings);
+                (record_text, table) = (title.to_owned(), Table::Settings);
             }
-            while let Some((_, next)) = lines.next_if(|(_, next)| continues(next)) {
+            while let Some((_, next)) = lines.next_if(|(_, next)| is_continuation(next)) {
                 // A terminal wraps within words; other programs wrap between them, and drop the space.
-                whole.push_str(if starts_with_label(next) { " " } else { "" });
-                whole.push_str(next);
+                record_text.push_str(if starts_with_label(next) { " " } else { "" });
+                record_text.push_str(next);
             }
-            records.push(Record { line, fields: fields(&whole) });
+            records.push(Record { line, fields: fields(&record_text) });
         } else if trimmed == "Configuration" {
             table = Table::Settings;
         } else {
@@ -75,18 +75,18 @@ pub(super) fn records(text: &str) -> (Vec<Record>, Vec<usize>) {
 /// The byte at which a record begins in this line. A prefix, such as that of a container's log, is left out.
 fn record_start(line: &str) -> Option<usize> {
     let lower = line.to_ascii_lowercase();
-    let is_word = |start: &usize| !lower[..*start].ends_with(|c: char| c.is_ascii_alphanumeric());
-    lower.match_indices("topic:").map(|(start, _)| start).find(is_word)
+    let is_word_start = |start: &usize| !lower[..*start].ends_with(|c: char| c.is_ascii_alphanumeric());
+    lower.match_indices("topic:").map(|(start, _)| start).find(is_word_start)
 }
 
 /// Whether a line can continue the previous one: it has at most one word before its first label, or only settings.
-fn continues(line: &str) -> bool {
+fn is_continuation(line: &str) -> bool {
     let words: Vec<&str> =
-        line.split_whitespace().take_while(|word| !word.contains(':') && !is_first_word(word)).collect();
-    let is_rest = words.iter().rev().skip(1).all(|word| word.ends_with(','));
-    let is_other = ["#", "```", "+-", "--", "==", "[", "$"].iter().any(|start| line.trim().starts_with(start));
-    is_rest
-        && !is_other
+        line.split_whitespace().take_while(|word| !word.contains(':') && !starts_two_word_label(word)).collect();
+    let looks_like_tail = words.iter().rev().skip(1).all(|word| word.ends_with(','));
+    let has_markup_prefix = ["#", "```", "+-", "--", "==", "[", "$"].iter().any(|start| line.trim().starts_with(start));
+    looks_like_tail
+        && !has_markup_prefix
         && !["", "Configuration"].contains(&line.trim())
         && !line.contains('|')
         && record_start(line).is_none()
@@ -94,12 +94,12 @@ fn continues(line: &str) -> bool {
 
 fn starts_with_label(line: &str) -> bool {
     let word = line.split_whitespace().next().unwrap_or_default();
-    is_first_word(word)
+    starts_two_word_label(word)
         || word.split_once(':').is_some_and(|(label, _)| LABELS.contains(&label.to_ascii_lowercase().as_str()))
 }
 
 /// Whether `word` begins a two-word label.
-fn is_first_word(word: &str) -> bool {
+fn starts_two_word_label(word: &str) -> bool {
     word.eq_ignore_ascii_case("adding") || word.eq_ignore_ascii_case("removing")
 }
 
@@ -107,16 +107,17 @@ fn is_first_word(word: &str) -> bool {
 /// Kafka 2.4 there was no space after the colon.
 fn fields(line: &str) -> Map<String, String> {
     let is_label = |label: &str| {
-        let is_new =
+        let is_capitalized_word =
             label.starts_with(|c: char| c.is_ascii_uppercase()) && label.bytes().all(|it| it.is_ascii_alphabetic());
-        is_new || LABELS.contains(&label)
+        is_capitalized_word || LABELS.contains(&label)
     };
     let mut fields: Map<String, String> = Map::new();
     let mut label = String::new();
     let mut words = line.split_whitespace().peekable();
     while let Some(word) = words.next() {
-        let is_second = |next: &&str| is_first_word(word) && next.to_ascii_lowercase().starts_with("replicas:");
-        let labelled = match words.next_if(is_second) {
+        let completes_label =
+            |next: &&str| starts_two_word_label(word) && next.to_ascii_lowercase().starts_with("replicas:");
+        let labelled = match words.next_if(completes_label) {
             Some(second) => Some((word, &second["replicas:".len()..])),
             None => word.split_once(':').filter(|(name, _)| is_label(name)),
         };

@@ -13,7 +13,7 @@ use crate::write::{settings, text};
 use crate::{Config, OFFSETS_TOPIC, Problem, Scenario, Value, limits};
 
 /// The maximum number of topics that get a producer and a consumer. The others stay idle.
-const MAX_SERVED_TOPICS: usize = 8;
+const MAX_ACTIVE_TOPICS: usize = 8;
 /// The longest topic name from which service names are derived.
 const MAX_STEM_LENGTH: usize = 90;
 
@@ -78,8 +78,8 @@ fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> R
     if count < 3 && !topics.contains_key(OFFSETS_TOPIC) {
         config.set("offsets.topic.replication.factor", Value::Integer(count as i64));
     }
-    let own = || topics.iter().filter(|(name, _)| !is_internal(name));
-    if own().next().is_none() {
+    let user_topics = || topics.iter().filter(|(name, _)| !is_internal(name));
+    if user_topics().next().is_none() {
         return Err(no_topics());
     }
 
@@ -101,11 +101,11 @@ fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> R
     if !config.is_empty() {
         let _ = writeln!(out, "config      = {}", settings(&config));
     }
-    for (name, topic) in own().chain(topics.iter().filter(|(name, _)| is_internal(name))) {
+    for (name, topic) in user_topics().chain(topics.iter().filter(|(name, _)| is_internal(name))) {
         let assignment = assignment(topic, &scenario_ids);
-        let fewest = assignment.iter().flatten().map(Vec::len).min().unwrap_or(topic.replication);
+        let min_replicas = assignment.iter().flatten().map(Vec::len).min().unwrap_or(topic.replication);
         let _ = write!(out, "\n[[topic]]\nname        = {}\n", text(name));
-        let _ = write!(out, "partitions  = {}\nreplication = {fewest}\n", topic.partitions);
+        let _ = write!(out, "partitions  = {}\nreplication = {min_replicas}\n", topic.partitions);
         if let Some(assignment) = assignment {
             let _ = writeln!(out, "assignment  = {assignment:?}");
         }
@@ -114,14 +114,14 @@ fn write(name: &str, topics: &BTreeMap<String, Topic>, warnings: &[String]) -> R
         }
     }
     // The topics of tools, such as Kafka Connect, come last.
-    let mut served: Vec<&String> = own().map(|(name, _)| name).collect();
-    served.sort_by_key(|name| name.starts_with('_') || name.starts_with("connect-"));
-    let idle = served.len().saturating_sub(MAX_SERVED_TOPICS);
+    let mut active_topics: Vec<&String> = user_topics().map(|(name, _)| name).collect();
+    active_topics.sort_by_key(|name| name.starts_with('_') || name.starts_with("connect-"));
+    let idle = active_topics.len().saturating_sub(MAX_ACTIVE_TOPICS);
     if idle > 0 {
         let _ =
             write!(out, "\n# No one uses {idle} of these topics: services for those that matter to you belong here.\n");
     }
-    for (number, name) in (1..).zip(served.into_iter().take(MAX_SERVED_TOPICS)) {
+    for (number, name) in (1..).zip(active_topics.into_iter().take(MAX_ACTIVE_TOPICS)) {
         let topic = text(name);
         // Kafka allows longer topic names than a service may have.
         let stem = if name.len() <= MAX_STEM_LENGTH { name.clone() } else { format!("topic{number}") };

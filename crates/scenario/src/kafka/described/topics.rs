@@ -76,8 +76,9 @@ impl Topic {
         }
         if let Some(partition) = number(record, "partition")? {
             // During a reassignment `Replicas` includes the adding replicas.
-            let new = numbers(record, "adding")?;
-            let replicas: Vec<u32> = numbers(record, "replicas")?.into_iter().filter(|id| !new.contains(id)).collect();
+            let adding = numbers(record, "adding")?;
+            let replicas: Vec<u32> =
+                numbers(record, "replicas")?.into_iter().filter(|id| !adding.contains(id)).collect();
             if replicas.is_empty() {
                 return Err(Problem::new(format!("partition {partition} has no replicas: the line may be cut off")));
             }
@@ -108,7 +109,7 @@ impl Topic {
             match find(Scope::Topic, name).map_or(Ok(None), |setting| setting.read(&text))? {
                 Some(value) => self.config.set(name, value),
                 None if is_harmless(Scope::Topic, name, &text) => {}
-                None if name == POLICY && text.is_empty() => self.keeps_everything = true,
+                None if name == CLEANUP_POLICY && text.is_empty() => self.keeps_everything = true,
                 None => warnings.push(format!(
                     "`{}` of `{}` is not applied, and may change the result",
                     name.escape_debug(),
@@ -121,7 +122,7 @@ impl Topic {
 
     fn finish(&mut self, name: &str, warnings: &mut Vec<String>) {
         if self.keeps_everything {
-            self.config.set(POLICY, Value::Text("delete".into()));
+            self.config.set(CLEANUP_POLICY, Value::Text("delete".into()));
             self.config.set("retention.ms", Value::Integer(-1));
             self.config.set("retention.bytes", Value::Integer(-1));
         }
@@ -144,20 +145,20 @@ impl Topic {
     }
 }
 
-const POLICY: &str = "cleanup.policy";
+const CLEANUP_POLICY: &str = "cleanup.policy";
 
 /// The numbers in a field, such as `1,2,3` or `[1 2 3]`; empty if the record lacks the field.
 fn numbers(record: &Record, label: &str) -> Result<Vec<u32>, Problem> {
     let text = record.fields.get(label).map_or("", String::as_str);
     let parts = text.split([',', ' ', '[', ']']).filter(|part| !part.is_empty());
-    parts.map(str::parse).collect::<Result<_, _>>().map_err(|_| unreadable(label, text))
+    parts.map(str::parse).collect::<Result<_, _>>().map_err(|_| invalid_field(label, text))
 }
 
 fn number(record: &Record, label: &str) -> Result<Option<u32>, Problem> {
-    record.fields.get(label).map(|text| text.parse().map_err(|_| unreadable(label, text))).transpose()
+    record.fields.get(label).map(|text| text.parse().map_err(|_| invalid_field(label, text))).transpose()
 }
 
-fn unreadable(label: &str, text: &str) -> Problem {
+fn invalid_field(label: &str, text: &str) -> Problem {
     Problem::new(format!("`{}` cannot be read as {label}", hide_secrets(text).escape_debug()))
 }
 

@@ -68,7 +68,7 @@ impl Properties {
     }
 
     fn consumer_conflict(&self, path: &str, consumer: &Consumer) -> Option<(usize, Problem)> {
-        let (name, commits) = (&consumer.name, format!("add --set {path}.commit="));
+        let (name, commit_flag) = (&consumer.name, format!("add --set {path}.commit="));
         if let Some(id) = self.setting(GROUP_ID).filter(|id| !id.value.is_empty() && consumer.group.is_none()) {
             let message = format!("{GROUP_ID} is not applied: `{name}` has no group in the scenario");
             return Some((id.line, Problem::with_help(message, format!("add --set {path}.group=NAME"))));
@@ -79,7 +79,7 @@ impl Properties {
                     format!("{AUTO_COMMIT}=false is not applied: `{name}` has commit = \"auto\" in the scenario");
                 Some((
                     switch.line,
-                    Problem::with_help(message, format!("{commits}after-processing, or before-processing")),
+                    Problem::with_help(message, format!("{commit_flag}after-processing, or before-processing")),
                 ))
             }
             (None, false) => {
@@ -87,7 +87,10 @@ impl Properties {
                 let message = format!(
                     "auto.commit.interval.ms has no effect: `{name}` does not commit automatically in the scenario"
                 );
-                Some((interval.line, Problem::with_help(message, format!("{commits}auto, which is Kafka's default"))))
+                Some((
+                    interval.line,
+                    Problem::with_help(message, format!("{commit_flag}auto, which is Kafka's default")),
+                ))
             }
             _ => None,
         }

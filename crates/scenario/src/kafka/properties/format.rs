@@ -26,19 +26,19 @@ pub fn parse(text: &str) -> Result<Vec<Property>, usize> {
         if first.is_empty() || first.starts_with(['#', '!']) {
             continue;
         }
-        let mut whole = first.to_owned();
-        while whole.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1 {
-            whole.pop();
+        let mut logical_line = first.to_owned();
+        while logical_line.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1 {
+            logical_line.pop();
             let Some((_, next)) = lines.next() else { break };
-            whole.push_str(next.trim_start_matches(is_blank));
+            logical_line.push_str(next.trim_start_matches(is_blank));
         }
-        let mut rest = whole.chars().peekable();
-        let name = unescaped(&mut rest, |c| is_blank(c) || is_separator(c)).ok_or(line)?;
+        let mut rest = logical_line.chars().peekable();
+        let name = unescape_until(&mut rest, |c| is_blank(c) || is_separator(c)).ok_or(line)?;
         while rest.next_if(|c| is_blank(*c)).is_some() {}
         if rest.next_if(|c| is_separator(*c)).is_some() {
             while rest.next_if(|c| is_blank(*c)).is_some() {}
         }
-        let value = unescaped(&mut rest, |_| false).ok_or(line)?;
+        let value = unescape_until(&mut rest, |_| false).ok_or(line)?;
         properties.push(Property { line, name, value });
     }
     Ok(properties)
@@ -52,13 +52,13 @@ fn is_separator(c: char) -> bool {
     matches!(c, '=' | ':')
 }
 
-/// Unescapes the text up to the first unescaped character for which `ends` is true. Returns `None` at an invalid escape
+/// Unescapes the text up to the first unescaped character for which `is_end` is true. Returns `None` at an invalid escape
 /// sequence.
-fn unescaped(rest: &mut Peekable<Chars<'_>>, ends: impl Fn(char) -> bool) -> Option<String> {
+fn unescape_until(rest: &mut Peekable<Chars<'_>>, is_end: impl Fn(char) -> bool) -> Option<String> {
     // Java's characters are UTF-16 code units, so an escaped emoji has two.
     let mut units = Vec::new();
     let push = |units: &mut Vec<u16>, c: char| units.extend(c.encode_utf16(&mut [0; 2]).iter());
-    while let Some(c) = rest.next_if(|c| !ends(*c)) {
+    while let Some(c) = rest.next_if(|c| !is_end(*c)) {
         match c {
             '\\' => match rest.next()? {
                 'u' => units.push((0..4).try_fold(0, |code, _| Some(code << 4 | rest.next()?.to_digit(16)? as u16))?),
@@ -89,7 +89,7 @@ mod tests {
     fn a_file_is_read_as_java_reads_it() {
         let text = "# comment\n  ! another \\\n\na=1\n b : 2 \nc   3\nd\n\\:e\\ f=g=h\n\
                     log.dirs=/one,\\\n    /two\n#x=\\\n\\u00e9=\\ud83d\\ude00\\t\\q\\\\\nlast=end\\";
-        let wanted = [
+        let expected = [
             (4, "a", "1"),
             (5, "b", "2 "),
             (6, "c", "3"),
@@ -99,7 +99,7 @@ mod tests {
             (12, "é", "😀\tq\\"),
             (13, "last", "end"),
         ];
-        assert_eq!(pairs(text), wanted.map(|(line, name, value)| (line, name.to_owned(), value.to_owned())));
+        assert_eq!(pairs(text), expected.map(|(line, name, value)| (line, name.to_owned(), value.to_owned())));
     }
 
     #[test]

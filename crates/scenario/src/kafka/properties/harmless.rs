@@ -79,7 +79,7 @@ pub(crate) fn is_harmless(scope: Scope, name: &str, value: &str) -> bool {
 pub(super) fn is_listed(list: &str, name: &str, value: &str) -> bool {
     list.split_whitespace().any(|entry| {
         match (entry.split_once('='), entry.strip_suffix('*'), entry.strip_prefix('*')) {
-            (Some((listed, only)), ..) => listed == name && only.eq_ignore_ascii_case(value),
+            (Some((listed, harmless_value)), ..) => listed == name && harmless_value.eq_ignore_ascii_case(value),
             (_, Some(prefix), _) => name.starts_with(prefix),
             (.., Some(suffix)) => name.ends_with(suffix),
             _ => entry == name,

@@ -46,7 +46,7 @@ pub(super) fn is_librdkafka_file(properties: &[Property]) -> bool {
 
 /// Java's name for a setting of librdkafka's producer or consumer, if it differs.
 pub(super) fn java_name(scope: Scope, name: &str) -> Option<&'static str> {
-    let (_, java) = NAMES.into_iter().find(|(own, _)| *own == name)?;
+    let (_, java) = NAMES.into_iter().find(|(librdkafka_name, _)| *librdkafka_name == name)?;
     (matches!(scope, Scope::Producer | Scope::Consumer) && find(scope, java).is_some()).then_some(java)
 }
 
@@ -67,7 +67,8 @@ pub(super) fn translate(scope: Scope, property: &Property) -> Option<Property> {
 /// Java's spelling of a client's value; `None` for a librdkafka value that is not simulated. None of the translated
 /// spellings is valid in Java, so this is safe for any client's file.
 pub(super) fn java_value<'a>(name: &str, value: &'a str) -> Option<&'a str> {
-    const SWITCHES: [&str; 4] = ["enable.idempotence", "enable.auto.commit", "allow.auto.create.topics", "check.crcs"];
+    const BOOLEAN_SETTINGS: [&str; 4] =
+        ["enable.idempotence", "enable.auto.commit", "allow.auto.create.topics", "check.crcs"];
     Some(match (name, value.to_ascii_lowercase().as_str()) {
         ("auto.offset.reset", "smallest" | "beginning") => "earliest",
         ("auto.offset.reset", "largest" | "end") => "latest",
@@ -76,8 +77,8 @@ pub(super) fn java_value<'a>(name: &str, value: &'a str) -> Option<&'a str> {
         ("partitioner", "murmur2") => "murmur2_random",
         ("partitioner", "consistent") => "consistent_random",
         ("partitioner", "random" | "fnv1a" | "fnv1a_random") | ("compression.type", "inherit") => return None,
-        (_, "1" | "t") if SWITCHES.contains(&name) => "true",
-        (_, "0" | "f") if SWITCHES.contains(&name) => "false",
+        (_, "1" | "t") if BOOLEAN_SETTINGS.contains(&name) => "true",
+        (_, "0" | "f") if BOOLEAN_SETTINGS.contains(&name) => "false",
         ("linger.ms", number) if number.parse::<f64>().is_ok() => match value.split_once('.') {
             Some((whole, fraction)) if fraction.bytes().all(|digit| digit == b'0') => whole,
             Some(_) => return None,

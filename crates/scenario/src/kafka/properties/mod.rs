@@ -1,10 +1,10 @@
 //! Imports settings from Kafka's properties files, such as a cluster's `server.properties`.
 
 mod conflicts;
-mod foreign;
 mod format;
 mod harmless;
 mod librdkafka;
+mod other_formats;
 mod spring;
 mod topology;
 mod unknown;
@@ -36,11 +36,11 @@ impl<'a> Destination<'a> {
     /// Splits `[PATH=]FILE`. Without the path of a topic or a client, the settings apply to the cluster.
     pub fn split(argument: &'a str) -> (Destination<'a>, &'a str) {
         let tables = [("topic.", Scope::Topic), ("producer.", Scope::Producer), ("consumer.", Scope::Consumer)];
-        let own = argument.split_once('=').and_then(|(path, file)| {
+        let with_path = argument.split_once('=').and_then(|(path, file)| {
             let (_, scope) = tables.into_iter().find(|(table, _)| path.starts_with(table))?;
             Some((Destination { path, scope }, file))
         });
-        own.unwrap_or((Destination::CLUSTER, argument))
+        with_path.unwrap_or((Destination::CLUSTER, argument))
     }
 }
 
@@ -67,7 +67,7 @@ pub struct Properties {
     /// Whether the file is for librdkafka, whose defaults then apply.
     pub is_librdkafka: bool,
     /// The recognised settings, under Java's names and with their lines.
-    understood: Vec<Property>,
+    recognised: Vec<Property>,
     /// The lines that are not applied and may change a result.
     unapplied: Vec<(Property, Problem)>,
 }
@@ -82,22 +82,22 @@ impl Properties {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let lines: Vec<&str> = text.split('\n').collect();
         let properties = effective_lines(&text, &lines)?;
-        let mut read = Properties {
+        let mut parsed = Properties {
             given: properties.iter().map(|it| (it.name.clone(), it.value.clone())).collect(),
             ..Properties::default()
         };
         let continues_secret = continuations(lines.into_iter());
-        for property in read.translate(scope, properties)? {
+        for property in parsed.translate(scope, properties)? {
             // Java reads each line of a PEM block that lacks its backslashes as a setting.
-            let is_stray = continues_secret[property.line - 1] && !unknown::is_name(&property);
-            if is_stray && !unknown::has(scope, &property) {
-                read.add_stray_line(property);
+            let is_stray = continues_secret[property.line - 1] && !unknown::looks_like_setting(&property);
+            if is_stray && !unknown::is_known_setting(scope, &property) {
+                parsed.add_stray_line(property);
             } else {
-                read.add(scope, property)?;
+                parsed.add(scope, property)?;
             }
         }
-        read.unapplied.sort_by_key(|(property, _)| property.line);
-        Ok(read)
+        parsed.unapplied.sort_by_key(|(property, _)| property.line);
+        Ok(parsed)
     }
 
     /// Translates the settings to Java's names. Of two with the same name, the later one wins.
@@ -152,16 +152,16 @@ impl Properties {
         let value =
             setting.map_or(Ok(None), |setting| setting.read(text)).map_err(|problem| (property.line, problem))?;
         // `changes` and `conflicts` handle the settings that correspond to keys of a scenario.
-        let is_key = match scope {
+        let is_scenario_key = match scope {
             Scope::Producer => name == TRANSACTIONAL_ID,
             Scope::Consumer => name == GROUP_ID || name == AUTO_COMMIT,
-            _ => topology::describes(name) && scope == Scope::Cluster,
+            _ => topology::is_topology_setting(name) && scope == Scope::Cluster,
         };
         match value {
-            _ if is_key => self.understood.push(property),
+            _ if is_scenario_key => self.recognised.push(property),
             Some(value) => {
                 self.simulated.push((name.to_owned(), value));
-                self.understood.push(property);
+                self.recognised.push(property);
             }
             None if is_harmless(scope, name, text) => self.not_simulated.push(name.escape_debug().to_string()),
             None if setting.is_some() => self.add_unsupported_value(property),
@@ -192,7 +192,7 @@ impl Properties {
     }
 
     fn setting(&self, name: &str) -> Option<&Property> {
-        self.understood.iter().find(|property| property.name == name)
+        self.recognised.iter().find(|property| property.name == name)
     }
 
     fn commits_automatically(&self) -> bool {
@@ -249,9 +249,9 @@ impl Properties {
 
 /// The settings that take effect, with their values trimmed as Kafka trims them.
 fn effective_lines(text: &str, lines: &[&str]) -> Result<Vec<Property>, (usize, Problem)> {
-    let no_escape = |line| (line, Problem::new("`\\u` must be followed by four hexadecimal digits"));
-    let all = format::parse(text).map_err(no_escape)?;
-    foreign::check(lines, &all)?;
+    let invalid_escape = |line| (line, Problem::new("`\\u` must be followed by four hexadecimal digits"));
+    let all = format::parse(text).map_err(invalid_escape)?;
+    other_formats::check(lines, &all)?;
     if let Some(first) = all.get(limits::PROPERTIES) {
         return Err((
             first.line,

@@ -8,7 +8,7 @@ use crate::{Duration, Problem};
 const PREFIX: &str = "spring.kafka.";
 
 /// The keys of `spring.kafka.producer` and `spring.kafka.consumer`, in lower case without dashes, and Kafka's names for them.
-const TYPED: [(&str, &str); 22] = [
+const TYPED_KEYS: [(&str, &str); 22] = [
     ("bootstrapservers", "bootstrap.servers"),
     ("clientid", "client.id"),
     ("acks", "acks"),
@@ -34,7 +34,7 @@ const TYPED: [(&str, &str); 22] = [
 ];
 
 /// Keys below `spring.kafka`, or below one of its clients, that change no result.
-const HARMLESS: &str =
+const HARMLESS_KEYS: &str =
     "bootstrapservers clientid ssl.* security.* jaas.* admin.* template.defaulttopic *.observationenabled";
 /// Application keys that do not concern Kafka, unless their name mentions it.
 const APPLICATION_KEYS: &str = "spring.* server.* logging.* management.* info.* springdoc.* debug";
@@ -73,18 +73,19 @@ pub(super) fn translate(scope: Scope, property: &Property) -> Translation {
         property: Property { line: property.line, name: name.to_owned(), value },
         precedence,
     };
-    let own = key.strip_prefix(scope.name()).and_then(|rest| rest.strip_prefix('.'));
-    if let Some(name) = own.unwrap_or(key).strip_prefix("properties").filter(|rest| rest.starts_with(['.', '['])) {
+    let client_key = key.strip_prefix(scope.name()).and_then(|rest| rest.strip_prefix('.'));
+    if let Some(name) = client_key.unwrap_or(key).strip_prefix("properties").filter(|rest| rest.starts_with(['.', '[']))
+    {
         let name = name.trim_matches(['.', '[', ']']);
-        return setting(name, property.value.clone(), if own.is_some() { 2 } else { 0 });
+        return setting(name, property.value.clone(), if client_key.is_some() { 2 } else { 0 });
     }
     // Spring binds `batch-size`, `batchSize` and `batch_size` alike.
-    let relaxed = own.unwrap_or(key).to_ascii_lowercase().replace(['-', '_'], "");
-    if let Some((_, name)) = TYPED.iter().find(|(typed, _)| own.is_some() && *typed == relaxed) {
+    let relaxed = client_key.unwrap_or(key).to_ascii_lowercase().replace(['-', '_'], "");
+    if let Some((_, name)) = TYPED_KEYS.iter().find(|(typed, _)| client_key.is_some() && *typed == relaxed) {
         return setting(name, typed_value(scope, name, &property.value).unwrap_or_else(|| property.value.clone()), 1);
     }
-    let of_other_client = if scope == Scope::Producer { "consumer.* listener.*" } else { "producer.* template.*" };
-    harmless_if(is_listed(HARMLESS, &relaxed, "") || is_listed(of_other_client, key, ""))
+    let other_client_keys = if scope == Scope::Producer { "consumer.* listener.*" } else { "producer.* template.*" };
+    harmless_if(is_listed(HARMLESS_KEYS, &relaxed, "") || is_listed(other_client_keys, key, ""))
 }
 
 /// Converts a value from Spring's units or spelling to Kafka's; `None` if it uses neither.

@@ -23,7 +23,7 @@ const CONNECT: &str = "zookeeper.connect";
 const BOOTSTRAP: &str = "controller.quorum.bootstrap.servers";
 
 /// Whether a setting describes the topology.
-pub(super) fn describes(name: &str) -> bool {
+pub(super) fn is_topology_setting(name: &str) -> bool {
     [ROLES, VOTERS, CONNECT, BOOTSTRAP].contains(&name) || is_member(name)
 }
 
@@ -35,20 +35,20 @@ fn is_member(name: &str) -> bool {
 impl Topology {
     pub(super) fn of(properties: &[Property]) -> Option<Topology> {
         let get = |name: &str| properties.iter().find(|it| it.name == name && !it.value.is_empty());
-        let items = |list: &Property| list.value.split(',').filter(|item| !item.trim().is_empty()).count() as u32;
+        let count_items = |list: &Property| list.value.split(',').filter(|item| !item.trim().is_empty()).count() as u32;
         let zookeeper = |line, count| Topology { line, is_kraft: false, count: Some(count), combined: None };
         // A broker that is being migrated to KRaft names voters, but has no roles yet.
         if let (None, Some(connect)) = (get(ROLES), get(CONNECT)) {
-            return Some(zookeeper(connect.line, items(connect)));
+            return Some(zookeeper(connect.line, count_items(connect)));
         }
         if let Some(first) = get(VOTERS).or(get(ROLES)).or(get(BOOTSTRAP)) {
             // A plain broker may belong to a cluster in which others are combined.
             let roles = get(ROLES).map(|roles| roles.value.to_ascii_lowercase());
             let combined = roles.filter(|roles| roles.contains("controller")).map(|roles| roles.contains("broker"));
-            return Some(Topology { line: first.line, is_kraft: true, count: get(VOTERS).map(items), combined });
+            return Some(Topology { line: first.line, is_kraft: true, count: get(VOTERS).map(count_items), combined });
         }
-        let votes = |it: &&Property| is_member(&it.name) && !it.value.contains(":observer");
-        let members: Vec<&Property> = properties.iter().filter(votes).collect();
+        let is_voter = |it: &&Property| is_member(&it.name) && !it.value.contains(":observer");
+        let members: Vec<&Property> = properties.iter().filter(is_voter).collect();
         match members.first() {
             Some(first) => Some(zookeeper(first.line, members.len() as u32)),
             // A zoo.cfg without members is that of a standalone server.
@@ -82,9 +82,9 @@ impl Topology {
     /// The value for [`Topology::key`] that best approximates this topology with `brokers` brokers.
     pub(super) fn value(&self, brokers: u32) -> String {
         let count = self.count.unwrap_or(3);
-        let fits =
+        let is_combined =
             self.combined == Some(true) && self.count.is_none_or(|_| count == Cluster::controllers_among(brokers));
-        if fits { Cluster::COMBINED.to_owned() } else { count.to_string() }
+        if is_combined { Cluster::COMBINED.to_owned() } else { count.to_string() }
     }
 
     fn describe(&self) -> String {

@@ -9,15 +9,15 @@ use crate::Problem;
 use crate::settings::{BROKER_DEFAULT_OF, Scope, all, find};
 
 /// The scopes whose files must be passed with a path.
-const WITH_PATH: [Scope; 3] = [Scope::Producer, Scope::Consumer, Scope::Topic];
+const SCOPES_NEEDING_PATH: [Scope; 3] = [Scope::Producer, Scope::Consumer, Scope::Topic];
 
 /// Whether Kafka or librdkafka has this setting in `scope`, as far as is known here.
-pub(super) fn has(scope: Scope, Property { name, value, .. }: &Property) -> bool {
+pub(super) fn is_known_setting(scope: Scope, Property { name, value, .. }: &Property) -> bool {
     find(scope, name).is_some()
         || is_harmless(scope, name, value)
         || librdkafka::java_name(scope, name).is_some()
         || (scope == Scope::Consumer && name == GROUP_ID)
-        || (scope == Scope::Cluster && topology::describes(name))
+        || (scope == Scope::Cluster && topology::is_topology_setting(name))
 }
 
 /// Checks that a file without a path is not a client's or a topic's. Brokers would otherwise apply the names that both
@@ -26,10 +26,14 @@ pub(super) fn has(scope: Scope, Property { name, value, .. }: &Property) -> bool
 /// # Errors
 /// If it has settings of such a scope that brokers lack, and none that only brokers have.
 pub(super) fn check_is_cluster_file(properties: &[Property]) -> Result<(), (usize, Problem)> {
-    let only = |scope, other| properties.iter().filter(move |it| has(scope, it) && !has(other, it));
-    let candidates = WITH_PATH.into_iter().rev().filter(|scope| only(Scope::Cluster, *scope).next().is_none());
-    let Some(scope) = candidates.max_by_key(|scope| only(*scope, Scope::Cluster).count()) else { return Ok(()) };
-    let Some(first) = only(scope, Scope::Cluster).next() else { return Ok(()) };
+    let exclusive_to =
+        |scope, other| properties.iter().filter(move |it| is_known_setting(scope, it) && !is_known_setting(other, it));
+    let candidates =
+        SCOPES_NEEDING_PATH.into_iter().rev().filter(|scope| exclusive_to(Scope::Cluster, *scope).next().is_none());
+    let Some(scope) = candidates.max_by_key(|scope| exclusive_to(*scope, Scope::Cluster).count()) else {
+        return Ok(());
+    };
+    let Some(first) = exclusive_to(scope, Scope::Cluster).next() else { return Ok(()) };
     let owner = scope.name();
     let message = format!("`{}` is a setting of a {owner}, and a file without a path is the cluster's", first.name);
     Err((
@@ -45,13 +49,16 @@ pub(super) fn check_is_cluster_file(properties: &[Property]) -> Result<(), (usiz
 pub(super) fn warning(scope: Scope, property: &Property) -> Problem {
     let name = property.name.as_str();
     let help = help_for(scope, property);
-    let subject =
-        if is_name(property) || help.is_some() { format!("`{}`", name.escape_debug()) } else { "this line".to_owned() };
+    let subject = if looks_like_setting(property) || help.is_some() {
+        format!("`{}`", name.escape_debug())
+    } else {
+        "this line".to_owned()
+    };
     Problem { message: format!("{subject} is not applied, and may change the result"), help }
 }
 
 /// Whether a line looks like a Kafka setting. No line of a key, a password or a JAAS entry does.
-pub(super) fn is_name(Property { name, value, .. }: &Property) -> bool {
+pub(super) fn looks_like_setting(Property { name, value, .. }: &Property) -> bool {
     name.len() <= 100
         && name.contains('.')
         && !value.is_empty()
@@ -73,15 +80,15 @@ fn help_for(scope: Scope, property: &Property) -> Option<String> {
         Scope::Topic => (*broker == name).then_some(*topic),
         _ => (*topic == name && scope.accepts(Scope::Broker)).then_some(*broker),
     });
-    if let Some(meant) = renamed.or_else(|| misspelt(scope, name)) {
-        return Some(format!("did you mean `{meant}`? Kafka ignores a name that it does not know"));
+    if let Some(suggestion) = renamed.or_else(|| nearest_setting(scope, name)) {
+        return Some(format!("did you mean `{suggestion}`? Kafka ignores a name that it does not know"));
     }
     let owner = all().find(|setting| setting.name == name)?.scope.name();
     Some(format!("it is a setting of a {owner}, and Kafka ignores it here"))
 }
 
 /// The setting that `name` most likely misspells, also in the form of an environment variable.
-fn misspelt(scope: Scope, name: &str) -> Option<&'static str> {
+fn nearest_setting(scope: Scope, name: &str) -> Option<&'static str> {
     let dotted = name.to_ascii_lowercase().replace(['_', '-'], ".");
     let name = ["kafka.cfg.", "kafka."].iter().find_map(|prefix| dotted.strip_prefix(prefix)).unwrap_or(&dotted);
     let known = all().filter(|setting| scope.accepts(setting.scope) && name.len().abs_diff(setting.name.len()) <= 2);

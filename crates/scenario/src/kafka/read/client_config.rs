@@ -13,7 +13,7 @@ pub(crate) fn apply_version_defaults(reader: &Reader, config: &mut Config) {
 }
 
 /// Finds the combinations of producer settings that Kafka's Java client rejects (KIP-91, KIP-679).
-pub(crate) fn conflicts(config: &Config) -> Vec<(&'static str, Problem)> {
+pub(crate) fn producer_conflicts(config: &Config) -> Vec<(&'static str, Problem)> {
     let mut found = Vec::new();
     let min = config.duration("request.timeout.ms").plus(config.duration("linger.ms"));
     // An unset delivery.timeout.ms is raised automatically instead.

@@ -46,9 +46,9 @@ pub(crate) fn apply_library_defaults(
             if config.scope() == Scope::Producer {
                 derive_defaults(config, transactional);
             }
-            let own = if config.scope() == Scope::Producer { PRODUCER_DEFAULTS } else { CONSUMER_DEFAULTS };
+            let scope_defaults = if config.scope() == Scope::Producer { PRODUCER_DEFAULTS } else { CONSUMER_DEFAULTS };
             for (name, default) in
-                COMMON_DEFAULTS.iter().chain(own).filter(|(name, _)| !config.gives(name)).collect::<Vec<_>>()
+                COMMON_DEFAULTS.iter().chain(scope_defaults).filter(|(name, _)| !config.gives(name)).collect::<Vec<_>>()
             {
                 config.set(name, default.value());
             }
@@ -75,8 +75,8 @@ fn derive_defaults(config: &mut Config, transactional: bool) {
 /// Java's producer rejects a delivery timeout below the request timeout. librdkafka instead times the request out with
 /// its records.
 fn shorten_request_timeout(config: &mut Config) {
-    let left = config.integer("delivery.timeout.ms") - config.integer("linger.ms");
-    if (1..config.integer("request.timeout.ms")).contains(&left) {
-        config.set("request.timeout.ms", Value::Integer(left));
+    let max_request_timeout = config.integer("delivery.timeout.ms") - config.integer("linger.ms");
+    if (1..config.integer("request.timeout.ms")).contains(&max_request_timeout) {
+        config.set("request.timeout.ms", Value::Integer(max_request_timeout));
     }
 }

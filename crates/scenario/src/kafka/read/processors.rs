@@ -1,8 +1,8 @@
 //! Reads `[[processor]]`: services that consume, transform and produce records.
 
-use super::client_config::{apply_version_defaults, conflicts, group_conflicts, transaction_conflicts};
+use super::client_config::{apply_version_defaults, group_conflicts, producer_conflicts, transaction_conflicts};
 use crate::read::Reader;
-use crate::read::clients::{client, topic, topics};
+use crate::read::clients::{check_topic, client, topics};
 use crate::read::config::{self, config};
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
@@ -20,7 +20,7 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     let topics = topics(reader, &mut table, "from");
     let to = table.required::<Spanned<String>>("to", &mut reader.report);
     if let Some(to) = &to {
-        topic(reader, to);
+        check_topic(reader, to);
         if topics.contains(&to.value) {
             let problem = Problem::with_help(
                 "the processor would read its own output in an endless loop",
@@ -32,8 +32,8 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
     let exactly_once = table.optional("exactly_once", &mut reader.report).unwrap_or(false);
     let process = table.optional::<Duration>("process", &mut reader.report).unwrap_or(Duration::ZERO);
     let restart = table.optional::<Duration>("restart", &mut reader.report).unwrap_or(Consumer::RESTART);
-    let input = input(reader, &mut table, &name, exactly_once);
-    let output = output(reader, &mut table, exactly_once);
+    let input = input_config(reader, &mut table, &name, exactly_once);
+    let output = output_config(reader, &mut table, exactly_once);
     table.finish(&mut reader.report);
     Some(Consumer {
         name,
@@ -51,7 +51,7 @@ fn processor(reader: &mut Reader, mut table: Table<'_>) -> Option<Consumer> {
 }
 
 /// Reads the settings of the processor's consumer.
-fn input(reader: &mut Reader, table: &mut Table<'_>, name: &str, exactly_once: bool) -> Config {
+fn input_config(reader: &mut Reader, table: &mut Table<'_>, name: &str, exactly_once: bool) -> Config {
     let mut config = config(table, "consumer", Scope::Consumer, &mut reader.report);
     if exactly_once && !config.gives("isolation.level") {
         config.set("isolation.level", Value::Text("read_committed".into()));
@@ -65,10 +65,12 @@ fn input(reader: &mut Reader, table: &mut Table<'_>, name: &str, exactly_once: b
 }
 
 /// Reads the settings of the processor's producer.
-fn output(reader: &mut Reader, table: &mut Table<'_>, exactly_once: bool) -> Config {
+fn output_config(reader: &mut Reader, table: &mut Table<'_>, exactly_once: bool) -> Config {
     let mut config = config(table, "producer", Scope::Producer, &mut reader.report);
     apply_version_defaults(reader, &mut config);
-    for (setting, problem) in conflicts(&config).into_iter().chain(transaction_conflicts(&config, exactly_once)) {
+    for (setting, problem) in
+        producer_conflicts(&config).into_iter().chain(transaction_conflicts(&config, exactly_once))
+    {
         reader.report.error(config::setting_span(table, "producer", setting), problem);
     }
     config

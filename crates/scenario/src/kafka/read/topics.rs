@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::read::Reader;
-use crate::read::clients::is_word;
+use crate::read::clients::is_valid_name;
 use crate::read::config::config;
 use crate::settings::Scope;
 use crate::table::{Spanned, Table};
@@ -13,19 +13,19 @@ pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
     let mut topics: Vec<Topic> = Vec::new();
     for mut table in root.tables("topic", &mut reader.report) {
         let name = table.required::<Spanned<String>>("name", &mut reader.report);
-        let read = topic(reader, &mut table, cluster, name.as_ref().map_or("", |name| &name.value));
+        let parsed = topic(reader, &mut table, cluster, name.as_ref().map_or("", |name| &name.value));
         if let Some(name) = name {
-            if !is_word(&name.value) || name.value.len() > limits::TOPIC_NAME_LENGTH {
+            if !is_valid_name(&name.value) || name.value.len() > limits::TOPIC_NAME_LENGTH {
                 let max = limits::TOPIC_NAME_LENGTH;
                 let problem = Problem::new(format!(
                     "invalid topic name: use letters, digits, `.`, `_` and `-`, at most {max} characters"
                 ));
                 reader.report.error(name.span, problem);
             }
-            if reader.names.topics.insert(name.value.clone(), read.partitions).is_some() {
+            if reader.names.topics.insert(name.value.clone(), parsed.partitions).is_some() {
                 reader.report.error(name.span, Problem::new(format!("duplicate topic `{}`", name.value)));
             }
-            topics.push(Topic { name: name.value, ..read });
+            topics.push(Topic { name: name.value, ..parsed });
         }
         table.finish(&mut reader.report);
     }

@@ -1,39 +1,39 @@
 //! Warns about settings that the cluster cannot satisfy, and about runs that need a lot of memory.
 
-use super::{Warnings, cluster_setting};
+use super::{Warnings, cluster_setting_paths};
 use crate::kafka::volume::{Volume, gibibytes, largest_producer};
 use crate::{Config, Duration, OFFSETS_TOPIC, Plan, Problem, TRANSACTIONS_TOPIC, limits};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    racks(plan, warnings);
-    creation_settings(plan, warnings);
+    check_racks(plan, warnings);
+    check_creation_settings(plan, warnings);
     let transactional = transactional_producers(plan);
     if !transactional.is_empty() {
-        transactions_topic(plan, warnings);
+        check_transactions_topic(plan, warnings);
     }
     for (name, path, config) in transactional {
-        transaction_timeout(plan, name, &path, config, warnings);
+        check_transaction_timeout(plan, name, &path, config, warnings);
     }
-    memory(plan, warnings);
+    check_memory(plan, warnings);
 }
 
 /// Brokers assign replicas only if either all or none of them have a rack (KIP-36).
-fn racks(plan: &Plan, warnings: &mut Warnings<'_>) {
+fn check_racks(plan: &Plan, warnings: &mut Warnings<'_>) {
     let cluster = &plan.cluster;
-    let without = (1..=cluster.brokers).filter(|id| cluster.rack(*id).is_none());
-    let without: Vec<String> = without.map(|id| format!("broker-{id}")).collect();
-    if without.is_empty() || without.len() == cluster.brokers as usize {
+    let without_rack = (1..=cluster.brokers).filter(|id| cluster.rack(*id).is_none());
+    let without_rack: Vec<String> = without_rack.map(|id| format!("broker-{id}")).collect();
+    if without_rack.is_empty() || without_rack.len() == cluster.brokers as usize {
         return;
     }
     let message = format!(
         "only some brokers have a rack (broker.rack), so no topic without an `assignment` can be created; there is none for {}",
-        without.join(", ")
+        without_rack.join(", ")
     );
     warnings.add(&["cluster.broker".into()], Problem::with_help(message, "give all brokers a rack, or none"));
 }
 
 /// Settings that brokers read only when they create an internal topic have no effect on one that the scenario declares.
-fn creation_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
+fn check_creation_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
     let config = &plan.cluster.config;
     for topic in &plan.topics {
         let (partitions, replication) = (i64::from(topic.partitions), i64::from(topic.replication));
@@ -55,7 +55,7 @@ fn creation_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
             let message =
                 format!("{name} is {setting}, but the scenario's own `{topic}` has {actual}, and that counts");
             let help = "Kafka reads this setting only when it creates the topic; changing it later changes nothing";
-            warnings.add(&cluster_setting(name), Problem::with_help(message, help));
+            warnings.add(&cluster_setting_paths(name), Problem::with_help(message, help));
         }
     }
 }
@@ -74,7 +74,7 @@ fn transactional_producers(plan: &Plan) -> Vec<(&str, String, &Config)> {
 }
 
 /// Brokers create `__transaction_state` on demand, and write to it with acks=all.
-fn transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
+fn check_transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
     const FACTOR: &str = "transaction.state.log.replication.factor";
     // The check of min.insync.replicas covers a topic that the scenario declares.
     if plan.topics.iter().any(|topic| topic.name == TRANSACTIONS_TOPIC) {
@@ -82,7 +82,7 @@ fn transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
     }
     let config = plan.cluster.broker_config(1);
     let (factor, min_isr, brokers) = (config.integer(FACTOR), config.integer(MIN_ISR), i64::from(plan.cluster.brokers));
-    let stated = |name: &str| {
+    let describe_setting = |name: &str| {
         format!("{name} is {}{}", config.integer(name), if config.gives(name) { "" } else { " by default" })
     };
     if factor > brokers {
@@ -90,24 +90,24 @@ fn transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
             if brokers == 1 { "there is 1 broker".to_owned() } else { format!("there are {brokers} brokers") };
         let message = format!(
             "{}, and {broker_count}: `{TRANSACTIONS_TOPIC}` cannot be created, so no transaction begins",
-            stated(FACTOR)
+            describe_setting(FACTOR)
         );
-        let also = if min_isr > brokers { format!(" and {MIN_ISR} = {brokers}") } else { String::new() };
-        let help = format!("write {FACTOR} = {brokers}{also} in the `config` of [cluster]");
-        warnings.add(&cluster_setting(FACTOR), Problem::with_help(message, help));
+        let min_isr_help = if min_isr > brokers { format!(" and {MIN_ISR} = {brokers}") } else { String::new() };
+        let help = format!("write {FACTOR} = {brokers}{min_isr_help} in the `config` of [cluster]");
+        warnings.add(&cluster_setting_paths(FACTOR), Problem::with_help(message, help));
     } else if min_isr > factor {
         let message = format!(
             "{}, and `{TRANSACTIONS_TOPIC}` has replication {factor}: before Kafka 3.7 no transaction begins, and later versions treat it as {factor}",
-            stated(MIN_ISR)
+            describe_setting(MIN_ISR)
         );
         let help =
             format!("write {MIN_ISR} = {} in the `config` of [cluster]", super::topics::recommended_min_insync(factor));
-        warnings.add(&cluster_setting(MIN_ISR), Problem::with_help(message, help));
+        warnings.add(&cluster_setting_paths(MIN_ISR), Problem::with_help(message, help));
     }
 }
 
 /// The coordinator refuses InitProducerId with a timeout above its limit.
-fn transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Config, warnings: &mut Warnings<'_>) {
+fn check_transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Config, warnings: &mut Warnings<'_>) {
     let timeout = config.duration("transaction.timeout.ms");
     let limits =
         (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).duration("transaction.max.timeout.ms"));
@@ -123,7 +123,7 @@ fn transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Config, war
 }
 
 /// Simulated disks and the trace are kept in memory.
-fn memory(plan: &Plan, warnings: &mut Warnings<'_>) {
+fn check_memory(plan: &Plan, warnings: &mut Warnings<'_>) {
     let volume = Volume::of(plan);
     let is_large = volume.memory(true) > u128::from(limits::MEMORY_WARNING_BYTES);
     let Some(index) = largest_producer(plan).filter(|_| is_large) else { return };

@@ -1,6 +1,6 @@
 //! Warns about the size of the ZooKeeper ensemble or KRaft quorum, and about session timeouts that ZooKeeper clamps.
 
-use super::{Warnings, cluster_setting};
+use super::{Warnings, cluster_setting_paths};
 use crate::{Duration, MetadataNodes, Plan, Problem};
 
 /// An ensemble of even size tolerates no more failures than the next smaller one. ZooKeeper clamps session timeouts to
@@ -18,7 +18,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     if requested != granted {
         let message = format!("zookeeper.session.timeout.ms is {requested}, but the ensemble clamps it to {granted}");
         let help = format!("tickTime is {}: sessions are 2 to 20 ticks", plan.cluster.config.duration("tickTime"));
-        warnings.add(&cluster_setting("zookeeper.session.timeout.ms"), Problem::with_help(message, help));
+        warnings.add(&cluster_setting_paths("zookeeper.session.timeout.ms"), Problem::with_help(message, help));
     }
 }
 

@@ -35,7 +35,7 @@ fn roles(plan: &Plan, selector: &Selector) -> Roles {
 }
 
 /// Warns if a `log-dir-error` names a directory that brokers do not have.
-pub(super) fn lacks_directory(plan: &Plan, fault: &Fault) -> Option<Problem> {
+pub(super) fn missing_log_dir(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::LogDirError { log_dir, .. } = fault.kind else { return None };
     let available = plan.cluster.log_dirs();
     let help = "give brokers more, such as `log.dirs = \"/disk-1,/disk-2\"` in [cluster.config]";
@@ -45,7 +45,7 @@ pub(super) fn lacks_directory(plan: &Plan, fault: &Fault) -> Option<Problem> {
 }
 
 /// Warns about a drift above 50%, the maximum of a simulated clock.
-pub(super) fn drifts_too_much(_: &Plan, fault: &Fault) -> Option<Problem> {
+pub(super) fn excessive_drift(_: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::Clock { drift, .. } = fault.kind else { return None };
     (drift.0 > 500_000)
         .then(|| Problem::with_help(format!("a drift of {drift} is applied as 50%"), "use `jump` for more"))
@@ -56,9 +56,11 @@ pub(super) fn too_short(plan: &Plan, fault: &Fault) -> Option<String> {
     if let (FaultKind::RollingRestart { nodes, down, gap, .. }, Trigger::At(at)) = (&fault.kind, &fault.trigger) {
         let count = super::outages::static_nodes(plan, nodes).len() as u64;
         let min = Duration::from_nanos(down.nanos().saturating_add(gap.nanos()).saturating_mul(count));
-        let left = Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()));
-        return (min > left.plus(*gap)).then(|| {
-            format!("rolling-restart takes {min} in all, and settle begins after {left}: not every node restarts")
+        let chaos_remaining = Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()));
+        return (min > chaos_remaining.plus(*gap)).then(|| {
+            format!(
+                "rolling-restart takes {min} in all, and settle begins after {chaos_remaining}: not every node restarts"
+            )
         });
     }
     let (lasts, until_settle) = duration(plan, fault)?;
@@ -88,8 +90,8 @@ pub(super) fn too_short(plan: &Plan, fault: &Fault) -> Option<String> {
             if from.brokers && to.brokers && lasts < lag {
                 return warning("replica.lag.time.max.ms", lag, "the ISR will not shrink");
             }
-            let ensemble = (from.brokers && to.metadata_nodes) || (from.metadata_nodes && to.brokers);
-            match ensemble && !(from.brokers && to.brokers) && lasts < session {
+            let cuts_metadata_link = (from.brokers && to.metadata_nodes) || (from.metadata_nodes && to.brokers);
+            match cuts_metadata_link && !(from.brokers && to.brokers) && lasts < session {
                 true => warning(session_timeout, session, "no session will expire"),
                 false => None,
             }
@@ -99,12 +101,12 @@ pub(super) fn too_short(plan: &Plan, fault: &Fault) -> Option<String> {
 }
 
 /// Warns if a consumer's subscription auto-creates the topic of a `create-topic` fault before the fault fires.
-pub(super) fn created_before(plan: &Plan, fault: &Fault) -> Option<Problem> {
+pub(super) fn topic_auto_created(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::CreateTopic { topic } = &fault.kind else { return None };
-    let creates = |reader: &&Consumer| {
+    let auto_creates_topic = |reader: &&Consumer| {
         reader.pattern.is_none() && reader.topics.contains(topic) && reader.config.boolean("allow.auto.create.topics")
     };
-    let reader = plan.consumers.iter().find(creates)?;
+    let reader = plan.consumers.iter().find(auto_creates_topic)?;
     plan.cluster.config.boolean("auto.create.topics.enable").then(|| {
         let message =
             format!("`{}` subscribes to `{topic}`, and so creates it earlier, without its settings", reader.name);
@@ -113,7 +115,7 @@ pub(super) fn created_before(plan: &Plan, fault: &Fault) -> Option<Problem> {
 }
 
 /// Warns if `add-partitions` does not increase the number of partitions.
-pub(super) fn adds_none(plan: &Plan, fault: &Fault) -> Option<Problem> {
+pub(super) fn no_partitions_added(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::AddPartitions { topic, partitions } = &fault.kind else { return None };
     let count = plan.topics.iter().find(|known| known.name == *topic)?.partitions;
     (*partitions <= count).then(|| {
@@ -124,14 +126,14 @@ pub(super) fn adds_none(plan: &Plan, fault: &Fault) -> Option<Problem> {
 
 /// The fault's maximum duration, and whether settle ends it. `None` if the duration is not known before the run.
 pub(super) fn duration(plan: &Plan, fault: &Fault) -> Option<(Duration, bool)> {
-    let left = match fault.trigger {
+    let chaos_remaining = match fault.trigger {
         Trigger::At(at) => Some(Duration::from_nanos(plan.phases.chaos.nanos().saturating_sub(at.nanos()))),
         Trigger::When { .. } => None,
     };
-    match (fault.kind.lasts(), left) {
-        (Some(lasts), Some(left)) if left < lasts => Some((left, true)),
+    match (fault.kind.lasts(), chaos_remaining) {
+        (Some(lasts), Some(chaos_remaining)) if chaos_remaining < lasts => Some((chaos_remaining, true)),
         (Some(lasts), _) => Some((lasts, false)),
-        (None, Some(left)) => Some((left, true)),
+        (None, Some(chaos_remaining)) => Some((chaos_remaining, true)),
         (None, None) => None,
     }
 }

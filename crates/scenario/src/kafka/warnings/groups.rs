@@ -1,12 +1,12 @@
 //! Warns about settings under which a consumer group cannot work.
 
-use super::{Warnings, cluster_setting};
+use super::{Warnings, cluster_setting_paths};
 use crate::{Consumer, Duration, OFFSETS_TOPIC, Plan, Problem};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let members: Vec<&Consumer> = plan.consumers.iter().filter(|consumer| consumer.group.is_some()).collect();
     if !members.is_empty() {
-        offsets_topic(plan, warnings);
+        check_offsets_topic(plan, warnings);
     }
     for member in members {
         check_session_timeout(plan, member, warnings);
@@ -18,20 +18,22 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 /// Brokers create `__consumer_offsets` on first use, which fails if there are fewer brokers than replicas.
-fn offsets_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
+fn check_offsets_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
     let name = "offsets.topic.replication.factor";
-    let (wanted, brokers) = (plan.cluster.config.integer(name), plan.cluster.brokers);
-    if wanted <= i64::from(brokers) || plan.topics.iter().any(|topic| topic.name == OFFSETS_TOPIC) {
+    let (replication_factor, brokers) = (plan.cluster.config.integer(name), plan.cluster.brokers);
+    if replication_factor <= i64::from(brokers) || plan.topics.iter().any(|topic| topic.name == OFFSETS_TOPIC) {
         return;
     }
     let by_default = if plan.cluster.config.gives(name) { "" } else { " by default" };
     let broker_count =
         if brokers == 1 { "there is 1 broker".to_owned() } else { format!("there are {brokers} brokers") };
     let message = format!(
-        "{name} is {wanted}{by_default}, and {broker_count}: `{OFFSETS_TOPIC}` cannot be created, so no consumer group can consume"
+        "{name} is {replication_factor}{by_default}, and {broker_count}: `{OFFSETS_TOPIC}` cannot be created, so no consumer group can consume"
     );
-    warnings
-        .add(&cluster_setting(name), Problem::with_help(message, format!("write {name} = {brokers} in this `config`")));
+    warnings.add(
+        &cluster_setting_paths(name),
+        Problem::with_help(message, format!("write {name} = {brokers} in this `config`")),
+    );
 }
 
 /// Brokers reject a member whose session timeout is out of range, which is fatal to the client.
@@ -52,7 +54,7 @@ fn check_session_timeout(plan: &Plan, member: &Consumer, warnings: &mut Warnings
             format!("lower it, or set group.max.session.timeout.ms = \"{requested}\" in the `config` of [cluster]")
         }
     };
-    warnings.add(&setting(member, "session.timeout.ms"), Problem::with_help(message, help));
+    warnings.add(&consumer_setting_paths(member, "session.timeout.ms"), Problem::with_help(message, help));
 }
 
 /// Two members with the same `group.instance.id` fence each other.
@@ -67,29 +69,29 @@ fn check_instance_ids(plan: &Plan, member: &Consumer, warnings: &mut Warnings<'_
         member.name
     );
     let help = format!("write group.instance.id = \"{name}-{{node}}\"");
-    warnings.add(&setting(member, "group.instance.id"), Problem::with_help(message, help));
+    warnings.add(&consumer_setting_paths(member, "group.instance.id"), Problem::with_help(message, help));
 }
 
 /// A member that takes longer than max.poll.interval.ms to process one poll leaves its group.
 fn check_poll_interval(member: &Consumer, warnings: &mut Warnings<'_>) {
     let (records, limit) = (member.config.integer("max.poll.records"), member.config.duration("max.poll.interval.ms"));
-    let work = member.process.nanos().saturating_mul(u64::try_from(records).unwrap_or(0));
-    if work <= limit.nanos() {
+    let processing_nanos = member.process.nanos().saturating_mul(u64::try_from(records).unwrap_or(0));
+    if processing_nanos <= limit.nanos() {
         return;
     }
     let message = format!(
         "a full poll of {records} records takes `{}` {}, and max.poll.interval.ms is {limit}: the group reassigns its partitions \
          while it works",
         member.name,
-        Duration::from_nanos(work)
+        Duration::from_nanos(processing_nanos)
     );
-    let fits = (limit.nanos() / member.process.nanos().max(1)).max(1);
-    let help = format!("write max.poll.records = {fits} or less, or raise max.poll.interval.ms");
-    warnings.add(&setting(member, "max.poll.records"), Problem::with_help(message, help));
+    let max_records = (limit.nanos() / member.process.nanos().max(1)).max(1);
+    let help = format!("write max.poll.records = {max_records} or less, or raise max.poll.interval.ms");
+    warnings.add(&consumer_setting_paths(member, "max.poll.records"), Problem::with_help(message, help));
 }
 
 /// The paths at which to report a consumer's setting, most specific first.
-fn setting(consumer: &Consumer, name: &str) -> [String; 2] {
+fn consumer_setting_paths(consumer: &Consumer, name: &str) -> [String; 2] {
     let config = format!("consumer.{}.config", consumer.name);
     [format!("{config}.{name}"), config]
 }

@@ -39,11 +39,12 @@ pub(crate) fn check_faults(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 fn problem(plan: &Plan, fault: &Fault) -> Option<Problem> {
-    let problems = [faults::created_before, faults::adds_none, faults::lacks_directory, faults::drifts_too_much];
+    let problems =
+        [faults::topic_auto_created, faults::no_partitions_added, faults::missing_log_dir, faults::excessive_drift];
     problems.iter().find_map(|problem| problem(plan, fault))
 }
 
 /// The paths at which to report a cluster setting, most specific first.
-fn cluster_setting(name: &str) -> Vec<String> {
+fn cluster_setting_paths(name: &str) -> Vec<String> {
     vec![format!("cluster.config.{name}"), "cluster.config".into(), "cluster".into()]
 }

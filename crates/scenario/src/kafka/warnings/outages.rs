@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use super::{Warnings, cluster_setting, faults};
+use super::{Warnings, cluster_setting_paths, faults};
 use crate::{Config, Consumer, Direction, Duration, Fault, FaultKind, Plan, Problem, Selector, Topic};
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // Listing a consumer's nodes scans every fault, so do it once.
     let readers: Vec<_> = plan.consumers.iter().map(|reader| (reader, group_nodes(plan, reader))).collect();
     for fault in plan.faults.iter().filter(|fault| !fault.optional) {
-        let (Some(nodes), Some((lasts, _))) = (unreachable(plan, fault), faults::duration(plan, fault)) else {
+        let (Some(nodes), Some((lasts, _))) = (unreachable_nodes(plan, fault), faults::duration(plan, fault)) else {
             continue;
         };
-        for (reader, _) in readers.iter().filter(|(reader, own)| stops_consuming(reader, own, &nodes)) {
+        for (reader, _) in readers.iter().filter(|(reader, members)| stops_consuming(reader, members, &nodes)) {
             for topic in plan.topics.iter().filter(|topic| reader.topics.contains(&topic.name)) {
                 check_retention(plan, topic, (fault, lasts), reader, warnings);
             }
@@ -31,15 +31,15 @@ fn check_retention(
     warnings: &mut Warnings<'_>,
 ) {
     let config = topic.effective_config(&plan.cluster);
-    let Some(kept) = retention(&config, plan) else { return };
+    let Some(retention_time) = retention(&config, plan) else { return };
     let roll_time = config.duration("segment.ms");
     let check_interval = plan.cluster.config.duration("log.retention.check.interval.ms");
-    if kept.plus(roll_time).plus(check_interval) > lasts {
+    if retention_time.plus(roll_time).plus(check_interval) > lasts {
         return;
     }
     let (topic, id, reader) = (&topic.name, &fault.id, &reader.name);
     let message = format!(
-        "`{topic}` keeps records for {kept}, and {id} keeps `{reader}` away for {lasts}: it never gets what is deleted meanwhile"
+        "`{topic}` keeps records for {retention_time}, and {id} keeps `{reader}` away for {lasts}: it never gets what is deleted meanwhile"
     );
     let paths = [
         format!("topic.{topic}.config.retention.ms"),
@@ -74,23 +74,24 @@ fn check_offset_retention(
 ) {
     let Some(group) = &reader.group else { return };
     let config = &plan.cluster.config;
-    let kept = Duration::from_secs(u64::try_from(config.integer("offsets.retention.minutes")).unwrap_or(0) * 60);
-    let empty = reader.config.duration("session.timeout.ms");
-    if empty.plus(kept).plus(config.duration("offsets.retention.check.interval.ms")) > lasts {
+    let retention_time =
+        Duration::from_secs(u64::try_from(config.integer("offsets.retention.minutes")).unwrap_or(0) * 60);
+    let session_timeout = reader.config.duration("session.timeout.ms");
+    if session_timeout.plus(retention_time).plus(config.duration("offsets.retention.check.interval.ms")) > lasts {
         return;
     }
     let reset = reader.config.text("auto.offset.reset").unwrap_or_default();
-    let begins = match reset.as_str() {
+    let consequence = match reset.as_str() {
         "earliest" => "it reads everything again (auto.offset.reset=earliest)",
         "latest" => "it skips the records written meanwhile (auto.offset.reset=latest)",
         _ => "it cannot continue (auto.offset.reset=none)",
     };
     let message = format!(
-        "offsets of an empty group are kept for {kept}, and {} keeps all of `{group}` away for {lasts}: {begins}",
+        "offsets of an empty group are kept for {retention_time}, and {} keeps all of `{group}` away for {lasts}: {consequence}",
         fault.id
     );
     let help = format!("keep them for longer than {lasts}");
-    warnings.add(&cluster_setting("offsets.retention.minutes"), Problem::with_help(message, help));
+    warnings.add(&cluster_setting_paths("offsets.retention.minutes"), Problem::with_help(message, help));
 }
 
 /// Whether the outage stops consumption: all members of the group are down, or any node of a consumer without a group.
@@ -103,13 +104,17 @@ fn stops_consuming(reader: &Consumer, nodes: &[String], down: &BTreeSet<String>)
 
 /// A consumer's nodes, with the other members of its group.
 fn group_nodes(plan: &Plan, reader: &Consumer) -> Vec<String> {
-    let shares =
+    let is_in_same_group =
         |other: &&Consumer| other.name == reader.name || (reader.group.is_some() && other.group == reader.group);
-    plan.consumers.iter().filter(shares).flat_map(|consumer| plan.group(&consumer.name).unwrap_or_default()).collect()
+    plan.consumers
+        .iter()
+        .filter(is_in_same_group)
+        .flat_map(|consumer| plan.group(&consumer.name).unwrap_or_default())
+        .collect()
 }
 
 /// The nodes that a fault is certain to keep from reading.
-fn unreachable(plan: &Plan, fault: &Fault) -> Option<BTreeSet<String>> {
+fn unreachable_nodes(plan: &Plan, fault: &Fault) -> Option<BTreeSet<String>> {
     match &fault.kind {
         FaultKind::KillClient { node, .. }
         | FaultKind::Crash { node, .. }

@@ -25,7 +25,7 @@ pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
                 }
             };
             warnings.add(
-                &min_insync(topic),
+                &min_insync_paths(topic),
                 Problem::with_help(message, format!("{} is usual", recommended_min_insync(replicas))),
             );
         } else if min == replicas && replicas > 2 && writers().any(|producer| acks_of(producer) == "all") {
@@ -33,7 +33,7 @@ pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
                 "min.insync.replicas {min} is as high as replication: writes with acks=all fail while any replica is not in sync"
             );
             warnings.add(
-                &min_insync(topic),
+                &min_insync_paths(topic),
                 Problem::with_help(message, format!("{} is usual", recommended_min_insync(replicas))),
             );
         }
@@ -48,9 +48,9 @@ pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
     }
 }
 
-fn min_insync(topic: &Topic) -> [String; 3] {
-    let own = format!("topic.{}", topic.name);
-    [format!("{own}.config.min.insync.replicas"), "cluster.config.min.insync.replicas".into(), own]
+fn min_insync_paths(topic: &Topic) -> [String; 3] {
+    let topic_path = format!("topic.{}", topic.name);
+    [format!("{topic_path}.config.min.insync.replicas"), "cluster.config.min.insync.replicas".into(), topic_path]
 }
 
 /// The `min.insync.replicas` that tolerates the loss of one replica.

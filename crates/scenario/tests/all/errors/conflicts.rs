@@ -2,7 +2,7 @@
 
 use odradek_scenario::{Plan, Scenario};
 
-use super::{GOOD, assert_error};
+use super::{VALID_SCENARIO, assert_error};
 
 #[test]
 fn an_impossible_topology_is_an_error() {
@@ -116,8 +116,8 @@ fn deleting_an_undeclared_or_internal_topic_is_an_error() {
     let cut = "for = \"20s\"\nkind = \"partition\"\nfrom = \"leader(orders/0)\"\nto = \"other(brokers)\"";
     let deletion = |topic: &str| format!("kind = \"delete-topic\"\ntopic = \"{topic}\"\nrecreate = \"3s\"");
     assert_error(cut, &deletion("order"), "36:9: unknown topic `order` [did you mean `orders`?]");
-    let own = format!("{}\n\n[[topic]]\nname = \"__consumer_offsets\"", deletion("__consumer_offsets"));
-    assert_error(cut, &own, "36:9: `__consumer_offsets` is an internal topic");
+    let internal_deletion = format!("{}\n\n[[topic]]\nname = \"__consumer_offsets\"", deletion("__consumer_offsets"));
+    assert_error(cut, &internal_deletion, "36:9: `__consumer_offsets` is an internal topic");
 }
 
 #[test]
@@ -164,7 +164,7 @@ fn conflicting_group_settings_are_errors() {
 
 #[test]
 fn a_plan_needs_a_seed_and_a_schedule_seed_needs_a_plan() {
-    let error = Plan::parse("f.toml", GOOD).expect_err("no seed");
+    let error = Plan::parse("f.toml", VALID_SCENARIO).expect_err("no seed");
     assert_eq!(
         error.to_string(),
         "f.toml: this is a scenario, not a plan: it has no `seed`\nhelp: resolve it first: `odradek plan SCENARIO --seed N`"
@@ -175,7 +175,7 @@ fn a_plan_needs_a_seed_and_a_schedule_seed_needs_a_plan() {
         "2:1: `schedule_seed` without `seed` [a plan has both; a scenario has neither]",
     );
     assert_error("name = \"good\"", "seed = 9007199254740992\nname = \"good\"", "2:8: `seed` must be below 2^53");
-    let scenario = Scenario::parse("f.toml", GOOD).expect("the scenario is valid");
+    let scenario = Scenario::parse("f.toml", VALID_SCENARIO).expect("the scenario is valid");
     let error = scenario.resolve(1 << 53, None).expect_err("too large");
     assert_eq!(error.to_string(), "f.toml: the seed 9007199254740992 must be below 2^53");
 }

@@ -7,7 +7,7 @@ mod syntax;
 
 use odradek_scenario::{Scenario, ScenarioError};
 
-const GOOD: &str = r#"schema = 1
+const VALID_SCENARIO: &str = r#"schema = 1
 name = "good"
 intent = "Nothing is wrong here."
 
@@ -58,15 +58,15 @@ fn errors(text: &str) -> ScenarioError {
     }
 }
 
-/// Replaces `old` with `new` in [`GOOD`], and asserts the only error, formatted as `LINE:COLUMN: message [help]`.
+/// Replaces `old` with `new` in [`VALID_SCENARIO`], and asserts the only error, formatted as `LINE:COLUMN: message [help]`.
 fn assert_error(old: &str, new: &str, expected: &str) {
-    assert_eq!(GOOD.matches(old).count(), 1, "`{old}` occurs once in the good scenario");
-    let text = GOOD.replace(old, new);
-    let found: Vec<String> = errors(&text).diagnostics.iter().map(brief).collect();
+    assert_eq!(VALID_SCENARIO.matches(old).count(), 1, "`{old}` occurs once in the good scenario");
+    let text = VALID_SCENARIO.replace(old, new);
+    let found: Vec<String> = errors(&text).diagnostics.iter().map(summarize).collect();
     assert_eq!(found, [expected], "after `{old}` became `{new}`");
 }
 
-fn brief(diagnostic: &odradek_scenario::Diagnostic) -> String {
+fn summarize(diagnostic: &odradek_scenario::Diagnostic) -> String {
     let location = match diagnostic.line {
         0 => diagnostic.file.clone(),
         line => format!("{line}:{}", diagnostic.column),

@@ -2,7 +2,7 @@
 
 use odradek_scenario::Scenario;
 
-use super::{GOOD, assert_error, errors};
+use super::{VALID_SCENARIO, assert_error, errors};
 
 #[test]
 fn a_core_without_a_quorum_and_unknown_marks_are_refused() {
@@ -12,8 +12,8 @@ fn a_core_without_a_quorum_and_unknown_marks_are_refused() {
         ("settle = \"30s\"", "settle = { core = \"random\" }", "for"),
         ("intent =", "buggify = [\"broker/no-such\"]\nintent =", "broker/no-such"),
     ] {
-        assert_eq!(GOOD.matches(old).count(), 1);
-        let error = errors(&GOOD.replace(old, new)).to_string();
+        assert_eq!(VALID_SCENARIO.matches(old).count(), 1);
+        let error = errors(&VALID_SCENARIO.replace(old, new)).to_string();
         assert!(error.contains(expected), "{error}");
     }
 }
@@ -154,7 +154,7 @@ fn duplicate_reserved_and_malformed_names_are_errors() {
         "41:6: duplicate fault id `cut`",
     );
     assert_error("[[producer]]", "[[topic]]\nname = \"orders\"\n[[producer]]", "17:8: duplicate topic `orders`");
-    let text = GOOD.replace("id = \"cut\"", "id = \"crash-1\"")
+    let text = VALID_SCENARIO.replace("id = \"cut\"", "id = \"crash-1\"")
         + "[[fault]]\nat = \"1s\"\nkind = \"crash\"\nnode = \"broker-1\"\n";
     assert!(errors(&text).to_string().contains("duplicate fault id `crash-1`"), "a default id counts too");
 }
@@ -171,7 +171,8 @@ fn only_anomalies_and_oracles_can_be_allowed() {
         "[\"default\"]\nallow = [\"los-write/acked-one\"]",
         "42:10: unknown anomaly `los-write/acked-one`",
     );
-    let allowed = GOOD.replace("[\"default\"]", "[\"default\"]\nallow = [\"lost-write/acked-one\", \"log-matching\"]");
+    let allowed =
+        VALID_SCENARIO.replace("[\"default\"]", "[\"default\"]\nallow = [\"lost-write/acked-one\", \"log-matching\"]");
     assert!(Scenario::parse("f.toml", &allowed).is_ok());
 }
 

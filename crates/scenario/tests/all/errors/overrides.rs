@@ -2,12 +2,12 @@
 
 use odradek_scenario::{self as scenario, Options, Plan, Scenario, Scope};
 
-use super::{GOOD, assert_error, brief, errors};
+use super::{VALID_SCENARIO, assert_error, errors, summarize};
 
 /// The scenario with `--set` flags, or the only error.
 fn set(flags: &[&str]) -> Result<Plan, String> {
     let options = Options { set: flags.iter().map(|flag| flag.to_string()).collect(), ..Options::default() };
-    let scenario = Scenario::parse_with("f.toml", GOOD, &options).map_err(|error| error.to_string())?;
+    let scenario = Scenario::parse_with("f.toml", VALID_SCENARIO, &options).map_err(|error| error.to_string())?;
     Ok(scenario.resolve(1, None).expect("1 is a seed"))
 }
 
@@ -72,14 +72,14 @@ fn an_error_in_a_set_flag_cites_the_flag() {
 
 #[test]
 fn an_invalid_control_is_an_error_even_when_it_is_unused() {
-    let text = format!("{GOOD}[control]\nset = {{ \"topic.orders.partitons\" = 1 }}\n");
-    let found: Vec<String> = errors(&text).diagnostics.iter().map(brief).collect();
+    let text = format!("{VALID_SCENARIO}[control]\nset = {{ \"topic.orders.partitons\" = 1 }}\n");
+    let found: Vec<String> = errors(&text).diagnostics.iter().map(summarize).collect();
     assert_eq!(found.len(), 1, "{found:?}");
     assert!(found[0].contains("unknown key `partitons` in [[topic]]"), "{found:?}");
     assert!(found[0].starts_with("44:"), "the error is in [control]: {found:?}");
 }
 
-/// Adds these variants to [`GOOD`], and asserts the only error.
+/// Adds these variants to [`VALID_SCENARIO`], and asserts the only error.
 fn assert_variant_error(variants: &str, expected: &str) {
     assert_error("[expect]", &format!("{variants}\n[expect]"), expected);
 }
@@ -96,18 +96,22 @@ fn every_variant_must_be_valid_before_any_is_run() {
 
 #[test]
 fn an_unknown_variant_is_an_error_that_cites_the_flag() {
-    let wanted = |name: &str, text: &str| {
+    let variant_error = |name: &str, text: &str| {
         let options = Options { variant: Some(name.into()), ..Options::default() };
         Scenario::parse_with("f.toml", text, &options).expect_err("there is none").to_string()
     };
-    let two = GOOD.replace("[expect]", "[[variant]]\nname = \"acks-1\"\n[[variant]]\nname = \"acks-all\"\n[expect]");
-    assert_eq!(wanted("acks-2", &two), "--variant acks-2: unknown variant `acks-2`\nhelp: did you mean `acks-1`?");
-    assert_eq!(wanted("acks-2", GOOD), "--variant acks-2: f.toml has no [[variant]]");
+    let two = VALID_SCENARIO
+        .replace("[expect]", "[[variant]]\nname = \"acks-1\"\n[[variant]]\nname = \"acks-all\"\n[expect]");
+    assert_eq!(
+        variant_error("acks-2", &two),
+        "--variant acks-2: unknown variant `acks-2`\nhelp: did you mean `acks-1`?"
+    );
+    assert_eq!(variant_error("acks-2", VALID_SCENARIO), "--variant acks-2: f.toml has no [[variant]]");
 }
 
 #[test]
 fn a_variant_overrides_control_and_chaos_and_set_overrides_the_variant() {
-    let text = GOOD.replace(
+    let text = VALID_SCENARIO.replace(
         "[expect]",
         "[control]\nset = { topic.orders.partitions = 4, cluster.brokers = 4 }\n[chaos]\nvary = { \"topic.orders.config.min.insync.replicas\" = \"3..3\" }\n\
          [[variant]]\nname = \"loose\"\nset = { producer.order-service.config.acks = \"1\", topic.orders.partitions = 5, \

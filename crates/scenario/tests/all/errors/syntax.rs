@@ -2,11 +2,11 @@
 
 use odradek_scenario::Scenario;
 
-use super::{GOOD, assert_error, errors};
+use super::{VALID_SCENARIO, assert_error, errors};
 
 #[test]
 fn the_base_scenario_parses() {
-    Scenario::parse("f.toml", GOOD).unwrap_or_else(|error| panic!("{error}"));
+    Scenario::parse("f.toml", VALID_SCENARIO).unwrap_or_else(|error| panic!("{error}"));
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn another_schema_version_is_the_only_error_reported() {
 
 #[test]
 fn all_errors_are_reported_at_once_in_the_order_of_the_file() {
-    let text = GOOD
+    let text = VALID_SCENARIO
         .replace("brokers = 3", "brokers = 2")
         .replace("rate = \"20/s\"", "rate = \"20\"")
         .replace("leader(orders/0)", "leader(orders/9)")
@@ -151,7 +151,7 @@ fn each_syntax_error_is_reported_with_its_line() {
 
 #[test]
 fn an_error_shows_its_line_a_caret_and_help() {
-    let text = GOOD.replace("partitions = 3", "partition = 3");
+    let text = VALID_SCENARIO.replace("partitions = 3", "partition = 3");
     let expected = "f.toml:12:1: unknown key `partition` in [[topic]]\n\
                     12 | partition = 3\n   | ^^^^^^^^^\n\
                     help: did you mean `partitions`?";

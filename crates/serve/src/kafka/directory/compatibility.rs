@@ -10,7 +10,7 @@ use crate::Node;
 
 /// The cluster that the options describe.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Requested<'a> {
+pub(super) struct RequestedCluster<'a> {
     pub cluster: Manifest,
     /// The nodes that this process runs.
     pub nodes: &'a [Node],
@@ -25,13 +25,13 @@ pub(super) struct Requested<'a> {
 pub(super) fn check(
     manifest: Option<Manifest>,
     contents: &Contents,
-    requested: Requested<'_>,
+    requested: RequestedCluster<'_>,
 ) -> Result<Option<Manifest>, String> {
     if let Some(node) = contents.foreign_nodes.first() {
         return Err(format!("contains `{node}`, which `odradek serve` did not write\nhelp: choose another --data"));
     }
     let Some(stored) = detect_cluster(manifest, contents, requested)? else {
-        return match contents.others.first() {
+        return match contents.other_entries.first() {
             Some(other) => Err(format!(
                 "is not empty and contains no cluster (it has `{}`)\nhelp: give --data a new or empty folder",
                 other.escape_debug()
@@ -67,7 +67,7 @@ fn is_metadata(node: &Node) -> bool {
 fn detect_cluster(
     manifest: Option<Manifest>,
     contents: &Contents,
-    requested: Requested<'_>,
+    requested: RequestedCluster<'_>,
 ) -> Result<Option<Manifest>, String> {
     let (mut members, mut controllers, mut brokers) = (0, 0, 0);
     // The nodes are sorted, so the highest id of each role comes last.
@@ -105,7 +105,7 @@ fn detect_cluster(
     Ok(Some(Manifest::new(kind, metadata_nodes, brokers.max(1))))
 }
 
-fn find_difference(stored: Manifest, log_dirs: usize, requested: Requested<'_>) -> Option<String> {
+fn find_difference(stored: Manifest, log_dirs: usize, requested: RequestedCluster<'_>) -> Option<String> {
     let wanted = requested.cluster;
     Some(if wanted.kind != stored.kind {
         format!("contains a {} cluster, and these options start a {} cluster", stored.kind, wanted.kind)
@@ -141,8 +141,8 @@ mod tests {
         metadata.chain((1..=cluster.brokers as i32).map(Broker)).collect()
     }
 
-    fn check_whole(manifest: Option<Manifest>, contents: &Contents, cluster: Manifest) -> Result<(), String> {
-        check(manifest, contents, Requested { cluster, nodes: &all_nodes(cluster), log_dirs: 1 }).map(drop)
+    fn check_all_nodes(manifest: Option<Manifest>, contents: &Contents, cluster: Manifest) -> Result<(), String> {
+        check(manifest, contents, RequestedCluster { cluster, nodes: &all_nodes(cluster), log_dirs: 1 }).map(drop)
     }
 
     #[test]
@@ -156,7 +156,7 @@ mod tests {
                 Manifest::new(stored.kind, stored.metadata_nodes, wanted.brokers.max(stored.brokers)) == wanted;
             let options = format!("`{} {} --brokers {}`", stored.kind.option(), stored.metadata_nodes, stored.brokers);
             for manifest in [None, Some(stored)] {
-                match check_whole(manifest, &contents(&all_nodes(stored)), wanted) {
+                match check_all_nodes(manifest, &contents(&all_nodes(stored)), wanted) {
                     Ok(()) => assert!(is_safe, "{stored:?} {wanted:?}"),
                     Err(problem) => assert!(!is_safe && problem.contains(&options), "{stored:?} {wanted:?}: {problem}"),
                 }
@@ -170,7 +170,7 @@ mod tests {
         let nodes = all_nodes(cluster);
         let mut contents = contents(&nodes);
         contents.nodes.get_mut(&Broker(1)).unwrap().log_dirs = 2;
-        let with = |log_dirs| check(Some(cluster), &contents, Requested { cluster, nodes: &nodes, log_dirs });
+        let with = |log_dirs| check(Some(cluster), &contents, RequestedCluster { cluster, nodes: &nodes, log_dirs });
         assert!(with(1).unwrap_err().contains("--brokers 1 --set log.dirs=data,data-2`"));
         assert!(with(2).is_ok() && with(3).is_ok());
     }
@@ -179,8 +179,8 @@ mod tests {
     fn a_lost_folder_of_one_node_is_tolerated_but_not_the_loss_of_all_metadata() {
         let cluster = Manifest::new(ZooKeeper, 3, 3);
         for manifest in [None, Some(cluster)] {
-            assert_eq!(check_whole(manifest, &contents(&[Member(1), Member(2), Broker(2)]), cluster), Ok(()));
-            let problem = check_whole(manifest, &contents(&[Broker(1)]), cluster).unwrap_err();
+            assert_eq!(check_all_nodes(manifest, &contents(&[Member(1), Member(2), Broker(2)]), cluster), Ok(()));
+            let problem = check_all_nodes(manifest, &contents(&[Broker(1)]), cluster).unwrap_err();
             assert!(problem.contains("no folder zk-N"), "{problem}");
         }
     }
@@ -188,7 +188,8 @@ mod tests {
     #[test]
     fn a_directory_of_one_node_opens_for_that_node_in_a_cluster_of_its_kind() {
         for node in [Member(1), Broker(2)] {
-            let with = |cluster| check(None, &contents(&[node]), Requested { cluster, nodes: &[node], log_dirs: 1 });
+            let with =
+                |cluster| check(None, &contents(&[node]), RequestedCluster { cluster, nodes: &[node], log_dirs: 1 });
             assert!(with(Manifest::new(ZooKeeper, 3, 3)).is_ok());
             assert!(with(Manifest::new(KRaft, 3, 3)).unwrap_err().contains("contains a ZooKeeper cluster"));
         }
@@ -197,7 +198,7 @@ mod tests {
     #[test]
     fn folders_missing_from_the_manifest_count_as_part_of_the_cluster() {
         let cluster = Manifest::new(ZooKeeper, 1, 1);
-        let problem = |nodes: &[Node]| check_whole(Some(cluster), &contents(nodes), cluster).unwrap_err();
+        let problem = |nodes: &[Node]| check_all_nodes(Some(cluster), &contents(nodes), cluster).unwrap_err();
         assert!(problem(&[Member(1), Broker(1), Broker(2)]).contains("--brokers 2"));
         assert!(problem(&[Member(1), Controller(1), Broker(1)]).contains("both a ZooKeeper and a KRaft cluster"));
     }
@@ -205,9 +206,9 @@ mod tests {
     #[test]
     fn other_files_are_accepted_only_beside_a_cluster() {
         let cluster = Manifest::new(ZooKeeper, 1, 1);
-        let with_notes = |nodes: &[Node]| Contents { others: vec!["notes.txt".into()], ..contents(nodes) };
-        assert!(check_whole(None, &with_notes(&[]), cluster).unwrap_err().contains("`notes.txt`"));
-        assert_eq!(check_whole(None, &with_notes(&all_nodes(cluster)), cluster), Ok(()));
-        assert_eq!(check_whole(Some(cluster), &with_notes(&[]), cluster), Ok(()));
+        let with_notes = |nodes: &[Node]| Contents { other_entries: vec!["notes.txt".into()], ..contents(nodes) };
+        assert!(check_all_nodes(None, &with_notes(&[]), cluster).unwrap_err().contains("`notes.txt`"));
+        assert_eq!(check_all_nodes(None, &with_notes(&all_nodes(cluster)), cluster), Ok(()));
+        assert_eq!(check_all_nodes(Some(cluster), &with_notes(&[]), cluster), Ok(()));
     }
 }

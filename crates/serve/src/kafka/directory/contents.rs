@@ -23,7 +23,7 @@ pub(super) struct Contents {
     /// Entries with the name of a node that `serve` did not write.
     pub foreign_nodes: Vec<Node>,
     /// The names of all other entries, except hidden and empty files and `lost+found`.
-    pub others: Vec<String>,
+    pub other_entries: Vec<String>,
 }
 
 /// The entries of a node's folder.
@@ -48,7 +48,7 @@ impl Contents {
                 None if name.starts_with('.') || name == MANIFEST || name == "lost+found" => {}
                 // A shell creates the file of `serve --data DIR 2>DIR/log` before the program starts.
                 None if path.metadata().is_ok_and(|file| file.is_file() && file.len() == 0) => {}
-                None => contents.others.push(name),
+                None => contents.other_entries.push(name),
             }
         }
         Ok(contents)
@@ -132,12 +132,12 @@ mod tests {
             |id| (contents.nodes[&Node::Broker(id)].log_dirs, contents.nodes[&Node::Broker(id)].has_partitions);
         assert_eq!([summary(1), summary(2)], [(3, true), (1, false)]);
         assert_eq!(contents.foreign_nodes, [Node::Broker(3), Node::Member(1)]);
-        assert_eq!(contents.others, ["broker-01"]);
+        assert_eq!(contents.other_entries, ["broker-01"]);
     }
 
     #[test]
     fn hidden_and_empty_files_do_not_make_a_directory_foreign() {
         let contents = read(&[(".DS_Store", "x"), ("serve.log", ""), ("lost+found/1", "x"), ("notes.txt", "x")]);
-        assert_eq!(contents.others, ["notes.txt"]);
+        assert_eq!(contents.other_entries, ["notes.txt"]);
     }
 }

@@ -6,7 +6,7 @@ mod manifest;
 
 use std::path::Path;
 
-use self::compatibility::Requested;
+use self::compatibility::RequestedCluster;
 use self::contents::Contents;
 use self::manifest::{MANIFEST, Manifest};
 use crate::directory::NodeDirectory;
@@ -23,7 +23,7 @@ pub(crate) fn claim(
     settings: &ClusterSettings,
 ) -> Result<Vec<Node>, ServeError> {
     let cluster = Manifest::of(layout);
-    let requested = Requested { cluster, nodes, log_dirs: settings.log_dirs() };
+    let requested = RequestedCluster { cluster, nodes, log_dirs: settings.log_dirs() };
     // In this order: a process that starts at the same time writes the manifest before it creates its node's folder.
     let contents = Contents::read(root)?;
     let manifest = Manifest::read(root)?;

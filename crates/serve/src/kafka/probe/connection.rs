@@ -17,7 +17,7 @@ pub(super) fn connect(socket: SocketAddr) -> io::Result<TcpStream> {
 }
 
 /// Sends `ruok` to a ZooKeeper node. Without a quorum the node closes the connection.
-pub(super) fn is_ok(socket: SocketAddr) -> io::Result<bool> {
+pub(super) fn responds_to_ruok(socket: SocketAddr) -> io::Result<bool> {
     let mut stream = connect(socket)?;
     stream.write_all(b"ruok")?;
     let mut response = [0; 4];

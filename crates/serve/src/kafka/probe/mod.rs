@@ -13,7 +13,7 @@ use crate::{Layout, Node};
 /// One round of requests. Returns the warnings, or the reasons why the nodes are not ready.
 pub(crate) fn poll(layout: &Layout, nodes: &[Node], check: &mut ReadCheck) -> Result<Vec<String>, Vec<String>> {
     let call = |id, request: &Request| connection::call(layout.client_socket(Node::Broker(id)), request);
-    let mut views = readable::Views::new();
+    let mut views = readable::MetadataViews::new();
     for node in nodes {
         match *node {
             Node::Broker(id) => drop(views.insert(id, readable::fetch_view(&call, id)?)),
@@ -32,7 +32,7 @@ pub(crate) fn poll(layout: &Layout, nodes: &[Node], check: &mut ReadCheck) -> Re
 
 fn check_metadata_node(node: Node, socket: SocketAddr) -> Result<(), Vec<String>> {
     let problem = match node {
-        Node::Member(_) if !connection::is_ok(socket).unwrap_or(false) => "is not part of a quorum",
+        Node::Member(_) if !connection::responds_to_ruok(socket).unwrap_or(false) => "is not part of a quorum",
         // The brokers' responses show whether the controllers have a quorum.
         Node::Controller(_) if connection::connect(socket).is_err() => "does not listen",
         _ => return Ok(()),

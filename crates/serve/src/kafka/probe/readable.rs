@@ -15,21 +15,21 @@ use wire::kafka::messages::{
 use wire::kafka::{BrokerId, ErrorCode, Request, Response, StrBytes, TopicName};
 
 /// The timestamp with which ListOffsets returns the end of a partition.
-const LATEST: i64 = -1;
+const LATEST_TIMESTAMP: i64 = -1;
 /// Values of `isolation_level`.
 const READ_UNCOMMITTED: i8 = 0;
 const READ_COMMITTED: i8 = 1;
 
 /// Sends a request to the broker with this id.
-type Call<'a> = &'a dyn Fn(i32, &Request) -> io::Result<Response>;
+type SendRequest<'a> = &'a dyn Fn(i32, &Request) -> io::Result<Response>;
 /// The error holds the reasons why the cluster is not ready.
-type Checked<T> = Result<T, Vec<String>>;
+type CheckResult<T> = Result<T, Vec<String>>;
 /// The metadata of each broker, by its id.
-pub(super) type Views = BTreeMap<i32, View>;
+pub(super) type MetadataViews = BTreeMap<i32, MetadataView>;
 
 /// One broker's metadata.
 #[derive(Clone, Debug)]
-pub(super) struct View {
+pub(super) struct MetadataView {
     brokers: BTreeSet<i32>,
     partitions: BTreeMap<Partition, Leadership>,
 }
@@ -61,12 +61,12 @@ fn not_registered(id: i32) -> Vec<String> {
     )]
 }
 
-fn require_none(reasons: Vec<String>) -> Checked<()> {
+fn ready_unless(reasons: Vec<String>) -> CheckResult<()> {
     if reasons.is_empty() { Ok(()) } else { Err(reasons) }
 }
 
 /// The metadata of a broker that is registered and knows a controller.
-pub(super) fn fetch_view(call: Call<'_>, id: i32) -> Checked<View> {
+pub(super) fn fetch_view(call: SendRequest<'_>, id: i32) -> CheckResult<MetadataView> {
     let response = send!(call, id, Metadata, MetadataRequest::default().with_topics(None))?;
     let brokers: BTreeSet<i32> = response.brokers.iter().map(|broker| broker.node_id.0).collect();
     if !brokers.contains(&id) || response.controller_id.0 < 0 {
@@ -86,7 +86,7 @@ pub(super) fn fetch_view(call: Call<'_>, id: i32) -> Checked<View> {
             partitions.insert(Partition::new(name, partition.partition_index), leadership);
         }
     }
-    Ok(View { brokers, partitions })
+    Ok(MetadataView { brokers, partitions })
 }
 
 /// The check of a whole cluster, which is repeated until it passes.
@@ -94,35 +94,35 @@ pub(super) fn fetch_view(call: Call<'_>, id: i32) -> Checked<View> {
 pub(crate) struct ReadCheck {
     /// The transactional ids that have had markers to write in every round since the coordinators loaded. Running
     /// producers keep ending new transactions, and the check must not wait for those.
-    ending: Option<BTreeSet<String>>,
+    completing_transactions: Option<BTreeSet<String>>,
 }
 
 impl ReadCheck {
     /// Runs one round, given the views of all brokers. Returns the warnings.
-    pub(super) fn run(&mut self, call: Call<'_>, views: &Views) -> Checked<Vec<String>> {
+    pub(super) fn run(&mut self, call: SendRequest<'_>, views: &MetadataViews) -> CheckResult<Vec<String>> {
         let partitions = agreed_leaders(views)?;
         if partitions.is_empty() {
             check_no_logs(call, views)?;
         }
-        let high_watermarks = list_ends(call, partitions, READ_UNCOMMITTED)?;
+        let high_watermarks = list_end_offsets(call, partitions, READ_UNCOMMITTED)?;
         // Checked after the leaders, because a coordinator starts loading when its broker becomes the leader.
         self.check_coordinators(call, views)?;
-        let last_stable = list_ends(call, partitions, READ_COMMITTED)?;
+        let last_stable = list_end_offsets(call, partitions, READ_COMMITTED)?;
         // An open transaction is no reason to wait: its producer may be waiting for "ready" to commit it.
-        let held = high_watermarks.iter().filter_map(|(partition, end)| {
+        let warnings = high_watermarks.iter().filter_map(|(partition, end)| {
             let stable = last_stable.get(partition).filter(|stable| *stable < end)?;
             Some(format!(
                 "{partition}: an open transaction holds read_committed readers at offset {stable} of {end}, \
                  until its producer ends it or transaction.timeout.ms is over"
             ))
         });
-        Ok(held.collect())
+        Ok(warnings.collect())
     }
 
     /// Requires that the coordinators have loaded their partitions, and have written the markers of decided transactions.
-    fn check_coordinators(&mut self, call: Call<'_>, views: &Views) -> Checked<()> {
+    fn check_coordinators(&mut self, call: SendRequest<'_>, views: &MetadataViews) -> CheckResult<()> {
         let states = |names: &[&'static str]| names.iter().map(|name| StrBytes::from_static_str(name)).collect();
-        let (mut loading, mut ending) = (Vec::new(), BTreeSet::new());
+        let (mut loading, mut completing_transactions) = (Vec::new(), BTreeSet::new());
         for &id in views.keys() {
             // Only the error matters; the filter keeps the response small.
             let request = ListGroupsRequest::default().with_states_filter(states(&["Dead"]));
@@ -134,20 +134,21 @@ impl ReadCheck {
             for (topic, code) in codes.into_iter().filter(|(_, code)| *code != 0) {
                 loading.push(format!("{topic}: broker-{id} responds with {}", ErrorCode::from_code(code).name()));
             }
-            ending.extend(transactions.transaction_states.iter().map(|state| state.transactional_id.to_string()));
+            completing_transactions
+                .extend(transactions.transaction_states.iter().map(|state| state.transactional_id.to_string()));
         }
-        require_none(loading)?;
-        if let Some(before) = &self.ending {
-            ending.retain(|id| before.contains(id));
+        ready_unless(loading)?;
+        if let Some(before) = &self.completing_transactions {
+            completing_transactions.retain(|id| before.contains(id));
         }
         let reason =
             |id: &String| format!("transaction {id:?} is decided, but its markers are not in all its partitions");
-        require_none(self.ending.insert(ending).iter().map(reason).collect())
+        ready_unless(self.completing_transactions.insert(completing_transactions).iter().map(reason).collect())
     }
 }
 
 /// The partitions of the cluster, if each has a leader and all brokers know each other and the same leaders.
-fn agreed_leaders(views: &Views) -> Checked<&BTreeMap<Partition, Leadership>> {
+fn agreed_leaders(views: &MetadataViews) -> CheckResult<&BTreeMap<Partition, Leadership>> {
     let (fullest_id, fullest) = views.iter().max_by_key(|(_, view)| view.partitions.len()).expect("there is a broker");
     let mut reasons = Vec::new();
     for (id, view) in views {
@@ -155,7 +156,7 @@ fn agreed_leaders(views: &Views) -> Checked<&BTreeMap<Partition, Leadership>> {
         reasons.extend(unknown.map(|other| format!("broker-{id} does not know broker-{other}")));
     }
     for (partition, Leadership { leader, leader_epoch, isr, replicas }) in &fullest.partitions {
-        let agrees = |view: &View| {
+        let agrees = |view: &MetadataView| {
             let known = view.partitions.get(partition);
             known.is_some_and(|known| (known.leader, known.leader_epoch) == (*leader, *leader_epoch))
         };
@@ -165,11 +166,11 @@ fn agreed_leaders(views: &Views) -> Checked<&BTreeMap<Partition, Leadership>> {
             reasons.push(format!("{partition}: broker-{id} and broker-{fullest_id} do not know the same leader"));
         }
     }
-    require_none(reasons).map(|()| &fullest.partitions)
+    ready_unless(reasons).map(|()| &fullest.partitions)
 }
 
 /// Requires that a cluster without topics has no logs. A ZooKeeper controller sends the brokers first, and all partitions later.
-fn check_no_logs(call: Call<'_>, views: &Views) -> Checked<()> {
+fn check_no_logs(call: SendRequest<'_>, views: &MetadataViews) -> CheckResult<()> {
     let mut reasons = Vec::new();
     for &id in views.keys() {
         let response = send!(call, id, DescribeLogDirs, DescribeLogDirsRequest::default().with_topics(None))?;
@@ -179,21 +180,21 @@ fn check_no_logs(call: Call<'_>, views: &Views) -> Checked<()> {
             reasons.extend(topics.map(|topic| format!("{topic} has logs in {path}, but is not in the metadata")));
         }
     }
-    require_none(reasons)
+    ready_unless(reasons)
 }
 
 /// The end of each partition for readers of an isolation level, if every leader's high watermark has caught up.
-fn list_ends(
-    call: Call<'_>,
+fn list_end_offsets(
+    call: SendRequest<'_>,
     partitions: &BTreeMap<Partition, Leadership>,
     isolation_level: i8,
-) -> Checked<BTreeMap<Partition, i64>> {
+) -> CheckResult<BTreeMap<Partition, i64>> {
     let mut by_leader: BTreeMap<i32, BTreeMap<&str, Vec<ListOffsetsPartition>>> = BTreeMap::new();
     for (partition, leadership) in partitions {
         let latest = ListOffsetsPartition::default()
             .with_partition_index(partition.index)
             .with_current_leader_epoch(leadership.leader_epoch)
-            .with_timestamp(LATEST);
+            .with_timestamp(LATEST_TIMESTAMP);
         by_leader.entry(leadership.leader).or_default().entry(partition.topic.as_str()).or_default().push(latest);
     }
     let (mut ends, mut reasons) = (BTreeMap::new(), Vec::new());
@@ -217,7 +218,7 @@ fn list_ends(
             }
         }
     }
-    require_none(reasons).map(|()| ends)
+    ready_unless(reasons).map(|()| ends)
 }
 
 #[cfg(test)]
@@ -229,17 +230,21 @@ mod tests {
     use super::*;
 
     /// Two brokers, each with the leader that it knows for orders/0.
-    fn views(leaders: [Option<i32>; 2]) -> Views {
+    fn views(leaders: [Option<i32>; 2]) -> MetadataViews {
         let view = |leader: Option<i32>| {
             let leadership = |leader| Leadership { leader, leader_epoch: 4, isr: vec![1], replicas: vec![1, 2] };
             let partitions = leader.map(|leader| (Partition::new("orders", 0), leadership(leader)));
-            View { brokers: [1, 2].into(), partitions: partitions.into_iter().collect() }
+            MetadataView { brokers: [1, 2].into(), partitions: partitions.into_iter().collect() }
         };
         (1..).zip(leaders.map(view)).collect()
     }
 
     /// Checks coordinators that respond with these errors for groups and transactions, and are ending these transactions.
-    fn check_coordinators(check: &mut ReadCheck, errors: [ErrorCode; 2], ending: &[&'static str]) -> Checked<()> {
+    fn check_coordinators(
+        check: &mut ReadCheck,
+        errors: [ErrorCode; 2],
+        completing_transactions: &[&'static str],
+    ) -> CheckResult<()> {
         let state =
             |id: &&'static str| TransactionState::default().with_transactional_id(StrBytes::from_static_str(id).into());
         let call = |_: i32, request: &Request| -> io::Result<Response> {
@@ -247,7 +252,7 @@ mod tests {
                 Request::ListGroups(_) => ListGroupsResponse::default().with_error_code(errors[0].code()).into(),
                 _ => ListTransactionsResponse::default()
                     .with_error_code(errors[1].code())
-                    .with_transaction_states(ending.iter().map(state).collect())
+                    .with_transaction_states(completing_transactions.iter().map(state).collect())
                     .into(),
             })
         };
@@ -289,7 +294,8 @@ mod tests {
     #[test]
     fn only_transactions_that_were_decided_from_the_start_are_awaited() {
         let mut check = ReadCheck::default();
-        let mut round = |ending| check_coordinators(&mut check, [ErrorCode::None; 2], ending);
+        let mut round =
+            |completing_transactions| check_coordinators(&mut check, [ErrorCode::None; 2], completing_transactions);
         assert!(round(&["old"]).unwrap_err()[0].contains("\"old\""));
         assert_eq!(round(&["old", "new"]).unwrap_err().len(), 1);
         assert_eq!(round(&["new"]), Ok(()));

@@ -99,8 +99,8 @@ fn a_listener_closes_excess_and_idle_connections() {
     }
     assert_eq!(closed, 20);
     let accepted = served.events().iter().filter(|event| {
-        let name = event.node.as_str() == "broker-1";
-        name && matches!(event.kind, EventKind::ConnectionOpened { peer, .. } if peer.as_str() == "127.0.0.1")
+        let is_broker_1 = event.node.as_str() == "broker-1";
+        is_broker_1 && matches!(event.kind, EventKind::ConnectionOpened { peer, .. } if peer.as_str() == "127.0.0.1")
     });
     assert!(accepted.count() < 20);
     served.wait_until_ready(&[Node::Broker(1)]);

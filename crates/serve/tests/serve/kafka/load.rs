@@ -28,11 +28,11 @@ pub fn until(label: &str, mut done: impl FnMut() -> bool) {
 
 /// The addresses of a `bootstrap.servers`.
 pub fn addresses(bootstrap: &str) -> Vec<Address> {
-    let one = |server: &str| {
+    let parse_address = |server: &str| {
         let (host, port) = server.rsplit_once(':').unwrap();
         Address::new(host, port.parse().unwrap())
     };
-    bootstrap.split(',').map(one).collect()
+    bootstrap.split(',').map(parse_address).collect()
 }
 
 /// A client that runs on its own thread until it has a result.
@@ -140,14 +140,14 @@ impl Load {
                     let value = format!("record {sequence}");
                     producer.send(Record::new(topic, sequence).partition(partition).value(value)).await.unwrap();
                     while let Ok(delivery) = deliveries.try_recv() {
-                        all.extend(acknowledged(name, &delivery));
+                        all.extend(acked_record(name, &delivery));
                         counter.store(all.len(), Ordering::Relaxed);
                     }
                     host.sleep(Duration::from_millis(1)).await;
                 }
                 producer.close(DEADLINE / 2).await;
                 while let Ok(delivery) = deliveries.try_recv() {
-                    all.extend(acknowledged(name, &delivery));
+                    all.extend(acked_record(name, &delivery));
                 }
                 all
             })
@@ -168,7 +168,7 @@ impl Load {
     }
 }
 
-fn acknowledged(name: &str, delivery: &client::Delivery) -> Option<Sent> {
+fn acked_record(name: &str, delivery: &client::Delivery) -> Option<Sent> {
     matches!(delivery.outcome, Outcome::Acked { .. }).then(|| (name.to_owned(), delivery.sequence))
 }
 

@@ -31,7 +31,7 @@ fn is_closed_by_peer(stream: &mut TcpStream) -> bool {
 }
 
 /// Whether the broker responds to ApiVersions on this connection.
-fn responds(stream: &mut TcpStream) -> bool {
+fn responds_to_api_versions(stream: &mut TcpStream) -> bool {
     let request: Request = ApiVersionsRequest::default().into();
     let frame = encode_request(&RequestHeader::new(Api::ApiVersions, 0, 7, None), &request).unwrap();
     let mut prefix = [0; 4];
@@ -59,7 +59,7 @@ fn a_malformed_frame_closes_only_its_connection() {
     let mut served = TestCluster::start(1, 1, &[]);
     let socket = served.layout.client_socket(Node::Broker(1));
     let mut valid = connect(socket);
-    assert!(responds(&mut valid));
+    assert!(responds_to_api_versions(&mut valid));
     let malformed: [(&str, Vec<u8>); 7] = [
         ("text", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".to_vec()),
         ("a length of 2 GiB", [&0x7fff_ffff_u32.to_be_bytes()[..], &[0; 64]].concat()),
@@ -73,7 +73,7 @@ fn a_malformed_frame_closes_only_its_connection() {
         let mut stream = connect(socket);
         stream.write_all(bytes).unwrap();
         assert!(is_closed_by_peer(&mut stream), "{label}");
-        assert!(responds(&mut valid), "after {label}");
+        assert!(responds_to_api_versions(&mut valid), "after {label}");
     }
     served.assert_alive();
     served.shut_down();
@@ -88,16 +88,16 @@ fn a_partial_frame_is_buffered_and_blocks_no_other_connection() {
     for (sent, stream) in slow.iter_mut().enumerate() {
         stream.write_all(&frame[..sent]).unwrap();
     }
-    assert!(responds(&mut connect(socket)));
+    assert!(responds_to_api_versions(&mut connect(socket)));
     for (sent, stream) in slow.iter_mut().enumerate() {
         stream.write_all(&frame[sent..]).unwrap();
         stream.read_exact(&mut [0; 8]).unwrap();
     }
     drop(slow);
-    let mut halved = connect(socket);
-    halved.write_all(&frame[..6]).unwrap();
-    drop(halved);
-    assert!(responds(&mut connect(socket)));
+    let mut truncated = connect(socket);
+    truncated.write_all(&frame[..6]).unwrap();
+    drop(truncated);
+    assert!(responds_to_api_versions(&mut connect(socket)));
     served.assert_alive();
     served.shut_down();
 }
@@ -117,7 +117,7 @@ fn a_broker_survives_garbage_bodies_for_every_client_api() {
             }
         }
     }
-    assert!(responds(&mut connect(socket)));
+    assert!(responds_to_api_versions(&mut connect(socket)));
     served.assert_alive();
     served.shut_down();
 }

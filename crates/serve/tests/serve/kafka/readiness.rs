@@ -32,13 +32,13 @@ fn a_cluster_is_not_ready_while_a_high_watermark_is_behind_the_committed_records
         Readiness::Waiting(reasons) => reasons.iter().any(|reason| reason.starts_with("orders/0: the high watermark")),
         Readiness::Ready { .. } => panic!("ready, though the records cannot be read"),
     };
-    let whole = Probe::start(&served.layout, &nodes);
-    until("the partition is named", || is_behind(&whole));
+    let cluster_probe = Probe::start(&served.layout, &nodes);
+    until("the partition is named", || is_behind(&cluster_probe));
     // A broker that is probed alone waits too, now that all others serve.
-    let alone = Probe::start(&served.layout, &[Node::Broker(1)]);
-    until("the partition is named", || is_behind(&alone));
+    let broker_probe = Probe::start(&served.layout, &[Node::Broker(1)]);
+    until("the partition is named", || is_behind(&broker_probe));
     served.cluster.set_link_faults(Vec::new());
-    until("the cluster is ready", || whole.is_ready() && alone.is_ready());
+    until("the cluster is ready", || cluster_probe.is_ready() && broker_probe.is_ready());
     check_records(&acknowledged, &read_topic(&bootstrap, "orders"));
     served.assert_alive();
 }
