@@ -21,10 +21,10 @@ pub fn similar_names(name: &str) -> Vec<&'static str> {
         let score = strsim::jaro_winkler(word, known).max(strsim::jaro_winkler(word, last));
         if word.len() >= 3 && known.contains(word) { 1.0 } else { score }
     };
-    let mut near: Vec<(f64, &str)> =
+    let mut suggestions: Vec<(f64, &str)> =
         all().map(|(known, _)| (similarity(known), known)).filter(|(score, _)| *score > 0.85).collect();
-    near.sort_by(|(left, a), (right, b)| right.total_cmp(left).then(a.cmp(b)));
-    near.into_iter().take(MAX_SUGGESTIONS).map(|(_, known)| known).collect()
+    suggestions.sort_by(|(left, a), (right, b)| right.total_cmp(left).then(a.cmp(b)));
+    suggestions.into_iter().take(MAX_SUGGESTIONS).map(|(_, known)| known).collect()
 }
 
 #[cfg(test)]

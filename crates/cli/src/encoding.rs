@@ -15,8 +15,8 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
     let bom = Encoding::for_bom(bytes);
     if bom.is_none() && bytes.contains(&0) {
         let pairs = bytes.chunks_exact(2);
-        let is_wide = pairs.clone().filter(|pair| pair.contains(&0)).count() * 2 > pairs.len();
-        return Err(match is_wide {
+        let looks_like_utf_16 = pairs.clone().filter(|pair| pair.contains(&0)).count() * 2 > pairs.len();
+        return Err(match looks_like_utf_16 {
             true => "this looks like UTF-16 without a byte-order mark; save it as UTF-8".into(),
             false => "not a text file: it contains NUL bytes".into(),
         });
@@ -89,11 +89,11 @@ mod tests {
     fn an_unsupported_encoding_is_named_in_the_error() {
         let korean = encoding_rs::EUC_KR.encode("# 리더가 사라졌습니다. 아직 아무도 모릅니다.\n").0.into_owned();
         let german = b"schema = 1\n# Die Gr\xfc\xdfe der Partition \xe4ndert sich\n".to_vec();
-        let bare: Vec<u8> = "schema = 1\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let without_bom: Vec<u8> = "schema = 1\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
         for (bytes, name) in [
             (korean, "EUC-KR"),
             (german, "line 2 is not UTF-8, and looks like windows-1252"),
-            (bare, "UTF-16 without a byte-order mark"),
+            (without_bom, "UTF-16 without a byte-order mark"),
             (vec![0xff, 0xfe, 0, 0, b's', 0, 0, 0], "UTF-32"),
             (vec![0xff, 0xfe, b's'], "invalid UTF-16LE"),
             (b"\x28\xb5\x2f\xfd\x00\x58".to_vec(), "not a text file"),

@@ -30,7 +30,7 @@ impl<T: Serialize + DeserializeOwned> JsonLines<T> {
         fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create the folder", &error))?;
         let write_error = |error: io::Error| CliError::file(path, "write", &error);
         let file = OpenOptions::new().create(true).append(true).open(path).map_err(write_error)?;
-        locked(&file, |mut file| {
+        with_lock(&file, |mut file| {
             let end = read_lines(path, |line| {
                 on_line(line);
                 Ok(())
@@ -48,14 +48,14 @@ impl<T: Serialize + DeserializeOwned> JsonLines<T> {
     /// Appends one line under the file lock.
     pub fn append(&mut self, line: &T) -> Result<(), CliError> {
         let line = serde_json::to_string(line).map_err(|error| CliError::broken(error.to_string()))? + "\n";
-        let written = locked(&self.file, |mut file| file.write_all(line.as_bytes()));
+        let written = with_lock(&self.file, |mut file| file.write_all(line.as_bytes()));
         written.map_err(|error| CliError::file(&self.path, "write", &error))
     }
 }
 
 /// Runs `action` under an exclusive file lock. Lock errors are ignored, so a file system without locks still works for
 /// one command at a time.
-fn locked<R>(file: &File, action: impl FnOnce(&File) -> R) -> R {
+fn with_lock<R>(file: &File, action: impl FnOnce(&File) -> R) -> R {
     let _ = file.lock();
     let result = action(file);
     let _ = file.unlock();

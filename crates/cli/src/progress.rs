@@ -88,7 +88,7 @@ pub struct RunProgress {
     /// The planned length of the run, in seconds.
     end: u64,
     /// Printed after the seconds: "simulated" or "on real sockets".
-    seconds: &'static str,
+    clock_label: &'static str,
 }
 
 impl RunProgress {
@@ -102,21 +102,21 @@ impl RunProgress {
         RunProgress::with_clock_label(label, plan, "on real sockets")
     }
 
-    fn with_clock_label(label: String, plan: &Plan, seconds: &'static str) -> RunProgress {
+    fn with_clock_label(label: String, plan: &Plan, clock_label: &'static str) -> RunProgress {
         let end = plan.phases.end().millis().div_ceil(1_000);
-        let bar = bar(end, &format!("{{msg}}  [{{bar:30}}] {{pos}} s of {{len}} s {seconds}"));
+        let bar = bar(end, &format!("{{msg}}  [{{bar:30}}] {{pos}} s of {{len}} s {clock_label}"));
         let bar = bar.map(|bar| bar.with_message(label.clone()));
-        RunProgress { bar, throttle: LineThrottle::new(), label, end, seconds }
+        RunProgress { bar, throttle: LineThrottle::new(), label, end, clock_label }
     }
 
     /// Updates the display to the run's current time.
     pub fn reached(&mut self, time: Duration) {
         // Reading the records back after the last phase takes the clock past the planned end.
         let reached = time.as_secs().min(self.end);
-        let (label, end, seconds) = (&self.label, self.end, self.seconds);
+        let (label, end, clock_label) = (&self.label, self.end, self.clock_label);
         match &self.bar {
             Some(bar) => bar.set_position(reached),
-            None => self.throttle.print(|| format!("{label}: {reached} s of {end} s {seconds}")),
+            None => self.throttle.print(|| format!("{label}: {reached} s of {end} s {clock_label}")),
         }
     }
 

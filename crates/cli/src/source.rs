@@ -39,9 +39,10 @@ impl Source {
         // Read the path anyway, to get the operating system's error.
         let text = input::text(path).map_err(|error| match builtin::similar_names(&name).as_slice() {
             [] => error,
-            near => {
-                CliError::input(format!("{error}\nhelp: built-in scenarios with a similar name: {}", near.join(", ")))
-            }
+            suggestions => CliError::input(format!(
+                "{error}\nhelp: built-in scenarios with a similar name: {}",
+                suggestions.join(", ")
+            )),
         })?;
         Ok(Source { name, text })
     }

@@ -69,9 +69,9 @@ impl Cell {
     fn add(&mut self, value: f64, record: &RunRecord) {
         self.total += value;
         self.runs += u64::from(value > 0.0);
-        let before = self.worst_seed.is_some()
+        let wins_tie = self.worst_seed.is_some()
             && (Some(record.seed), Some(&record.again)) < (self.worst_seed, self.again.as_ref());
-        if value > self.worst || (value == self.worst && before) {
+        if value > self.worst || (value == self.worst && wins_tie) {
             (self.worst, self.worst_seed, self.again) = (value, Some(record.seed), Some(record.again.clone()));
         }
     }
@@ -188,8 +188,8 @@ pub fn longest_outages(record: &RunRecord) -> &BTreeMap<String, f64> {
 
 /// Counts the records that a group should have processed and did not. Lost records have their own column.
 fn unprocessed(record: &RunRecord) -> u64 {
-    let of_groups = record.fates.iter().filter(|row| record.groups.contains_key(&row.reader));
-    let counts = of_groups.flat_map(|row| &row.fates);
+    let group_fates = record.fates.iter().filter(|row| record.groups.contains_key(&row.reader));
+    let counts = group_fates.flat_map(|row| &row.fates);
     let is_unprocessed =
         |fate: &Fate| !matches!(fate, Fate::Processed | Fate::ProcessedAgain | Fate::Lost | Fate::TopicDeleted);
     counts.filter(|(fate, _)| is_unprocessed(fate)).map(|(_, count)| count).sum()
@@ -200,7 +200,7 @@ fn command(again: &str, program: &str) -> String {
 }
 
 /// Renders the table for a single seed.
-pub fn one_seed(rows: &[Row]) -> String {
+pub fn render_single_seed(rows: &[Row]) -> String {
     let header = ["variant", "acked", "failed", "lost", "not processed", "duplicated", "out of order", "unavailable"];
     let mut table = Columns::new(&header, 1);
     for row in rows {
@@ -241,7 +241,7 @@ pub fn reader_tables(records: &[&RunRecord], verbose: bool) -> Vec<String> {
 }
 
 /// Renders the tables of a sweep. A cell has the total, the number of affected runs and the worst seed.
-pub fn many_seeds(rows: &[Row], program: &str) -> String {
+pub fn render_sweep(rows: &[Row], program: &str) -> String {
     let mut text = String::new();
     let mut scenarios: Vec<&str> = rows.iter().map(|row| row.scenario.as_str()).collect();
     scenarios.dedup();

@@ -311,9 +311,9 @@ impl Worker {
                 Err(WorkerError::Hung(timeout))
             }
             Err(RecvTimeoutError::Disconnected) => {
-                let ended = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
+                let exit_status = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
                 restart(self)?;
-                Err(WorkerError::Died(ended))
+                Err(WorkerError::Died(exit_status))
             }
         }
     }
@@ -364,11 +364,13 @@ mod tests {
     fn progress_replies_are_forwarded_until_the_final_reply() {
         let (sender, replies) = channel();
         let seconds = |seconds: f64| serde_json::to_string(&Reply::Reached(Duration::from_secs_f64(seconds))).unwrap();
-        let broke = serde_json::to_string(&Reply::Broke(WorkerError::Runner("it broke".into()))).unwrap();
-        [seconds(0.5), seconds(63.0), broke, seconds(1.0)].into_iter().for_each(|line| sender.send(line).unwrap());
+        let error_reply = serde_json::to_string(&Reply::Broke(WorkerError::Runner("runner failed".into()))).unwrap();
+        [seconds(0.5), seconds(63.0), error_reply, seconds(1.0)]
+            .into_iter()
+            .for_each(|line| sender.send(line).unwrap());
         let mut seen = Vec::new();
         let last = wait_for_result(&replies, Duration::from_secs(60), &mut |reached| seen.push(reached.as_secs_f64()));
-        assert_eq!(last.unwrap().unwrap_err().to_string(), "it broke");
+        assert_eq!(last.unwrap().unwrap_err().to_string(), "runner failed");
         assert_eq!(seen, [0.5, 63.0]);
     }
 

@@ -30,10 +30,11 @@ pub fn seeds(text: &str) -> Result<Range<u64>, String> {
 
 /// Parses a shard `I/N`, where I counts from 0.
 pub fn shard(text: &str) -> Result<(usize, usize), String> {
-    let parts = text.split_once('/').and_then(|(part, count)| Some((part.parse().ok()?, count.parse().ok()?)));
-    let (part, count) = parts.ok_or_else(|| format!("invalid shard `{text}`: expected I/N, such as 0/4"))?;
-    if part < count {
-        Ok((part, count))
+    let parts =
+        text.split_once('/').and_then(|(shard_index, count)| Some((shard_index.parse().ok()?, count.parse().ok()?)));
+    let (shard_index, count) = parts.ok_or_else(|| format!("invalid shard `{text}`: expected I/N, such as 0/4"))?;
+    if shard_index < count {
+        Ok((shard_index, count))
     } else {
         Err(format!(
             "invalid shard `{text}`: shards are numbered from 0, so the last is {}/{count}",

@@ -32,12 +32,12 @@ impl Bench {
     /// Reads a flaw's scenarios from `flaws/` and `chaos/` in `folder`.
     pub fn read(flaw: &'static Flaw, folder: &Path) -> Result<Bench, CliError> {
         let path = folder.join("flaws").join(format!("{}.toml", flaw.name));
-        let with = |without_flaws| {
+        let load_scenario = |without_flaws| {
             let options = Options { without_flaws, ..Options::default() };
             let text = input::text(&path)?;
             Ok::<_, CliError>(Scenario::parse_with(&path.display().to_string(), &text, &options)?)
         };
-        let directed = if path.exists() { Some([with(false)?, with(true)?]) } else { None };
+        let directed = if path.exists() { Some([load_scenario(false)?, load_scenario(true)?]) } else { None };
         let mut set = vec![format!("cluster.flaws=[\"{}\"]", flaw.name)];
         if flaw.needs_controllers() {
             set.push("cluster.controllers=3".into());

@@ -134,7 +134,7 @@ fn run_parts(
         ended.collect::<Vec<_>>().into_iter().collect::<Result<(), CliError>>()
     })?;
     let results = results.into_inner().expect("the lock is not poisoned");
-    Ok(results.into_iter().map(|results| results.expect("every part has a result")).collect())
+    Ok(results.into_iter().map(|result| result.expect("every part has a result")).collect())
 }
 
 fn describe(part: Part, result: &PartResult) -> String {
@@ -187,9 +187,9 @@ impl PartRunner<'_> {
 
     /// Runs the directed scenario. With the flaw it passes only if the flaw is caught; without it, only if nothing
     /// fails.
-    fn directed(&mut self, bench: &Bench, without: bool) -> Result<PartResult, CliError> {
+    fn directed(&mut self, bench: &Bench, without_flaw: bool) -> Result<PartResult, CliError> {
         let scenarios = bench.directed.as_ref().expect("only flaws with a scenario have this part");
-        let scenario = &scenarios[usize::from(without)];
+        let scenario = &scenarios[usize::from(without_flaw)];
         let mut passed = 0;
         for seed in DIRECTED_SEEDS {
             passed += u64::from(self.run(&scenario.resolve(seed, None)?)?.verdict == Verdict::Pass);
@@ -224,27 +224,27 @@ impl PartRunner<'_> {
 
 /// Shrinks the first detection of every flaw.
 fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliError> {
-    let mut old = Map::new();
+    let mut cached = Map::new();
     let mut file = JsonLines::open(&options.out.join(SHRUNK), |it: Shrunk| {
-        old.insert(it.key.clone(), it);
+        cached.insert(it.key.clone(), it);
     })?;
     for score in scores {
         let Some(found) = score.first_detection() else { continue };
         let wanted = found.catch.signature.clone();
         let key = Key::of(&format!("{}{wanted}{}", found.plan.to_toml(), options.shrink_attempts), None).to_string();
-        if let Some(shrunk) = old.get(&key) {
+        if let Some(shrunk) = cached.get(&key) {
             score.shrunk = Some(shrunk.clone());
             continue;
         }
         errln!("shrinking {}: {}, seed {}, {wanted}", score.flaw, found.scenario, found.seed);
         let target = ShrinkTarget { wanted, schedules: 1 };
         let mut search = shrinking::search(target, options.timeout, options.jobs, options.shrink_attempts)?;
-        let small = search.shrink(found.plan.clone());
+        let shrunk_plan = search.shrink(found.plan.clone());
         let path = options.out.join(score.flaw).join(PLAN);
         output::check(&path)?;
-        output::write(&path, &small.to_toml())?;
-        let kinds = small.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
-        let shrunk = Shrunk { key, faults: small.faults.len(), kinds };
+        output::write(&path, &shrunk_plan.to_toml())?;
+        let kinds = shrunk_plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
+        let shrunk = Shrunk { key, faults: shrunk_plan.faults.len(), kinds };
         errln!("   {} faults are left; {}", shrunk.faults, path.display());
         file.append(&shrunk)?;
         score.shrunk = Some(shrunk);

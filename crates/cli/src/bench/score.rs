@@ -26,14 +26,14 @@ impl Run {
     /// Returns the violation that reveals the flaw: the first from an oracle known to catch it, or else the first of
     /// any oracle.
     pub fn find_catch(&self, flaw: &Flaw) -> Option<Catch> {
-        let known = self.findings.iter().find(|(oracle, _)| catches(flaw, oracle));
+        let known = self.findings.iter().find(|(oracle, _)| is_known_oracle(flaw, oracle));
         let (oracle, signature) = known.or(self.findings.first())?;
         Some(Catch { by_known_oracle: known.is_some(), oracle: oracle.clone(), signature: signature.clone() })
     }
 }
 
 /// Whether the catalogue names this oracle, by slug or number, among those that catch the flaw.
-fn catches(flaw: &Flaw, slug: &str) -> bool {
+fn is_known_oracle(flaw: &Flaw, slug: &str) -> bool {
     let number = scenario::ORACLES.iter().find(|oracle| oracle.slug == slug).map_or("", |oracle| oracle.number);
     flaw.caught_by.split(", ").any(|name| name == slug || (name == number && !number.is_empty()))
 }

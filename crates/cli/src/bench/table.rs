@@ -91,11 +91,11 @@ fn spread([median, min, max]: [Option<f64>; 3], digits: usize) -> String {
 pub fn summary(scores: &[Score]) -> String {
     let found = scores.iter().filter(|score| score.detections() > 0).count();
     let share = if scores.is_empty() { 0 } else { 100 * found / scores.len() };
-    let held = scores.iter().filter(|score| score.directed.is_some() && score.directed_passes()).count();
+    let directed_passed = scores.iter().filter(|score| score.directed.is_some() && score.directed_passes()).count();
     let directed = scores.iter().filter(|score| score.directed.is_some()).count();
     let discounted: u64 = scores.iter().flat_map(|score| &score.ranges).map(|range| range.discounted).sum();
     let mut text = format!(
-        "The frozen chaos set finds {found} of {} flaws ({share} %); {held} of {directed} scenarios find their own flaw and pass without it",
+        "The frozen chaos set finds {found} of {} flaws ({share} %); {directed_passed} of {directed} scenarios find their own flaw and pass without it",
         scores.len()
     );
     if discounted > 0 {
@@ -137,8 +137,8 @@ pub fn markdown(scores: &[Score], reasons: &Reasons, info: &BenchInfo<'_>) -> St
     page += &HEADERS.join(" | ");
     page += " | remarks |\n|---|---|---|---|---|---|---|---|---|\n";
     for score in scores {
-        let row = cells(score).map(|cell| escaped(&cell)).join(" | ");
-        page += &format!("| {row} | {} |\n", escaped(&reasons.remark(score)));
+        let row = cells(score).map(|cell| escape_cell(&cell)).join(" | ");
+        page += &format!("| {row} | {} |\n", escape_cell(&reasons.remark(score)));
     }
     page += &format!(
         "\n- **scenario finds it**: `scenarios/flaws/NAME.toml` under seeds 1 to 3; **clean without it**: the same with `--without-flaws`.\n\
@@ -155,7 +155,7 @@ pub fn markdown(scores: &[Score], reasons: &Reasons, info: &BenchInfo<'_>) -> St
     page
 }
 
-fn escaped(cell: &str) -> String {
+fn escape_cell(cell: &str) -> String {
     cell.replace('|', "\\|").replace('\n', " ")
 }
 

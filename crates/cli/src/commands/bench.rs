@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use scenario::Flaw;
 
-use super::quoted;
+use super::shell_quote;
 use crate::Status;
 use crate::arguments::Flaws;
 use crate::bench::runner::{BenchOptions, run_benches};
@@ -90,7 +90,7 @@ fn split(seeds: &Range<u64>, count: usize) -> Result<Vec<Range<u64>>, CliError> 
 
 fn command(arguments: &Flaws) -> String {
     let mut args = vec!["odradek flaws".to_owned()];
-    args.extend(arguments.names.iter().map(|name| quoted(name)));
+    args.extend(arguments.names.iter().map(|name| shell_quote(name)));
     args.push(format!("--bench --seeds {}..{}", arguments.seeds.start, arguments.seeds.end));
     args.push(format!("--ranges {}", arguments.ranges));
     args.join(" ")

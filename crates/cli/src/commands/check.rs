@@ -5,9 +5,9 @@ use std::io::Write;
 use trace::Mode;
 
 use super::diff::{self, NamedTrace};
-use super::quoted;
 use super::replay::temp_folder;
 use super::run::RUN_TIMEOUT;
+use super::shell_quote;
 use crate::Status;
 use crate::arguments::Check;
 use crate::directory::TRACE;
@@ -37,7 +37,7 @@ pub fn check(arguments: &Check) -> Result<Status, CliError> {
             trace,
             trace_file: None,
             variant: None,
-            again: format!("odradek check {} --seeds {seed}..{}", quoted(&file), seed + 1),
+            again: format!("odradek check {} --seeds {seed}..{}", shell_quote(&file), seed + 1),
         };
         let name = scenario.variant().map(|variant| format!("{variant}, ")).unwrap_or_default();
         let mut progress = RunProgress::new(format!("{}, {name}seed {seed}", plan.name), &plan);

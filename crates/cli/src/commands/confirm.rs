@@ -89,11 +89,11 @@ fn table(plan: &Plan, kafka: &Kafka, Comparison { rows, .. }: &Comparison) -> St
 fn conclusion(kafka: &Kafka, comparison: &Comparison) -> String {
     let Comparison { rows, obstacles, notes } = comparison;
     let differing: Vec<&str> = rows.iter().filter(|row| !row.agrees).map(|row| row.what.as_str()).collect();
-    let unshared: Vec<&str> = obstacles.iter().map(|obstacle| obstacle.what.as_str()).collect();
+    let incomparable: Vec<&str> = obstacles.iter().map(|obstacle| obstacle.what.as_str()).collect();
     let answer = match comparison.answer() {
         Answer::Agrees => "agrees".to_owned(),
         Answer::Differs => format!("differs: {}", differing.join("; ")),
-        Answer::NotComparable => format!("is not comparable: {}", unshared.join("; ")),
+        Answer::NotComparable => format!("is not comparable: {}", incomparable.join("; ")),
     };
     let notes = notes.iter().map(|note| format!("note: {note}\n"));
     let reasons = obstacles.iter().map(|obstacle| format!("{obstacle}\n"));

@@ -42,25 +42,25 @@ fn send_request<T: DeserializeOwned>(control: &Control, path: &str, request: &Re
     let response = match request {
         Request::Get => agent.get(&url).header("Authorization", &token).call(),
         Request::Delete => agent.delete(&url).header("Authorization", &token).call(),
-        Request::Post(wanted) => {
-            let body = serde_json::to_string(wanted).expect("the value serializes to JSON");
+        Request::Post(fault_request) => {
+            let body = serde_json::to_string(fault_request).expect("the value serializes to JSON");
             agent.post(&url).header("Authorization", &token).header("Content-Type", "application/json").send(body)
         }
     };
-    let unreachable = |error: ureq::Error| {
+    let no_response = |error: ureq::Error| {
         let help = "help: is `odradek serve --control` running there?";
         CliError::input(format!("error: no response from {address}: {error}\n{help}"))
     };
-    let mut response = response.map_err(unreachable)?;
+    let mut response = response.map_err(no_response)?;
     let is_success = response.status().is_success();
-    let text = response.body_mut().read_to_string().map_err(unreachable)?;
+    let text = response.body_mut().read_to_string().map_err(no_response)?;
     if !is_success {
-        let refusal = serde_json::from_str(&text).map_or(text, |refusal: ErrorResponse| refusal.error);
-        return Err(CliError::input(format!("error: {refusal}")));
+        let message = serde_json::from_str(&text).map_or(text, |message: ErrorResponse| message.error);
+        return Err(CliError::input(format!("error: {message}")));
     }
-    let unknown =
+    let invalid_response =
         |error| CliError::input(format!("error: invalid response from {address}, which may not be odradek: {error}"));
-    serde_json::from_str(&text).map_err(unknown)
+    serde_json::from_str(&text).map_err(invalid_response)
 }
 
 /// Injects a fault, or heals all faults.
@@ -82,10 +82,12 @@ pub fn fault(arguments: &Fault) -> Result<Status, CliError> {
         latency: arguments.latency.clone(),
         lasts: arguments.lasts.clone(),
     };
-    let begun: ActiveFault = send_request(&arguments.control, api::FAULTS, &Request::Post(&body))?;
+    let active_fault: ActiveFault = send_request(&arguments.control, api::FAULTS, &Request::Post(&body))?;
     let until =
         arguments.lasts.as_ref().map_or("until `odradek fault heal`".to_owned(), |lasts| format!("for {lasts}"));
-    print(arguments.control.json, &begun, || format!("{} hits {} {until}\n", begun.fault, begun.nodes.join(", ")))?;
+    print(arguments.control.json, &active_fault, || {
+        format!("{} hits {} {until}\n", active_fault.fault, active_fault.nodes.join(", "))
+    })?;
     Ok(Status::Good)
 }
 

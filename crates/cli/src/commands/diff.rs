@@ -91,9 +91,9 @@ pub fn print_difference(out: &mut impl Write, left: &NamedTrace<'_>, right: &Nam
             writeln!(out, "   ... and {} more causes", causes.len() - MAX_CAUSES)?;
         }
         match elsewhere {
-            Some(there) => {
-                let at = there.at as f64 / 1e9;
-                writeln!(out, "   ({} has this event too: event {}, at {at:.6}s)", other.name, there.id)?;
+            Some(same_event) => {
+                let at = same_event.at as f64 / 1e9;
+                writeln!(out, "   ({} has this event too: event {}, at {at:.6}s)", other.name, same_event.id)?;
             }
             None => writeln!(out, "   ({} never has this event)", other.name)?,
         }
@@ -124,7 +124,7 @@ fn differing_fields(left: &Event, right: &Event) -> Vec<String> {
     if left.node != right.node || left.kind.name() != right.kind.name() {
         return Vec::new();
     }
-    let flat = |event: &Event| {
+    let fields_of = |event: &Event| {
         let mut fields = Map::new();
         fields.insert("time".to_owned(), format!("{:.6}s", event.at as f64 / 1e9));
         fields.insert("cause".to_owned(), event.cause.to_string());
@@ -135,7 +135,7 @@ fn differing_fields(left: &Event, right: &Event) -> Vec<String> {
         }
         fields
     };
-    let (left, right) = (flat(left), flat(right));
+    let (left, right) = (fields_of(left), fields_of(right));
     let both = left.iter().filter_map(|(name, value)| Some((name, value, right.get(name)?)));
     both.filter(|(_, one, other)| one != other).map(|(name, one, other)| format!("{name} ({one}, {other})")).collect()
 }

@@ -83,8 +83,8 @@ fn collect_limited(
             kept.push(event);
         }
     }
-    let Some(beyond) = kept.get(limit) else { return Ok(kept) };
-    let [from, to, end] = [kept[0].at, beyond.at, last].map(format_exact_time);
+    let Some(first_excess) = kept.get(limit) else { return Ok(kept) };
+    let [from, to, end] = [kept[0].at, first_excess.at, last].map(format_exact_time);
     Err(CliError::input(format!(
         "error: {count} events between {from} and {end} are too many for {format_name}, whose limit is {limit}\n\
          help: the first events that fit are in --from {from} --to {to}; `odradek show TRACE` lists faults with their times"
@@ -106,8 +106,8 @@ mod tests {
     fn too_many_events_are_refused_with_a_window_that_fits() {
         let mut events = events();
         events.iter_mut().for_each(|event| event.at += 1);
-        assert!(collect_limited(events.iter().cloned().map(Ok), events.len(), "it").is_ok());
-        let error = collect_limited(events.into_iter().map(Ok), 4, "it")
+        assert!(collect_limited(events.iter().cloned().map(Ok), events.len(), "ShiViz").is_ok());
+        let error = collect_limited(events.into_iter().map(Ok), 4, "ShiViz")
             .expect_err("seven events exceed the limit")
             .to_string();
         // Four events at 0, 1, 3 and 4 ms, and the fifth at 5 ms, each plus one nanosecond.

@@ -10,10 +10,10 @@ pub fn flaws() -> Result<Status, CliError> {
     let mut out = crate::output::listing();
     // Flaws with number 0, such as the canary, were never in Kafka.
     let historical = || scenario::FLAWS.iter().filter(|flaw| flaw.number > 0);
-    let built = historical().filter(|flaw| flaw.implemented).count();
+    let implemented_count = historical().filter(|flaw| flaw.implemented).count();
     writeln!(
         out,
-        "Flaws marked * can be switched on with cluster.flaws: {built} of the {} numbered ones, and those with number 0.\n",
+        "Flaws marked * can be switched on with cluster.flaws: {implemented_count} of the {} numbered ones, and those with number 0.\n",
         historical().count()
     )?;
     for flaw in scenario::FLAWS {

@@ -11,7 +11,7 @@ use sim::RunRecord;
 use trace::{Event, EventKind, Mode};
 
 use super::replay::temp_folder;
-use super::{main_violation, program, quoted};
+use super::{main_violation, program, shell_quote};
 use crate::Status;
 use crate::arguments::{Changes, Likelihood as Arguments};
 use crate::directory::{self, PLAN, TRACE};
@@ -32,8 +32,8 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let mut workers = (0..jobs.max(1)).map(|_| Worker::start()).collect::<Result<Vec<_>, _>>()?;
 
     let (record, events) = run_traced(&plan, &mut workers[0], arguments)?;
-    let known = arguments.signature.clone().or_else(|| recorded.as_ref().and_then(first_violation));
-    let Some(signature) = known.or_else(|| first_violation(&record)) else {
+    let requested_signature = arguments.signature.clone().or_else(|| recorded.as_ref().and_then(first_violation));
+    let Some(signature) = requested_signature.or_else(|| first_violation(&record)) else {
         let message = format!("error: {} does not fail: {}", path.display(), record.reason);
         return Err(CliError::input(format!("{message}\nhelp: give a run directory or a plan that shows a violation")));
     };
@@ -41,8 +41,8 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
         let message = format!("error: {} does not fail with {signature}: {}", path.display(), record.reason);
         return Err(CliError::input(message));
     };
-    let starts = plan.phases.chaos_starts().nanos();
-    let end = scenario::Duration::from_nanos(failed_at.saturating_sub(starts)).min(plan.phases.chaos);
+    let chaos_start_ns = plan.phases.chaos_starts().nanos();
+    let end = scenario::Duration::from_nanos(failed_at.saturating_sub(chaos_start_ns)).min(plan.phases.chaos);
     errln!("{}, seed {}: {signature} at {:.3}s", plan.name, plan.seed, failed_at as f64 / 1e9);
 
     let mut sampler = TailSampler {
@@ -55,7 +55,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     let mut points = sampler.points(&instants(end, arguments.points))?;
     if let Some(jump) = jumps(&points).first() {
         // Refine the first jump with half as many instants again.
-        points.extend(sampler.points(&likelihood::refine(jump, starts, arguments.points / 2))?);
+        points.extend(sampler.points(&likelihood::refine(jump, chaos_start_ns, arguments.points / 2))?);
         points.sort_by_key(|point| point.at_ns);
     }
     let mut jumps: Vec<Jump> = jumps(&points);
@@ -81,7 +81,7 @@ pub fn likelihood(arguments: &Arguments) -> Result<Status, CliError> {
     if let (Some(directory), Some(jump)) =
         (directory.filter(|directory| directory.join(TRACE).exists()), found.jumps.first())
     {
-        let trace = quoted(&directory.join(TRACE).display().to_string());
+        let trace = shell_quote(&directory.join(TRACE).display().to_string());
         let (from, to) = (jump.from_ns as f64 / 1e9, jump.to_ns as f64 / 1e9);
         writeln!(out, "\nlook:  {} show {trace} --from {from:.3}s --to {to:.3}s", program())?;
     }
@@ -93,9 +93,8 @@ fn first_violation(record: &RunRecord) -> Option<String> {
     main_violation(record).map(|(_, violation)| violation.signature.clone())
 }
 
-fn violation_time(events: &[Event], wanted: &str) -> Option<u64> {
-    let has_signature =
-        |event: &&Event| matches!(&event.kind, EventKind::Violation { signature, .. } if signature.as_str() == wanted);
+fn violation_time(events: &[Event], wanted_signature: &str) -> Option<u64> {
+    let has_signature = |event: &&Event| matches!(&event.kind, EventKind::Violation { signature, .. } if signature.as_str() == wanted_signature);
     events.iter().find(has_signature).map(|event| event.at)
 }
 
@@ -108,7 +107,7 @@ fn run_traced(plan: &Plan, worker: &mut Worker, arguments: &Arguments) -> Result
         trace: Mode::Full,
         trace_file: Some(path.clone()),
         variant: None,
-        again: format!("odradek replay {}", quoted(&arguments.what.display().to_string())),
+        again: format!("odradek replay {}", shell_quote(&arguments.what.display().to_string())),
     };
     let report = worker.run(&job, arguments.timeout)?;
     let (_, events) = input::trace(Path::new(&path))?;
@@ -135,10 +134,10 @@ impl TailSampler<'_> {
             .collect();
         let failed = self.run(&plans);
         let share = |part: &[bool]| part.iter().filter(|failed| **failed).count() as f64 / part.len().max(1) as f64;
-        let starts = self.plan.phases.chaos_starts().nanos();
+        let chaos_start_ns = self.plan.phases.chaos_starts().nanos();
         let tails = self.tails as usize;
         let point = |(at, failed): (&scenario::Duration, &[bool])| Point {
-            at_ns: starts + at.nanos(),
+            at_ns: chaos_start_ns + at.nanos(),
             with_later_faults: share(&failed[..tails]),
             without_later_faults: share(&failed[tails..]),
         };
@@ -150,7 +149,7 @@ impl TailSampler<'_> {
         let next = AtomicUsize::new(0);
         let failed = Mutex::new(vec![false; plans.len()]);
         let (last_printed, interval) = (Mutex::new(Instant::now()), interval());
-        let (timeout, wanted) = (self.timeout, self.signature);
+        let (timeout, wanted_signature) = (self.timeout, self.signature);
         std::thread::scope(|scope| {
             for worker in self.workers.iter_mut() {
                 let (next, failed, last_printed) = (&next, &failed, &last_printed);
@@ -158,7 +157,7 @@ impl TailSampler<'_> {
                     loop {
                         let index = next.fetch_add(1, Ordering::Relaxed);
                         let Some(plan) = plans.get(index) else { return };
-                        let found = fails(plan, wanted, worker, timeout);
+                        let found = fails(plan, wanted_signature, worker, timeout);
                         failed.lock().expect("the lock is not poisoned")[index] = found;
                         let mut last_printed = last_printed.lock().expect("the lock is not poisoned");
                         if last_printed.elapsed() >= interval {
@@ -173,11 +172,11 @@ impl TailSampler<'_> {
     }
 }
 
-fn fails(plan: &Plan, wanted: &str, worker: &mut Worker, timeout: Duration) -> bool {
+fn fails(plan: &Plan, wanted_signature: &str, worker: &mut Worker, timeout: Duration) -> bool {
     let plan = plan.to_toml();
     let job = Job { plan, trace: Mode::None, trace_file: None, variant: None, again: String::new() };
     match worker.try_run(&job, timeout) {
-        Ok(report) => report.record.violations.iter().any(|violation| violation.signature == wanted),
-        Err(error) => error.signature() == wanted,
+        Ok(report) => report.record.violations.iter().any(|violation| violation.signature == wanted_signature),
+        Err(error) => error.signature() == wanted_signature,
     }
 }

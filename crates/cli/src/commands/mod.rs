@@ -35,7 +35,7 @@ pub fn program() -> String {
         let release = if cfg!(debug_assertions) { "" } else { " --release" };
         return format!("cargo run{release} --");
     }
-    std::env::args().next().map_or_else(|| "odradek".into(), |program| quoted(&program))
+    std::env::args().next().map_or_else(|| "odradek".into(), |program| shell_quote(&program))
 }
 
 /// Returns the arguments, without the program's name, that run this scenario with this seed.
@@ -46,9 +46,9 @@ pub fn run_command(
     seed: u64,
     schedule_seed: Option<u64>,
 ) -> String {
-    let mut args = vec!["run".to_owned(), quoted(&path.display().to_string()), "--seed".into(), seed.to_string()];
+    let mut args = vec!["run".to_owned(), shell_quote(&path.display().to_string()), "--seed".into(), seed.to_string()];
     if let Some(variant) = variant {
-        args.extend(["--variant".into(), quoted(variant)]);
+        args.extend(["--variant".into(), shell_quote(variant)]);
     }
     if let Some(schedule_seed) = schedule_seed {
         args.extend(["--schedule-seed".into(), schedule_seed.to_string()]);
@@ -59,7 +59,7 @@ pub fn run_command(
 
 /// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds.
 pub fn sweep_command(path: &Path, changes: &Changes) -> String {
-    let mut args = vec!["sweep".to_owned(), quoted(&path.display().to_string()), "--seeds 50".into()];
+    let mut args = vec!["sweep".to_owned(), shell_quote(&path.display().to_string()), "--seeds 50".into()];
     args.extend(change_arguments(changes));
     args.join(" ")
 }
@@ -67,10 +67,10 @@ pub fn sweep_command(path: &Path, changes: &Changes) -> String {
 fn change_arguments(changes: &Changes) -> Vec<String> {
     let mut args = Vec::new();
     for file in &changes.properties {
-        args.extend(["--properties".into(), quoted(&file.argument)]);
+        args.extend(["--properties".into(), shell_quote(&file.argument)]);
     }
     for set in &changes.set {
-        args.extend(["--set".into(), quoted(set)]);
+        args.extend(["--set".into(), shell_quote(set)]);
     }
     if changes.without_flaws {
         args.push("--without-flaws".into());
@@ -85,7 +85,7 @@ pub fn main_violation(record: &RunRecord) -> Option<(usize, &ViolationRecord)> {
 }
 
 /// Quotes an argument for a POSIX shell.
-pub fn quoted(argument: &str) -> String {
+pub fn shell_quote(argument: &str) -> String {
     if state::one_line(argument) == argument && !argument.contains('\t') {
         shell_escape::unix::escape(argument.into()).into_owned()
     } else {
@@ -102,13 +102,13 @@ pub fn quoted(argument: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::quoted;
+    use super::shell_quote;
 
     #[test]
     fn special_characters_are_quoted_for_the_shell() {
-        assert_eq!(quoted("scenarios/mail.toml"), "scenarios/mail.toml");
-        assert_eq!(quoted("topic.email.config={a = 1}"), "'topic.email.config={a = 1}'");
-        assert_eq!(quoted("it's"), r"'it'\''s'");
-        assert_eq!(quoted("it's\n##[x\u{9b}"), r"$'it\047s\012\043\043[x\302\233'");
+        assert_eq!(shell_quote("scenarios/mail.toml"), "scenarios/mail.toml");
+        assert_eq!(shell_quote("topic.email.config={a = 1}"), "'topic.email.config={a = 1}'");
+        assert_eq!(shell_quote("it's"), r"'it'\''s'");
+        assert_eq!(shell_quote("it's\n##[x\u{9b}"), r"$'it\047s\012\043\043[x\302\233'");
     }
 }

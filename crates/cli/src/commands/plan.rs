@@ -49,12 +49,12 @@ pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
     writeln!(out, "{:>10}  warmup: no faults", "0s")?;
     let chaos = phases.chaos_starts();
     writeln!(out, "{:>10}  chaos", chaos.to_string())?;
-    let mut timed: Vec<_> = plan.faults.iter().collect();
-    timed.sort_by_key(|fault| match &fault.trigger {
+    let mut faults_by_time: Vec<_> = plan.faults.iter().collect();
+    faults_by_time.sort_by_key(|fault| match &fault.trigger {
         Trigger::At(after) => after.nanos(),
         Trigger::When { .. } => u64::MAX,
     });
-    for fault in timed {
+    for fault in faults_by_time {
         let when = match &fault.trigger {
             Trigger::At(after) => chaos.plus(*after).to_string(),
             Trigger::When { condition, after } => format!("when {condition} + {after}"),
@@ -75,13 +75,13 @@ pub fn plan(arguments: &Plan) -> Result<Status, CliError> {
 
 /// Describes a fault's target by its selectors.
 fn target(kind: &FaultKind) -> String {
-    if let Some(order) = kind.describe_action() {
-        return order;
+    if let Some(action) = kind.describe_action() {
+        return action;
     }
     match (kind, kind.selectors()) {
         (FaultKind::Hold { api, nth, response, .. }, (from, Some(to))) => {
-            let what = if *response { "answer" } else { "request" };
-            format!("{api} {what} {nth} of {from} to {to}")
+            let message_kind = if *response { "answer" } else { "request" };
+            format!("{api} {message_kind} {nth} of {from} to {to}")
         }
         (FaultKind::RollingRestart { wait_for: Some(condition), .. }, (nodes, _)) => {
             format!("{nodes}, each once {condition}")

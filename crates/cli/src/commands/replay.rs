@@ -6,8 +6,8 @@ use std::path::Path;
 use sim::RunRecord;
 
 use super::diff::{self, NamedTrace};
-use super::quoted;
 use super::run::RUN_TIMEOUT;
+use super::shell_quote;
 use crate::Status;
 use crate::arguments::{Changes, Replay};
 use crate::directory::{self, PLAN, TRACE};
@@ -31,7 +31,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         trace: trace::Mode::Full,
         trace_file: Some(new_trace.clone()),
         variant: recorded.as_ref().and_then(|recorded| recorded.record.variant.clone()),
-        again: format!("odradek replay {}", quoted(&what.display().to_string())),
+        again: format!("odradek replay {}", shell_quote(&what.display().to_string())),
     };
     let mut progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
     let report =
@@ -45,40 +45,40 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
         return Ok(report.record.verdict.into());
     };
     // A hang or an abort may be the recorded result, so compare it too.
-    let now = report.map_or_else(|error| error_record(&plan, &job, &error), |report| report.record);
+    let replayed = report.map_or_else(|error| error_record(&plan, &job, &error), |report| report.record);
     // Verdicts of older builds lack the commit, but their traces have it.
-    let traced = || Some(input::partial_trace(&what.join(TRACE)).ok()?.0.commit);
-    let commit = recorded.commit.clone().or_else(traced).unwrap_or_else(|| "unknown".to_owned());
+    let commit_from_trace = || Some(input::partial_trace(&what.join(TRACE)).ok()?.0.commit);
+    let commit = recorded.commit.clone().or_else(commit_from_trace).unwrap_or_else(|| "unknown".to_owned());
     if commit != COMMIT {
         writeln!(out, "recorded by another build: commit {commit}, this is {COMMIT}")?;
     }
-    let status = compare_verdicts(&mut out, &recorded.record, &now)?;
-    if compare_fingerprints(&mut out, &recorded.record.fingerprint, &now.fingerprint)? {
+    let status = compare_verdicts(&mut out, &recorded.record, &replayed)?;
+    if compare_fingerprints(&mut out, &recorded.record.fingerprint, &replayed.fingerprint)? {
         compare_traces(&mut out, &what.join(TRACE), &new_trace)?;
     }
     Ok(status)
 }
 
 /// Compares the verdicts.
-fn compare_verdicts(out: &mut impl Write, recorded: &RunRecord, now: &RunRecord) -> Result<Status, CliError> {
-    if recorded.verdict == now.verdict && signatures(recorded) == signatures(now) {
-        writeln!(out, "same verdict: {}", now.verdict_line())?;
+fn compare_verdicts(out: &mut impl Write, recorded: &RunRecord, replayed: &RunRecord) -> Result<Status, CliError> {
+    if recorded.verdict == replayed.verdict && signatures(recorded) == signatures(replayed) {
+        writeln!(out, "same verdict: {}", replayed.verdict_line())?;
         return Ok(Status::Good);
     }
-    writeln!(out, "recorded: {}\nnow:      {}", recorded.reason, now.reason)?;
-    writeln!(out, "recorded signatures: {:?}\nnow:                 {:?}", signatures(recorded), signatures(now))?;
-    Ok(Status::Failed.max(now.verdict.into()))
+    writeln!(out, "recorded: {}\nnow:      {}", recorded.reason, replayed.reason)?;
+    writeln!(out, "recorded signatures: {:?}\nnow:                 {:?}", signatures(recorded), signatures(replayed))?;
+    Ok(Status::Failed.max(replayed.verdict.into()))
 }
 
 /// Prints how the fingerprints compare. Returns true if both exist and differ; a run that hung or aborted has none.
-fn compare_fingerprints(out: &mut impl Write, recorded: &str, now: &str) -> Result<bool, CliError> {
-    match (recorded, now) {
+fn compare_fingerprints(out: &mut impl Write, recorded: &str, replayed: &str) -> Result<bool, CliError> {
+    match (recorded, replayed) {
         ("", "") => writeln!(out, "neither run has a fingerprint")?,
-        ("", now) => writeln!(out, "no fingerprint was recorded to compare with {now}")?,
+        ("", replayed) => writeln!(out, "no fingerprint was recorded to compare with {replayed}")?,
         (recorded, "") => writeln!(out, "this run has no fingerprint to compare with the recorded {recorded}")?,
-        (recorded, now) if recorded == now => writeln!(out, "same fingerprint: {now}")?,
-        (recorded, now) => {
-            writeln!(out, "fingerprints differ: recorded {recorded}, now {now}")?;
+        (recorded, replayed) if recorded == replayed => writeln!(out, "same fingerprint: {replayed}")?,
+        (recorded, replayed) => {
+            writeln!(out, "fingerprints differ: recorded {recorded}, now {replayed}")?;
             return Ok(true);
         }
     }
@@ -86,12 +86,12 @@ fn compare_fingerprints(out: &mut impl Write, recorded: &str, now: &str) -> Resu
 }
 
 /// Prints the first difference between the traces, if a trace was recorded.
-fn compare_traces(out: &mut impl Write, recorded: &Path, now: &Path) -> Result<(), CliError> {
+fn compare_traces(out: &mut impl Write, recorded: &Path, replayed: &Path) -> Result<(), CliError> {
     if !recorded.exists() {
         return Ok(());
     }
     let (_, old) = input::partial_trace(recorded)?;
-    let (_, new) = input::trace(now)?;
+    let (_, new) = input::trace(replayed)?;
     diff::print_difference(
         out,
         &NamedTrace { name: "recorded", events: &old },
@@ -119,10 +119,11 @@ mod tests {
     use super::*;
     use crate::sweep::line::examples::hung;
 
-    fn compare(recorded: &RunRecord, now: &RunRecord) -> (Status, String) {
+    fn compare(recorded: &RunRecord, replayed: &RunRecord) -> (Status, String) {
         let mut out = Vec::new();
-        let status = compare_verdicts(&mut out, recorded, now).expect("writing to a Vec cannot fail");
-        compare_fingerprints(&mut out, &recorded.fingerprint, &now.fingerprint).expect("writing to a Vec cannot fail");
+        let status = compare_verdicts(&mut out, recorded, replayed).expect("writing to a Vec cannot fail");
+        compare_fingerprints(&mut out, &recorded.fingerprint, &replayed.fingerprint)
+            .expect("writing to a Vec cannot fail");
         (status, String::from_utf8(out).expect("the output is UTF-8"))
     }
 
@@ -135,18 +136,18 @@ mod tests {
 
     #[test]
     fn a_hung_run_and_a_passing_run_have_different_verdicts() {
-        let passes = RunRecord {
+        let passing = RunRecord {
             verdict: Verdict::Pass,
             reason: "PASS".into(),
             violations: Vec::new(),
             fingerprint: "1325".into(),
             ..hung()
         };
-        let (status, output) = compare(&hung(), &passes);
+        let (status, output) = compare(&hung(), &passing);
         assert!(
             status == Status::Failed && output.ends_with("no fingerprint was recorded to compare with 1325\n"),
             "{output}"
         );
-        assert_eq!(compare(&passes, &hung()).0, Status::Broken);
+        assert_eq!(compare(&passing, &hung()).0, Status::Broken);
     }
 }

@@ -8,7 +8,7 @@ use anstyle::Style;
 use scenario::Plan;
 use sim::{RunRecord, ViolationRecord};
 
-use super::{main_violation, program, quoted, run_command, sweep_command};
+use super::{main_violation, program, run_command, shell_quote, sweep_command};
 use crate::Status;
 use crate::arguments::{Changes, Run, TraceMode};
 use crate::directory::{self, DIGEST, Draft, Location, PLAN, VERDICT};
@@ -81,7 +81,7 @@ fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Status, CliEr
 
 /// Suggests follow-up commands, each with its label and without the program's name.
 fn next_commands(arguments: &Run, path: &Path, plan: &Plan, done: &FinishedRun) -> Vec<(&'static str, String)> {
-    let directory = quoted(&done.run_directory.display().to_string());
+    let directory = shell_quote(&done.run_directory.display().to_string());
     let mut commands = vec![("again", done.again.clone())];
     if !arguments.verbose {
         commands.push(("more", format!("{} --verbose", done.again)));
@@ -112,7 +112,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
         let mut screen = Screen::default();
         screen.paragraph(Style::new().bold(), "", &format!("{}, seed {}: {}", first.name, first.seed, first.intent));
         screen.blank();
-        for table in [table::one_seed(&table::rows(&records))]
+        for table in [table::render_single_seed(&table::rows(&records))]
             .into_iter()
             .chain(table::reader_tables(&records, arguments.verbose))
         {
@@ -140,7 +140,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<S
 fn view_arguments(done: &[FinishedRun]) -> String {
     let first = &done[0];
     let other = done.iter().find(|other| other.status() != first.status()).unwrap_or(&done[1]);
-    let [one, other] = [first, other].map(|it| quoted(&it.run_directory.display().to_string()));
+    let [one, other] = [first, other].map(|it| shell_quote(&it.run_directory.display().to_string()));
     format!("{one} --beside {other}")
 }
 
@@ -231,12 +231,15 @@ mod tests {
     #[test]
     fn the_printed_commands_show_the_violation_that_failed_the_run() {
         let printed = |expected: &[bool], traced| -> String {
-            trace_commands(&report(expected, traced), "it").into_iter().map(|(_, command)| command + "\n").collect()
+            trace_commands(&report(expected, traced), "runs/mail/1")
+                .into_iter()
+                .map(|(_, command)| command + "\n")
+                .collect()
         };
-        let whole = printed(&[true, false, false], 3);
+        let full_trace = printed(&[true, false, false], 3);
         assert!(
-            whole.contains("--why violation:2\n") && whole.contains("--at violation:2 --focus orders/1\n"),
-            "{whole}"
+            full_trace.contains("--why violation:2\n") && full_trace.contains("--at violation:2 --focus orders/1\n"),
+            "{full_trace}"
         );
         let ring = printed(&[true, false, false], 2);
         assert!(ring.contains("--why violation:1\n") && ring.contains("--focus orders/1\n"), "{ring}");

@@ -96,12 +96,12 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
             control.observe(&logger.events);
         }
         for ended in cluster.take_exited() {
-            let complaint = ended.error_message();
-            if complaint.is_none() && control.as_ref().is_some_and(|control| control.is_stopped_by_fault(ended.node)) {
+            let error_text = ended.error_message();
+            if error_text.is_none() && control.as_ref().is_some_and(|control| control.is_stopped_by_fault(ended.node)) {
                 continue;
             }
             healthy = false;
-            errln!("error: {}", complaint.unwrap_or_else(|| format!("{} ended", ended.node)));
+            errln!("error: {}", error_text.unwrap_or_else(|| format!("{} ended", ended.node)));
         }
         if let Some(control) = &mut control
             && let Err(error) = control.poll(&mut cluster)
@@ -115,7 +115,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
         match probe.readiness() {
             Readiness::Ready { warnings } => {
                 ready = true;
-                report("warning: ", &warnings);
+                print_limited("warning: ", &warnings);
                 let at = control.as_ref().map(Control::address);
                 if let Err(error) = print_ready(arguments, (&layout, at), &data, &nodes, started.elapsed()) {
                     errln!("warning: {error}");
@@ -124,7 +124,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
             Readiness::Waiting(reasons) if started.elapsed() >= next_report => {
                 next_report = started.elapsed() * 2;
                 errln!("not ready after {} s; still waiting at {}", started.elapsed().as_secs(), layout.bootstrap());
-                report("  ", &reasons);
+                print_limited("  ", &reasons);
             }
             Readiness::Waiting(_) => {}
         }
@@ -133,9 +133,9 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
     errln!("stopping; press Ctrl-C again to end at once");
     let timeout = if ready { SHUTDOWN_TIMEOUT } else { EARLY_SHUTDOWN_TIMEOUT };
     for ended in cluster.shut_down(timeout, &mut || logger.drain()) {
-        if let Some(complaint) = ended.error_message() {
+        if let Some(error_text) = ended.error_message() {
             healthy = false;
-            errln!("error: {complaint}");
+            errln!("error: {error_text}");
         }
     }
     logger.finish();
@@ -145,7 +145,7 @@ pub fn serve(arguments: &Serve) -> Result<Status, CliError> {
 }
 
 /// Prints the first lines to standard error, and the number of the others.
-fn report(prefix: &str, lines: &[String]) {
+fn print_limited(prefix: &str, lines: &[String]) {
     for line in lines.iter().take(MAX_REPORT_LINES) {
         errln!("{prefix}{line}");
     }

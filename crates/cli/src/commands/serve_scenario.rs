@@ -14,7 +14,7 @@ use sim::{Outcome, Progress, RunOptions};
 use trace::Mode;
 
 use super::serve::INTERRUPTED;
-use super::{main_violation, program, quoted, run_command};
+use super::{main_violation, program, run_command, shell_quote};
 use crate::Status;
 use crate::arguments::{Changes, Serve};
 use crate::directory::{self, DIGEST, Draft, PLAN, VERDICT};
@@ -181,17 +181,21 @@ fn screen(arguments: &Serve, outcome: &Outcome, data: &DataFolder, again: &str) 
     let mut screen = result::screen(&Report::of(outcome), arguments.verbose);
     let (program, seed) = (program(), outcome.record.seed);
     if !data.temporary {
-        result::command(&mut screen, "data", &quoted(&data.path.display().to_string()));
+        result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));
     }
     if let Some(trace) = &arguments.trace {
         let why = main_violation(&outcome.record)
             .map_or("--kind LeadershipDecided".to_owned(), |(number, _)| format!("--why violation:{number}"));
-        result::command(&mut screen, "why", &format!("{program} show {} {why}", quoted(&trace.display().to_string())));
+        result::command(
+            &mut screen,
+            "why",
+            &format!("{program} show {} {why}", shell_quote(&trace.display().to_string())),
+        );
     }
     let simulation = match &arguments.out {
         Some(out) => format!(
             "to compare with a simulation (seed {seed}): {program} {again} --out runs/simulated; diff runs/simulated/{DIGEST} {}",
-            quoted(&out.join(DIGEST).display().to_string())
+            shell_quote(&out.join(DIGEST).display().to_string())
         ),
         None => format!("to simulate the same in a moment: {program} {again}"),
     };

@@ -24,7 +24,7 @@ fn is_runner_node(node: &Name) -> bool {
 pub fn show(arguments: &Show) -> Result<Status, CliError> {
     let (header, events) = input::partial_trace(&arguments.trace)?;
     let mut out = crate::output::listing();
-    let lists =
+    let has_event_filter =
         arguments.from.is_some() || arguments.to.is_some() || arguments.node.is_some() || arguments.kind.is_some();
     if let Some(selector) = &arguments.why {
         print_causes(&mut out, &events, selector)?;
@@ -35,10 +35,10 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
         }
         retain_node(&mut state, arguments.node.as_deref());
         print_state(&mut out, &state, at)?;
-    } else if lists {
-        list(&mut out, arguments, &events)?;
+    } else if has_event_filter {
+        list_events(&mut out, arguments, &events)?;
     } else {
-        overview(&mut out, &header, &events)?;
+        print_overview(&mut out, &header, &events)?;
     }
     Ok(Status::Good)
 }
@@ -69,7 +69,7 @@ fn retain_node(state: &mut ClusterState, node: Option<&str>) {
     }
 }
 
-fn overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(), CliError> {
+fn print_overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(), CliError> {
     let title = format!("{}, seed {}; odradek {} ({})", header.scenario, header.seed, header.version, header.commit);
     writeln!(out, "{}", state::one_line(&title))?;
     let seconds = events.last().map_or(0.0, |event| event.at as f64 / 1e9);
@@ -103,7 +103,7 @@ fn overview(out: &mut impl Write, header: &Header, events: &[Event]) -> Result<(
     Ok(())
 }
 
-fn list(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), CliError> {
+fn list_events(out: &mut impl Write, arguments: &Show, events: &[Event]) -> Result<(), CliError> {
     if let Some(kind) = &arguments.kind
         && !EventKind::names().contains(&kind.as_str())
     {
@@ -147,7 +147,7 @@ fn check_node(node: &str, events: &[Event]) -> Result<(), CliError> {
 
 /// Prints the causal chain, the effect first.
 pub fn print_causes(out: &mut impl Write, events: &[Event], selector: &str) -> Result<(), CliError> {
-    let of = match selector.split_once(':') {
+    let event_id = match selector.split_once(':') {
         Some(("violation", number)) => find_violation(events, number),
         Some(("mark", mark)) => match find_mark(events, mark)? {
             Some(first) => Ok(first),
@@ -155,8 +155,8 @@ pub fn print_causes(out: &mut impl Write, events: &[Event], selector: &str) -> R
         },
         _ => selector.parse().map(EventId).map_err(|_| "expected an event number, violation:N or mark:NAME".to_owned()),
     };
-    let of = of.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
-    match explain_event(events, of) {
+    let event_id = event_id.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
+    match explain_event(events, event_id) {
         Some(text) => Ok(out.write_all(text.as_bytes())?),
         None => Err(CliError::input(format!("error: --why {selector}: event not found in the trace"))),
     }

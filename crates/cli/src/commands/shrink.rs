@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use shrink::{ShrinkTarget, Size};
 
-use super::{program, quoted};
+use super::{program, shell_quote};
 use crate::Status;
 use crate::arguments::{Changes, Shrink};
 use crate::directory::{self, DIGEST, Draft, Location, PLAN, VERDICT};
@@ -53,19 +53,19 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         return Err(CliError::input(message));
     };
     let before = Size::of(&plan);
-    let small = search.shrink(confirmed);
-    write_run(&small, &location, arguments)?;
+    let shrunk_plan = search.shrink(confirmed);
+    write_run(&shrunk_plan, &location, arguments)?;
     let mut out = crate::output::listing();
     writeln!(out, "{wanted}")?;
     writeln!(out, "before: {before}")?;
-    writeln!(out, "after:  {}", Size::of(&small))?;
-    for fault in &small.faults {
+    writeln!(out, "after:  {}", Size::of(&shrunk_plan))?;
+    for fault in &shrunk_plan.faults {
         let selectors = fault.kind.selectors();
         let other = selectors.1.map(|other| format!(" / {other}")).unwrap_or_default();
         writeln!(out, "   {} {} {}{other}", fault.id, fault.kind.name(), selectors.0)?;
     }
     writeln!(out, "{} plans were run", search.attempts())?;
-    writeln!(out, "again: {} replay {}", program(), quoted(&run_directory.display().to_string()))?;
+    writeln!(out, "again: {} replay {}", program(), shell_quote(&run_directory.display().to_string()))?;
     Ok(Status::Good)
 }
 
@@ -88,7 +88,7 @@ fn write_run(plan: &scenario::Plan, location: &Location, arguments: &Shrink) -> 
     let run_directory = &location.directory;
     let draft = Draft::begin(run_directory)?;
     let mut job = job(plan, Some(draft.trace()));
-    job.again = format!("odradek replay {}", quoted(&run_directory.display().to_string()));
+    job.again = format!("odradek replay {}", shell_quote(&run_directory.display().to_string()));
     draft.write(PLAN, &job.plan)?;
     // The failure being shrunk may itself be a hang or an abort.
     let record = match Worker::start()?.try_run(&job, arguments.timeout) {

@@ -34,11 +34,11 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             scenarios.push((path, scenario));
         }
     }
-    let (part, of) = arguments.shard.unwrap_or((0, 1));
+    let (shard_index, shard_count) = arguments.shard.unwrap_or((0, 1));
     let items = Items {
         scenarios: &scenarios,
         seeds: arguments.seeds.clone(),
-        shard: (part as u64, of as u64),
+        shard: (shard_index as u64, shard_count as u64),
         changes: &arguments.changes,
     };
     let extent = items.extent()?;
@@ -47,7 +47,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     let (mut results, mut aggregate) = resume(&out.join(RESULTS), &items)?;
     // Opening the results may have created the same file that --junit names.
     arguments.junit.as_deref().map(output::refuse_input).transpose()?;
-    let old = aggregate.seen().clone();
+    let finished_keys = aggregate.seen().clone();
     let mut progress = SweepProgress::new(items.len());
     let options = PoolOptions {
         jobs: arguments.jobs.unwrap_or_else(|| std::thread::available_parallelism().map_or(1, usize::from)),
@@ -60,7 +60,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     };
     let mut stdout = output::stdout();
     let mut failed = 0;
-    run_items(&items, &options, &old, &mut |done| {
+    run_items(&items, &options, &finished_keys, &mut |done| {
         if let Some(line) = done {
             results.append(&line)?;
             if arguments.json {
@@ -75,7 +75,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     progress.finish();
     let why_no_runs = match items.len() {
         0 => format!(
-            "all runs: shard {part}/{of} is empty, because the sweep has only {}; use fewer shards",
+            "all runs: shard {shard_index}/{shard_count} is empty, because the sweep has only {}; use fewer shards",
             items.total_runs()
         ),
         total => format!("all {total} runs: the budget ended before the first one began; raise --budget"),
@@ -89,7 +89,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
     };
-    report.conclude(&mut stdout, &aggregate)
+    report.publish(&mut stdout, &aggregate)
 }
 
 /// Opens the results file and aggregates the stored results of these items.
@@ -141,7 +141,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
     };
-    let status = report.conclude(&mut output::stdout(), &aggregate)?;
+    let status = report.publish(&mut output::stdout(), &aggregate)?;
     Ok(if absent.is_empty() { status } else { status.max(Status::BadInput) })
 }
 
@@ -156,7 +156,7 @@ struct Report<'a> {
 }
 
 impl Report<'_> {
-    fn conclude(&self, stdout: &mut impl Write, aggregate: &Aggregate) -> Result<Status, CliError> {
+    fn publish(&self, stdout: &mut impl Write, aggregate: &Aggregate) -> Result<Status, CliError> {
         let mut summary = Summary { missing: self.missing.clone(), ..aggregate.summary(self.total) };
         if self.shard {
             // A shard cannot tell whether another one reached a mark; `merge` can.

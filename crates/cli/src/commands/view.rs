@@ -4,7 +4,7 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::quoted;
+use super::shell_quote;
 use crate::Status;
 use crate::arguments::View;
 use crate::error::CliError;
@@ -56,7 +56,7 @@ fn install_command(executable: &Path, source: &Path) -> String {
         format!("cargo build{} -p {APP}", if cfg!(debug_assertions) { "" } else { " --release" })
     } else if app_source.join("Cargo.toml").is_file() {
         // `cargo install --git` keeps its checkout, so this is the same version.
-        format!("cargo install --locked --path {}", quoted(&app_source.display().to_string()))
+        format!("cargo install --locked --path {}", shell_quote(&app_source.display().to_string()))
     } else {
         "in a clone of Odradek, run: cargo install --locked --path crates/visualizer".to_owned()
     }

@@ -109,5 +109,7 @@ pub(super) fn is_replaceable(directory: &Path) -> bool {
 /// Whether the directory's plan means the same as `plan`, however it is formatted.
 pub(super) fn holds_plan(directory: &Path, plan: &str) -> bool {
     let text = input::file::peek(&directory.join(PLAN), TEXT_LIMIT).and_then(|bytes| encoding::decode(&bytes).ok());
-    text.is_some_and(|text| text == plan || Plan::parse(PLAN, &text).is_ok_and(|own| own.to_toml() == plan))
+    text.is_some_and(|text| {
+        text == plan || Plan::parse(PLAN, &text).is_ok_and(|stored_plan| stored_plan.to_toml() == plan)
+    })
 }

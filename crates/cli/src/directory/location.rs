@@ -30,14 +30,14 @@ pub fn source_of(argument: &Path) -> String {
 pub struct Location {
     pub directory: PathBuf,
     /// The default directory, if the run cannot be written there.
-    instead_of: Option<PathBuf>,
+    default_directory: Option<PathBuf>,
     source: String,
 }
 
 impl Location {
     /// Uses the directory that `--out` names.
     pub fn given(directory: PathBuf, source: String) -> Location {
-        Location { directory, instead_of: None, source }
+        Location { directory, default_directory: None, source }
     }
 
     /// Uses `ROOT/SCENARIO/SEED` or `ROOT/SCENARIO/VARIANT/SEED`. A variant's name cannot look like a seed.
@@ -54,7 +54,7 @@ impl Location {
         let mut name = parts.next().expect("the location names a scenario").to_owned();
         name.push(format!("@{:08x}", fnv(0xcbf2_9ce4_8422_2325, self.source.bytes()) as u32));
         let directory = root.join(name).join(parts.as_path());
-        Location { directory, instead_of: Some(self.directory), source: self.source }
+        Location { directory, default_directory: Some(self.directory), source: self.source }
     }
 
     /// Keeps this location if a run of `plan` may replace its content, and otherwise applies [`Location::with_suffix`].
@@ -79,7 +79,7 @@ impl Location {
 
     /// Prints where the run goes if that is not the default directory.
     pub fn note_if_moved(&self) {
-        if let Some(default) = &self.instead_of {
+        if let Some(default) = &self.default_directory {
             let (default, directory) = (default.display(), self.directory.display());
             errln!("note: {default} belongs to another scenario or plan, so this run is written to {directory}");
         }
@@ -87,7 +87,7 @@ impl Location {
 
     /// Returns the content of `verdict.json` for a run in this location.
     pub fn verdict(&self, record: &RunRecord) -> Result<String, CliError> {
-        let directory = self.instead_of.is_some().then(|| self.directory.clone());
+        let directory = self.default_directory.is_some().then(|| self.directory.clone());
         json_line(&VerdictFile { record, commit: Some(COMMIT.into()), source: Some(self.source.clone()), directory })
     }
 }

@@ -18,8 +18,8 @@ fn cell(text: &str) -> String {
     let apostrophe = if text.trim_start().starts_with(['=', '+', '-', '@']) { "'" } else { "" };
     let cell = format!("{apostrophe}{}", one_line(text));
     // Spreadsheets in many locales split at semicolons or tabs.
-    let plain = !cell.contains([',', '"', ';', '\t']);
-    if plain { cell } else { format!("\"{}\"", cell.replace('"', "\"\"")) }
+    let needs_no_quotes = !cell.contains([',', '"', ';', '\t']);
+    if needs_no_quotes { cell } else { format!("\"{}\"", cell.replace('"', "\"\"")) }
 }
 
 #[cfg(test)]
@@ -29,15 +29,15 @@ mod tests {
 
     /// An independent RFC 4180 parser.
     fn parse(text: &str) -> Vec<Vec<String>> {
-        let (mut rows, mut row, mut cell, mut inside) = (Vec::new(), Vec::new(), String::new(), false);
+        let (mut rows, mut row, mut cell, mut in_quotes) = (Vec::new(), Vec::new(), String::new(), false);
         let mut characters = text.chars().peekable();
         while let Some(character) = characters.next() {
             match character {
-                '"' if inside && characters.peek() == Some(&'"') => cell.extend(characters.next()),
-                '"' => inside = !inside,
-                ',' if !inside => row.push(std::mem::take(&mut cell)),
-                '\r' if !inside => {}
-                '\n' if !inside => {
+                '"' if in_quotes && characters.peek() == Some(&'"') => cell.extend(characters.next()),
+                '"' => in_quotes = !in_quotes,
+                ',' if !in_quotes => row.push(std::mem::take(&mut cell)),
+                '\r' if !in_quotes => {}
+                '\n' if !in_quotes => {
                     row.push(std::mem::take(&mut cell));
                     rows.push(std::mem::take(&mut row));
                 }

@@ -81,13 +81,15 @@ impl<W: Write> Writer<W> {
                 let track = free.expect("only finitely many tracks are in use");
                 self.begin(event, track, format!("{fault}: {kind} {target}"), Some(*fault))
             }
-            EventKind::FaultEnded { fault } => self.end_all(|of, open| of == node && open.fault == Some(*fault)),
+            EventKind::FaultEnded { fault } => {
+                self.end_all(|slice_node, open| slice_node == node && open.fault == Some(*fault))
+            }
             EventKind::NodeStarted { incarnation } => {
                 self.begin(event, Track::Process, format!("up, start {}", u128::from(*incarnation) + 1), None)
             }
             EventKind::NodeStopped { .. } => {
                 // A stopped process ends all slices of its node.
-                self.end_all(|of, _| of == node)?;
+                self.end_all(|slice_node, _| slice_node == node)?;
                 self.instant(event, Track::Process)
             }
             EventKind::BecameLeader { partition, leader_epoch, .. } => {
@@ -159,8 +161,8 @@ impl<W: Write> Writer<W> {
         write!(self.out, r#","dur":{length},"args":{{"event":{}}}}}"#, open.event.0)
     }
 
-    fn end_all(&mut self, ends: impl Fn(Name, &OpenSlice) -> bool) -> io::Result<()> {
-        let ending = self.open.iter().filter(|((node, _), open)| ends(*node, open));
+    fn end_all(&mut self, should_end: impl Fn(Name, &OpenSlice) -> bool) -> io::Result<()> {
+        let ending = self.open.iter().filter(|((node, _), open)| should_end(*node, open));
         let tracks: Vec<_> = ending.map(|(track, _)| *track).collect();
         tracks.into_iter().try_for_each(|track| self.end(track))
     }

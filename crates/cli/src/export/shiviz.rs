@@ -57,9 +57,9 @@ mod tests {
     fn vector_clocks_count_local_events_and_merge_the_clocks_of_causes() {
         let parsed = parse(&log(&events()));
         assert_eq!(parsed.len(), events().len());
-        let mut own: BTreeMap<String, u64> = BTreeMap::new();
+        let mut local_counts: BTreeMap<String, u64> = BTreeMap::new();
         for (host, clock, _) in &parsed {
-            let count = own.entry(host.clone()).or_default();
+            let count = local_counts.entry(host.clone()).or_default();
             *count += 1;
             assert_eq!(clock[host], *count, "a host's own clock goes up by one");
         }

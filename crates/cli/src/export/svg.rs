@@ -8,15 +8,15 @@ use sorted::Map;
 use state::describe;
 use trace::{Event, EventId, EventKind, FrameInfo};
 
-use super::{escaped, indices, nodes};
+use super::{escape_xml, indices, nodes};
 
 /// The maximum number of rows. A longer diagram is unreadable.
 pub const MAX_ROWS: usize = 2_000;
 
-const ROW: usize = 16;
-const TOP: usize = 40;
-const LEFT: usize = 100;
-const COLUMN: usize = 110;
+const ROW_HEIGHT: usize = 16;
+const TOP_MARGIN: usize = 40;
+const LEFT_MARGIN: usize = 100;
+const COLUMN_WIDTH: usize = 110;
 
 /// Whether an event gets a row.
 pub fn is_drawn(kind: &EventKind) -> bool {
@@ -29,18 +29,19 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
     let drawn: Vec<&Event> = events.iter().filter(|event| is_drawn(&event.kind)).collect();
     let nodes = nodes(events);
     let indices = indices(&nodes);
-    let x = |index: usize| LEFT + COLUMN / 2 + index * COLUMN;
-    let texts = LEFT + nodes.len() * COLUMN + 10;
-    let (width, height) = (texts + 640, TOP + ROW * (drawn.len() + 2));
+    let x = |index: usize| LEFT_MARGIN + COLUMN_WIDTH / 2 + index * COLUMN_WIDTH;
+    let description_x = LEFT_MARGIN + nodes.len() * COLUMN_WIDTH + 10;
+    let (width, height) = (description_x + 640, TOP_MARGIN + ROW_HEIGHT * (drawn.len() + 2));
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" viewBox=\"0 0 {width} {height}\">\n\
          <title>{}</title>\n<style>{STYLE}</style>\n<rect class=\"page\" width=\"{width}\" height=\"{height}\"/>\n",
-        escaped(title)
+        escape_xml(title)
     );
     for (index, node) in nodes.iter().enumerate() {
         let x = x(index);
-        svg += &format!("<line class=\"life\" x1=\"{x}\" y1=\"{TOP}\" x2=\"{x}\" y2=\"{height}\"/>\n");
-        svg += &format!("<text class=\"node\" x=\"{x}\" y=\"{}\">{}</text>\n", TOP - 12, escaped(node.as_str()));
+        svg += &format!("<line class=\"life\" x1=\"{x}\" y1=\"{TOP_MARGIN}\" x2=\"{x}\" y2=\"{height}\"/>\n");
+        svg +=
+            &format!("<text class=\"node\" x=\"{x}\" y=\"{}\">{}</text>\n", TOP_MARGIN - 12, escape_xml(node.as_str()));
     }
     let rows: Map<EventId, usize> = drawn.iter().enumerate().map(|(row, event)| (event.id, row)).collect();
     let mut last = None;
@@ -49,7 +50,7 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
         if last != Some(event.at) {
             svg += &format!(
                 "<text class=\"time\" x=\"{}\" y=\"{}\">{:.6}s</text>\n",
-                LEFT - 10,
+                LEFT_MARGIN - 10,
                 y + 4,
                 event.at as f64 / 1e9
             );
@@ -63,7 +64,7 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
             }
             EventKind::FrameDropped(frame) => {
                 let from_left = indices.get(&frame.peer).is_some_and(|index| x(*index) < own_x);
-                svg += &lost(from_left, (own_x, y));
+                svg += &dropped_frame(from_left, (own_x, y));
             }
             _ => {}
         }
@@ -73,13 +74,17 @@ pub fn diagram(title: &str, events: &[Event]) -> String {
             event.id, event.cause
         );
         let description = format!("{} {}", event.node, describe(&event.kind));
-        svg += &format!("<text class=\"{class}\" x=\"{texts}\" y=\"{}\">{}</text>\n", y + 4, escaped(&description));
+        svg += &format!(
+            "<text class=\"{class}\" x=\"{description_x}\" y=\"{}\">{}</text>\n",
+            y + 4,
+            escape_xml(&description)
+        );
     }
     svg + "</svg>\n"
 }
 
 fn row_y(row: usize) -> usize {
-    TOP + ROW + row * ROW
+    TOP_MARGIN + ROW_HEIGHT + row * ROW_HEIGHT
 }
 
 /// Draws a frame from its sender to its receiver.
@@ -87,17 +92,17 @@ fn arrow(sent: EventId, frame: &FrameInfo, from: (usize, usize), to: (usize, usi
     let class = if frame.response { "frame answer" } else { "frame" };
     let ((from_x, from_y), (x, y)) = (from, to);
     // The arrowhead is 7 units wide, on the sender's side.
-    let back = if from_x < x { x - 7 } else { x + 7 };
+    let head_base_x = if from_x < x { x - 7 } else { x + 7 };
     format!(
         "<line class=\"{class}\" data-frame=\"{sent}\" x1=\"{from_x}\" y1=\"{from_y}\" x2=\"{x}\" y2=\"{y}\"/>\n\
-         <path class=\"head\" d=\"M{x} {y} L{back} {} L{back} {} Z\"/>\n",
+         <path class=\"head\" d=\"M{x} {y} L{head_base_x} {} L{head_base_x} {} Z\"/>\n",
         y - 4,
         y + 3
     )
 }
 
 /// Draws a dropped frame. Its cause is the event that dropped it, not the send, so only its direction is known.
-fn lost(from_left: bool, (x, y): (usize, usize)) -> String {
+fn dropped_frame(from_left: bool, (x, y): (usize, usize)) -> String {
     let from = if from_left { x - 30 } else { x + 30 };
     format!(
         "<line class=\"lost\" x1=\"{from}\" y1=\"{y}\" x2=\"{x}\" y2=\"{y}\"/>\n\

@@ -40,12 +40,14 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
 pub fn variants(path: &Path, changes: &Changes, variant: Option<&str>) -> Result<Vec<Scenario>, CliError> {
     // Find the source only once, because standard input cannot be read again.
     let source = Source::find(path)?;
-    let it = parse(&source, changes, variant)?;
-    let all = match variant.is_some() || it.variants.is_empty() {
-        true => vec![it],
-        false => {
-            it.variants.iter().map(|variant| parse(&source, changes, Some(&variant.name))).collect::<Result<_, _>>()?
-        }
+    let base_scenario = parse(&source, changes, variant)?;
+    let all = match variant.is_some() || base_scenario.variants.is_empty() {
+        true => vec![base_scenario],
+        false => base_scenario
+            .variants
+            .iter()
+            .map(|variant| parse(&source, changes, Some(&variant.name)))
+            .collect::<Result<_, _>>()?,
     };
     changes.properties.iter().for_each(|file| file.warn_of_conflicts(&all));
     Ok(all)
@@ -104,7 +106,7 @@ impl Events {
 
     fn open(path: &Path, allow_truncated: bool) -> Result<Events, CliError> {
         let path = trace_file(path)?;
-        let reader = TraceReader::new(file::open(&path)?).map_err(|error| in_trace(&path, error))?;
+        let reader = TraceReader::new(file::open(&path)?).map_err(|error| trace_error(&path, error))?;
         Ok(Events { path, reader, allow_truncated })
     }
 
@@ -126,7 +128,7 @@ impl Iterator for Events {
                 errln!("warning: {}: {cut}", self.path.display());
                 None
             }
-            event => Some(event.map_err(|error| in_trace(&self.path, error))),
+            event => Some(event.map_err(|error| trace_error(&self.path, error))),
         }
     }
 }
@@ -147,7 +149,7 @@ fn trace_file(path: &Path) -> Result<PathBuf, CliError> {
     )))
 }
 
-fn in_trace(path: &Path, error: TraceError) -> CliError {
+fn trace_error(path: &Path, error: TraceError) -> CliError {
     CliError::input(format!("error: {}: {error}", path.display()))
 }
 

@@ -24,10 +24,10 @@ pub fn with_tail(plan: &Plan, at: Duration, seed: u64, faults: bool) -> Plan {
 
 /// Returns up to `count` evenly spaced instants from 0 to just before `end`, in whole milliseconds.
 pub fn instants(end: Duration, count: u64) -> Vec<Duration> {
-    between(0, end.millis().saturating_sub(1), count)
+    evenly_spaced(0, end.millis().saturating_sub(1), count)
 }
 
-fn between(from: u64, to: u64, count: u64) -> Vec<Duration> {
+fn evenly_spaced(from: u64, to: u64, count: u64) -> Vec<Duration> {
     let steps = count.saturating_sub(1).max(1);
     let mut instants: Vec<u64> = (0..count).map(|step| from + (to - from) * step / steps).collect();
     instants.dedup();
@@ -38,7 +38,7 @@ fn between(from: u64, to: u64, count: u64) -> Vec<Duration> {
 pub fn refine(jump: &Jump, chaos_starts: u64, count: u64) -> Vec<Duration> {
     let millis = |ns: u64| (ns - chaos_starts) / 1_000_000;
     let (from, to) = (millis(jump.from_ns), millis(jump.to_ns));
-    let inner = between(from, to, count + 2);
+    let inner = evenly_spaced(from, to, count + 2);
     inner.into_iter().filter(|it| it.millis() > from && it.millis() < to).collect()
 }
 

@@ -10,33 +10,33 @@ const WIDTH: usize = 20;
 const MAX_LISTED_EVENTS: usize = 14;
 
 /// Renders the plot and the jumps for a terminal. `events` is the trace of the failing run.
-pub fn text(found: &Likelihood, events: &[Event]) -> String {
+pub fn text(likelihood: &Likelihood, events: &[Event]) -> String {
     let mut text = format!(
         "{}, seed {}: {}\nit failed at {}; each point stands for {} runs with new random choices from that instant on\n\n",
-        found.scenario,
-        found.seed,
-        found.signature,
-        seconds(found.failed_at_ns),
-        found.tails
+        likelihood.scenario,
+        likelihood.seed,
+        likelihood.signature,
+        seconds(likelihood.failed_at_ns),
+        likelihood.tails
     );
     let headers = ["no later fault begins", "later faults as planned"];
     text += &format!("{:>10}  {:<w$}  {}\n", "instant", headers[0], headers[1], w = WIDTH + 8);
-    let mut shown = 0;
-    for (index, point) in found.points.iter().enumerate() {
-        let upto = found.points.get(index + 1).map_or(found.failed_at_ns, |next| next.at_ns);
+    let mut shown_until_ns = 0;
+    for (index, point) in likelihood.points.iter().enumerate() {
+        let upto = likelihood.points.get(index + 1).map_or(likelihood.failed_at_ns, |next| next.at_ns);
         text += &row(point);
-        for event in events.iter().filter(|event| (point.at_ns.max(shown)..upto).contains(&event.at)) {
+        for event in events.iter().filter(|event| (point.at_ns.max(shown_until_ns)..upto).contains(&event.at)) {
             if let EventKind::FaultBegan { fault, kind, target } = &event.kind {
                 text += &format!("{:>10}  -- {fault}: {kind} {target}\n", seconds(event.at));
             }
         }
-        shown = upto;
+        shown_until_ns = upto;
     }
     text.push('\n');
-    if found.jumps.is_empty() {
-        text += &describe_flat_curves(&found.points);
+    if likelihood.jumps.is_empty() {
+        text += &describe_flat_curves(&likelihood.points);
     }
-    for jump in &found.jumps {
+    for jump in &likelihood.jumps {
         text += &describe_jump(jump, events);
     }
     text

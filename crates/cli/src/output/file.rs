@@ -61,8 +61,8 @@ pub fn refuse_input(path: &Path) -> Result<(), CliError> {
 
 fn ensure_no_input(path: &Path) -> io::Result<()> {
     let Some(input) = input::file::same_as(path) else { return Ok(()) };
-    let which = if input == path { String::new() } else { format!("the same file as {}, ", input.display()) };
-    Err(io::Error::other(format!("it is {which}an input of this command; choose another path for the output")))
+    let alias_note = if input == path { String::new() } else { format!("the same file as {}, ", input.display()) };
+    Err(io::Error::other(format!("it is {alias_note}an input of this command; choose another path for the output")))
 }
 
 /// Returns the parent folder of `path`, or `.` for a bare file name.
@@ -156,8 +156,8 @@ impl Replacement {
         // A rename would ignore that the file is read-only.
         let old = file.exists().then(|| OpenOptions::new().append(true).open(file)?.metadata()).transpose()?;
         // `File::create_new` applies the umask; the default of `tempfile` is private.
-        let beside = tempfile::Builder::new().prefix(TEMP_PREFIX).make_in(folder_of(file), |it| File::create_new(it));
-        let temporary = match (beside, old) {
+        let sibling = tempfile::Builder::new().prefix(TEMP_PREFIX).make_in(folder_of(file), |it| File::create_new(it));
+        let temporary = match (sibling, old) {
             (Ok(temporary), Some(old)) => {
                 // Some file systems have no permissions to set.
                 let _ = temporary.as_file().set_permissions(old.permissions());
@@ -165,7 +165,7 @@ impl Replacement {
             }
             // The file is writable and its folder is not.
             (Err(_), Some(_)) => NamedTempFile::new()?,
-            (beside, None) => beside?,
+            (sibling, None) => sibling?,
         };
         Ok(Replacement { temporary, file: file.to_owned() })
     }

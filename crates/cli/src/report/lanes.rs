@@ -282,7 +282,7 @@ mod tests {
         }
     }
 
-    fn story() -> Vec<Event> {
+    fn crash_and_failover() -> Vec<Event> {
         let name = Name::new;
         let replicas = BrokerList::new([1, 2, 3]);
         vec![
@@ -304,7 +304,7 @@ mod tests {
 
     #[test]
     fn lanes_show_faults_downtime_leaders_and_isrs() {
-        let lanes = lanes(&story());
+        let lanes = lanes(&crash_and_failover());
         let seconds = |it: &Segment| (it.from / 1_000_000_000, it.to / 1_000_000_000, it.class.clone());
         let brief = |lane: &Lane| (lane.name.clone(), lane.segments.iter().map(seconds).collect::<Vec<_>>());
         let brief: Vec<_> = lanes.lanes.iter().map(brief).collect();
@@ -326,7 +326,7 @@ mod tests {
     #[test]
     fn an_internal_topic_has_one_lane_after_the_user_topics() {
         let offsets = |index| Partition::new("__consumer_offsets", index);
-        let mut events = story();
+        let mut events = crash_and_failover();
         events.pop();
         for index in 0..20 {
             let (partition, isr) = (offsets(index), BrokerList::new([1]));
@@ -340,7 +340,7 @@ mod tests {
 
     #[test]
     fn a_stale_leader_gets_a_lane() {
-        let became = EventKind::BecameLeader {
+        let became_leader = EventKind::BecameLeader {
             partition: Partition::new("orders", 0),
             leader_epoch: 0,
             log_end: 0,
@@ -348,9 +348,9 @@ mod tests {
             partition_epoch: 0,
         };
         let end = |second| event(9, second, "world", EventKind::RunEnded);
-        let start = [event(1, 1, "broker-1", decided(1, 0, &[1, 2])), event(2, 1, "broker-1", became)];
+        let start = [event(1, 1, "broker-1", decided(1, 0, &[1, 2])), event(2, 1, "broker-1", became_leader)];
         let deposed = event(3, 5, "broker-2", decided(2, 1, &[2]));
-        let follows = EventKind::BecameFollower {
+        let became_follower = EventKind::BecameFollower {
             partition: Partition::new("orders", 0),
             leader_epoch: 1,
             leader: 2,
@@ -363,9 +363,12 @@ mod tests {
         let with = |more: Vec<Event>| start.iter().cloned().chain(more).collect::<Vec<_>>();
         assert_eq!(stale(with(vec![end(9)])), None);
         assert_eq!(stale(with(vec![deposed.clone(), end(9)])), Some((5, 9)));
-        assert_eq!(stale(with(vec![deposed.clone(), event(4, 7, "broker-1", follows.clone()), end(9)])), Some((5, 7)));
         assert_eq!(
-            stale(with(vec![deposed, event(4, 5, "broker-1", follows), end(9)])),
+            stale(with(vec![deposed.clone(), event(4, 7, "broker-1", became_follower.clone()), end(9)])),
+            Some((5, 7))
+        );
+        assert_eq!(
+            stale(with(vec![deposed, event(4, 5, "broker-1", became_follower), end(9)])),
             None,
             "an immediate step-down is not shown"
         );
@@ -373,7 +376,7 @@ mod tests {
 
     #[test]
     fn the_timeline_escapes_names() {
-        let svg = crate::report::timeline::render(&lanes(&story())).into_string();
+        let svg = crate::report::timeline::render(&lanes(&crash_and_failover())).into_string();
         assert!(svg.contains("&lt;b&gt;") && !svg.contains("<b>"), "{svg}");
         assert_eq!(svg.matches("<rect class=\"down\"").count(), 1);
     }

@@ -62,7 +62,7 @@ pub fn html(report: &Report<'_>) -> String {
                 }
             }
             (section("What happened", story(report)))
-            @if let Some(lanes) = &report.lanes { (section("Over time", over_time(lanes))) }
+            @if let Some(lanes) = &report.lanes { (section("Over time", timeline_section(lanes))) }
             (section("Records", html! { (records(record)) (groups(record)) (fates(record)) }))
             @if !record.violations.is_empty() { (section("Violations", violations(record))) }
             @if let Some(why) = &report.why {
@@ -72,7 +72,7 @@ pub fn html(report: &Report<'_>) -> String {
                 }))
             }
             (section("What was proved", oracles(record)))
-            (section("How to repeat", repeat(report)))
+            (section("How to repeat", reproduction_section(report)))
         }
         (PreEscaped("</html>\n"))
     };
@@ -113,7 +113,7 @@ fn story(report: &Report<'_>) -> Markup {
     }
 }
 
-fn over_time(lanes: &lanes::Lanes) -> Markup {
+fn timeline_section(lanes: &lanes::Lanes) -> Markup {
     html! {
         div.wide { (timeline::render(lanes)) }
         p.quiet { "Point at a bar for its times. A red line is a violation." }
@@ -122,12 +122,12 @@ fn over_time(lanes: &lanes::Lanes) -> Markup {
 }
 
 fn records(record: &RunRecord) -> Markup {
-    let (it, blocked) = (&record.records, crate::table::longest_outages(record));
+    let (counts, blocked) = (&record.records, crate::table::longest_outages(record));
     html! {
         (numbers(&["sent", "acknowledged", "failed", "unknown", "delivered", "duplicated", "lost"], html! {
             tr {
-                @for count in [it.sent, it.acked, it.failed, it.unknown, it.delivered] { td { (count) } }
-                @for count in [it.duplicated, it.lost] { td class=[(count > 0).then_some("bad")] { (count) } }
+                @for count in [counts.sent, counts.acked, counts.failed, counts.unknown, counts.delivered] { td { (count) } }
+                @for count in [counts.duplicated, counts.lost] { td class=[(count > 0).then_some("bad")] { (count) } }
             }
         }))
         @if !blocked.is_empty() {
@@ -192,7 +192,7 @@ fn oracles(record: &RunRecord) -> Markup {
     }
 }
 
-fn repeat(report: &Report<'_>) -> Markup {
+fn reproduction_section(report: &Report<'_>) -> Markup {
     html! {
         @if !report.record.again.is_empty() { pre { (report.record.again) } }
         p { "Or save the plan below as " code { "plan.toml" } ": it holds all that was drawn, and runs without the scenario's file." }

@@ -4,28 +4,28 @@ use maud::{Markup, html};
 
 use super::lanes::{Lanes, Segment};
 
-const LABELS: f64 = 170.0;
+const LABEL_WIDTH: f64 = 170.0;
 const WIDTH: f64 = 900.0;
-const ROW: f64 = 20.0;
-const BAR: f64 = 14.0;
+const ROW_HEIGHT: f64 = 20.0;
+const BAR_HEIGHT: f64 = 14.0;
 
 /// Renders the lanes with phases, violations and a time axis.
 pub fn render(lanes: &Lanes) -> Markup {
-    let x = |at: u64| LABELS + WIDTH * at as f64 / lanes.end.max(1) as f64;
+    let x = |at: u64| LABEL_WIDTH + WIDTH * at as f64 / lanes.end.max(1) as f64;
     let top = 22.0;
-    let height = top + ROW * lanes.lanes.len() as f64 + 26.0;
+    let height = top + ROW_HEIGHT * lanes.lanes.len() as f64 + 26.0;
     let bottom = rounded(height - 20.0);
     html! {
-        svg.lanes viewBox={ "0 0 " (LABELS + WIDTH + 30.0) " " (height) } role="img" aria-label="Faults, machines, leaders and ISRs over time" {
+        svg.lanes viewBox={ "0 0 " (LABEL_WIDTH + WIDTH + 30.0) " " (height) } role="img" aria-label="Faults, machines, leaders and ISRs over time" {
             @for (index, (at, phase)) in lanes.phases.iter().enumerate() {
                 @let width = x(lanes.phases.get(index + 1).map_or(lanes.end, |(next, _)| *next)) - x(*at);
                 rect class={ "phase phase-" (phase) } x=(rounded(x(*at))) y="0" width=(rounded(width)) height=(bottom) {}
                 @if width > 40.0 { text.quiet x=(rounded(x(*at) + 4.0)) y="14" { (phase) } }
             }
             @for (row, lane) in lanes.lanes.iter().enumerate() {
-                @let y = top + ROW * row as f64;
-                text.name x=(LABELS - 8.0) y=(y + 11.0) { (truncate(&lane.name, 24)) }
-                line.rail x1=(LABELS) x2=(LABELS + WIDTH) y1=(y + BAR / 2.0) y2=(y + BAR / 2.0) {}
+                @let y = top + ROW_HEIGHT * row as f64;
+                text.name x=(LABEL_WIDTH - 8.0) y=(y + 11.0) { (truncate(&lane.name, 24)) }
+                line.rail x1=(LABEL_WIDTH) x2=(LABEL_WIDTH + WIDTH) y1=(y + BAR_HEIGHT / 2.0) y2=(y + BAR_HEIGHT / 2.0) {}
                 @for segment in &lane.segments { (bar(segment, x(segment.from), x(segment.to), y)) }
                 "\n"
             }
@@ -44,13 +44,13 @@ pub fn render(lanes: &Lanes) -> Markup {
 fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Markup {
     let width = (right - left).max(1.5);
     // A character is about 6 units wide.
-    let room = (width / 6.2) as usize;
+    let max_chars = (width / 6.2) as usize;
     html! {
-        rect class=(segment.class) x=(rounded(left)) y=(y) width=(rounded(width)) height=(BAR) {
+        rect class=(segment.class) x=(rounded(left)) y=(y) width=(rounded(width)) height=(BAR_HEIGHT) {
             title { (segment.tooltip) ", " (time(segment.from)) " to " (time(segment.to)) }
         }
-        @if room >= 3 && (segment.text.chars().count() <= room || room >= 12) {
-            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (truncate(&segment.text, room)) }
+        @if max_chars >= 3 && (segment.text.chars().count() <= max_chars || max_chars >= 12) {
+            text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (truncate(&segment.text, max_chars)) }
         }
     }
 }

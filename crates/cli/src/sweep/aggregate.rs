@@ -165,18 +165,18 @@ impl Counts {
     fn add_failure(&mut self, signature: String, line: &Line, wall: Duration) {
         let record = &line.record;
         let group = self.signatures.entry(signature.clone()).or_insert_with(|| FailureGroup::new(signature, line));
-        let it = &mut group.signature;
-        it.count += 1;
-        it.first_seed = it.first_seed.min(record.seed);
+        let failure = &mut group.signature;
+        failure.count += 1;
+        failure.first_seed = failure.first_seed.min(record.seed);
         group.wall = group.wall.saturating_add(wall);
         let name = line.name();
-        let faster = record.wall_seconds.total_cmp(&it.fastest_seconds);
-        let faster =
-            faster.then_with(|| (&name, record.seed, line.key).cmp(&(&it.scenario, it.fastest_seed, group.key)));
-        if faster.is_lt() {
-            let (count, first_seed) = (it.count, it.first_seed);
-            let FailureGroup { signature, key, .. } = FailureGroup::new(it.signature.clone(), line);
-            *it = Signature { count, first_seed, ..signature };
+        let ordering = record.wall_seconds.total_cmp(&failure.fastest_seconds);
+        let ordering = ordering
+            .then_with(|| (&name, record.seed, line.key).cmp(&(&failure.scenario, failure.fastest_seed, group.key)));
+        if ordering.is_lt() {
+            let (count, first_seed) = (failure.count, failure.first_seed);
+            let FailureGroup { signature, key, .. } = FailureGroup::new(failure.signature.clone(), line);
+            *failure = Signature { count, first_seed, ..signature };
             group.key = key;
         }
     }

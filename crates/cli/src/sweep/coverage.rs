@@ -71,8 +71,8 @@ impl Coverage {
         for (extent, sweep) in &self.sweeps {
             let shards =
                 sweep.shards.iter().filter_map(|(count, present)| self.missing_shards(extent, *count, present));
-            let lacking = sweep.lacking(extent).filter(|_| sweep.has_only_finished_shards(extent));
-            let runs = lacking.map(|runs| format!("a shard with {runs}"));
+            let missing_runs = sweep.missing_runs(extent).filter(|_| sweep.has_only_finished_shards(extent));
+            let runs = missing_runs.map(|runs| format!("a shard with {runs}"));
             missing.extend(shards.chain(runs).map(|what| format!("{what} of {}", sweep.describe(extent))));
         }
         missing
@@ -84,7 +84,7 @@ impl Coverage {
             Some(format!(
                 "{} lacks {}; its results are from an older release and do not record whether a shard is missing or a budget ended it",
                 sweep.describe(extent),
-                sweep.lacking(extent)?
+                sweep.missing_runs(extent)?
             ))
         };
         self.sweeps.iter().filter_map(warning).collect()
@@ -121,7 +121,7 @@ impl Sweep {
     }
 
     /// Describes how many runs a sweep without positions lacks, if any.
-    fn lacking(&self, extent: &Extent) -> Option<String> {
+    fn missing_runs(&self, extent: &Extent) -> Option<String> {
         let runs: BTreeSet<_> = self.without_position.values().flatten().collect();
         let (found, total) = (runs.len() as u64, extent::runs([extent]));
         (found > 0 && found < total).then(|| format!("{} of the {total} runs", total - found))
@@ -198,10 +198,10 @@ mod tests {
     fn results_without_positions_report_a_missing_shard_if_provable_and_otherwise_warn() {
         let old = |files: &[File]| coverage(files, false);
         let shard = |index, runs| ((0, 9), (index, 3), runs);
-        let lacking = old(&[shard(0, 99), shard(2, 99)]).missing();
-        assert_eq!(lacking, ["a shard with 6 of the 18 runs of the sweep of s with seeds 0..9"]);
-        let whole = old(&[shard(0, 99), shard(1, 99), shard(2, 99)]);
-        assert!(whole.missing().is_empty() && whole.warnings().is_empty());
+        let missing_runs = old(&[shard(0, 99), shard(2, 99)]).missing();
+        assert_eq!(missing_runs, ["a shard with 6 of the 18 runs of the sweep of s with seeds 0..9"]);
+        let complete = old(&[shard(0, 99), shard(1, 99), shard(2, 99)]);
+        assert!(complete.missing().is_empty() && complete.warnings().is_empty());
         for ended in [old(&[shard(0, 99), shard(1, 2), shard(2, 99)]), old(&[((0, 9), (0, 1), 17)])] {
             assert_eq!((ended.missing().len(), ended.warnings().len()), (0, 1));
         }

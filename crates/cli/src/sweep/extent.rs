@@ -23,11 +23,11 @@ pub fn runs<'a>(extents: impl IntoIterator<Item = &'a Extent>) -> u64 {
             seeds.entry(*scenario).or_default().push(extent.seeds);
         }
     }
-    seeds.into_values().map(distinct).sum()
+    seeds.into_values().map(count_distinct_seeds).sum()
 }
 
 /// Counts the seeds in the union of these ranges.
-fn distinct(mut ranges: Vec<(u64, u64)>) -> u64 {
+fn count_distinct_seeds(mut ranges: Vec<(u64, u64)>) -> u64 {
     ranges.sort_unstable();
     let (mut count, mut counted_to) = (0, 0);
     for (from, to) in ranges {

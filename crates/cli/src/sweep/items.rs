@@ -61,8 +61,8 @@ impl<'a> Items<'a> {
 
     /// Counts the runs of this shard.
     pub fn len(&self) -> u64 {
-        let (part, of) = self.shard;
-        self.total_runs().saturating_sub(part).div_ceil(of)
+        let (shard_index, shard_count) = self.shard;
+        self.total_runs().saturating_sub(shard_index).div_ceil(shard_count)
     }
 
     /// Returns this shard's run at `index`.
@@ -70,8 +70,8 @@ impl<'a> Items<'a> {
         if index >= self.len() {
             return None;
         }
-        let (part, of) = self.shard;
-        let (index, width) = (index * of + part, self.scenarios.len() as u64);
+        let (shard_index, shard_count) = self.shard;
+        let (index, width) = (index * shard_count + shard_index, self.scenarios.len() as u64);
         let position = Position { shard: self.shard, scenario: (index % width) as usize };
         let (file, scenario) = &self.scenarios[position.scenario];
         let seed = self.seeds.start + index / width;
@@ -115,14 +115,14 @@ mod tests {
         let all = named((0, 1));
         let [a, b] = ["a.toml", "b.toml"].map(Path::new);
         assert_eq!(all, [(3, a), (3, b), (4, a), (4, b), (5, a), (5, b), (6, a), (6, b)]);
-        let parts: Vec<_> = (0..3).map(|part| named((part, 3))).collect();
+        let parts: Vec<_> = (0..3).map(|shard_index| named((shard_index, 3))).collect();
         assert_eq!(parts[1], [(3, b), (5, a), (6, b)]);
         assert_eq!(parts.iter().map(Vec::len).sum::<usize>(), all.len());
-        assert!(all.iter().all(|it| parts.iter().flatten().any(|own| own == it)));
-        let total_runs = |shard| items(shard).extent().expect("both can be resolved");
+        assert!(all.iter().all(|it| parts.iter().flatten().any(|run| run == it)));
+        let extent_of = |shard| items(shard).extent().expect("both can be resolved");
         assert_eq!(
-            (total_runs((1, 3)), extent::runs([&total_runs((2, 3))])),
-            (total_runs((0, 1)), 8),
+            (extent_of((1, 3)), extent::runs([&extent_of((2, 3))])),
+            (extent_of((0, 1)), 8),
             "every shard records the whole extent"
         );
         assert_eq!((items((8, 9)).len(), items((0, 9)).total_runs()), (0, 8), "a shard may be empty");

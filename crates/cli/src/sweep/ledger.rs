@@ -123,10 +123,11 @@ pub fn update(path: &Path, failing: &[FailedRun], now: SystemTime) -> Result<Kno
 }
 
 fn record_failures(entries: &mut Map<String, Entry>, failing: &[FailedRun], date: &str) -> KnownFailures {
-    let own: Set<String> = failing.iter().map(|it| it.run.clone()).collect();
+    let sweep_runs: Set<String> = failing.iter().map(|it| it.run.clone()).collect();
     // Only runs of other sweeps make a failure known, so reporting a sweep twice leaves its failures new.
-    let elsewhere = entries.iter().filter(|(_, entry)| !entry.runs.is_subset(&own));
-    let before: KnownFailures = elsewhere.map(|(signature, entry)| (signature.clone(), entry.clone())).collect();
+    let from_other_sweeps = entries.iter().filter(|(_, entry)| !entry.runs.is_subset(&sweep_runs));
+    let before: KnownFailures =
+        from_other_sweeps.map(|(signature, entry)| (signature.clone(), entry.clone())).collect();
     let mut failing: Vec<&FailedRun> = failing.iter().collect();
     failing.sort_by_key(|it| (&it.name, it.seed, &it.run));
     let mut known = KnownFailures::new();

@@ -173,12 +173,12 @@ mod tests {
 
     #[test]
     fn a_vacuous_run_has_the_signature_of_its_first_vacuous_check() {
-        let idle = |what: &str| {
+        let signature_of = |what: &str| {
             let vacuous = vec![what.to_owned(), "recovery".to_owned()];
             let record = RunRecord { verdict: Verdict::Fail, violations: Vec::new(), vacuous, ..examples::hung() };
             record.signature()
         };
-        assert_eq!(idle("fault cut: its time or condition never came").as_deref(), Some("vacuous/cut"));
-        assert_eq!(idle("records: none was acknowledged").as_deref(), Some("vacuous/records"));
+        assert_eq!(signature_of("fault cut: its time or condition never came").as_deref(), Some("vacuous/cut"));
+        assert_eq!(signature_of("records: none was acknowledged").as_deref(), Some("vacuous/records"));
     }
 }

@@ -40,12 +40,12 @@ fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
         line("\n| failure | runs | | first seed | fastest example | again |".into());
         line("|---|---:|---|---:|---|---|".into());
     }
-    let mut below = Vec::new();
+    let mut commands_below_table = Vec::new();
     for it in &summary.signatures {
         let again = format!("{program} {}", it.again);
         // A `|` needs a backslash in a table, and a command copied from the file would contain it.
         let again = if again.contains('|') {
-            below.push(format!("\n{} again:\n\n{}", code(&it.signature), block(&one_line(&again))));
+            commands_below_table.push(format!("\n{} again:\n\n{}", code(&it.signature), block(&one_line(&again))));
             "see below".to_owned()
         } else {
             code(&again)
@@ -60,9 +60,9 @@ fn text(summary: &Summary, program: &str, known: &KnownFailures) -> String {
             cell(&it.summary),
         ));
     }
-    below.into_iter().for_each(&mut line);
+    commands_below_table.into_iter().for_each(&mut line);
     if !summary.variants.is_empty() {
-        line(format!("\n{}", block(&printable(&table::many_seeds(&summary.variants, program)))));
+        line(format!("\n{}", block(&printable(&table::render_sweep(&summary.variants, program)))));
     }
     text.push('\n');
     text

@@ -39,24 +39,25 @@ pub struct PoolOptions<'a> {
     pub sources: &'a [(String, bool)],
 }
 
-/// Runs the items that are not in `known`. Passes each result to `on_result` as it finishes, and `None` for each
-/// skipped item.
+/// Runs the items that are not in `finished_keys`. Passes each result to `on_result` as it finishes, and `None` for
+/// each skipped item.
 pub fn run_items(
     items: &Items<'_>,
     options: &PoolOptions<'_>,
-    known: &Set<Key>,
+    finished_keys: &Set<Key>,
     on_result: &mut dyn FnMut(Option<Line>) -> Result<(), CliError>,
 ) -> Result<(), CliError> {
     let next = AtomicU64::new(0);
     let stop = AtomicBool::new(false);
-    let traced = Mutex::new(Map::new());
+    let failures_by_signature = Mutex::new(Map::new());
     let (sender, results) = channel();
     std::thread::scope(|scope| {
         for _ in 0..items.len().clamp(1, options.jobs.max(1) as u64) {
-            let (sender, next, stop, traced) = (sender.clone(), &next, &stop, &traced);
+            let (sender, next, stop, failures_by_signature) = (sender.clone(), &next, &stop, &failures_by_signature);
             scope.spawn(move || {
-                let failed = worker_loop(items, options, known, next, stop, traced, &sender);
-                if let Err(error) = failed {
+                let loop_result =
+                    worker_loop(items, options, finished_keys, next, stop, failures_by_signature, &sender);
+                if let Err(error) = loop_result {
                     stop.store(true, Ordering::Relaxed);
                     // Sending fails only if another error is already ending the sweep.
                     let _ = sender.send(Err(error));
@@ -81,10 +82,10 @@ type WorkerMessage = Result<Option<Line>, CliError>;
 fn worker_loop(
     items: &Items<'_>,
     options: &PoolOptions<'_>,
-    known: &Set<Key>,
+    finished_keys: &Set<Key>,
     next: &AtomicU64,
     stop: &AtomicBool,
-    traced: &Mutex<Map<String, usize>>,
+    failures_by_signature: &Mutex<Map<String, usize>>,
     sender: &Sender<WorkerMessage>,
 ) -> Result<(), CliError> {
     let mut worker = Worker::start()?;
@@ -94,7 +95,7 @@ fn worker_loop(
         let text = plan.to_toml();
         let variant = item.scenario.variant();
         let key = Key::of(&text, variant);
-        if known.contains(&key) {
+        if finished_keys.contains(&key) {
             if sender.send(Ok(None)).is_err() {
                 return Ok(());
             }
@@ -125,13 +126,14 @@ fn worker_loop(
             record,
         };
         if let Some(signature) = line.signature() {
-            let seen = {
-                let mut traced = traced.lock().expect("the lock is not poisoned");
-                let count = traced.entry(signature).or_insert(0);
+            let occurrences = {
+                let mut failures_by_signature = failures_by_signature.lock().expect("the lock is not poisoned");
+                let count = failures_by_signature.entry(signature).or_insert(0);
                 *count += 1;
                 *count
             };
-            line.same = save_failing_run(&mut worker, options, &job, &line, source, seen <= MAX_TRACES_PER_SIGNATURE)?;
+            line.same =
+                save_failing_run(&mut worker, options, &job, &line, source, occurrences <= MAX_TRACES_PER_SIGNATURE)?;
             if options.fail_fast {
                 stop.store(true, Ordering::Relaxed);
             }
@@ -148,7 +150,7 @@ fn worker_loop(
     Ok(())
 }
 
-/// Writes the directory of a failing run. If `traced`, repeats the run with a full trace and returns whether the
+/// Writes the directory of a failing run. If `with_trace`, repeats the run with a full trace and returns whether the
 /// fingerprint was the same.
 fn save_failing_run(
     worker: &mut Worker,
@@ -156,7 +158,7 @@ fn save_failing_run(
     job: &Job,
     line: &Line,
     source: &str,
-    traced: bool,
+    with_trace: bool,
 ) -> Result<Option<bool>, CliError> {
     let record = &line.record;
     let location =
@@ -171,7 +173,7 @@ fn save_failing_run(
     draft.write(PLAN, &job.plan)?;
     let mut same = None;
     let mut verdict = location.verdict(record)?;
-    if traced && record.verdict == Verdict::Fail {
+    if with_trace && record.verdict == Verdict::Fail {
         let job = Job { trace: Mode::Full, trace_file: Some(draft.trace()), ..job.clone() };
         let again: Result<Report, WorkerError> = worker.try_run(&job, options.timeout);
         if let Ok(report) = again {

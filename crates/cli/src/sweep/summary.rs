@@ -80,9 +80,9 @@ impl Summary {
 
     /// Returns the sweep's exit status.
     pub fn status(&self) -> Status {
-        let marks = self.is_complete() && !self.unreached_marks.is_empty();
+        let lacks_marks = self.is_complete() && !self.unreached_marks.is_empty();
         let lacks_runs = self.runs == 0 || !self.missing.is_empty();
-        match (self.errors, self.failed > 0 || self.fingerprint_mismatches > 0 || marks || lacks_runs) {
+        match (self.errors, self.failed > 0 || self.fingerprint_mismatches > 0 || lacks_marks || lacks_runs) {
             (1.., _) => Status::Broken,
             (0, true) => Status::Failed,
             (0, false) => Status::Good,
@@ -126,7 +126,7 @@ impl Summary {
         }
         if !self.variants.is_empty() {
             text.push('\n');
-            text += &table::many_seeds(&self.variants, program);
+            text += &table::render_sweep(&self.variants, program);
         }
         for failure in &self.signatures {
             text.push('\n');
