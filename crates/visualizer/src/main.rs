@@ -62,10 +62,10 @@ enum Command {
         #[arg(long, value_enum, default_value = "dark")]
         theme: ThemeName,
         /// Width and height in points.
-        #[arg(long, default_value = "1600x900", value_parser = size)]
+        #[arg(long, default_value = "1600x900", value_parser = parse_size)]
         size: (u32, u32),
         /// Pixels per point.
-        #[arg(long, default_value_t = 1.0, value_parser = scale)]
+        #[arg(long, default_value_t = 1.0, value_parser = parse_scale)]
         scale: f32,
     },
 }
@@ -82,7 +82,7 @@ enum ThemeName {
     Light,
 }
 
-fn size(text: &str) -> Result<(u32, u32), String> {
+fn parse_size(text: &str) -> Result<(u32, u32), String> {
     let parsed = text.split_once('x').and_then(|(width, height)| Some((width.parse().ok()?, height.parse().ok()?)));
     match parsed {
         Some((width, height)) if (200..=8000).contains(&width) && (150..=8000).contains(&height) => Ok((width, height)),
@@ -90,7 +90,7 @@ fn size(text: &str) -> Result<(u32, u32), String> {
     }
 }
 
-fn scale(text: &str) -> Result<f32, String> {
+fn parse_scale(text: &str) -> Result<f32, String> {
     let parsed = text.parse::<f32>().ok().filter(|scale| (0.5..=4.0).contains(scale));
     parsed.ok_or_else(|| "must be a number from 0.5 to 4".into())
 }

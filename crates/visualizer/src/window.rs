@@ -4,7 +4,7 @@ pub use visualizer_ui::no_window::advice;
 
 use crate::app::{App, Settings};
 
-const SETTINGS: &str = "settings";
+const SETTINGS_KEY: &str = "settings";
 
 /// Adapts the app to `eframe::App`.
 struct Window {
@@ -18,7 +18,7 @@ impl eframe::App for Window {
 
     fn save(&mut self, storage: &mut dyn eframe::Storage) {
         match serde_json::to_string(&self.app.settings()) {
-            Ok(settings) => storage.set_string(SETTINGS, settings),
+            Ok(settings) => storage.set_string(SETTINGS_KEY, settings),
             Err(error) => eprintln!("odradek-visualizer: cannot save the settings: {error}"),
         }
     }
@@ -42,7 +42,7 @@ pub fn run(create_app: impl FnOnce(Settings) -> App + 'static) -> Result<(), Str
         Box::new(move |creation| {
             crate::app::fonts::install(&creation.egui_ctx);
             // Settings saved by an older build may not parse. Use the defaults then.
-            let saved = creation.storage.and_then(|storage| storage.get_string(SETTINGS));
+            let saved = creation.storage.and_then(|storage| storage.get_string(SETTINGS_KEY));
             let settings = saved.and_then(|saved| serde_json::from_str(&saved).ok()).unwrap_or_default();
             Ok(Box::new(Window { app: create_app(settings) }))
         }),

@@ -55,17 +55,17 @@ impl Rasteriser {
         }
     }
 
-    /// Paints `output` over the background colour `ground` into an image of `size` pixels. Call [`Rasteriser::update`]
-    /// first.
+    /// Paints `output` over the background colour `background` into an image of `size` pixels. Call
+    /// [`Rasteriser::update`] first.
     pub fn paint(
         &self,
         context: &egui::Context,
         output: &FullOutput,
         size: [usize; 2],
-        ground: Color32,
+        background: Color32,
     ) -> image::RgbaImage {
         let primitives = context.tessellate(output.shapes.clone(), output.pixels_per_point);
-        let mut canvas = Canvas { width: size[0], height: size[1], pixels: vec![ground; size[0] * size[1]] };
+        let mut canvas = Canvas { width: size[0], height: size[1], pixels: vec![background; size[0] * size[1]] };
         for primitive in &primitives {
             self.paint_primitive(&mut canvas, primitive, output.pixels_per_point);
         }
@@ -106,7 +106,7 @@ struct Clip {
 }
 
 /// Twice the signed area of the triangle `a b c`.
-fn area(a: Pos2, b: Pos2, c: Pos2) -> f32 {
+fn doubled_area(a: Pos2, b: Pos2, c: Pos2) -> f32 {
     (b.x - a.x) * (c.y - a.y) - (b.y - a.y) * (c.x - a.x)
 }
 
@@ -122,7 +122,7 @@ fn fill_triangle(canvas: &mut Canvas, clip: &Clip, texture: &Texture, corners: [
         vertex.pos = Pos2::new(snap(vertex.pos.x * scale), snap(vertex.pos.y * scale));
         vertex
     });
-    let mut total_area = area(a.pos, b.pos, c.pos);
+    let mut total_area = doubled_area(a.pos, b.pos, c.pos);
     if total_area < 0.0 {
         std::mem::swap(&mut b, &mut c);
         total_area = -total_area;
@@ -138,14 +138,15 @@ fn fill_triangle(canvas: &mut Canvas, clip: &Clip, texture: &Texture, corners: [
     let (left, right) = bounds([a.pos.x, b.pos.x, c.pos.x], clip.left, clip.right);
     let (top, bottom) = bounds([a.pos.y, b.pos.y, c.pos.y], clip.top, clip.bottom);
     let edges = [(b.pos, c.pos), (c.pos, a.pos), (a.pos, b.pos)];
-    let owned = edges.map(|(from, to)| is_top_or_left(from, to));
+    let owns_edge = edges.map(|(from, to)| is_top_or_left(from, to));
     let is_flat = a.color == b.color && b.color == c.color && a.uv == b.uv && b.uv == c.uv;
     let flat_colour = is_flat.then(|| modulate(a.color.to_array().map(f32::from), texture.sample(a.uv)));
     for y in top..bottom {
         for x in left..right {
             let centre = Pos2::new(x as f32 + 0.5, y as f32 + 0.5);
-            let weights = edges.map(|(from, to)| area(from, to, centre));
-            let inside = weights.iter().zip(owned).all(|(weight, owned)| *weight > 0.0 || (owned && *weight == 0.0));
+            let weights = edges.map(|(from, to)| doubled_area(from, to, centre));
+            let inside =
+                weights.iter().zip(owns_edge).all(|(weight, owns_edge)| *weight > 0.0 || (owns_edge && *weight == 0.0));
             if !inside {
                 continue;
             }
@@ -191,14 +192,14 @@ impl Texture {
             let low = at as usize;
             (low, (low + 1).min(count - 1), at - low as f32)
         };
-        let (left, right, along) = neighbours(uv.x, self.width);
-        let (top, bottom, down) = neighbours(uv.y, self.height);
+        let (left, right, fraction_x) = neighbours(uv.x, self.width);
+        let (top, bottom, fraction_y) = neighbours(uv.y, self.height);
         let texel = |x: usize, y: usize| self.pixels[y * self.width + x].to_array();
         let corners = [texel(left, top), texel(right, top), texel(left, bottom), texel(right, bottom)];
         std::array::from_fn(|i| {
-            let upper = f32::from(corners[0][i]) * (1.0 - along) + f32::from(corners[1][i]) * along;
-            let lower = f32::from(corners[2][i]) * (1.0 - along) + f32::from(corners[3][i]) * along;
-            upper * (1.0 - down) + lower * down
+            let upper = f32::from(corners[0][i]) * (1.0 - fraction_x) + f32::from(corners[1][i]) * fraction_x;
+            let lower = f32::from(corners[2][i]) * (1.0 - fraction_x) + f32::from(corners[3][i]) * fraction_x;
+            upper * (1.0 - fraction_y) + lower * fraction_y
         })
     }
 }

@@ -82,12 +82,12 @@ fn delta_frame(before: Option<&RgbaImage>, picture: &RgbaImage) -> gif::Frame<'s
     if right == 0 {
         (left, top, right, bottom) = (0, 0, 1, 1);
     }
-    let part = RgbaImage::from_fn(right - left, bottom - top, |x, y| match differs(left + x, top + y) {
+    let changed_region = RgbaImage::from_fn(right - left, bottom - top, |x, y| match differs(left + x, top + y) {
         true => *picture.get_pixel(left + x, top + y),
         false => Rgba([0, 0, 0, 0]),
     });
-    let (palette, mut indexes) = indexed(&part, usize::from(UNCHANGED));
-    for (index, pixel) in indexes.iter_mut().zip(part.pixels()) {
+    let (palette, mut indexes) = indexed(&changed_region, usize::from(UNCHANGED));
+    for (index, pixel) in indexes.iter_mut().zip(changed_region.pixels()) {
         if pixel[3] == 0 {
             *index = UNCHANGED;
         }
@@ -125,8 +125,8 @@ mod tests {
         let frame = delta_frame(Some(&before), &after);
         assert_eq!((frame.left, frame.top, frame.width, frame.height), (4, 5, 3, 3));
         assert_eq!(frame.buffer.iter().filter(|index| **index != UNCHANGED).count(), 2);
-        let still = delta_frame(Some(&after), &after);
-        assert_eq!((still.width, still.height, still.buffer[0]), (1, 1, UNCHANGED));
+        let unchanged_frame = delta_frame(Some(&after), &after);
+        assert_eq!((unchanged_frame.width, unchanged_frame.height, unchanged_frame.buffer[0]), (1, 1, UNCHANGED));
     }
 
     #[test]
@@ -152,8 +152,8 @@ mod tests {
         }
         std::fs::remove_file(&path).unwrap();
         assert_eq!(frames, RATE);
-        let far = |(one, other): (&Rgba<u8>, &Rgba<u8>)| (0..3).any(|i| one[i].abs_diff(other[i]) > 40);
-        let wrong = shown.pixels().zip(screen.draw(&mut app).pixels()).filter(|pair| far(*pair)).count();
+        let is_different = |(one, other): (&Rgba<u8>, &Rgba<u8>)| (0..3).any(|i| one[i].abs_diff(other[i]) > 40);
+        let wrong = shown.pixels().zip(screen.draw(&mut app).pixels()).filter(|pair| is_different(*pair)).count();
         assert!(wrong < 640 * 400 / 200, "{wrong} pixels have another colour");
     }
 }

@@ -178,10 +178,10 @@ pub fn apply(context: &egui::Context, theme: Theme, reduced_motion: bool) {
         style.spacing.item_spacing = egui::vec2(6.0, 4.0);
         style.spacing.button_padding = egui::vec2(6.0, 2.0);
         style.interaction.tooltip_delay = 0.2;
-        let usual = egui::Style::default();
-        style.animation_time = if reduced_motion { 0.0 } else { usual.animation_time };
+        let default_style = egui::Style::default();
+        style.animation_time = if reduced_motion { 0.0 } else { default_style.animation_time };
         style.scroll_animation =
-            if reduced_motion { egui::style::ScrollAnimation::none() } else { usual.scroll_animation };
+            if reduced_motion { egui::style::ScrollAnimation::none() } else { default_style.scroll_animation };
         for (text_style, size) in [
             (egui::TextStyle::Heading, 15.0),
             (egui::TextStyle::Body, 12.5),

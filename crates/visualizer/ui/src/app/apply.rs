@@ -184,8 +184,8 @@ pub struct End {
 impl End {
     /// Checks the view before new events are added.
     pub fn of(view: &ViewState, model: &Model) -> End {
-        let whole = View::whole(model, view.timeline.axis, view.timeline.width);
-        End { focus: view.focus.event + 1 >= model.len(), timeline: view.timeline.to >= whole.to }
+        let full_view = View::whole(model, view.timeline.axis, view.timeline.width);
+        End { focus: view.focus.event + 1 >= model.len(), timeline: view.timeline.to >= full_view.to }
     }
 
     /// Moves the view to the new end after events were added.
@@ -224,7 +224,7 @@ pub fn show_time(view: &mut ViewState, model: &Model, time: u64) {
     (view.clock, view.playing) = (time as f64, true);
 }
 
-fn go_to_event(view: &mut ViewState, model: &Model, found: Option<usize>, otherwise: impl Fn() -> String) {
+fn go_to_event(view: &mut ViewState, model: &Model, found: Option<usize>, not_found_message: impl Fn() -> String) {
     match found {
         Some(index) => {
             // Going to a violation also selects its partition and offset.
@@ -232,7 +232,7 @@ fn go_to_event(view: &mut ViewState, model: &Model, found: Option<usize>, otherw
             let focus = focus.violation.map_or(focus, |_| view.focus.on_event(model, index));
             jump(view, model, Focus { thing: None, ..focus });
         }
-        None => view.notice = Some(otherwise()),
+        None => view.notice = Some(not_found_message()),
     }
 }
 
@@ -307,10 +307,10 @@ fn step_rows(view: &mut ViewState, model: &Model, count: usize, direction: Direc
         // All rows are after the focus.
         return (direction == Direction::Forward).then(|| rows.index((count - 1).min(rows.len() - 1))).flatten();
     };
-    let on = rows.index(row) == Some(event);
+    let is_on_row = rows.index(row) == Some(event);
     let target = match direction {
         Direction::Forward => row + count,
-        Direction::Backward => (row + usize::from(!on)).saturating_sub(count),
+        Direction::Backward => (row + usize::from(!is_on_row)).saturating_sub(count),
     };
     let index = rows.index(target.min(rows.len() - 1))?;
     (index != event).then_some(index)

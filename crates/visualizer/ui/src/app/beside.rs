@@ -27,7 +27,7 @@ pub(super) struct Beside {
     names: [String; 2],
     trees: [Tree<Pane>; 2],
     /// The cached differences, with the event index in each trace at which they were computed.
-    now: Option<([usize; 2], Arc<Vec<Change>>)>,
+    cached_differences: Option<([usize; 2], Arc<Vec<Change>>)>,
 }
 
 impl Beside {
@@ -45,41 +45,43 @@ impl Beside {
             [one, other] if one == other => [first.name_and_file(), session.name_and_file()],
             names => names,
         };
-        Beside { session, divergence, names, trees: [compared("left"), compared("right")], now: None }
+        Beside { session, divergence, names, trees: [compared("left"), compared("right")], cached_differences: None }
     }
 
     /// Returns the differences at the focus. Reuses the last result during playback, because computing it takes longer
     /// than a frame.
     fn differences(&mut self, first: &Scene) -> Arc<Vec<Change>> {
         let events = [first.view.focus.event, self.session.view.focus.event];
-        match &self.now {
-            Some((known, now)) if *known == events || first.view.playing => Arc::clone(now),
+        match &self.cached_differences {
+            Some((cached_events, cached_differences)) if *cached_events == events || first.view.playing => {
+                Arc::clone(cached_differences)
+            }
             _ => {
                 let mut all = difference(&first.state, &self.session.model.state_at(events[1]));
                 all.sort_by_key(|change| !is_significant(change));
                 all.truncate(MAX_DIFFERENCES);
                 let all = Arc::new(all);
-                self.now = Some((events, Arc::clone(&all)));
+                self.cached_differences = Some((events, Arc::clone(&all)));
                 all
             }
         }
     }
 
-    /// Paints both traces. `commands` are for the first, `others` for the second.
+    /// Paints both traces. `commands` are for the first, `beside_commands` for the second.
     pub fn ui(
         &mut self,
         first: &Scene,
         ui: &mut Ui,
         commands: &mut Vec<Command>,
-        others: &mut Vec<Command>,
+        beside_commands: &mut Vec<Command>,
     ) -> PaneRects {
-        let now = self.differences(first);
+        let changes = self.differences(first);
         let names = &self.names;
         egui::Panel::top("comparison").show(ui, |ui| {
             panels::beside::first_difference(first, &self.session.model, self.divergence.as_ref(), ui, commands);
         });
         egui::Panel::bottom("differences").resizable(true).default_size(130.0).show(ui, |ui| {
-            panels::beside::differences(first, names, &now, ui);
+            panels::beside::differences(first, names, &changes, ui);
         });
         let ground = egui::Frame::NONE.fill(first.tokens.ground);
         egui::CentralPanel::default()
@@ -89,7 +91,8 @@ impl Beside {
                 let [one, other] = &mut self.trees;
                 let rects = show_side(first, one, left.with_max_x(left.right() - 2.0), &names[0], ui, commands);
                 let (scene, _) = self.session.scene();
-                let second = show_side(&scene, other, right.with_min_x(right.left() + 2.0), &names[1], ui, others);
+                let second =
+                    show_side(&scene, other, right.with_min_x(right.left() + 2.0), &names[1], ui, beside_commands);
                 self.session.set_pane_rects(second);
                 rects
             })
@@ -97,11 +100,11 @@ impl Beside {
     }
 
     /// Applies the commands from the second trace's panels and syncs the first trace's view.
-    pub fn run(&mut self, first: &mut Session, others: Vec<Command>) {
-        if others.is_empty() {
+    pub fn run(&mut self, first: &mut Session, beside_commands: Vec<Command>) {
+        if beside_commands.is_empty() {
             return;
         }
-        for command in others {
+        for command in beside_commands {
             apply::apply(&mut self.session.view, &self.session.model, command);
         }
         sync_view(&self.session, first);
@@ -131,7 +134,7 @@ fn show_side(
 
 /// Whether a change is listed first. Offsets and counts are not, because they differ all the time.
 fn is_significant(change: &Change) -> bool {
-    let known = [
+    let significant_fields = [
         "leader",
         "leader epoch",
         "ISR",
@@ -143,24 +146,26 @@ fn is_significant(change: &Change) -> bool {
         "state",
         "phase",
     ];
-    known.contains(&change.field)
+    significant_fields.contains(&change.field)
 }
 
 /// Copies the time, selection and view options of `from` to `to`.
 pub(super) fn sync_view(from: &Session, to: &mut Session) {
-    let (shown, view) = (&from.view, &mut to.view);
-    let time = if shown.playing { shown.clock as u64 } else { from.model.at(shown.focus.event) };
-    if to.model.at(view.focus.event) != time || shown.playing {
+    let (source_view, view) = (&from.view, &mut to.view);
+    let time = if source_view.playing { source_view.clock as u64 } else { from.model.at(source_view.focus.event) };
+    if to.model.at(view.focus.event) != time || source_view.playing {
         view.focus = view.focus.at_event(&to.model, to.model.index_at(time));
     }
-    if let Some(partition) = shown.focus.partition.filter(|it| to.model.last_state().partitions.contains_key(it)) {
-        (view.focus.partition, view.focus.offset) = (Some(partition), shown.focus.offset);
+    if let Some(partition) = source_view.focus.partition.filter(|it| to.model.last_state().partitions.contains_key(it))
+    {
+        (view.focus.partition, view.focus.offset) = (Some(partition), source_view.focus.offset);
     }
-    (view.clock, view.playing, view.speed, view.range) = (shown.clock, shown.playing, shown.speed, shown.range);
-    (view.theme, view.reduced_motion) = (shown.theme, shown.reduced_motion);
-    (view.logs, view.pinned, view.hidden) = (shown.logs, shown.pinned.clone(), shown.hidden.clone());
-    let (axis, width) = (shown.timeline.axis, view.timeline.width);
+    (view.clock, view.playing, view.speed, view.range) =
+        (source_view.clock, source_view.playing, source_view.speed, source_view.range);
+    (view.theme, view.reduced_motion) = (source_view.theme, source_view.reduced_motion);
+    (view.logs, view.pinned, view.hidden) = (source_view.logs, source_view.pinned.clone(), source_view.hidden.clone());
+    let (axis, width) = (source_view.timeline.axis, view.timeline.width);
     // Show the same time range on both sides, even if one run has ended.
-    let timeline = shown.timeline.on(&from.model, Axis::Time);
+    let timeline = source_view.timeline.on(&from.model, Axis::Time);
     view.timeline = crate::layout::View { width, ..timeline.on(&to.model, axis) };
 }

@@ -33,7 +33,7 @@ pub enum Command {
     Group(Name),
     /// Select this user service.
     Service(Name),
-    /// Select this record and show its life.
+    /// Select this record and show its history from its send on.
     Record(RecordId),
     /// Open the record search, prefilled with this text.
     FindRecord(String),

@@ -54,12 +54,16 @@ impl FileDialog {
             self.folder = (typed.clone(), list_folder(&typed));
         }
         let needle = typed.to_lowercase();
-        let fits = |entry: &&Entry| {
+        let matches_filter = |entry: &&Entry| {
             let shown = format!("{} {}", entry.path.display(), entry.detail).to_lowercase();
             shown.contains(&needle)
         };
-        let narrowed = |all: &[Entry]| all.iter().filter(fits).cloned().collect::<Vec<Entry>>();
-        [("Folder", self.folder.1.clone()), ("Recent", narrowed(&self.recent)), ("Runs", narrowed(&self.runs))]
+        let filter_entries = |all: &[Entry]| all.iter().filter(matches_filter).cloned().collect::<Vec<Entry>>();
+        [
+            ("Folder", self.folder.1.clone()),
+            ("Recent", filter_entries(&self.recent)),
+            ("Runs", filter_entries(&self.runs)),
+        ]
     }
 }
 
@@ -86,16 +90,18 @@ fn entry(path: PathBuf) -> Entry {
 /// Finds the runs in and below a folder, newest first.
 pub fn runs_below(folder: &Path) -> Vec<Entry> {
     let mut found: Vec<(SystemTime, PathBuf)> = Vec::new();
-    let mut open = vec![(folder.to_owned(), 0)];
-    while let Some((folder, depth)) = open.pop() {
+    let mut pending_folders = vec![(folder.to_owned(), 0)];
+    while let Some((folder, depth)) = pending_folders.pop() {
         let trace = trace_in(&folder);
         if trace != folder {
-            let written = trace.metadata().and_then(|metadata| metadata.modified()).unwrap_or(SystemTime::UNIX_EPOCH);
-            found.push((written, folder));
+            let modified_at =
+                trace.metadata().and_then(|metadata| metadata.modified()).unwrap_or(SystemTime::UNIX_EPOCH);
+            found.push((modified_at, folder));
         } else if depth < MAX_DEPTH {
             let inside = std::fs::read_dir(&folder).into_iter().flatten().flatten().map(|inside| inside.path());
             // A run that is still being written is in a hidden folder.
-            open.extend(inside.filter(|path| path.is_dir() && !is_hidden(path)).map(|path| (path, depth + 1)));
+            pending_folders
+                .extend(inside.filter(|path| path.is_dir() && !is_hidden(path)).map(|path| (path, depth + 1)));
         }
     }
     found.sort_by(|a, b| b.cmp(a));

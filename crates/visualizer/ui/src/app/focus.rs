@@ -27,7 +27,7 @@ impl Focus {
     /// highlighted.
     pub fn at_event(self, model: &Model, event: usize) -> Focus {
         let Some(found) = model.events().get(event) else { return self };
-        let (partition, offset) = subject(&found.kind);
+        let (partition, offset) = partition_and_offset(&found.kind);
         let offset = if partition.is_some() && partition == self.partition { offset } else { self.offset };
         let violation = violations_of(model, event).next();
         Focus { event, offset, violation, ..self }
@@ -36,7 +36,7 @@ impl Focus {
     /// Moves to `event` and selects the node, partition and offset that it names. The others stay.
     pub fn on_event(self, model: &Model, event: usize) -> Focus {
         let Some(found) = model.events().get(event) else { return self };
-        let (partition, offset) = subject(&found.kind);
+        let (partition, offset) = partition_and_offset(&found.kind);
         let node = (found.node.as_str() != "world").then_some(found.node).or(self.node);
         let offset = if partition.is_some() { offset } else { self.offset };
         let focus =
@@ -58,20 +58,20 @@ impl Focus {
         let summary = &item.summary;
         let focus = Focus { violation: Some(violation), ..self };
         let Some(partition) = partition_in(summary).or(self.partition) else { return focus };
-        let named = offset_in(summary);
-        if item.oracle.as_str() == "lost-write" && named.is_some() {
+        let summary_offset = offset_in(summary);
+        if item.oracle.as_str() == "lost-write" && summary_offset.is_some() {
             // The summary names the lost record's offset.
-            return Focus { partition: Some(partition), offset: named, ..focus };
+            return Focus { partition: Some(partition), offset: summary_offset, ..focus };
         }
         let state = model.state_at(self.event);
         let ranges = diverged(model, &state, partition);
         // A summary may name the last offset of a range or the first one after it.
-        let range = match named {
-            Some(named) => ranges.iter().find(|(from, to)| (*from..=*to).contains(&named)),
+        let range = match summary_offset {
+            Some(summary_offset) => ranges.iter().find(|(from, to)| (*from..=*to).contains(&summary_offset)),
             None => ranges.first(),
         };
         let lost = || first_lost(model, &state, self.event, partition);
-        let offset = range.map(|(from, _)| *from).or(named).or_else(lost).or(self.offset);
+        let offset = range.map(|(from, _)| *from).or(summary_offset).or_else(lost).or(self.offset);
         Focus { partition: Some(partition), offset, ..focus }
     }
 }
@@ -120,7 +120,7 @@ impl History {
 }
 
 /// The partition and offset that an event is about.
-fn subject(kind: &EventKind) -> (Option<Partition>, Option<i64>) {
+fn partition_and_offset(kind: &EventKind) -> (Option<Partition>, Option<i64>) {
     use EventKind as K;
     let offset = match kind {
         K::LogLoaded { log_end, .. } | K::BecameLeader { log_end, .. } | K::BecameFollower { log_end, .. } => {

@@ -24,9 +24,9 @@ const FONT_PATHS: &[&str] = &[
 pub const VARIABLE: &str = "ODRADEK_FONT";
 
 /// Reads the first fallback font that exists on this system.
-fn fallback() -> Option<(PathBuf, Vec<u8>)> {
-    let own = std::env::var_os(VARIABLE).map(PathBuf::from);
-    let paths = own.into_iter().chain(FONT_PATHS.iter().map(PathBuf::from));
+fn read_fallback_font() -> Option<(PathBuf, Vec<u8>)> {
+    let configured_path = std::env::var_os(VARIABLE).map(PathBuf::from);
+    let paths = configured_path.into_iter().chain(FONT_PATHS.iter().map(PathBuf::from));
     paths.into_iter().find_map(|path| std::fs::read(&path).ok().map(|bytes| (path, bytes)))
 }
 
@@ -47,7 +47,7 @@ fn builtin() -> egui::FontDefinitions {
 /// Installs the built-in fonts and this system's fallback font.
 pub fn install(context: &egui::Context) {
     let mut fonts = builtin();
-    let Some((path, bytes)) = fallback() else {
+    let Some((path, bytes)) = read_fallback_font() else {
         context.set_fonts(fonts);
         return;
     };
@@ -65,11 +65,11 @@ pub fn readable<'a>(context: &egui::Context, text: &'a str) -> (Cow<'a, str>, bo
         return (Cow::Borrowed(text), false);
     }
     let font = egui::FontId::monospace(12.0);
-    let has = |character| context.fonts_mut(|fonts| fonts.has_glyph(&font, character));
-    if text.chars().all(has) {
+    let has_glyph_for = |character| context.fonts_mut(|fonts| fonts.has_glyph(&font, character));
+    if text.chars().all(has_glyph_for) {
         return (Cow::Borrowed(text), false);
     }
-    let replaced = text.chars().map(|character| if has(character) { character } else { '·' }).collect();
+    let replaced = text.chars().map(|character| if has_glyph_for(character) { character } else { '·' }).collect();
     (Cow::Owned(replaced), true)
 }
 

@@ -80,8 +80,10 @@ pub fn commands(context: &egui::Context, view: &ViewState) -> Vec<Command> {
     let events = context.input(|input| input.events.clone());
     for event in &events {
         match event {
-            egui::Event::Key { key, pressed: true, modifiers, .. } => commands.extend(by_key(*key, *modifiers, view)),
-            egui::Event::Text(text) => commands.extend(text.chars().filter_map(by_character)),
+            egui::Event::Key { key, pressed: true, modifiers, .. } => {
+                commands.extend(command_for_key(*key, *modifiers, view))
+            }
+            egui::Event::Text(text) => commands.extend(text.chars().filter_map(command_for_character)),
             _ => {}
         }
     }
@@ -99,19 +101,19 @@ fn is_second_press(context: &egui::Context) -> bool {
     last.is_some_and(|last| now - last < DOUBLE_PRESS_SECONDS)
 }
 
-fn by_key(key: Key, modifiers: Modifiers, view: &ViewState) -> Option<Command> {
+fn command_for_key(key: Key, modifiers: Modifiers, view: &ViewState) -> Option<Command> {
     if modifiers.command || modifiers.ctrl {
         return None;
     }
     let direction = if modifiers.shift { Direction::Backward } else { Direction::Forward };
-    let many = if modifiers.shift { 100 } else { 1 };
+    let step_count = if modifiers.shift { 100 } else { 1 };
     Some(match key {
         Key::ArrowLeft if modifiers.alt => Command::Back,
         Key::ArrowRight if modifiers.alt => Command::Forward,
         _ if modifiers.alt => return None,
         Key::Space => Command::Play,
-        Key::ArrowLeft => Command::Step(Stride::Events(many), Direction::Backward),
-        Key::ArrowRight => Command::Step(Stride::Events(many), Direction::Forward),
+        Key::ArrowLeft => Command::Step(Stride::Events(step_count), Direction::Backward),
+        Key::ArrowRight => Command::Step(Stride::Events(step_count), Direction::Forward),
         Key::Home => Command::First,
         Key::End => Command::Last,
         Key::A => Command::Pan(-0.2),
@@ -145,7 +147,7 @@ fn by_key(key: Key, modifiers: Modifiers, view: &ViewState) -> Option<Command> {
 }
 
 /// Matches punctuation by character, because its keys differ between keyboard layouts.
-fn by_character(character: char) -> Option<Command> {
+fn command_for_character(character: char) -> Option<Command> {
     Some(match character {
         ',' => Command::Step(Stride::Node, Direction::Backward),
         '.' => Command::Step(Stride::Node, Direction::Forward),

@@ -51,7 +51,8 @@ pub struct App {
     beside: Option<Box<Beside>>,
     opening: Option<Opening>,
     /// The trace to open for comparison once the first one has loaded.
-    second: Option<PathBuf>,
+    pending_beside: Option<PathBuf>,
+    /// The error shown on the welcome screen or above the panels.
     failure: Option<String>,
     start: Start,
     /// The dialogs of the welcome screen. An open trace has its own.
@@ -63,13 +64,13 @@ pub struct App {
     /// The path of the `odradek` program.
     program: PathBuf,
     /// The theme and reduced-motion setting last applied to egui.
-    styled: Option<(Theme, bool)>,
+    applied_style: Option<(Theme, bool)>,
     /// The zoom last applied to egui, in percent.
-    zoomed: u16,
+    applied_zoom: u16,
     /// Text to copy to the clipboard at the end of the frame.
-    copied: Option<String>,
+    pending_clipboard_text: Option<String>,
     /// Whether GIF rendering controls the playback clock.
-    filmed: bool,
+    is_rendering_gif: bool,
 }
 
 impl App {
@@ -81,17 +82,17 @@ impl App {
             session: None,
             beside: None,
             opening: None,
-            second: None,
+            pending_beside: None,
             failure: None,
             start,
             welcome_dialogs: Dialogs::default(),
             running: None,
             last_options: RunOptions::default(),
             program: program(),
-            styled: None,
-            zoomed: 100,
-            copied: None,
-            filmed: false,
+            applied_style: None,
+            applied_zoom: 100,
+            pending_clipboard_text: None,
+            is_rendering_gif: false,
         }
     }
 
@@ -167,7 +168,7 @@ impl App {
 
     /// Shows `time` (ns) as during playback, with messages in flight between two events.
     pub fn show_time(&mut self, time: u64) {
-        self.filmed = true;
+        self.is_rendering_gif = true;
         if let Some(session) = &mut self.session {
             apply::show_time(&mut session.view, &session.model, time);
         }
@@ -181,7 +182,7 @@ impl App {
     /// Starts loading two traces to show side by side.
     pub fn open_both(&mut self, first: &Path, second: &Path) {
         self.open(first);
-        self.second = Some(second.to_owned());
+        self.pending_beside = Some(second.to_owned());
     }
 
     fn load(&mut self, path: &Path, beside: bool) {
@@ -251,7 +252,7 @@ impl App {
                 if let Some(session) = &mut self.session {
                     let command = session.view_command();
                     session.view.notice = Some(format!("Copied: {command}"));
-                    self.copied = Some(command);
+                    self.pending_clipboard_text = Some(command);
                 }
             }
             Command::AskNote | Command::Note(_) => {
@@ -285,8 +286,8 @@ impl App {
         self.poll_job(ui.ctx());
         self.poll_background(ui.ctx());
         let style = (self.settings.theme, self.settings.reduced_motion);
-        if self.styled != Some(style) {
-            self.styled = Some(style);
+        if self.applied_style != Some(style) {
+            self.applied_style = Some(style);
             theme::apply(ui.ctx(), self.settings.theme, self.settings.reduced_motion);
             // The app handles the zoom keys itself, because its steps are bounded and persisted.
             ui.ctx().options_mut(|options| options.zoom_with_keyboard = false);
@@ -294,11 +295,11 @@ impl App {
             ui.set_style(ui.ctx().global_style());
             ui.ctx().request_repaint();
         }
-        if self.zoomed != self.settings.zoom {
-            self.zoomed = self.settings.zoom;
-            ui.ctx().set_zoom_factor(f32::from(self.zoomed) / 100.0);
+        if self.applied_zoom != self.settings.zoom {
+            self.applied_zoom = self.settings.zoom;
+            ui.ctx().set_zoom_factor(f32::from(self.applied_zoom) / 100.0);
         }
-        let (mut commands, mut others): (Vec<Command>, Vec<Command>) = Default::default();
+        let (mut commands, mut beside_commands): (Vec<Command>, Vec<Command>) = Default::default();
         for file in ui.input(|input| input.raw.dropped_files.clone()) {
             commands.push(Command::Open(file.path().to_owned()));
         }
@@ -312,15 +313,15 @@ impl App {
                     running: self.running.as_ref(),
                     failure: &mut self.failure,
                 };
-                session.ui(ui, app, &mut commands, &mut others);
+                session.ui(ui, app, &mut commands, &mut beside_commands);
             }
             None => self.show_welcome(ui, &mut commands),
         }
         commands.into_iter().for_each(|command| self.run(command));
         if let (Some(beside), Some(first)) = (&mut self.beside, &mut self.session) {
-            beside.run(first, others);
+            beside.run(first, beside_commands);
         }
-        if let Some(text) = self.copied.take() {
+        if let Some(text) = self.pending_clipboard_text.take() {
             ui.ctx().copy_text(text);
         }
     }
@@ -338,7 +339,7 @@ impl App {
                     } else {
                         self.show(loaded.model, loaded.follower);
                         self.set_trace_path(&path);
-                        self.second.take().iter().for_each(|second| self.load(second, true));
+                        self.pending_beside.take().iter().for_each(|second| self.load(second, true));
                     }
                 }
                 Some(Err(error)) => {
@@ -363,7 +364,7 @@ impl App {
             }
             context.request_repaint_after(std::time::Duration::from_millis(200));
         }
-        if session.view.playing && !self.filmed {
+        if session.view.playing && !self.is_rendering_gif {
             let seconds = context.input(|input| f64::from(input.stable_dt));
             apply::tick(&mut session.view, &session.model, seconds);
             // Keep playing at the end of a growing trace.
@@ -377,6 +378,6 @@ impl App {
 /// Returns the trace file if `path` is a run directory, and otherwise `path` itself.
 pub fn trace_in(path: &Path) -> PathBuf {
     let names = ["trace.jsonl.zst", "trace.jsonl"];
-    let inside = || names.iter().map(|name| path.join(name)).find(|file| file.is_file());
-    if path.is_dir() { inside().unwrap_or_else(|| path.to_owned()) } else { path.to_owned() }
+    let find_trace_file = || names.iter().map(|name| path.join(name)).find(|file| file.is_file());
+    if path.is_dir() { find_trace_file().unwrap_or_else(|| path.to_owned()) } else { path.to_owned() }
 }

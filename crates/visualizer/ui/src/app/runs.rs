@@ -134,8 +134,8 @@ impl App {
                 Some(failed) => {
                     let variant = failed.variant.clone().unwrap_or_default();
                     let options = job.wish.clone().unwrap_or_default();
-                    let once = RunOptions { seeds: failed.seed.to_string(), variant, ..options }.job();
-                    once.into_iter().for_each(|job| self.start_run(job));
+                    let single_run = RunOptions { seeds: failed.seed.to_string(), variant, ..options }.job();
+                    single_run.into_iter().for_each(|job| self.start_run(job));
                 }
                 None => self.open_run_dialog(Some(format!("All {} runs of {} pass.", ran.len(), job.title))),
             },

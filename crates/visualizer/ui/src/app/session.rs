@@ -52,8 +52,8 @@ impl Session {
         match command {
             Command::Note(text) => self.view.notice = self.notes.set(event, &text).err(),
             _ => {
-                let known = self.notes.at(event).map(|note| note.text.clone());
-                self.view.overlays.dialogs.note = Some(known.unwrap_or_default());
+                let existing_text = self.notes.at(event).map(|note| note.text.clone());
+                self.view.overlays.dialogs.note = Some(existing_text.unwrap_or_default());
             }
         }
     }
@@ -81,22 +81,29 @@ impl Session {
         (scene, &self.story)
     }
 
-    /// Runs one frame. `commands` collects those for this trace and the app, `others` those for the second trace.
-    pub fn ui(&mut self, ui: &mut Ui, app: AppContext, commands: &mut Vec<Command>, others: &mut Vec<Command>) {
+    /// Runs one frame. `commands` collects those for this trace and the app, `beside_commands` those for the second
+    /// trace.
+    pub fn ui(
+        &mut self,
+        ui: &mut Ui,
+        app: AppContext,
+        commands: &mut Vec<Command>,
+        beside_commands: &mut Vec<Command>,
+    ) {
         let AppContext { settings, beside, opening, running, failure } = app;
         let mut dialogs = std::mem::take(&mut self.view.overlays.dialogs);
-        let covered = dialogs.any() || self.view.overlays.help;
-        let before = commands.len();
+        let is_dialog_open = dialogs.any() || self.view.overlays.help;
+        let commands_before = commands.len();
         let preset = self.view.preset;
         let (scene, story) = self.scene();
         show_bars(&scene, story, ui, (opening, running), failure, commands);
         // Suppress tooltips while a dialog is open.
         let delay = ui.style().interaction.tooltip_delay;
-        if covered {
+        if is_dialog_open {
             ui.style_mut().interaction.tooltip_delay = f32::MAX;
         }
         let rects = match beside {
-            Some(beside) => beside.ui(&scene, ui, commands, others),
+            Some(beside) => beside.ui(&scene, ui, commands, beside_commands),
             None => {
                 let tree = settings.layouts.entry(preset).or_insert_with(|| preset.tree());
                 let mut rects = BTreeMap::new();
@@ -111,7 +118,7 @@ impl Session {
         panels::overlays::ui(&scene, ui.ctx(), &mut dialogs, commands);
         self.view.overlays.dialogs = dialogs;
         self.set_pane_rects(rects);
-        if commands.len() == before {
+        if commands.len() == commands_before {
             self.view.filter.wants_keyboard = false;
         }
     }
@@ -149,8 +156,8 @@ pub(super) struct AppContext<'a> {
 
 /// Quotes an argument for a POSIX shell.
 fn shell_quote(word: &str) -> String {
-    let plain = |c: char| c.is_alphanumeric() || "/._-:=+,@%".contains(c);
-    match !word.is_empty() && word.chars().all(plain) {
+    let is_safe = |c: char| c.is_alphanumeric() || "/._-:=+,@%".contains(c);
+    match !word.is_empty() && word.chars().all(is_safe) {
         true => word.to_owned(),
         false => format!("'{}'", word.replace('\'', r"'\''")),
     }

@@ -36,7 +36,7 @@ impl Story {
             };
             return Story { sentence, violation: None, fault: None };
         };
-        let fault = fault_behind(model, violation.index).map(|index| (index, describe_fault(model, index)));
+        let fault = causing_fault(model, violation.index).map(|index| (index, describe_fault(model, index)));
         let expected = if violation.expected { " (the scenario expects it)" } else { "" };
         let sentence = format!("{} violated{expected}: {}.", violation.oracle, violation.summary.trim_end_matches('.'));
         Story { sentence, violation: Some(violation.index), fault }
@@ -52,16 +52,16 @@ fn describe_fault_count(faults: usize) -> String {
 }
 
 /// Finds the latest fault on a violation's causal chain, or else the last fault that began before the violation.
-fn fault_behind(model: &Model, violation: usize) -> Option<usize> {
-    let began = |index: &usize| matches!(model.events()[*index].kind, EventKind::FaultBegan { .. });
-    let on_chain = model.why(violation).into_iter().filter(began).max();
+fn causing_fault(model: &Model, violation: usize) -> Option<usize> {
+    let is_fault_start = |index: &usize| matches!(model.events()[*index].kind, EventKind::FaultBegan { .. });
+    let on_chain = model.why(violation).into_iter().filter(is_fault_start).max();
     let committed = model.outline().violations.iter().find(|item| item.index == violation)?.commits;
     let before = committed.unwrap_or(violation);
-    let last_begun = || {
+    let last_started_fault = || {
         let faults = model.outline().faults.iter();
         faults.filter(|fault| fault.index < before && fault.without_effect.is_none()).map(|fault| fault.index).max()
     };
-    on_chain.or_else(last_begun)
+    on_chain.or_else(last_started_fault)
 }
 
 fn describe_fault(model: &Model, index: usize) -> String {

@@ -27,7 +27,7 @@ pub struct LogCamera {
     pub cell: f32,
     /// Whether the logs scroll with the focus.
     pub follows: bool,
-    /// Whether records that were truncated earlier are shown.
+    /// Whether truncated records stay visible. Otherwise they disappear one simulated second after the truncation.
     pub graveyard: bool,
 }
 
@@ -125,11 +125,11 @@ pub struct ViewState {
     pub logs: LogCamera,
     /// The filter of the event list.
     pub filter: Filter,
-    /// The outline's filter: text that names must contain.
+    /// The text in the outline's filter field. Only nodes, partitions and groups whose names contain it are listed.
     pub wanted: String,
     /// Whether events that did not lead to the focus are dimmed.
     pub slice: bool,
-    /// The events that led to the focus, while `slice` is on.
+    /// The indexes of the events that led to the focus, while `slice` is on.
     pub sliced: BTreeSet<usize>,
     /// Partitions whose lanes come first.
     pub pinned: BTreeSet<Partition>,
@@ -150,11 +150,13 @@ pub struct ViewState {
     /// A one-line status message, such as why a command failed.
     pub notice: Option<String>,
     inspection: Option<(InspectionKey, Arc<Option<Inspection>>)>,
-    /// Keyed by the number of events in the trace, as are `life` and `figures`.
+    /// The cached result table. Keyed by the number of events in the trace, as are `life` and `figures`.
     result: Option<(usize, Arc<ResultTable>)>,
+    /// The cached history of the selected record, from its send to its readers or its loss.
     life: Option<(usize, Arc<Life>)>,
+    /// The cached statistics of the selected time range.
     figures: Option<(usize, Arc<RangeSummary>)>,
-    /// Keyed by the visible range and the number of events in the trace.
+    /// The cached timeline lanes, keyed by the visible range and the number of events in the trace.
     lanes: RefCell<Option<(View, usize, Rc<Lanes>)>>,
 }
 
@@ -193,9 +195,9 @@ impl ViewState {
             lanes: RefCell::default(),
         };
         view.focus.partition = partitions_by_need(model, &view.pinned).first().copied();
-        let start = model.resolve(At::Violation(1)).unwrap_or_else(|| story_start(model));
-        let violated = !model.outline().violations.is_empty();
-        view.focus = if violated { view.focus.on_event(model, start) } else { view.focus.at_event(model, start) };
+        let start = model.resolve(At::Violation(1)).unwrap_or_else(|| event_before_first_fault(model));
+        let has_violation = !model.outline().violations.is_empty();
+        view.focus = if has_violation { view.focus.on_event(model, start) } else { view.focus.at_event(model, start) };
         view.clock = model.at(start) as f64;
         view
     }
@@ -223,16 +225,16 @@ impl ViewState {
 
     /// The inspection of the focused event, cached until the focus moves.
     pub fn inspection(&mut self, model: &Model) -> Arc<Option<Inspection>> {
-        let wanted = (self.focus.event, self.focus.violation, model.len());
-        if let Some((known, inspection)) = &self.inspection
-            && *known == wanted
+        let cache_key = (self.focus.event, self.focus.violation, model.len());
+        if let Some((cached_key, inspection)) = &self.inspection
+            && *cached_key == cache_key
         {
             return Arc::clone(inspection);
         }
         let violations = &model.outline().violations;
         let report = self.focus.violation.and_then(|number| violations.get(number)).map(|item| item.index);
         let inspection = Arc::new(crate::layout::inspect(model, self.focus.event, report));
-        self.inspection = Some((wanted, Arc::clone(&inspection)));
+        self.inspection = Some((cache_key, Arc::clone(&inspection)));
         inspection
     }
 
@@ -248,7 +250,7 @@ impl ViewState {
         result
     }
 
-    /// The life of the selected record, cached until the selection changes or the trace grows.
+    /// The selected record's history from its send on, cached until the selection changes or the trace grows.
     pub fn life(&mut self, model: &Model) -> Option<Arc<Life>> {
         let Some(Thing::Record(record)) = self.focus.thing else { return None };
         if let Some((count, life)) = &self.life
@@ -276,14 +278,14 @@ impl ViewState {
 
     /// The timeline's lanes for `view`, cached until the view changes or the trace grows.
     pub fn lanes(&self, model: &Model, view: View) -> Rc<Lanes> {
-        let mut known = self.lanes.borrow_mut();
-        if let Some((of, count, lanes)) = &*known
-            && (*of, *count) == (view, model.len())
+        let mut cache = self.lanes.borrow_mut();
+        if let Some((cached_view, count, lanes)) = &*cache
+            && (*cached_view, *count) == (view, model.len())
         {
             return Rc::clone(lanes);
         }
         let lanes = Rc::new(Lanes::of(model, &view));
-        *known = Some((view, model.len(), Rc::clone(&lanes)));
+        *cache = Some((view, model.len(), Rc::clone(&lanes)));
         lanes
     }
 
@@ -294,6 +296,6 @@ impl ViewState {
 }
 
 /// The initial event for a run without a violation: the one before the first fault.
-fn story_start(model: &Model) -> usize {
+fn event_before_first_fault(model: &Model) -> usize {
     model.outline().faults.first().map_or(0, |fault| fault.index.saturating_sub(1))
 }

@@ -26,7 +26,7 @@ pub struct Ring {
     pub links: Vec<Link>,
     /// Messages in flight.
     pub messages: Vec<Flight>,
-    /// The sides of each cut.
+    /// The groups of nodes on each side of a network partition, each drawn as a convex hull.
     pub hulls: Vec<Hull>,
 }
 
@@ -76,14 +76,14 @@ impl RingNode {
     /// The label for screen readers.
     pub fn label(&self) -> String {
         let mut label = self.name.to_string();
-        for (holds, word) in [
+        for (applies, word) in [
             (self.absent, ", does not run"),
             (!self.up && !self.absent, ", down"),
             (self.paused, ", paused"),
             (self.controller, ", controller"),
             (self.zk_leader, ", ensemble leader"),
         ] {
-            if holds {
+            if applies {
                 label.push_str(word);
             }
         }
@@ -133,7 +133,7 @@ pub struct Flight {
     pub index: usize,
 }
 
-/// One side of a cut.
+/// The nodes on one side of a network partition.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hull {
     /// The id of the fault that cuts the links.
@@ -153,11 +153,11 @@ pub fn cluster(model: &Model, state: &ClusterState, index: usize, width: f32, he
 /// `time`.
 pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, width: f32, height: f32) -> Ring {
     let mut ring = Ring { nodes: position_nodes(model, width, height), ..Ring::default() };
-    ring.nodes.iter_mut().for_each(|node| describe_node(node, state));
+    ring.nodes.iter_mut().for_each(|node| apply_node_state(node, state));
     let mut cuts: BTreeSet<(usize, usize)> = BTreeSet::new();
     for (fault, active) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
         let effect = FaultEffect::of(model.plan(), &ring.nodes, *fault, active.kind.as_str(), active.target.as_str());
-        for index in effect.hit {
+        for index in effect.targets {
             ring.nodes[index].badges.push(Badge { fault: *fault, kind: active.kind });
         }
         cuts.extend(&effect.cuts);
@@ -172,13 +172,13 @@ pub fn cluster_at(model: &Model, state: &ClusterState, index: usize, time: u64, 
         pairs.insert((from.min(to), from.max(to)));
         let (start, end) = (&ring.nodes[from], &ring.nodes[to]);
         // A dropped message stops halfway.
-        let reach = if flying.fate == Fate::Dropped { flying.progress * 0.5 } else { flying.progress };
+        let travelled_fraction = if flying.fate == Fate::Dropped { flying.progress * 0.5 } else { flying.progress };
         ring.messages.push(Flight {
             from,
             to,
             progress: flying.progress,
-            x: start.x + (end.x - start.x) * reach,
-            y: start.y + (end.y - start.y) * reach,
+            x: start.x + (end.x - start.x) * travelled_fraction,
+            y: start.y + (end.y - start.y) * travelled_fraction,
             api: flying.frame.api,
             response: flying.frame.response,
             fate: flying.fate,
@@ -202,25 +202,25 @@ fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
         let (role, tau) = (item.role, std::f32::consts::TAU);
         let nth = seen[role as usize] as f32;
         seen[role as usize] += 1;
-        let all = count(role).max(1);
-        let of = all as f32;
+        let role_count = count(role).max(1);
+        let slots = role_count as f32;
         let (angle, ring) = match role {
-            NodeRole::Broker => (-tau / 4.0 + tau * nth / of, 0.5),
-            NodeRole::ZooKeeper => (-tau / 4.0 + tau * 0.36 * ((nth + 0.5) / of - 0.5), 1.0),
-            NodeRole::Client => (tau / 4.0 - tau * 0.44 * ((nth + 0.5) / of - 0.5), 1.0),
+            NodeRole::Broker => (-tau / 4.0 + tau * nth / slots, 0.5),
+            NodeRole::ZooKeeper => (-tau / 4.0 + tau * 0.36 * ((nth + 0.5) / slots - 0.5), 1.0),
+            NodeRole::Client => (tau / 4.0 - tau * 0.44 * ((nth + 0.5) / slots - 0.5), 1.0),
         };
         let (mut x, mut y) = (radius * ring * angle.cos() * x_scale, radius * ring * angle.sin());
         let mut size = RADIUS;
-        if role == NodeRole::Broker && all > MAX_IN_RING {
+        if role == NodeRole::Broker && role_count > MAX_IN_RING {
             // Use a grid over the area of the inner ring, with enough columns to make the cells square.
-            let (wide, high) = (radius * x_scale * 1.3, radius * 1.0);
-            let columns = (of * wide / high).sqrt().ceil().max(1.0);
-            let rows = (of / columns).ceil();
+            let (grid_width, grid_height) = (radius * x_scale * 1.3, radius * 1.0);
+            let columns = (slots * grid_width / grid_height).sqrt().ceil().max(1.0);
+            let rows = (slots / columns).ceil();
             (x, y) = ((nth % columns + 0.5) / columns - 0.5, ((nth / columns).floor() + 0.5) / rows - 0.5);
-            (x, y) = (x * wide, y * high);
-            size = (wide / columns).min(high / rows) * 0.42;
+            (x, y) = (x * grid_width, y * grid_height);
+            size = (grid_width / columns).min(grid_height / rows) * 0.42;
         } else if role == NodeRole::Client {
-            size = radius * x_scale * tau * 0.44 / of * 0.42;
+            size = radius * x_scale * tau * 0.44 / slots * 0.42;
         }
         RingNode {
             name: item.name,
@@ -228,7 +228,7 @@ fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
             x: centre_x + x,
             y: centre_y + y,
             radius: size.clamp(2.0, RADIUS),
-            named: all <= if role == NodeRole::Broker { MAX_IN_RING } else { MAX_NAMED },
+            named: role_count <= if role == NodeRole::Broker { MAX_IN_RING } else { MAX_NAMED },
             up: false,
             paused: false,
             absent: true,
@@ -242,7 +242,7 @@ fn position_nodes(model: &Model, width: f32, height: f32) -> Vec<RingNode> {
     nodes.iter().map(position).collect()
 }
 
-fn describe_node(node: &mut RingNode, state: &ClusterState) {
+fn apply_node_state(node: &mut RingNode, state: &ClusterState) {
     if let Some(process) = state.nodes.get(&node.name) {
         (node.up, node.paused) = (process.up, process.paused);
         node.absent = !process.up && process.stopped == Some(StopReason::Exit);
@@ -251,17 +251,17 @@ fn describe_node(node: &mut RingNode, state: &ClusterState) {
     node.zk_leader = state.zookeeper_leader() == Some(node.name);
     let Some(id) = broker_id(node.name) else { return };
     node.leads = state.partitions.values().filter(|partition| partition.leader == Some(id)).count();
-    let believes = state.partitions.values().filter(|partition| {
+    let stale_leaderships = state.partitions.values().filter(|partition| {
         let replica = partition.replicas.get(&id);
         partition.leader != Some(id) && replica.is_some_and(|replica| replica.role == ReplicaRole::Leader)
     });
-    node.believes_to_lead = if node.up { believes.count() } else { 0 };
+    node.believes_to_lead = if node.up { stale_leaderships.count() } else { 0 };
 }
 
 /// The nodes that a fault targets, the links that it cuts, and the sides of the cut.
 #[derive(Default)]
 struct FaultEffect {
-    hit: Vec<usize>,
+    targets: Vec<usize>,
     cuts: Vec<(usize, usize)>,
     hulls: Vec<Vec<usize>>,
 }
@@ -270,23 +270,23 @@ impl FaultEffect {
     fn of(plan: Option<&Plan>, nodes: &[RingNode], fault: Name, kind: &str, target: &str) -> FaultEffect {
         let arrow = [" <-> ", " -> ", " <- "].into_iter().find(|arrow| target.contains(arrow));
         let (first, second) = arrow.and_then(|arrow| target.split_once(arrow)).unwrap_or((target, ""));
-        let named = |text: &str| -> Vec<usize> {
+        let node_indexes = |text: &str| -> Vec<usize> {
             let names: Vec<&str> = text.split(',').map(str::trim).collect();
             let matching = nodes.iter().enumerate().filter(|(_, node)| names.contains(&node.name.as_str()));
             matching.map(|(index, _)| index).collect()
         };
-        let (first, mut second) = (named(first), named(second));
+        let (first, mut second) = (node_indexes(first), node_indexes(second));
         let cuts_links = FaultType::parse(kind).is_some_and(FaultType::cuts_links);
         if !cuts_links {
-            let hit = first.into_iter().chain(second).collect();
-            return FaultEffect { hit, ..FaultEffect::default() };
+            let targets = first.into_iter().chain(second).collect();
+            return FaultEffect { targets, ..FaultEffect::default() };
         }
         if arrow.is_none() {
-            let stays = reachable_nodes(plan, fault);
-            let other = |(index, node): &(usize, &RingNode)| {
-                !first.contains(index) && !stays.iter().any(|name| *name == node.name.as_str())
+            let reachable = reachable_nodes(plan, fault);
+            let is_cut_off = |(index, node): &(usize, &RingNode)| {
+                !first.contains(index) && !reachable.iter().any(|name| *name == node.name.as_str())
             };
-            second = nodes.iter().enumerate().filter(other).map(|(index, _)| index).collect();
+            second = nodes.iter().enumerate().filter(is_cut_off).map(|(index, _)| index).collect();
         }
         let mut cuts = Vec::new();
         for a in &first {
@@ -299,7 +299,7 @@ impl FaultEffect {
                 }
             }
         }
-        FaultEffect { hit: first.clone(), cuts, hulls: vec![first, second] }
+        FaultEffect { targets: first.clone(), cuts, hulls: vec![first, second] }
     }
 }
 
@@ -308,6 +308,6 @@ fn reachable_nodes(plan: Option<&Plan>, fault: Name) -> Vec<String> {
     let Some(plan) = plan else { return Vec::new() };
     let Some(fault) = plan.faults.iter().find(|known| known.id == fault.as_str()) else { return Vec::new() };
     let scenario::FaultKind::Isolate { except: Some(except), .. } = &fault.kind else { return Vec::new() };
-    let word = except.to_string();
-    plan.group(&word).unwrap_or_else(|| vec![word])
+    let selector = except.to_string();
+    plan.group(&selector).unwrap_or_else(|| vec![selector])
 }

@@ -125,12 +125,13 @@ fn why(model: &Model, index: usize, violation: Option<usize>) -> Vec<WhyStep> {
     let last = chain.len().saturating_sub(1);
     for (position, index) in chain.iter().enumerate() {
         let event = &model.events()[*index];
-        let lost_next = position.checked_sub(1).is_some_and(|before| {
+        let precedes_drop_or_hold = position.checked_sub(1).is_some_and(|before| {
             matches!(model.events()[chain[before]].kind, EventKind::FrameDropped(_) | EventKind::FrameHeld(_))
         });
-        let plain = matches!(event.kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_)) && !lost_next;
+        let is_routine_frame =
+            matches!(event.kind, EventKind::FrameSent(_) | EventKind::FrameDelivered(_)) && !precedes_drop_or_hold;
         let too_many = steps.len() >= MAX_STEPS;
-        if position != 0 && position != last && (plain || too_many) {
+        if position != 0 && position != last && (is_routine_frame || too_many) {
             folded += 1;
             continue;
         }

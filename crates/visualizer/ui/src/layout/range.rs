@@ -46,8 +46,8 @@ pub fn range_summary(model: &Model, (from, to): (u64, u64)) -> RangeSummary {
     facts.push(("send to ack: p50 / p99 / max".to_owned(), latency));
     facts.extend(model.services().work.keys().map(|service| {
         let waits = model.waits(*service);
-        let inside = waits.into_iter().filter_map(|wait| clip_wait(wait, (from, to)));
-        let longest = inside.max_by_key(Wait::lasted);
+        let clipped = waits.into_iter().filter_map(|wait| clip_wait(wait, (from, to)));
+        let longest = clipped.max_by_key(Wait::lasted);
         let description =
             longest.map_or("never waited for more than a second".to_owned(), |longest| describe_waits(&[longest]));
         (service.to_string(), description)
@@ -59,8 +59,8 @@ pub fn range_summary(model: &Model, (from, to): (u64, u64)) -> RangeSummary {
 
 /// Clips a wait to a time range.
 fn clip_wait(wait: Wait, (from, to): (u64, u64)) -> Option<Wait> {
-    let inside = Wait { from: wait.from.max(from), to: wait.to.min(to), ..wait };
-    (inside.to > inside.from).then_some(inside)
+    let clipped = Wait { from: wait.from.max(from), to: wait.to.min(to), ..wait };
+    (clipped.to > clipped.from).then_some(clipped)
 }
 
 fn messages(counts: Vec<(trace::Name, usize)>) -> Vec<(String, String)> {

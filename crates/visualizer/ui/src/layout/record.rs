@@ -15,8 +15,9 @@ pub struct FateLabel {
 
 /// Returns one line per reader, or a single line if the record has no readers or was not acknowledged.
 pub fn describe_fates(life: &Life) -> Vec<FateLabel> {
-    let last = life.steps.iter().rev().map(|step| step.what);
-    let outcome = last.clone().find(|event| matches!(event, LifeEvent::Failed(_) | LifeEvent::Unknown(_)));
+    let events_newest_first = life.steps.iter().rev().map(|step| step.what);
+    let outcome =
+        events_newest_first.clone().find(|event| matches!(event, LifeEvent::Failed(_) | LifeEvent::Unknown(_)));
     let line = |text: &str, bad| vec![FateLabel { words: text.to_owned(), bad }];
     match (outcome, life.fates.is_empty()) {
         (Some(LifeEvent::Failed(_)), _) => line("not written", true),
@@ -24,16 +25,16 @@ pub fn describe_fates(life: &Life) -> Vec<FateLabel> {
         (None, _) if life.aborted && life.fates.iter().all(|it| it.fate == Fate::Unread) => {
             line("its transaction was aborted: it counts for no one", false)
         }
-        (None, false) => life.fates.iter().map(of_reader).collect(),
+        (None, false) => life.fates.iter().map(describe_reader_fate).collect(),
         (None, true) if life.lost => line("lost", true),
-        (None, true) if last.clone().any(|event| event == LifeEvent::Acknowledged) => {
+        (None, true) if events_newest_first.clone().any(|event| event == LifeEvent::Acknowledged) => {
             line("acknowledged; no one reads it", false)
         }
         (None, true) => line("not acknowledged", true),
     }
 }
 
-fn of_reader(fate: &ReaderFate) -> FateLabel {
+fn describe_reader_fate(fate: &ReaderFate) -> FateLabel {
     let text = match fate.fate {
         // The report's wording for these two fates is plural.
         Fate::Superseded => "replaced by a newer value of its key",

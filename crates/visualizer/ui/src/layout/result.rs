@@ -31,8 +31,10 @@ pub fn result_table(model: &Model) -> ResultTable {
     let last = model.last_state();
     let mut rows = Vec::new();
     for service in model.services().work.keys().copied() {
-        let own = last.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
-        let total = |count: fn(&state::ClientState) -> u64| own.clone().map(|(_, client)| count(client)).sum::<u64>();
+        let service_clients = last.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
+        let total = |count: fn(&state::ClientState) -> u64| {
+            service_clients.clone().map(|(_, client)| count(client)).sum::<u64>()
+        };
         let counts = [
             ("sent", total(|client| client.sent)),
             ("acknowledged", total(|client| client.acked)),

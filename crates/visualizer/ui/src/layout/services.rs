@@ -101,17 +101,17 @@ pub fn service_lanes(model: &Model, view: &View, columns: usize) -> Vec<ServiceL
 fn bars(model: &Model, view: &View, waits: &[Wait]) -> Vec<WaitBar> {
     let mut bars = Vec::new();
     for awaited in [Awaited::Acknowledgement, Awaited::Records] {
-        let mut joined: Vec<(u64, Vec<Wait>)> = Vec::new();
+        let mut merged: Vec<(u64, Vec<Wait>)> = Vec::new();
         for wait in waits.iter().filter(|wait| wait.awaited == awaited) {
-            match joined.last_mut().filter(|(until, _)| wait.from < *until) {
-                Some((until, together)) => {
+            match merged.last_mut().filter(|(until, _)| wait.from < *until) {
+                Some((until, overlapping)) => {
                     *until = wait.to.max(*until);
-                    together.push(*wait);
+                    overlapping.push(*wait);
                 }
-                None => joined.push((wait.to, vec![*wait])),
+                None => merged.push((wait.to, vec![*wait])),
             }
         }
-        bars.extend(joined.into_iter().filter_map(|(until, waits)| {
+        bars.extend(merged.into_iter().filter_map(|(until, waits)| {
             let from = waits.first()?.from;
             let (x, end) = (view.x_at_time(model, from).max(0.0), view.x_at_time(model, until).min(view.width));
             let index = model.index_at(from);

@@ -68,21 +68,21 @@ pub(super) fn format_list<T: ToString>(all: impl Iterator<Item = T>) -> String {
 
 fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
     let mut facts = Vec::new();
-    let standing = match state.nodes.get(&node) {
+    let process_status = match state.nodes.get(&node) {
         None => "not started".to_owned(),
-        Some(own) => {
-            let since = model.index_of(own.event).map_or(0, |index| model.at(index));
-            let word = if own.paused {
+        Some(node_state) => {
+            let since = model.index_of(node_state.event).map_or(0, |index| model.at(index));
+            let status = if node_state.paused {
                 "paused"
-            } else if own.up {
+            } else if node_state.up {
                 "up"
             } else {
                 "down"
             };
-            format!("{word} since {}", format_time(since))
+            format!("{status} since {}", format_time(since))
         }
     };
-    facts.push(fact("process", standing));
+    facts.push(fact("process", process_status));
     facts.extend(broker_facts(state, node));
     if let Some(client) = state.clients.get(&node) {
         facts.extend(counts(std::iter::once(client)));
@@ -98,12 +98,12 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
 fn counts<'a>(clients: impl Iterator<Item = &'a state::ClientState>) -> Vec<(String, String)> {
     let mut sums = [0; 6];
     for client in clients {
-        let own = [client.sent, client.acked, client.failed, client.unknown, client.polled, client.processed];
-        sums.iter_mut().zip(own).for_each(|(sum, own)| *sum += own);
+        let client_counts = [client.sent, client.acked, client.failed, client.unknown, client.polled, client.processed];
+        sums.iter_mut().zip(client_counts).for_each(|(sum, client_counts)| *sum += client_counts);
     }
     let names = ["sent", "acknowledged", "failed", "unknown outcome", "got", "processed"];
-    let counted = names.into_iter().zip(sums).filter(|(_, count)| *count > 0);
-    counted.map(|(name, count)| fact(name, grouped(count))).collect()
+    let non_zero = names.into_iter().zip(sums).filter(|(_, count)| *count > 0);
+    non_zero.map(|(name, count)| fact(name, grouped(count))).collect()
 }
 
 fn describe_record(model: &Model, record: RecordId) -> Subject {
@@ -120,9 +120,9 @@ fn describe_record(model: &Model, record: RecordId) -> Subject {
 }
 
 fn describe_service(model: &Model, state: &ClusterState, service: Name) -> Subject {
-    let own = state.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
-    let mut facts = vec![fact("nodes", format_list(own.clone().map(|(node, _)| node)))];
-    facts.extend(counts(own.map(|(_, client)| client)));
+    let service_clients = state.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
+    let mut facts = vec![fact("nodes", format_list(service_clients.clone().map(|(node, _)| node)))];
+    facts.extend(counts(service_clients.map(|(_, client)| client)));
     let waits = model.waits(service);
     for wait in &waits {
         facts.push((format!("at {}", format_time(wait.from)), describe_waits(&[*wait])));

@@ -30,9 +30,9 @@ fn density_columns_count_every_visible_event_once_on_both_axes() {
 fn zooming_keeps_the_pointer_position_and_stays_inside_the_run() {
     let model = Model::example();
     let mut view = View::whole(&model, Axis::Time, 1000.0);
-    let under = view.value_at(300.0);
+    let value_under_pointer = view.value_at(300.0);
     view.zoom(&model, 0.2, 300.0);
-    assert!((view.value_at(300.0) - under).abs() < 1_000.0);
+    assert!((view.value_at(300.0) - value_under_pointer).abs() < 1_000.0);
     view.pan(&model, 1e9);
     assert_eq!(view.to, model.span().1 as f64);
     view.zoom(&model, 1e9, 10.0);
@@ -80,19 +80,19 @@ fn frames_are_arrows_below_the_limit_and_columns_above_it() {
     let model = Model::example();
     let lanes: Vec<Name> = model.outline().nodes.iter().map(|node| node.name).collect();
     let mut view = View::whole(&model, Axis::Time, 900.0);
-    let crowd = messages(&model, &view, &lanes, 500);
-    assert!(crowd.arrows.is_empty() && crowd.folded.len() == lanes.len());
-    let folded: u32 = crowd.folded.iter().flatten().map(|burst| burst.sent).sum();
+    let aggregated = messages(&model, &view, &lanes, 500);
+    assert!(aggregated.arrows.is_empty() && aggregated.folded.len() == lanes.len());
+    let folded: u32 = aggregated.folded.iter().flatten().map(|burst| burst.sent).sum();
     let sent = model.events().iter().filter(|event| matches!(event.kind, EventKind::FrameSent(_))).count();
     assert_eq!(folded as usize, sent);
     let cut = lanes.iter().position(|lane| lane.as_str() == "broker-1").unwrap();
-    assert_eq!(crowd.cuts.iter().map(|cut| cut.lane).collect::<Vec<_>>(), [cut]);
+    assert_eq!(aggregated.cuts.iter().map(|cut| cut.lane).collect::<Vec<_>>(), [cut]);
     view.zoom(&model, 0.005, 300.0);
-    let few = messages(&model, &view, &lanes, 5_000);
-    assert!(few.folded.is_empty() && !few.arrows.is_empty());
-    assert_eq!(few.traffic.iter().flatten().sum::<u32>() as usize, few.arrows.len());
-    assert!(few.arrows.is_sorted_by_key(|arrow| arrow.index));
-    assert!(few.arrows.iter().all(|arrow| arrow.x1 >= arrow.x0 && arrow.from != arrow.to));
+    let zoomed_in = messages(&model, &view, &lanes, 5_000);
+    assert!(zoomed_in.folded.is_empty() && !zoomed_in.arrows.is_empty());
+    assert_eq!(zoomed_in.traffic.iter().flatten().sum::<u32>() as usize, zoomed_in.arrows.len());
+    assert!(zoomed_in.arrows.is_sorted_by_key(|arrow| arrow.index));
+    assert!(zoomed_in.arrows.iter().all(|arrow| arrow.x1 >= arrow.x0 && arrow.from != arrow.to));
 }
 
 #[test]
@@ -142,22 +142,24 @@ fn event_rows_cover_the_requested_range_and_map_back_to_events() {
     assert_eq!(rows.iter().map(|row| row.index).collect::<Vec<_>>(), [100, 101, 102, 103, 104]);
     assert!(event_rows(&model, &all, model.len() - 2, 50).len() == 2);
     let query: Query = "kind:RecordAcked".parse().unwrap();
-    let some = EventRows::filtered(&model, &query);
-    let tenth = some.index(10).unwrap();
-    assert_eq!(some.row_of(tenth), Some(10));
-    assert_eq!(some.row_of(tenth + 1), Some(10));
-    assert_eq!(some.row_of(0), None);
-    assert!(event_rows(&model, &some, 0, 20).iter().all(|row| row.kind == "RecordAcked"));
+    let acked_rows = EventRows::filtered(&model, &query);
+    let tenth = acked_rows.index(10).unwrap();
+    assert_eq!(acked_rows.row_of(tenth), Some(10));
+    assert_eq!(acked_rows.row_of(tenth + 1), Some(10));
+    assert_eq!(acked_rows.row_of(0), None);
+    assert!(event_rows(&model, &acked_rows, 0, 20).iter().all(|row| row.kind == "RecordAcked"));
 }
 
 #[test]
 fn the_inspector_shows_fields_changes_and_causes() {
     let model = Model::example();
     let change = model.history().leader_changes[0] as usize;
-    let seen = inspect(&model, change, None).unwrap();
-    assert!(seen.changes.iter().any(|change| change.field == "leader" && change.before == "1" && change.after == "2"));
-    assert!(seen.fields.iter().any(|(name, value)| name == "leader_epoch" && value == "1"));
-    assert!(seen.raw.starts_with('{'));
+    let inspection = inspect(&model, change, None).unwrap();
+    assert!(
+        inspection.changes.iter().any(|change| change.field == "leader" && change.before == "1" && change.after == "2")
+    );
+    assert!(inspection.fields.iter().any(|(name, value)| name == "leader_epoch" && value == "1"));
+    assert!(inspection.raw.starts_with('{'));
     let violation = inspect(&model, model.outline().violations[0].index, None).unwrap();
     assert!(violation.why.iter().any(|step| step.fault), "{:?}", violation.why);
     assert_eq!(violation.why[0].index, violation.index);

@@ -178,8 +178,8 @@ pub fn operations(model: &Model, view: &View, columns: usize) -> Vec<OperationCo
     let columns = columns.clamp(1, 8_192);
     let width = view.width / columns as f32;
     let bounds = bounds(model, view, columns);
-    let indexes = |of: usize| -> Vec<usize> {
-        let all = &model.history().operations[of];
+    let indexes = |outcome_index: usize| -> Vec<usize> {
+        let all = &model.history().operations[outcome_index];
         bounds.iter().map(|bound| all.partition_point(|position| (*position as usize) < *bound)).collect()
     };
     let [acked, failed, unknown] = [indexes(0), indexes(1), indexes(2)];
@@ -209,12 +209,13 @@ pub struct Marker {
 
 /// Lays out the visible captions. A violation is marked where it was committed, not where it was detected.
 pub fn markers(model: &Model, view: &View, language: &str) -> Vec<Marker> {
-    let committed = |index: usize| {
+    let committing_event = |index: usize| {
         let item = model.outline().violations.iter().find(|item| item.index == index);
         item.and_then(|item| item.commits).unwrap_or(index)
     };
     let marker = |caption: crate::model::Caption| {
-        let index = if caption.kind == CaptionKind::Violation { committed(caption.index) } else { caption.index };
+        let index =
+            if caption.kind == CaptionKind::Violation { committing_event(caption.index) } else { caption.index };
         Marker { x: view.x_of(model, index), index, kind: caption.kind, text: caption.text }
     };
     let markers = model.captions(language).into_iter().map(marker);

@@ -8,7 +8,7 @@ use super::timeline::bounds;
 use crate::model::{Fate, Model};
 
 /// The width of a column of aggregated frames, in points.
-const COLUMN: f32 = 3.0;
+const COLUMN_WIDTH: f32 = 3.0;
 
 /// A frame between two lanes.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -77,7 +77,7 @@ pub fn messages(model: &Model, view: &View, lanes: &[Name], limit: usize) -> Spa
     let count: usize = traffic.iter().flatten().map(|count| *count as usize).sum();
     let cuts = cuts(model, view, lanes);
     if count > limit {
-        let columns = ((view.width / COLUMN) as usize).clamp(1, 4_096);
+        let columns = ((view.width / COLUMN_WIDTH) as usize).clamp(1, 4_096);
         let bounds = bounds(model, view, columns);
         let folded = lanes.iter().map(|node| bursts(tallies.bursts(*node, &bounds), view.width / columns as f32));
         return SpaceTime { arrows: Vec::new(), folded: folded.collect(), cuts, traffic };
@@ -115,13 +115,13 @@ fn bursts(counts: Vec<(u32, u32)>, width: f32) -> Vec<Burst> {
 /// Finds the periods in which faults cut these nodes off. Only the first side of a fault's target counts.
 fn cuts(model: &Model, view: &View, lanes: &[Name]) -> Vec<CutOff> {
     let faults = model.outline().faults.iter();
-    let cutting = faults.filter(|fault| FaultType::parse(fault.kind.as_str()).is_some_and(FaultType::cuts_links));
+    let link_faults = faults.filter(|fault| FaultType::parse(fault.kind.as_str()).is_some_and(FaultType::cuts_links));
     let mut cuts = Vec::new();
-    for fault in cutting {
+    for fault in link_faults {
         let Some((x, width)) = view.clip(model, fault.index, fault.ended.map(|(index, _)| index)) else { continue };
         let first = fault.target.as_str().split("->").next().unwrap_or_default();
-        let hit = |name: &str| lanes.iter().position(|lane| lane.as_str() == name.trim());
-        cuts.extend(first.split(',').filter_map(hit).map(|lane| CutOff { lane, x, width }));
+        let lane_of = |name: &str| lanes.iter().position(|lane| lane.as_str() == name.trim());
+        cuts.extend(first.split(',').filter_map(lane_of).map(|lane| CutOff { lane, x, width }));
     }
     cuts
 }

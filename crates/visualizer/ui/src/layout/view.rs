@@ -139,17 +139,17 @@ impl View {
         let fixed = self.value_at(x);
         let (low, high) = View::bounds(model, self.axis);
         let length = ((self.to - self.from) * factor).clamp(min_length(self.axis), high - low);
-        let part = f64::from(x / self.width.max(1.0)).clamp(0.0, 1.0);
-        self.from = fixed - part * length;
+        let fraction = f64::from(x / self.width.max(1.0)).clamp(0.0, 1.0);
+        self.from = fixed - fraction * length;
         self.to = self.from + length;
         self.clamp(model);
     }
 
     /// Moves by `dx` points to the right.
     pub fn pan(&mut self, model: &Model, dx: f32) {
-        let by = f64::from(dx) / self.scale();
-        self.from += by;
-        self.to += by;
+        let delta = f64::from(dx) / self.scale();
+        self.from += delta;
+        self.to += delta;
         self.clamp(model);
     }
 
@@ -179,8 +179,8 @@ impl View {
             Axis::Time => (from as f64, to as f64),
             Axis::Rank => (model.index_at(from) as f64, model.first_after(to) as f64),
         };
-        let room = (to - from) * 0.02;
-        let mut view = View { from: from - room, to: to + room, ..*self };
+        let margin = (to - from) * 0.02;
+        let mut view = View { from: from - margin, to: to + margin, ..*self };
         view.clamp(model);
         view
     }

@@ -20,17 +20,17 @@ pub struct Divergence {
 
 /// Returns the first difference between two traces, or `None` if they are equal.
 pub fn first_divergence(left: &Model, right: &Model) -> Option<Divergence> {
-    let begin = |subject: Option<String>, one: Option<&Event>, other: Option<&Event>| {
+    let divergence_at = |subject: Option<String>, one: Option<&Event>, other: Option<&Event>| {
         let events = [index_of(left, one), index_of(right, other)];
         let times = [left, right].into_iter().zip(events).filter_map(|(model, event)| Some(model.at(event?)));
         Some(Divergence { subject, at: times.min()?, events })
     };
     // Frame timing differs immediately between two configurations, so prefer the first difference in the stories.
     if let Some(story) = story_divergence(left.events(), right.events()) {
-        return begin(Some(story.subject), story.left, story.right);
+        return divergence_at(Some(story.subject), story.left, story.right);
     }
     let first = divergence(left.events(), right.events())?;
-    begin(None, first.left.event, first.right.event)
+    divergence_at(None, first.left.event, first.right.event)
 }
 
 /// The index of an event, or for a violation's report, of the event that committed the violation.

@@ -9,7 +9,7 @@ pub struct Effects {
     /// The newest effect of each event.
     newest: Vec<u32>,
     /// For each event, the previous effect of the same cause.
-    before: Vec<u32>,
+    previous: Vec<u32>,
 }
 
 impl Effects {
@@ -17,11 +17,11 @@ impl Effects {
     pub fn push(&mut self, cause: Option<usize>) {
         let index = self.newest.len();
         self.newest.push(NONE);
-        let before = cause.map_or(NONE, |cause| {
+        let previous = cause.map_or(NONE, |cause| {
             assert!(cause < index, "a cause must precede its effect");
             std::mem::replace(&mut self.newest[cause], index as u32)
         });
-        self.before.push(before);
+        self.previous.push(previous);
     }
 
     /// The effects of an event in order.
@@ -35,6 +35,6 @@ impl Effects {
     pub fn newest_first(&self, index: usize) -> impl Iterator<Item = usize> {
         let step = |event: u32| (event != NONE).then_some(event);
         let first = self.newest.get(index).copied().and_then(step);
-        std::iter::successors(first, move |event| step(self.before[*event as usize])).map(|event| event as usize)
+        std::iter::successors(first, move |event| step(self.previous[*event as usize])).map(|event| event as usize)
     }
 }

@@ -52,7 +52,7 @@ pub struct Flying {
 #[derive(Default)]
 pub struct Flights {
     /// For each block, the frames that were in flight when it began.
-    carried: BTreeMap<usize, Vec<u32>>,
+    in_flight_at_block_start: BTreeMap<usize, Vec<u32>>,
     /// The frames not yet delivered or dropped, by connection.
     pending: BTreeMap<u32, VecDeque<u32>>,
     /// Maps a `FrameSent` to its `FrameDropped`. `held` maps it to its first `FrameHeld`.
@@ -79,7 +79,7 @@ impl Flights {
                 if let Some(at) = pending.iter().position(|waiting| *waiting == sent as u32) {
                     pending.remove(at);
                 }
-                self.carry(sent, index);
+                self.record_block_crossings(sent, index);
             }
             EventKind::FrameDropped(info) | EventKind::FrameHeld(info) => {
                 let is_same_frame = |sent: &u32| {
@@ -93,7 +93,7 @@ impl Flights {
                     self.held.entry(pending[at]).or_insert(index as u32);
                 } else if let Some(sent) = pending.remove(at) {
                     self.dropped.insert(sent, index as u32);
-                    self.carry(sent as usize, index);
+                    self.record_block_crossings(sent as usize, index);
                 }
             }
             // Both sides emit a close event. The second side's pending frames were recorded with the first.
@@ -106,9 +106,9 @@ impl Flights {
         }
     }
 
-    fn carry(&mut self, sent: usize, end: usize) {
+    fn record_block_crossings(&mut self, sent: usize, end: usize) {
         for block in (sent / BLOCK + 1..=end / BLOCK).take(MAX_BLOCKS) {
-            self.carried.entry(block).or_default().push(sent as u32);
+            self.in_flight_at_block_start.entry(block).or_default().push(sent as u32);
         }
     }
 
@@ -127,9 +127,13 @@ impl Flights {
     pub fn at(&self, model: &Model, index: usize, time: u64) -> Vec<Flying> {
         let index = index.min(model.len().saturating_sub(1));
         let block = index / BLOCK;
-        let carried = self.carried.get(&block).into_iter().flatten().map(|sent| *sent as usize);
-        let own = block * BLOCK..(index + 1).min(model.len());
-        carried.chain(own).filter_map(|sent| self.in_flight(model, sent, index, time)).collect()
+        let in_flight_at_block_start =
+            self.in_flight_at_block_start.get(&block).into_iter().flatten().map(|sent| *sent as usize);
+        let block_events = block * BLOCK..(index + 1).min(model.len());
+        in_flight_at_block_start
+            .chain(block_events)
+            .filter_map(|sent| self.in_flight(model, sent, index, time))
+            .collect()
     }
 
     fn in_flight(&self, model: &Model, sent: usize, index: usize, time: u64) -> Option<Flying> {
@@ -141,8 +145,8 @@ impl Flights {
             None if time.saturating_sub(event.at) > UNKNOWN_SHOWN_NANOS => return None,
             None => (None, Fate::Unknown),
         };
-        let lasts = ends.map_or(UNKNOWN_SHOWN_NANOS, |end| model.at(end).saturating_sub(event.at)).max(1);
-        let progress = (time.saturating_sub(event.at) as f32 / lasts as f32).min(1.0);
+        let duration = ends.map_or(UNKNOWN_SHOWN_NANOS, |end| model.at(end).saturating_sub(event.at)).max(1);
+        let progress = (time.saturating_sub(event.at) as f32 / duration as f32).min(1.0);
         Some(Flying { sent, ends, from: event.node, to: frame.peer, frame: *frame, progress, fate })
     }
 }

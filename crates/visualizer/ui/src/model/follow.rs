@@ -14,12 +14,12 @@ const MAX_BYTES_PER_POLL: u64 = 1 << 20;
 pub struct Follower {
     path: PathBuf,
     end: ReadPosition,
-    broken: bool,
+    has_invalid_line: bool,
 }
 
 impl Follower {
     pub(crate) fn new(path: PathBuf, end: ReadPosition) -> Follower {
-        Follower { path, end, broken: false }
+        Follower { path, end, has_invalid_line: false }
     }
 
     /// Appends the file's new events to `model` and returns their number. Call it a few times per second.
@@ -28,7 +28,7 @@ impl Follower {
     /// If the file is missing, or is shorter than before, which means that it was replaced and must be reopened. An
     /// invalid line becomes [`Model::problem`], as in the initial load.
     pub fn poll(&mut self, model: &mut Model) -> Result<usize, LoadError> {
-        if self.broken {
+        if self.has_invalid_line {
             return Ok(0);
         }
         let fail = |error: std::io::Error| LoadError(format!("{}: {error}", self.path.display()));
@@ -41,12 +41,12 @@ impl Follower {
         file.seek(SeekFrom::Start(self.end.byte)).map_err(fail)?;
         let mut bytes = Vec::new();
         file.take(MAX_BYTES_PER_POLL).read_to_end(&mut bytes).map_err(fail)?;
-        let lines = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
-        if lines == 0 {
+        let complete_bytes = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+        if complete_bytes == 0 {
             return Ok(0);
         }
-        let added = append_lines(model, &bytes[..lines], &mut self.end);
-        self.broken = model.problem().is_some();
+        let added = append_lines(model, &bytes[..complete_bytes], &mut self.end);
+        self.has_invalid_line = model.problem().is_some();
         Ok(added)
     }
 }

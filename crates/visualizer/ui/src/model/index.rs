@@ -24,7 +24,7 @@ pub struct Index {
     tags: Vec<u8>,
     /// Counts by class before each block.
     totals: Vec<[u32; Class::COUNT]>,
-    running: [u32; Class::COUNT],
+    running_totals: [u32; Class::COUNT],
     /// Level 0 has the worst severity of each block, level 1 of each pair of blocks, and so on.
     worst: Vec<Vec<u8>>,
     /// The time of each event.
@@ -38,23 +38,23 @@ impl Index {
     pub fn push(&mut self, event: &Event) {
         let index = self.tags.len();
         if index.is_multiple_of(BLOCK) {
-            self.totals.push(self.running);
+            self.totals.push(self.running_totals);
             self.block_start_times.push(event.at);
         }
         self.times.push(event.at);
         let (class, severity) = classify(&event.kind);
-        self.running[class.index()] += 1;
+        self.running_totals[class.index()] += 1;
         self.tags.push(class as u8 | (severity as u8) << 4);
-        let which = discriminant(&event.kind);
-        let kind = self.seen_kinds.iter().position(|(known, _)| *known == which).unwrap_or_else(|| {
-            self.seen_kinds.push((which, event.kind.name()));
+        let kind_discriminant = discriminant(&event.kind);
+        let kind = self.seen_kinds.iter().position(|(known, _)| *known == kind_discriminant).unwrap_or_else(|| {
+            self.seen_kinds.push((kind_discriminant, event.kind.name()));
             self.seen_kinds.len() - 1
         });
         self.kinds.push(u8::try_from(kind).expect("more than 256 event kinds"));
-        self.raise(index / BLOCK, severity as u8);
+        self.raise_worst_severity(index / BLOCK, severity as u8);
     }
 
-    fn raise(&mut self, block: usize, severity: u8) {
+    fn raise_worst_severity(&mut self, block: usize, severity: u8) {
         let mut level = 0;
         loop {
             if self.worst.len() == level {
@@ -96,9 +96,9 @@ impl Index {
         self.seen_kinds.iter().map(|(_, name)| *name)
     }
 
-    fn before(&self, index: usize) -> [u32; Class::COUNT] {
+    fn counts_before(&self, index: usize) -> [u32; Class::COUNT] {
         let index = index.min(self.tags.len());
-        let Some(counts) = self.totals.get(index / BLOCK) else { return self.running };
+        let Some(counts) = self.totals.get(index / BLOCK) else { return self.running_totals };
         let mut counts = *counts;
         for tag in &self.tags[index / BLOCK * BLOCK..index] {
             counts[usize::from(tag & 15)] += 1;
@@ -108,14 +108,14 @@ impl Index {
 
     /// The exact number of events of each class in a range.
     pub fn counts(&self, range: Range<usize>) -> [u32; Class::COUNT] {
-        let (mut counts, before) = (self.before(range.end.max(range.start)), self.before(range.start));
+        let (mut counts, before) = (self.counts_before(range.end.max(range.start)), self.counts_before(range.start));
         counts.iter_mut().zip(before).for_each(|(count, before)| *count -= before);
         counts
     }
 
     /// The counts of adjacent ranges; `bounds` ascend, and range n is `bounds[n]..bounds[n + 1]`.
     pub fn counts_between(&self, bounds: &[usize]) -> Vec<[u32; Class::COUNT]> {
-        let before: Vec<[u32; Class::COUNT]> = bounds.iter().map(|bound| self.before(*bound)).collect();
+        let before: Vec<[u32; Class::COUNT]> = bounds.iter().map(|bound| self.counts_before(*bound)).collect();
         before
             .windows(2)
             .map(|pair| std::array::from_fn(|class| pair[1][class].saturating_sub(pair[0][class])))

@@ -25,7 +25,7 @@ pub struct ReaderFate {
     pub fate: Fate,
 }
 
-/// A record's life, as far as the trace covers it.
+/// A record's history from its send to its readers or its loss, as far as the trace covers it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Life {
     /// The record's producer and number.

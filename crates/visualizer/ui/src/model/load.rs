@@ -77,10 +77,10 @@ pub struct Loading {
 pub fn load(path: &Path) -> Loading {
     let counters = Arc::new(Counters::default());
     let (sender, receiver) = channel();
-    let (own, path) = (Arc::clone(&counters), path.to_owned());
+    let (thread_counters, path) = (Arc::clone(&counters), path.to_owned());
     thread::spawn(move || {
         // The receiver is gone if the load was dropped.
-        let _ = sender.send(load_file(&path, &own));
+        let _ = sender.send(load_file(&path, &thread_counters));
     });
     Loading { counters, result: Mutex::new(receiver) }
 }
@@ -88,8 +88,12 @@ pub fn load(path: &Path) -> Loading {
 impl Loading {
     /// The bytes and events read so far.
     pub fn progress(&self) -> Progress {
-        let of = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
-        Progress { bytes: of(&self.counters.bytes), total: of(&self.counters.total), events: of(&self.counters.events) }
+        let read_counter = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
+        Progress {
+            bytes: read_counter(&self.counters.bytes),
+            total: read_counter(&self.counters.total),
+            events: read_counter(&self.counters.events),
+        }
     }
 
     /// Takes the result, or returns `None` if the load is still running.
@@ -190,7 +194,7 @@ struct ParsedChunk {
 /// An error in a line whose number is not known yet.
 enum LineError {
     /// The file ends in the middle of the line.
-    Cut,
+    Truncated,
     /// The line is not a valid event.
     Line { column: usize, reason: String },
     /// Reading the line failed.
@@ -200,7 +204,7 @@ enum LineError {
 impl LineError {
     fn at(self, line: u64, complete: u64) -> TraceError {
         match self {
-            LineError::Cut => TraceError::Truncated { line, complete },
+            LineError::Truncated => TraceError::Truncated { line, complete },
             LineError::Line { column, reason } => TraceError::Line { line, column, reason },
             LineError::Unreadable(source) => TraceError::Read { line, source },
         }
@@ -237,13 +241,13 @@ fn read(input: impl Read + Send, counters: &Counters) -> Result<(Model, Option<R
 /// Returns the first line and the bytes that were read beyond it.
 fn first_line(input: &mut dyn Read) -> std::io::Result<(Vec<u8>, Vec<u8>)> {
     let mut bytes = Vec::new();
-    let mut more = vec![0; 1 << 16];
+    let mut buffer = vec![0; 1 << 16];
     loop {
-        let seen = bytes.len();
-        let count = input.read(&mut more)?;
-        bytes.extend_from_slice(&more[..count]);
-        if let Some(end) = bytes[seen..].iter().position(|byte| *byte == b'\n') {
-            let rest = bytes.split_off(seen + end + 1);
+        let scanned = bytes.len();
+        let count = input.read(&mut buffer)?;
+        bytes.extend_from_slice(&buffer[..count]);
+        if let Some(end) = bytes[scanned..].iter().position(|byte| *byte == b'\n') {
+            let rest = bytes.split_off(scanned + end + 1);
             return Ok((bytes, rest));
         }
         if count == 0 || bytes.len() > MAX_LINE_BYTES {
@@ -258,15 +262,15 @@ fn read_chunks(mut input: impl Read, mut rest: Vec<u8>, chunks: &SyncSender<Chun
         // A line longer than a chunk makes the chunk longer.
         let (lines, end) = loop {
             bytes.reserve(CHUNK_BYTES);
-            let seen = bytes.len();
+            let scanned = bytes.len();
             let result = input.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut bytes);
             let ended =
                 result.as_ref().is_ok_and(|count| *count < CHUNK_BYTES) || counters.cancelled.load(Ordering::Relaxed);
             if result.is_err() || ended {
                 break (bytes.len(), Some(result.err()));
             }
-            if let Some(last) = bytes[seen..].iter().rposition(|byte| *byte == b'\n') {
-                break (seen + last + 1, None);
+            if let Some(last) = bytes[scanned..].iter().rposition(|byte| *byte == b'\n') {
+                break (scanned + last + 1, None);
             }
             if bytes.len() > MAX_LINE_BYTES {
                 break (bytes.len(), Some(None));
@@ -285,9 +289,9 @@ fn parse_chunks(chunks: &Mutex<Receiver<Chunk>>, to_index: &SyncSender<(usize, P
         let next = chunks.lock().unwrap_or_else(std::sync::PoisonError::into_inner).recv();
         let Ok(chunk) = next else { return };
         let mut parsed = parse_lines(&chunk.bytes, chunk.end.is_some());
-        if let (None | Some(LineError::Cut), Some(error)) = (&parsed.problem, chunk.end.flatten()) {
-            let cut = error.kind() == std::io::ErrorKind::UnexpectedEof;
-            parsed.problem = Some(if cut { LineError::Cut } else { LineError::Unreadable(error) });
+        if let (None | Some(LineError::Truncated), Some(error)) = (&parsed.problem, chunk.end.flatten()) {
+            let is_truncated = error.kind() == std::io::ErrorKind::UnexpectedEof;
+            parsed.problem = Some(if is_truncated { LineError::Truncated } else { LineError::Unreadable(error) });
         }
         if to_index.send((chunk.index, parsed)).is_err() {
             return;
@@ -302,7 +306,7 @@ fn parse_lines(bytes: &[u8], at_end: bool) -> ParsedChunk {
         match Event::from_line(text) {
             Ok(event) => parsed.events.push(event),
             Err(_) if at_end && !text.ends_with(b"\n") => {
-                parsed.problem = Some(LineError::Cut);
+                parsed.problem = Some(LineError::Truncated);
                 break;
             }
             Err(error) => {
@@ -321,15 +325,15 @@ fn parse_lines(bytes: &[u8], at_end: bool) -> ParsedChunk {
 fn build_model(header: Header, parsed: &Receiver<(usize, ParsedChunk)>, counters: &Counters) -> (Model, ReadPosition) {
     let mut model = Model::empty(header);
     let mut end = ReadPosition { byte: 0, line: 1, last: EventId::ROOT };
-    let mut early = BTreeMap::new();
-    let mut wanted = 0;
+    let mut out_of_order = BTreeMap::new();
+    let mut next_chunk = 0;
     while let Ok((index, chunk)) = parsed.recv() {
-        early.insert(index, chunk);
-        while let Some(chunk) = early.remove(&wanted) {
-            wanted += 1;
+        out_of_order.insert(index, chunk);
+        while let Some(chunk) = out_of_order.remove(&next_chunk) {
+            next_chunk += 1;
             let problem = append_chunk(&mut model, chunk, &mut end);
             counters.events.store(model.len() as u64, Ordering::Relaxed);
-            reserve(&mut model, counters, wanted);
+            reserve(&mut model, counters, next_chunk);
             if problem.is_some() {
                 model.set_problem(problem);
                 return (model, end);
@@ -369,8 +373,8 @@ fn append_chunk(model: &mut Model, chunk: ParsedChunk, end: &mut ReadPosition) -
 fn check_order(events: &[Event], first_line: u64, mut last: EventId, mut first: bool) -> (usize, Option<TraceError>) {
     for (index, event) in events.iter().enumerate() {
         let line = first_line + index as u64;
-        let follows = if first { event.id > last } else { Some(event.id.0) == last.0.checked_add(1) };
-        if !follows {
+        let is_in_order = if first { event.id > last } else { Some(event.id.0) == last.0.checked_add(1) };
+        if !is_in_order {
             return (index, Some(TraceError::OutOfOrder { line, found: event.id, last }));
         }
         if event.cause >= event.id {

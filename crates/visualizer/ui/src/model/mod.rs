@@ -305,8 +305,8 @@ impl Model {
     /// fault if there was one.
     pub fn why(&self, index: usize) -> Vec<usize> {
         let Explanation { mut steps, suspect, .. } = self.explain(index);
-        let violated = matches!(self.events.get(index).map(|event| &event.kind), Some(EventKind::Violation { .. }));
-        steps.extend(suspect.filter(|_| violated));
+        let is_violation = matches!(self.events.get(index).map(|event| &event.kind), Some(EventKind::Violation { .. }));
+        steps.extend(suspect.filter(|_| is_violation));
         steps
     }
 

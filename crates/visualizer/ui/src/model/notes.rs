@@ -137,10 +137,10 @@ mod tests {
         let event = &model.events()[77];
         let text = "why **so** late?\n[[note]] = \"\\u0041\" 주문";
         OwnNotes::beside(&trace).set(event, text).unwrap();
-        let mut again = OwnNotes::beside(&trace);
-        assert_eq!(again.at(event).unwrap().text, text);
-        assert_eq!(again.all(&model)[0].0, 77);
-        again.set(event, "  ").unwrap();
+        let mut reloaded = OwnNotes::beside(&trace);
+        assert_eq!(reloaded.at(event).unwrap().text, text);
+        assert_eq!(reloaded.all(&model)[0].0, 77);
+        reloaded.set(event, "  ").unwrap();
         let file = folder.join("trace.notes.toml");
         assert!(OwnNotes::beside(&trace).all(&model).is_empty() && !file.exists());
         std::fs::remove_dir_all(&folder).unwrap();

@@ -162,11 +162,11 @@ impl Outline {
     }
 
     fn add_node(&mut self, name: Name) {
-        let numbered = |stem: &str| name.as_str().strip_prefix(stem).is_some_and(|id| id.parse::<u32>().is_ok());
+        let is_numbered = |stem: &str| name.as_str().strip_prefix(stem).is_some_and(|id| id.parse::<u32>().is_ok());
         let role = match name.as_str() {
             "world" => return,
-            _ if numbered("broker-") => NodeRole::Broker,
-            _ if numbered("zk-") || numbered("controller-") => NodeRole::ZooKeeper,
+            _ if is_numbered("broker-") => NodeRole::Broker,
+            _ if is_numbered("zk-") || is_numbered("controller-") => NodeRole::ZooKeeper,
             _ => NodeRole::Client,
         };
         let key = |item: &NodeItem| (item.role, natural_key(item.name.as_str()));

@@ -18,9 +18,9 @@ pub struct RecordSearch {
     /// The typed query. A record must match every word.
     pub text: String,
     /// The normalized query that `found` and `next` belong to.
-    searched: String,
+    normalized_query: String,
     found: Vec<RecordId>,
-    known: BTreeSet<RecordId>,
+    found_set: BTreeSet<RecordId>,
     /// The index of the next event to examine.
     next: usize,
 }
@@ -40,8 +40,12 @@ impl RecordSearch {
     /// searched.
     pub fn advance(&mut self, model: &Model) -> bool {
         let text = self.text.trim().to_lowercase();
-        if self.searched != text {
-            *self = RecordSearch { text: std::mem::take(&mut self.text), searched: text.clone(), ..Default::default() };
+        if self.normalized_query != text {
+            *self = RecordSearch {
+                text: std::mem::take(&mut self.text),
+                normalized_query: text.clone(),
+                ..Default::default()
+            };
             self.add_offsets(model);
         }
         if text.is_empty() {
@@ -54,7 +58,7 @@ impl RecordSearch {
         for index in records.by_ref().take(RECORDS_PER_CALL) {
             self.next = index + 1;
             let Some(record) = RecordId::of(&model.events()[index]) else { continue };
-            if self.found.len() < MAX_RECORDS && matches(model, record, &words) && self.known.insert(record) {
+            if self.found.len() < MAX_RECORDS && matches(model, record, &words) && self.found_set.insert(record) {
                 self.found.push(record);
             }
         }
@@ -63,13 +67,13 @@ impl RecordSearch {
 
     /// Adds the records stored at any offset in the query.
     fn add_offsets(&mut self, model: &Model) {
-        let words: Vec<Word> = self.searched.split_whitespace().map(Word::of).collect();
+        let words: Vec<Word> = self.normalized_query.split_whitespace().map(Word::of).collect();
         let offsets = words.iter().filter_map(|word| word.offset);
         let all = offsets.flat_map(|offset| model.partitions().into_iter().map(move |partition| (partition, offset)));
         for (partition, offset) in all {
             for (_, _, joined) in model.records().range(partition, offset, offset.saturating_add(1)) {
                 let record = model.records().id(model, joined).filter(|record| matches(model, *record, &words));
-                self.found.extend(record.filter(|record| self.known.insert(*record)));
+                self.found.extend(record.filter(|record| self.found_set.insert(*record)));
             }
         }
         self.found.truncate(MAX_RECORDS);

@@ -78,11 +78,11 @@ impl ProducerRecords {
         if self.dense.is_empty() {
             self.first = sequence;
         }
-        let known = SentRecord { sent: index, offset_event: NONE };
+        let sent_record = SentRecord { sent: index, offset_event: NONE };
         if sequence.checked_sub(self.first) == Some(self.dense.len() as u64) {
-            self.dense.push(known);
+            self.dense.push(sent_record);
         } else {
-            self.sparse.insert(sequence, known);
+            self.sparse.insert(sequence, sent_record);
         }
     }
 
@@ -99,14 +99,14 @@ impl ProducerRecords {
     /// Records that the event at `index` gives the record's offset. An acknowledgement overrides earlier events.
     /// Returns the index of the `RecordSent`.
     fn set_offset_event(&mut self, sequence: u64, index: usize, acked: bool) -> Option<u32> {
-        let known = match self.dense_index(sequence) {
+        let sent_record = match self.dense_index(sequence) {
             Some(dense) => &mut self.dense[dense],
             None => self.sparse.get_mut(&sequence)?,
         };
-        if acked || known.offset_event == NONE {
-            known.offset_event = index as u32;
+        if acked || sent_record.offset_event == NONE {
+            sent_record.offset_event = index as u32;
         }
-        Some(known.sent)
+        Some(sent_record.sent)
     }
 }
 
@@ -167,13 +167,13 @@ impl Records {
 
     /// The index of a record's `RecordSent` event, if the trace has it.
     pub fn sent(&self, record: RecordId) -> Option<usize> {
-        self.sent.get(&record.producer)?.get(record.sequence).map(|known| known.sent as usize)
+        self.sent.get(&record.producer)?.get(record.sequence).map(|sent_record| sent_record.sent as usize)
     }
 
     /// A record's offset according to its acknowledgement, or else to the first event that gives one.
     pub fn offset_of(&self, model: &Model, record: RecordId) -> Option<i64> {
-        let known = self.sent.get(&record.producer)?.get(record.sequence)?;
-        match &model.events().get(known.offset_event as usize)?.kind {
+        let sent_record = self.sent.get(&record.producer)?.get(record.sequence)?;
+        match &model.events().get(sent_record.offset_event as usize)?.kind {
             EventKind::RecordAcked { offset, .. } | EventKind::RecordPolled { offset, .. } => Some(*offset),
             EventKind::Appended { base_offset, .. } => Some(*base_offset),
             _ => None,
@@ -187,10 +187,10 @@ impl Records {
 
     /// The record to show at an offset after the event `now`: the last one sent by then, or else the first one.
     pub fn seen_at(&self, model: &Model, partition: Partition, offset: i64, now: usize) -> Option<RecordId> {
-        let there = self.range(partition, offset, offset.saturating_add(1)).map(|(_, _, joined)| joined);
+        let candidates = self.range(partition, offset, offset.saturating_add(1)).map(|(_, _, joined)| joined);
         let sent = |joined: &Joined| joined.sent.or(joined.acked).map_or(usize::MAX, |index| index as usize);
-        let last = there.clone().filter(|joined| sent(joined) <= now).max_by_key(sent);
-        self.id(model, last.or_else(|| there.min_by_key(sent))?)
+        let last = candidates.clone().filter(|joined| sent(joined) <= now).max_by_key(sent);
+        self.id(model, last.or_else(|| candidates.min_by_key(sent))?)
     }
 
     /// Each partition, offset and leader epoch (-1 if unknown) at which a record was stored. A retry may store it
@@ -201,8 +201,11 @@ impl Records {
             Some(_) => joined.sent == sent,
             None => self.id(model, *joined) == Some(record),
         };
-        let own = model.partition_of(record);
-        let candidates = self.locations.iter().filter(|(partition, _)| own.is_none_or(|own| own == **partition));
+        let record_partition = model.partition_of(record);
+        let candidates = self
+            .locations
+            .iter()
+            .filter(|(partition, _)| record_partition.is_none_or(|record_partition| record_partition == **partition));
         let all = candidates.flat_map(|(partition, locations)| locations.iter().map(move |entry| (partition, entry)));
         let found = all.filter(|(_, (_, joined))| is_record(joined));
         found.map(|(partition, ((offset, epoch), _))| (*partition, *offset, *epoch)).collect()
@@ -212,11 +215,11 @@ impl Records {
 /// The event at `cause`, its cause, and so on.
 fn ancestors(events: &[Event], cause: Option<usize>) -> impl Iterator<Item = usize> {
     let first = events.first().map_or(0, |event| event.id.0);
-    let up = move |index: &usize| {
-        let above = usize::try_from(events[*index].cause.0.checked_sub(first)?).ok()?;
-        (above < *index).then_some(above)
+    let cause_of = move |index: &usize| {
+        let cause_index = usize::try_from(events[*index].cause.0.checked_sub(first)?).ok()?;
+        (cause_index < *index).then_some(cause_index)
     };
-    std::iter::successors(cause, up)
+    std::iter::successors(cause, cause_of)
 }
 
 /// The leader epoch of the `ProduceAcked` event that led to a client's acknowledgement.

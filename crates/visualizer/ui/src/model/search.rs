@@ -140,7 +140,8 @@ enum Order {
 /// A parsed search. See [`Query::examples`].
 pub struct Query {
     terms: Vec<Term>,
-    other: Option<(Order, Vec<Term>, u64)>,
+    /// The `after` or `before` clause: its terms, and its window in ns.
+    temporal_clause: Option<(Order, Vec<Term>, u64)>,
     text: String,
 }
 
@@ -172,15 +173,15 @@ impl FromStr for Query {
         let order = words.iter().position(|word| matches!(*word, "after" | "before"));
         let text = words.join(" ");
         let (Some(order), Some(within)) = (order, within) else {
-            return Ok(Query { terms: terms(&words)?, other: None, text });
+            return Ok(Query { terms: terms(&words)?, temporal_clause: None, text });
         };
         if order == 0 || within <= order + 1 || within + 2 != words.len() {
             return Err("write A after B within 2s, or A before B within 2s".into());
         }
         let window = scenario::Duration::parse(words[within + 1]).map_err(|problem| problem.message)?.nanos();
-        let which = if words[order] == "after" { Order::After } else { Order::Before };
-        let other = Some((which, terms(&words[order + 1..within])?, window));
-        Ok(Query { terms: terms(&words[..order])?, other, text })
+        let relation = if words[order] == "after" { Order::After } else { Order::Before };
+        let temporal_clause = Some((relation, terms(&words[order + 1..within])?, window));
+        Ok(Query { terms: terms(&words[..order])?, temporal_clause, text })
     }
 }
 
@@ -242,11 +243,14 @@ fn kind(value: &str) -> Result<Term, String> {
     if names.iter().any(|name| name.eq_ignore_ascii_case(value)) {
         return Ok(Term::Kind(value.to_lowercase()));
     }
-    let has = |name: &&&str| !value.is_empty() && name.to_lowercase().contains(&value.to_lowercase());
-    let like: Vec<&str> = names.iter().filter(has).copied().collect();
-    match like.as_slice() {
+    let is_similar = |name: &&&str| !value.is_empty() && name.to_lowercase().contains(&value.to_lowercase());
+    let similar_names: Vec<&str> = names.iter().filter(is_similar).copied().collect();
+    match similar_names.as_slice() {
         [] => Err(format!("there is no kind `{value}`; there are Truncated, BecameLeader, NodeStopped and others")),
-        like => Err(format!("there is no kind `{value}`; there is {}", like[..like.len().min(4)].join(", "))),
+        similar_names => Err(format!(
+            "there is no kind `{value}`; there is {}",
+            similar_names[..similar_names.len().min(4)].join(", ")
+        )),
     }
 }
 
@@ -282,11 +286,11 @@ struct Matcher<'a> {
 impl<'a> Matcher<'a> {
     fn new(model: &Model, terms: &'a [Term]) -> Matcher<'a> {
         let mut kinds = [true; 256];
-        let of_kind = terms.iter().filter_map(|term| match term {
+        let kind_names_in_query = terms.iter().filter_map(|term| match term {
             Term::Kind(name) => Some(name.as_str()),
             _ => None,
         });
-        for name in of_kind {
+        for name in kind_names_in_query {
             for (kind, known) in model.index().kind_names().enumerate() {
                 kinds[kind] &= known.eq_ignore_ascii_case(name);
             }
@@ -339,33 +343,34 @@ fn contains(event: &Event, text: &str) -> bool {
 struct Search<'a> {
     model: &'a Model,
     matcher: Matcher<'a>,
-    other: Option<(Order, Matcher<'a>, u64)>,
+    temporal_clause: Option<(Order, Matcher<'a>, u64)>,
 }
 
 impl<'a> Search<'a> {
     fn new(model: &'a Model, query: &'a Query) -> Search<'a> {
-        let other = query.other.as_ref().map(|(order, terms, window)| (*order, Matcher::new(model, terms), *window));
-        Search { model, matcher: Matcher::new(model, &query.terms), other }
+        let temporal_clause =
+            query.temporal_clause.as_ref().map(|(order, terms, window)| (*order, Matcher::new(model, terms), *window));
+        Search { model, matcher: Matcher::new(model, &query.terms), temporal_clause }
     }
 
     fn matches(&self, index: usize) -> bool {
         if !self.matcher.matches(self.model, index) {
             return false;
         }
-        let Some((order, other, window)) = &self.other else { return true };
+        let Some((order, other, window)) = &self.temporal_clause else { return true };
         let at = self.model.at(index);
-        let fits = |candidate: &usize| other.matches(self.model, *candidate);
+        let matches_clause = |candidate: &usize| other.matches(self.model, *candidate);
         match order {
             Order::After => {
                 let first = at.checked_sub(*window).map_or(0, |from| match from.checked_sub(1) {
                     Some(before) => self.model.first_after(before),
                     None => 0,
                 });
-                (first..index).rev().any(|candidate| fits(&candidate))
+                (first..index).rev().any(|candidate| matches_clause(&candidate))
             }
             Order::Before => {
                 let end = self.model.first_after(at.saturating_add(*window));
-                (index + 1..end).any(|candidate| fits(&candidate))
+                (index + 1..end).any(|candidate| matches_clause(&candidate))
             }
         }
     }

@@ -68,8 +68,8 @@ impl Reader {
     /// read.
     fn waits(&self, last: &ClusterState, transactions: &Transactions) -> Vec<Wait> {
         let open = self.partitions.iter();
-        let open = open.filter(|(partition, reading)| has_more(last, transactions, **partition, reading));
-        let open = open.filter_map(|(partition, reading)| noticeable_wait(*partition, reading.since?, last.at));
+        let open = open.filter(|(partition, progress)| has_unread_records(last, transactions, **partition, progress));
+        let open = open.filter_map(|(partition, progress)| noticeable_wait(*partition, progress.since?, last.at));
         self.waits.iter().copied().chain(open).collect()
     }
 }
@@ -91,7 +91,7 @@ pub struct Services {
     /// Keyed by service name.
     pub work: BTreeMap<Name, Work>,
     /// The finished waits for acknowledgements, by service.
-    sending: BTreeMap<Name, Vec<Wait>>,
+    ack_waits: BTreeMap<Name, Vec<Wait>>,
     next_sample: u64,
     /// Whether the services have stopped. Only the auditor reads from then on.
     stopped: bool,
@@ -104,8 +104,8 @@ pub struct Outages(Vec<(Partition, u64, u64)>);
 /// simulator's own clients.
 pub fn service_of(node: Name) -> Option<Name> {
     let (service, number) = node.as_str().rsplit_once('-')?;
-    let of_cluster = matches!(service, "broker" | "zk" | "controller");
-    (number.parse::<u32>().is_ok() && !of_cluster).then(|| Name::new(service))
+    let is_cluster_node = matches!(service, "broker" | "zk" | "controller");
+    (number.parse::<u32>().is_ok() && !is_cluster_node).then(|| Name::new(service))
 }
 
 fn noticeable_wait(partition: Partition, from: u64, to: u64) -> Option<Wait> {
@@ -114,33 +114,39 @@ fn noticeable_wait(partition: Partition, from: u64, to: u64) -> Option<Wait> {
 }
 
 /// Whether the leader has a record past the reader's position, not counting markers and aborted records.
-fn has_more(state: &ClusterState, transactions: &Transactions, partition: Partition, reading: &ReadProgress) -> bool {
+fn has_unread_records(
+    state: &ClusterState,
+    transactions: &Transactions,
+    partition: Partition,
+    progress: &ReadProgress,
+) -> bool {
     let leader = state.partitions.get(&partition).and_then(|state| state.leading_replica());
-    leader.is_some_and(|leader| leader.log_end > transactions.next_record(partition, reading.position))
+    leader.is_some_and(|leader| leader.log_end > transactions.next_record(partition, progress.position))
 }
 
 /// The reader that a node belongs to, created on first use.
 fn reader<'a>(readers: &'a mut BTreeMap<Name, Reader>, node: Name, state: &ClusterState) -> Option<&'a mut Reader> {
     let service = service_of(node)?;
     let group = state.clients.get(&node).and_then(|client| client.membership.group);
-    let blank = || Reader { service, lag: Vec::new(), waits: Vec::new(), partitions: BTreeMap::new() };
-    Some(readers.entry(group.unwrap_or(node)).or_insert_with(blank))
+    let new_reader = || Reader { service, lag: Vec::new(), waits: Vec::new(), partitions: BTreeMap::new() };
+    Some(readers.entry(group.unwrap_or(node)).or_insert_with(new_reader))
 }
 
 impl Services {
     /// Collects the outages that `event` may end, from the state before it.
     pub fn outages(event: &Event, before: &ClusterState) -> Outages {
-        let only = match &event.kind {
+        let partition_filter = match &event.kind {
             EventKind::RecordSent { partition, .. } | EventKind::RecordAcked { partition, .. } => Some(*partition),
             EventKind::ProducerFull { .. } | EventKind::NodeStopped { .. } => None,
             _ => return Outages(Vec::new()),
         };
-        let own = before.clients.get(&event.node).into_iter().flat_map(|client| &client.partitions);
-        let own = own.filter(|(partition, _)| only.is_none_or(|only| only == **partition));
-        let outage = |(partition, own): (&Partition, &state::ClientPartition)| {
-            own.blocked.outage(event.at).map(|(from, to)| (*partition, from, to))
+        let partitions = before.clients.get(&event.node).into_iter().flat_map(|client| &client.partitions);
+        let partitions = partitions
+            .filter(|(partition, _)| partition_filter.is_none_or(|partition_filter| partition_filter == **partition));
+        let outage = |(partition, client_partition): (&Partition, &state::ClientPartition)| {
+            client_partition.blocked.outage(event.at).map(|(from, to)| (*partition, from, to))
         };
-        Outages(own.filter_map(outage).collect())
+        Outages(partitions.filter_map(outage).collect())
     }
 
     /// Indexes an event. `state` and `transactions` must already include it.
@@ -153,10 +159,12 @@ impl Services {
     ) {
         for (partition, from, to) in outages.0 {
             let client = state.clients.get(&event.node).and_then(|client| client.partitions.get(&partition));
-            let continues = client.and_then(|own| own.blocked.outage(event.at)).is_some_and(|(since, _)| since == from);
-            if let Some(service) = service_of(event.node).filter(|_| !continues) {
+            let is_ongoing = client
+                .and_then(|client_partition| client_partition.blocked.outage(event.at))
+                .is_some_and(|(since, _)| since == from);
+            if let Some(service) = service_of(event.node).filter(|_| !is_ongoing) {
                 let wait = Wait { partition, awaited: Awaited::Acknowledgement, from, to };
-                self.sending.entry(service).or_default().push(wait);
+                self.ack_waits.entry(service).or_default().push(wait);
             }
         }
         if self.stopped {
@@ -167,14 +175,15 @@ impl Services {
                 if let Some(service) = service_of(event.node) {
                     self.work.entry(service).or_default().sent.push(index as u32);
                 }
-                for reading in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
-                    reading.since.get_or_insert(event.at);
+                for progress in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
+                    progress.since.get_or_insert(event.at);
                 }
             }
             // Readers no longer wait for aborted records.
             EventKind::TransactionMarked { partition, committed: false, .. } => {
-                for reading in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
-                    reading.since = reading.since.filter(|_| has_more(state, transactions, *partition, reading));
+                for progress in self.readers.values_mut().filter_map(|reader| reader.partitions.get_mut(partition)) {
+                    progress.since =
+                        progress.since.filter(|_| has_unread_records(state, transactions, *partition, progress));
                 }
             }
             EventKind::PositionReset { partition, to, .. } => {
@@ -188,8 +197,8 @@ impl Services {
             }
             EventKind::RecordProcessed { partition, offset, .. } => {
                 let reader = reader(&mut self.readers, event.node, state);
-                if let Some(reading) = reader.and_then(|reader| reader.partitions.get_mut(partition)) {
-                    reading.processed = reading.processed.max(offset.saturating_add(1));
+                if let Some(progress) = reader.and_then(|reader| reader.partitions.get_mut(partition)) {
+                    progress.processed = progress.processed.max(offset.saturating_add(1));
                 }
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => self.stop(state, transactions),
@@ -212,11 +221,11 @@ impl Services {
     ) {
         let Some(reader) = reader(&mut self.readers, event.node, state) else { return };
         let polled = matches!(event.kind, EventKind::RecordPolled { .. });
-        let reading = reader.partitions.entry(partition).or_default();
-        reading.position = position;
-        let since = if polled { reading.since.take() } else { None };
-        if has_more(state, transactions, partition, reading) {
-            reading.since.get_or_insert(event.at);
+        let progress = reader.partitions.entry(partition).or_default();
+        progress.position = position;
+        let since = if polled { progress.since.take() } else { None };
+        if has_unread_records(state, transactions, partition, progress) {
+            progress.since.get_or_insert(event.at);
         }
         reader.waits.extend(since.and_then(|from| noticeable_wait(partition, from, event.at)));
     }
@@ -230,12 +239,12 @@ impl Services {
     }
 
     fn sample(&mut self, state: &ClusterState) {
-        let behind = |(partition, reading): (&Partition, &ReadProgress)| {
+        let partition_lag = |(partition, progress): (&Partition, &ReadProgress)| {
             let leader = state.partitions.get(partition).and_then(|state| state.leading_replica());
-            leader.map_or(0, |leader| leader.high_watermark.saturating_sub(reading.processed).max(0))
+            leader.map_or(0, |leader| leader.high_watermark.saturating_sub(progress.processed).max(0))
         };
         for reader in self.readers.values_mut() {
-            let lag = reader.partitions.iter().map(behind).fold(0, i64::saturating_add);
+            let lag = reader.partitions.iter().map(partition_lag).fold(0, i64::saturating_add);
             if reader.lag.last().is_none_or(|(_, last)| *last != lag) {
                 reader.lag.push((state.at, lag));
             }
@@ -244,10 +253,10 @@ impl Services {
 
     /// The waits of a service, sorted by start. `last` and `transactions` are the state at the end of the trace.
     pub(super) fn waits(&self, service: Name, last: &ClusterState, transactions: &Transactions) -> Vec<Wait> {
-        let mut waits = self.sending.get(&service).cloned().unwrap_or_default();
-        let own = last.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
-        let open = own.flat_map(|(_, client)| &client.partitions).filter_map(|(partition, own)| {
-            let (from, to) = own.blocked.outage(last.at)?;
+        let mut waits = self.ack_waits.get(&service).cloned().unwrap_or_default();
+        let clients = last.clients.iter().filter(|(node, _)| service_of(**node) == Some(service));
+        let open = clients.flat_map(|(_, client)| &client.partitions).filter_map(|(partition, client_partition)| {
+            let (from, to) = client_partition.blocked.outage(last.at)?;
             Some(Wait { partition: *partition, awaited: Awaited::Acknowledgement, from, to })
         });
         waits.extend(open);
@@ -371,8 +380,8 @@ mod tests {
     #[test]
     fn user_nodes_belong_to_a_service_and_cluster_nodes_do_not() {
         assert_eq!(service_of(Name::new("mail-service-12")), Some(Name::new("mail-service")));
-        for machine in ["broker-1", "zk-2", "controller-3", "auditor", "world"] {
-            assert_eq!(service_of(Name::new(machine)), None);
+        for node in ["broker-1", "zk-2", "controller-3", "auditor", "world"] {
+            assert_eq!(service_of(Name::new(node)), None);
         }
     }
 }

@@ -133,11 +133,11 @@ impl Tallies {
     pub fn acknowledgement(&self, range: &Range<usize>) -> Option<Latency> {
         let index = |bound: usize| self.latencies.partition_point(|(index, _)| (*index as usize) < bound);
         let within = &self.latencies[index(range.start)..index(range.end).max(index(range.start))];
-        let mut took: Vec<u64> = within.iter().map(|(_, took)| *took).collect();
-        let max = took.iter().copied().max()?;
+        let mut durations: Vec<u64> = within.iter().map(|(_, duration)| *duration).collect();
+        let max = durations.iter().copied().max()?;
         let mut rank = |percent: usize| {
-            let rank = (took.len() * percent).div_ceil(100).saturating_sub(1);
-            *took.select_nth_unstable(rank).1
+            let rank = (durations.len() * percent).div_ceil(100).saturating_sub(1);
+            *durations.select_nth_unstable(rank).1
         };
         Some(Latency { p50: rank(50), p99: rank(99), max })
     }
@@ -176,9 +176,9 @@ mod tests {
 
     #[test]
     fn latencies_include_only_acknowledgements_in_the_range() {
-        const HUNDRED: u64 = 100_000_000_000;
+        const HUNDRED_SECONDS: u64 = 100_000_000_000;
         let model = hundred_records();
-        let all = Latency { p50: HUNDRED, p99: HUNDRED, max: HUNDRED };
+        let all = Latency { p50: HUNDRED_SECONDS, p99: HUNDRED_SECONDS, max: HUNDRED_SECONDS };
         assert_eq!(
             model.tallies().acknowledgement(&(0..200)),
             Some(all),

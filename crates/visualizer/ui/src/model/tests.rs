@@ -113,7 +113,7 @@ fn encode(events: &[Event], compressed: bool) -> Vec<u8> {
     writer.finish().unwrap()
 }
 
-fn appends(count: usize) -> Vec<Event> {
+fn append_events(count: usize) -> Vec<Event> {
     let mut builder = TraceBuilder { events: Vec::new(), step: 1_000 };
     (0..count).for_each(|n| {
         builder.append(1 + (n % 3) as i32, (n / 3) as i64, 1, 0, n as u32);
@@ -137,7 +137,7 @@ fn the_bundled_trace_has_two_expected_losses_after_a_fault() {
 
 #[test]
 fn a_large_file_round_trips_plain_and_compressed() {
-    let events = appends(40_000);
+    let events = append_events(40_000);
     for compressed in [false, true] {
         let model = parse_bytes(&encode(&events, compressed)).unwrap();
         assert_eq!(model.problem(), None);
@@ -147,7 +147,7 @@ fn a_large_file_round_trips_plain_and_compressed() {
 
 #[test]
 fn a_truncated_file_loads_its_valid_prefix_and_reports_the_line() {
-    let events = appends(30_000);
+    let events = append_events(30_000);
     let bytes = encode(&events, false);
     let model = parse_bytes(&bytes[..bytes.len() - 20]).unwrap();
     assert_eq!(model.len(), 29_999);
@@ -162,7 +162,7 @@ fn a_truncated_file_loads_its_valid_prefix_and_reports_the_line() {
 
 #[test]
 fn an_invalid_line_ends_loading_and_is_reported() {
-    let text = String::from_utf8(encode(&appends(20_000), false)).unwrap();
+    let text = String::from_utf8(encode(&append_events(20_000), false)).unwrap();
     let broken = text.replace("\"id\":15000,", "\"id\":\"x\",");
     let model = parse_bytes(broken.as_bytes()).unwrap();
     assert_eq!(model.len(), 14_999);
@@ -178,18 +178,18 @@ fn an_invalid_line_ends_loading_and_is_reported() {
 }
 
 #[test]
-fn empty_foreign_and_newer_files_are_refused_with_a_reason() {
-    let refusal = |bytes: &[u8]| parse_bytes(bytes).err().expect("refused").to_string();
-    assert!(refusal(b"").contains("empty"));
-    assert!(refusal(b"hello\n").contains("not an Odradek trace"));
-    assert!(refusal(&[0x28, 0xb5, 0x2f, 0xfd, 1, 2, 3]).contains("line 1"));
-    assert!(refusal(br#"{"format":"odradek-trace","schema":999}"#).contains("newer"));
+fn empty_invalid_and_newer_files_are_refused_with_a_reason() {
+    let load_error = |bytes: &[u8]| parse_bytes(bytes).err().expect("refused").to_string();
+    assert!(load_error(b"").contains("empty"));
+    assert!(load_error(b"hello\n").contains("not an Odradek trace"));
+    assert!(load_error(&[0x28, 0xb5, 0x2f, 0xfd, 1, 2, 3]).contains("line 1"));
+    assert!(load_error(br#"{"format":"odradek-trace","schema":999}"#).contains("newer"));
 }
 
 #[test]
 fn loading_in_the_background_reports_progress_and_missing_files() {
     let path = std::env::temp_dir().join(format!("odradek-load-{}.jsonl", std::process::id()));
-    std::fs::write(&path, encode(&appends(5_000), false)).unwrap();
+    std::fs::write(&path, encode(&append_events(5_000), false)).unwrap();
     let loading = load(&path);
     let loaded = loading.wait().unwrap();
     assert_eq!(loaded.model.len(), 5_000);
@@ -202,7 +202,7 @@ fn loading_in_the_background_reports_progress_and_missing_files() {
 #[test]
 fn a_growing_file_is_followed_line_by_line() {
     let path = std::env::temp_dir().join(format!("odradek-follow-{}.jsonl", std::process::id()));
-    let events = appends(3_000);
+    let events = append_events(3_000);
     let bytes = encode(&events, false);
     let cut = bytes.len() / 2;
     std::fs::write(&path, &bytes[..cut]).unwrap();
@@ -253,9 +253,9 @@ fn the_causal_chain_of_a_loss_reaches_the_fault() {
 #[test]
 fn indexed_explanations_equal_unindexed_ones() {
     let model = Model::example();
-    let plain = Causes::new(model.events());
+    let unindexed = Causes::new(model.events());
     for index in (0..model.len()).step_by(211) {
-        let (steps, suspect) = plain.explain(model.events()[index].id);
+        let (steps, suspect) = unindexed.explain(model.events()[index].id);
         let index_of = |event: &trace::Event| model.index_of(event.id).expect("an event of the trace");
         let explained = model.explain(index);
         assert_eq!(explained.steps, steps.into_iter().map(index_of).collect::<Vec<_>>(), "event {index}");
@@ -329,9 +329,9 @@ fn searches_find_by_field_word_and_text() {
 
 #[test]
 fn an_unknown_kind_is_rejected_with_suggestions() {
-    let refused = |text: &str| text.parse::<Query>().expect_err("there is no such kind");
-    assert_eq!(refused("kind:trunc"), "there is no kind `trunc`; there is MetadataTruncated, Truncated");
-    assert!(refused("kind:Foo").contains("no kind `Foo`; there are Truncated"));
+    let parse_error = |text: &str| text.parse::<Query>().expect_err("there is no such kind");
+    assert_eq!(parse_error("kind:trunc"), "there is no kind `trunc`; there is MetadataTruncated, Truncated");
+    assert!(parse_error("kind:Foo").contains("no kind `Foo`; there are Truncated"));
 }
 
 #[test]
@@ -479,7 +479,7 @@ fn jumps_find_the_nearest_target_in_either_direction() {
 
 #[test]
 fn a_ring_buffer_trace_without_its_first_events_loads() {
-    let mut events = appends(10);
+    let mut events = append_events(10);
     events.drain(..4);
     let model = parse_bytes(&encode(&events, false)).unwrap();
     assert_eq!(model.len(), 6);

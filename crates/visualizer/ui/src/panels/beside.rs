@@ -12,7 +12,7 @@ use crate::panels::Scene;
 #[allow(deprecated)]
 pub use crate::compat::beside::parting;
 
-const ROW: f32 = 17.0;
+const ROW_HEIGHT: f32 = 17.0;
 
 /// Describes the first difference, with a link to it.
 pub fn first_difference(
@@ -39,7 +39,7 @@ pub fn first_difference(
                     describe_side(scene.model, divergence.events[0]),
                     describe_side(other, divergence.events[1])
                 );
-                let begins = match &divergence.subject {
+                let headline = match &divergence.subject {
                     Some(subject) => {
                         format!("\u{2260} The stories part at {}, with {subject}.", format_time(divergence.at))
                     }
@@ -47,7 +47,7 @@ pub fn first_difference(
                         format!("The stories are the same. Other events differ from {} on.", format_time(divergence.at))
                     }
                 };
-                let link = ui.link(RichText::new(begins).color(scene.tokens.link).strong());
+                let link = ui.link(RichText::new(headline).color(scene.tokens.link).strong());
                 if link.on_hover_text("Go to the first difference").clicked() {
                     commands.push(Command::FirstDifference);
                 }
@@ -79,7 +79,7 @@ pub fn differences(scene: &Scene, names: &[String; 2], changes: &[Change], ui: &
             for ((text, colour), share) in cells.into_iter().zip(colours).zip([0.2, 0.14, 0.31, 0.31]) {
                 let label = egui::Label::new(RichText::new(text).color(colour).small()).truncate();
                 ui.allocate_ui_with_layout(
-                    egui::vec2(width * share, ROW),
+                    egui::vec2(width * share, ROW_HEIGHT),
                     egui::Layout::left_to_right(egui::Align::Center),
                     |ui| {
                         ui.set_width(width * share);
@@ -92,7 +92,7 @@ pub fn differences(scene: &Scene, names: &[String; 2], changes: &[Change], ui: &
     let tokens = scene.tokens;
     ui.spacing_mut().item_spacing.y = 0.0;
     row(ui, ["", "", &names[0], &names[1]], [tokens.muted; 4]);
-    egui::ScrollArea::vertical().auto_shrink(false).show_rows(ui, ROW, changes.len(), |ui, rows| {
+    egui::ScrollArea::vertical().auto_shrink(false).show_rows(ui, ROW_HEIGHT, changes.len(), |ui, rows| {
         for change in &changes[rows] {
             let cells = [change.subject.as_str(), change.field, &change.before, &change.after];
             row(ui, cells, [tokens.link, tokens.muted, tokens.text, tokens.text]);

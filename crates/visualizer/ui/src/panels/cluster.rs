@@ -21,8 +21,8 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let painter = ui.painter_at(rect);
     // Messages keep moving between two events.
     let index = scene.view.focus.event;
-    let glides = scene.view.playing && !scene.view.reduced_motion;
-    let time = if glides { scene.view.clock as u64 } else { scene.model.at(index) };
+    let is_animated = scene.view.playing && !scene.view.reduced_motion;
+    let time = if is_animated { scene.view.clock as u64 } else { scene.model.at(index) };
     let ring = cluster_at(scene.model, &scene.state, index, time, size.x, size.y);
     let to_screen = |x: f32, y: f32| rect.min + Vec2::new(x, y);
     let hidden = |node: usize| scene.view.hidden.contains(&ring.nodes[node].name);
@@ -40,12 +40,12 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let mut names: Vec<egui::Rect> = Vec::new();
     for (i, node) in ring.nodes.iter().enumerate().filter(|(i, _)| !hidden(*i)) {
         // Stagger the names of adjacent clients on two lines.
-        let lower = if node.role == NodeRole::Client && clients > 3 && i % 2 == 1 { 11.0 } else { 0.0 };
+        let name_offset = if node.role == NodeRole::Client && clients > 3 && i % 2 == 1 { 11.0 } else { 0.0 };
         paint_node(
             scene,
             &painter,
             node,
-            (to_screen(node.x, node.y), ring_middle(&ring, &to_screen), lower),
+            (to_screen(node.x, node.y), ring_middle(&ring, &to_screen), name_offset),
             &mut names,
         );
         let area = egui::Rect::from_center_size(to_screen(node.x, node.y), Vec2::splat(node.radius * 2.6));
@@ -58,8 +58,8 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         let names: Vec<&str> = scene.view.hidden.iter().map(|name| name.as_str()).collect();
         let text = format!("hidden: {}", names.join(", "));
         let at = rect.left_bottom() + Vec2::new(4.0, -2.0);
-        let written = painter.text(at, egui::Align2::LEFT_BOTTOM, &text, small(), scene.tokens.link);
-        let response = mark(ui, written, "hidden", &text).on_hover_text("Show them again");
+        let text_rect = painter.text(at, egui::Align2::LEFT_BOTTOM, &text, small(), scene.tokens.link);
+        let response = mark(ui, text_rect, "hidden", &text).on_hover_text("Show them again");
         if response.clicked() {
             commands.push(Command::ShowAll);
         }
@@ -196,7 +196,7 @@ fn paint_node(
     scene: &Scene,
     painter: &egui::Painter,
     node: &RingNode,
-    (at, middle, lower): (Pos2, Pos2, f32),
+    (at, middle, name_offset): (Pos2, Pos2, f32),
     names: &mut Vec<egui::Rect>,
 ) {
     let (tokens, radius) = (scene.tokens, node.radius);
@@ -249,36 +249,39 @@ fn paint_node(
         painter.text(at, egui::Align2::CENTER_CENTER, node.leads, crate::panels::body(), Tokens::on(fill));
     }
     // If a node is absent or one of many, name it only if it is selected, is the controller or has a fault.
-    let chosen = scene.view.focus.node == Some(node.name);
-    let quiet = !chosen && !node.controller && node.badges.is_empty();
-    if quiet && (node.absent || !node.named) {
+    let is_selected = scene.view.focus.node == Some(node.name);
+    let is_name_optional = !is_selected && !node.controller && node.badges.is_empty();
+    if is_name_optional && (node.absent || !node.named) {
         return;
     }
     // A broker's name goes below it, because the ensemble may be above.
     let below = at.y >= middle.y || node.role == NodeRole::Broker;
     let (anchor, dy) = if below {
-        (egui::Align2::CENTER_TOP, radius + 3.0 + lower)
+        (egui::Align2::CENTER_TOP, radius + 3.0 + name_offset)
     } else {
         (egui::Align2::CENTER_BOTTOM, -radius - 14.0)
     };
     let dy = if below || node.controller || node.zk_leader { dy } else { -radius - 3.0 };
     let at_name = at + Vec2::new(0.0, dy);
     let size = painter.layout_no_wrap(node.name.as_str().to_owned(), small(), tokens.text).size();
-    let room = anchor.anchor_size(at_name, size).shrink(2.0);
+    let name_rect = anchor.anchor_size(at_name, size).shrink(2.0);
     // Skip a name that would overlap another. The tooltip still shows it.
-    if quiet && names.iter().any(|other| other.intersects(room)) {
+    if is_name_optional && names.iter().any(|other| other.intersects(name_rect)) {
         return;
     }
-    names.push(room);
-    let named = paint_label(painter, at_name, anchor, node.name.as_str(), tokens.text, tokens);
+    names.push(name_rect);
+    let label_rect = paint_label(painter, at_name, anchor, node.name.as_str(), tokens.text, tokens);
     let mut badges: Vec<String> = node.badges.iter().map(|badge| badge.kind.to_string()).collect();
     // On a small map the label would reach the outer ring, and the crown already marks the controller.
     if node.controller && at.distance(middle) > CROWDED_RADIUS {
         badges.push("controller".into());
     }
     if !badges.is_empty() {
-        let (anchor, edge) =
-            if below { (egui::Align2::CENTER_TOP, named.bottom()) } else { (egui::Align2::CENTER_BOTTOM, named.top()) };
+        let (anchor, edge) = if below {
+            (egui::Align2::CENTER_TOP, label_rect.bottom())
+        } else {
+            (egui::Align2::CENTER_BOTTOM, label_rect.top())
+        };
         paint_label(painter, Pos2::new(at.x, edge), anchor, &badges.join(", "), tokens.muted, tokens);
     }
 }
@@ -293,10 +296,10 @@ fn paint_label(
     tokens: &Tokens,
 ) -> egui::Rect {
     let galley = painter.layout_no_wrap(text.to_owned(), small(), colour);
-    let to_screen = anchor.anchor_size(at, galley.size());
-    painter.rect_filled(to_screen.expand2(Vec2::new(2.0, -1.0)), 2.0, thin(tokens.panel, 0.8));
-    painter.galley(to_screen.min, galley, colour);
-    to_screen
+    let label_rect = anchor.anchor_size(at, galley.size());
+    painter.rect_filled(label_rect.expand2(Vec2::new(2.0, -1.0)), 2.0, thin(tokens.panel, 0.8));
+    painter.galley(label_rect.min, galley, colour);
+    label_rect
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use crate::layout::{EventRow, event_rows, grouped};
 use crate::model::{Direction, Query};
 use crate::panels::{Scene, severity_colour, severity_glyph};
 
-const ROW: f32 = 18.0;
+const ROW_HEIGHT: f32 = 18.0;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -20,23 +20,23 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     ui.spacing_mut().item_spacing.y = 0.0;
     let mut area = egui::ScrollArea::vertical().auto_shrink(false);
     let focus = scene.view.focus.event;
-    let seen = ui.scope_id().with("followed");
+    let memory_id = ui.scope_id().with("followed");
     let key = (focus, count);
-    let known = ui.data(|data| data.get_temp::<((usize, usize), egui::Id)>(seen));
-    if known.is_none_or(|(known, _)| known != key) {
+    let remembered = ui.data(|data| data.get_temp::<((usize, usize), egui::Id)>(memory_id));
+    if remembered.is_none_or(|(remembered, _)| remembered != key) {
         // The scroll area's old state remembers the previous list length, and would scroll back to that end.
-        if let Some((_, area)) = known {
+        if let Some((_, area)) = remembered {
             ui.data_mut(|data| data.remove::<egui::scroll_area::State>(area));
         }
         let row = scene.rows.row_of(focus).unwrap_or(0) as f32;
-        area = area.vertical_scroll_offset((row * ROW - ui.available_height() * 0.45).max(0.0));
+        area = area.vertical_scroll_offset((row * ROW_HEIGHT - ui.available_height() * 0.45).max(0.0));
     }
-    let shown = area.show_rows(ui, ROW, count, |ui, range| {
+    let scroll_output = area.show_rows(ui, ROW_HEIGHT, count, |ui, range| {
         for row in event_rows(scene.model, &scene.rows, range.start, range.len()) {
             show_row(scene, ui, &row, commands);
         }
     });
-    ui.data_mut(|data| data.insert_temp(seen, (key, shown.id)));
+    ui.data_mut(|data| data.insert_temp(memory_id, (key, scroll_output.id)));
 }
 
 fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -73,7 +73,7 @@ fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 fn show_row(scene: &Scene, ui: &mut Ui, row: &EventRow, commands: &mut Vec<Command>) {
     let tokens = scene.tokens;
     let selected = row.index == scene.view.focus.event;
-    let (rect, response) = ui.allocate_exact_size(egui::vec2(ui.available_width(), ROW), egui::Sense::click());
+    let (rect, response) = ui.allocate_exact_size(egui::vec2(ui.available_width(), ROW_HEIGHT), egui::Sense::click());
     response.widget_info(|| {
         let label = format!("event {} {} {}: {}", row.id, row.time, row.node, row.text);
         WidgetInfo::selected(Role::Row, true, selected, label)
@@ -84,19 +84,19 @@ fn show_row(scene: &Scene, ui: &mut Ui, row: &EventRow, commands: &mut Vec<Comma
     } else if response.hovered() {
         painter.rect_filled(rect, 0.0, tokens.raised);
     }
-    let faint = scene.view.dimmed(row.index);
-    let of = |colour| if faint { crate::theme::thin(colour, 0.4) } else { colour };
+    let is_dimmed = scene.view.dimmed(row.index);
+    let dim = |colour| if is_dimmed { crate::theme::thin(colour, 0.4) } else { colour };
     let y = rect.center().y;
-    let put = |x: f32, text: &str, font: egui::FontId, colour| {
+    let paint_text = |x: f32, text: &str, font: egui::FontId, colour| {
         let at = egui::pos2(rect.left() + x, y);
-        painter.text(at, egui::Align2::LEFT_CENTER, text, font, of(colour)).right() - rect.left()
+        painter.text(at, egui::Align2::LEFT_CENTER, text, font, dim(colour)).right() - rect.left()
     };
     let mono = egui::FontId::monospace(11.0);
-    put(4.0, &row.time, mono.clone(), tokens.muted);
-    put(70.0, severity_glyph(row.severity), mono.clone(), severity_colour(tokens, row.severity));
-    let left = (put(84.0, row.node.as_str(), mono, tokens.link) + 8.0).max(190.0);
+    paint_text(4.0, &row.time, mono.clone(), tokens.muted);
+    paint_text(70.0, severity_glyph(row.severity), mono.clone(), severity_colour(tokens, row.severity));
+    let left = (paint_text(84.0, row.node.as_str(), mono, tokens.link) + 8.0).max(190.0);
     let (text, _) = crate::app::fonts::readable(ui.ctx(), &row.text);
-    let mut job = egui::text::LayoutJob::simple_singleline(text.into_owned(), crate::panels::body(), of(tokens.text));
+    let mut job = egui::text::LayoutJob::simple_singleline(text.into_owned(), crate::panels::body(), dim(tokens.text));
     job.wrap = egui::text::TextWrapping::truncate_at_width((rect.width() - left - 4.0).max(20.0));
     let text_galley = painter.layout_job(job);
     painter.galley(egui::pos2(rect.left() + left, y - text_galley.size().y / 2.0), text_galley, tokens.text);

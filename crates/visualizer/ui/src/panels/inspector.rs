@@ -71,18 +71,18 @@ fn show_selection(scene: &Scene, thing: Thing, ui: &mut Ui, commands: &mut Vec<C
     let title = ui.label(RichText::new(&subject.title).strong().size(14.0));
     title.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::Heading, true, &subject.title));
     if let Some((reason, event)) = &subject.trouble {
-        let shown = RichText::new(format!("\u{25b2} {reason}")).color(tokens.waiting);
-        let clicked = ui.link(shown).clicked();
+        let rich_text = RichText::new(format!("\u{25b2} {reason}")).color(tokens.waiting);
+        let clicked = ui.link(rich_text).clicked();
         commands.extend(event.filter(|_| clicked).map(Command::Event));
     }
-    let mut known = subject.facts;
+    let mut properties = subject.facts;
     if let Thing::Node(node) = thing {
         let sent = crate::panels::timeline::traffic(scene, ui.ctx(), node).into_iter();
-        known.extend(
+        properties.extend(
             sent.map(|(to, count)| (format!("to {to}"), format!("{} messages on the timeline", grouped(count.into())))),
         );
     }
-    show_properties(scene, "selected", &known, ui);
+    show_properties(scene, "selected", &properties, ui);
     if let Some(life) = &scene.life {
         crate::panels::record::show_life(scene, life, ui, commands);
     }
@@ -106,10 +106,10 @@ fn show_headline(scene: &Scene, inspection: &Inspection, ui: &mut Ui) {
         ui.label(RichText::new(format!("{}  {}", inspection.time, inspection.node)).color(tokens.link));
         ui.label(RichText::new(format!("event {}", inspection.id)).small().color(tokens.muted));
     });
-    let (text, lacking) = fonts::readable(ui.ctx(), &inspection.text);
+    let (text, has_missing_glyphs) = fonts::readable(ui.ctx(), &inspection.text);
     let colour = if severity == Severity::Violation { tokens.violation_text } else { tokens.text };
     ui.label(RichText::new(text.as_ref()).color(colour));
-    if lacking {
+    if has_missing_glyphs {
         ui.label(RichText::new(fonts::ADVICE).small().color(tokens.muted));
     }
     ui.add_space(4.0);
@@ -133,13 +133,14 @@ fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
     let steps = &inspection.why;
     section(ui, "Why", &format!("{} steps", steps.len()), true, |ui| {
-        let mut shown = std::collections::BTreeSet::new();
+        let mut seen_subjects = std::collections::BTreeSet::new();
         let mut repeats = 0;
         for (i, step) in steps.iter().enumerate().skip(1) {
             // One fault may drop many frames. Show only the first.
-            let lost = step.text.split('(').next().unwrap_or_default();
-            let subject = if step.fault { step.index.to_string() } else { format!("{} {lost}", step.node) };
-            if shown.insert(subject) {
+            let text_without_details = step.text.split('(').next().unwrap_or_default();
+            let subject =
+                if step.fault { step.index.to_string() } else { format!("{} {text_without_details}", step.node) };
+            if seen_subjects.insert(subject) {
                 show_cause(scene, ui, i, step, commands);
             } else {
                 repeats += 1;
@@ -160,21 +161,21 @@ fn show_cause(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &m
         let folded = format!("   \u{2026} {} steps between, such as frames", step.folded);
         ui.label(RichText::new(folded).small().color(tokens.muted));
     }
-    let before = match step.link {
+    let link_caption = match step.link {
         WhyLink::Cause => None,
         WhyLink::Suspect => Some("the last fault before it"),
         WhyLink::Proof => Some("what else proves it"),
     };
-    if let Some(before) = before {
-        ui.label(RichText::new(before).small().color(tokens.muted));
+    if let Some(link_caption) = link_caption {
+        ui.label(RichText::new(link_caption).small().color(tokens.muted));
     }
     let glyph = if step.fault { "\u{26a1}" } else { "\u{2190}" };
     let colour = if step.fault { tokens.fault } else { tokens.text };
     let (text, _) = fonts::readable(ui.ctx(), &step.text);
-    let shown = RichText::new(format!("{glyph} {}: {text}", step.node)).color(colour);
-    let shown = if step.fault { shown.strong() } else { shown };
+    let rich_text = RichText::new(format!("{glyph} {}: {text}", step.node)).color(colour);
+    let rich_text = if step.fault { rich_text.strong() } else { rich_text };
     let label = format!("why {i}: {} {}", step.node, step.text);
-    let response = line(ui, false, shown, &step.time.to_string(), &label).on_hover_text(&step.text);
+    let response = line(ui, false, rich_text, &step.time.to_string(), &label).on_hover_text(&step.text);
     if response.clicked() {
         commands.push(Command::Event(step.index));
     }
@@ -227,9 +228,9 @@ fn show_effects(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &
             let Some(event) = scene.model.events().get(index) else { continue };
             let description = state::describe(&event.kind);
             let (text, _) = fonts::readable(ui.ctx(), &description);
-            let shown = RichText::new(format!("\u{2192} {}: {text}", event.node)).color(scene.tokens.text);
+            let rich_text = RichText::new(format!("\u{2192} {}: {text}", event.node)).color(scene.tokens.text);
             let label = format!("effect {}: {} {description}", i + 1, event.node);
-            if line(ui, false, shown, &format_time(event.at), &label).clicked() {
+            if line(ui, false, rich_text, &format_time(event.at), &label).clicked() {
                 commands.push(Command::Event(index));
             }
         }

@@ -44,7 +44,7 @@ pub struct Scene<'a> {
     pub inspection: Arc<Option<Inspection>>,
     /// The run's verdict and totals.
     pub result: Arc<ResultTable>,
-    /// The life of the selected record.
+    /// The selected record's history, from its send to its readers or its loss.
     pub life: Option<Arc<Life>>,
     /// The statistics of the selected time range.
     pub figures: Option<Arc<RangeSummary>>,

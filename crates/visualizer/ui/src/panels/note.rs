@@ -11,7 +11,7 @@ use crate::panels::overlays::{dialog, framed};
 /// Paints the note dialog while it is open.
 pub fn show_dialog(scene: &Scene, context: &egui::Context, note: &mut Option<String>, commands: &mut Vec<Command>) {
     let Some(text) = note else { return };
-    let mut stored = None;
+    let mut text_to_save = None;
     dialog(context, "note").show(context, |ui| {
         framed(ui, 460.0, |ui| {
             let at = format_time(scene.model.at(scene.view.focus.event));
@@ -24,11 +24,11 @@ pub fn show_dialog(scene: &Scene, context: &egui::Context, note: &mut Option<Str
             response.request_focus();
             let enter = ui.input(|input| input.key_pressed(Key::Enter) && !input.modifiers.shift);
             if ui.button("Store the note").clicked() || enter {
-                stored = Some(text.clone());
+                text_to_save = Some(text.clone());
             }
         });
     });
-    if let Some(text) = stored {
+    if let Some(text) = text_to_save {
         *note = None;
         commands.push(Command::Note(text));
     }

@@ -32,8 +32,8 @@ fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let items = &scene.model.outline().violations;
     section(ui, "Violations", items.len(), true, |ui| {
         if items.is_empty() {
-            let cut = scene.model.problem().is_some();
-            let message = if cut { "none up to where the file ends" } else { "\u{2714} no oracle found any" };
+            let is_truncated = scene.model.problem().is_some();
+            let message = if is_truncated { "none up to where the file ends" } else { "\u{2714} no oracle found any" };
             ui.label(RichText::new(message).color(scene.tokens.muted));
         }
         for (i, item) in items.iter().enumerate() {
@@ -93,28 +93,28 @@ fn show_faults(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 pub(super) fn first_that_fits<'a>(ui: &Ui, name: &str, candidates: [&'a str; 2]) -> &'a str {
     // Estimated widths of a letter and of the glyph before the name.
     let room = ui.available_width() - 6.8 * name.chars().count() as f32 - 34.0;
-    candidates.into_iter().find(|candidates| 5.4 * candidates.chars().count() as f32 <= room).unwrap_or("")
+    candidates.into_iter().find(|candidate| 5.4 * candidate.chars().count() as f32 <= room).unwrap_or("")
 }
 
 fn show_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let items = &scene.model.outline().nodes;
     section(ui, "Nodes", items.len(), true, |ui| {
         for item in items.iter().filter(|item| matches_filter(scene, item.name.as_str())) {
-            let standing = scene.state.nodes.get(&item.name);
-            let (glyph, word, colour) = match standing {
+            let node_state = scene.state.nodes.get(&item.name);
+            let (glyph, status, colour) = match node_state {
                 Some(node) if node.paused => ("\u{23f8}", "paused", scene.tokens.waiting),
                 Some(node) if node.up => ("\u{25cf}", "up", scene.tokens.good),
                 Some(node) if node.stopped == Some(StopReason::Exit) => ("\u{25cb}", "ended", scene.tokens.absent),
                 Some(_) => ("\u{2716}", "down", scene.tokens.fault),
                 None => ("\u{25cb}", "not started", scene.tokens.absent),
             };
-            let mut right = word.to_owned();
+            let mut right = status.to_owned();
             if is_controller(&scene.state, item.name) {
-                right = format!("controller, {word}");
+                right = format!("controller, {status}");
             } else if scene.state.zookeeper_leader() == Some(item.name) {
-                right = format!("ZooKeeper leader, {word}");
+                right = format!("ZooKeeper leader, {status}");
             }
-            let shown = first_that_fits(ui, item.name.as_str(), [&right, word]);
+            let shown = first_that_fits(ui, item.name.as_str(), [&right, status]);
             let mut text = egui::text::LayoutJob::default();
             let format =
                 |colour| egui::TextFormat { color: colour, font_id: crate::panels::body(), ..Default::default() };

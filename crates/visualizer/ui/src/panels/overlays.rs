@@ -48,10 +48,11 @@ fn show_time_dialog(context: &egui::Context, time: &mut Option<String>, commands
             let response = ui.add(egui::TextEdit::singleline(text).desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::TextInput, true, "Time"));
             response.request_focus();
-            let plain = text.trim();
+            let target_text = text.trim();
             // A bare number means seconds.
-            let plain = if plain.parse::<f64>().is_ok() { format!("{plain}s") } else { plain.to_owned() };
-            match plain.parse::<At>() {
+            let target_text =
+                if target_text.parse::<f64>().is_ok() { format!("{target_text}s") } else { target_text.to_owned() };
+            match target_text.parse::<At>() {
                 Ok(at) if ui.input(|input| input.key_pressed(Key::Enter)) => {
                     commands.push(Command::GoTo(at));
                     done = true;
@@ -134,9 +135,9 @@ fn show_file_row(ui: &mut Ui, list: &str, entry: &Entry) -> bool {
 
 fn show_tour(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>) {
     let Some(step) = scene.view.overlays.tour else { return };
-    let Some(shown) = tour::STEPS.get(step) else { return };
+    let Some(tour_step) = tour::STEPS.get(step) else { return };
     let screen = context.content_rect();
-    let target = shown.pane.and_then(|pane| scene.view.places.get(&pane).copied());
+    let target = tour_step.pane.and_then(|pane| scene.view.places.get(&pane).copied());
     if let Some(target) = target {
         let layer = egui::LayerId::new(egui::Order::Foreground, egui::Id::unique("tour frame"));
         let painter = context.layer_painter(layer);
@@ -168,8 +169,8 @@ fn show_tour(scene: &Scene, context: &egui::Context, commands: &mut Vec<Command>
         .constrain(true);
     area.show(context, |ui| {
         framed(ui, 340.0, |ui| {
-            ui.label(RichText::new(shown.title).strong().size(15.0));
-            ui.label(shown.text);
+            ui.label(RichText::new(tour_step.title).strong().size(15.0));
+            ui.label(tour_step.text);
             ui.horizontal(|ui| {
                 ui.label(RichText::new(format!("{} of {}", step + 1, tour::STEPS.len())).color(scene.tokens.muted));
                 if step > 0 && ui.button("Back").clicked() {

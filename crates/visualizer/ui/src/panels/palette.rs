@@ -81,8 +81,8 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
     entries.extend(notes.map(|(index, note)| (format!("Your note: {}", note.text), Command::Event(index))));
     let languages = scene.model.languages();
     if languages.len() > 1 {
-        let speak = |code: String| (format!("Notes in the language {code}"), Command::Language(code));
-        entries.extend(languages.into_iter().map(speak));
+        let language_entry = |code: String| (format!("Notes in the language {code}"), Command::Language(code));
+        entries.extend(languages.into_iter().map(language_entry));
     }
     entries.extend(outline.nodes.iter().map(|item| (format!("Node {}", item.name), Command::Node(item.name))));
     for topic in &outline.topics {
@@ -108,7 +108,7 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<(String, Command)> {
 
 /// Paints the palette while it is open.
 pub fn ui(scene: &Scene, context: &egui::Context, palette: &mut Option<(String, usize)>, commands: &mut Vec<Command>) {
-    let Some((text, chosen)) = palette else { return };
+    let Some((text, selected_row)) = palette else { return };
     let entries = matching_commands(scene, text);
     let (down, up, enter) = context.input_mut(|input| {
         (
@@ -118,8 +118,8 @@ pub fn ui(scene: &Scene, context: &egui::Context, palette: &mut Option<(String, 
         )
     });
     let last = entries.len().saturating_sub(1);
-    *chosen = (*chosen + usize::from(down)).saturating_sub(usize::from(up)).min(last);
-    let mut run = None;
+    *selected_row = (*selected_row + usize::from(down)).saturating_sub(usize::from(up)).min(last);
+    let mut command_to_run = None;
     dialog(context, "palette").show(context, |ui| {
         framed(ui, 460.0, |ui| {
             let field =
@@ -128,18 +128,19 @@ pub fn ui(scene: &Scene, context: &egui::Context, palette: &mut Option<(String, 
             response.widget_info(|| WidgetInfo::labeled(Role::SearchInput, true, "Command palette"));
             response.request_focus();
             if response.changed() {
-                *chosen = 0;
+                *selected_row = 0;
             }
-            let from = chosen.saturating_sub(MAX_ROWS - 1);
+            let from = selected_row.saturating_sub(MAX_ROWS - 1);
             for (i, (name, command)) in entries.iter().enumerate().skip(from).take(MAX_ROWS) {
-                let row = egui::Button::selectable(i == *chosen, name).min_size(Vec2::new(ui.available_width(), 20.0));
-                if ui.add(row).clicked() || (enter && i == *chosen) {
-                    run = Some(command.clone());
+                let row =
+                    egui::Button::selectable(i == *selected_row, name).min_size(Vec2::new(ui.available_width(), 20.0));
+                if ui.add(row).clicked() || (enter && i == *selected_row) {
+                    command_to_run = Some(command.clone());
                 }
             }
         });
     });
-    if let Some(command) = run {
+    if let Some(command) = command_to_run {
         *palette = None;
         commands.push(command);
     }

@@ -12,7 +12,7 @@ use crate::panels::{Scene, line};
 /// A record that is read repeatedly can have more steps than this.
 const MAX_STEPS: usize = 60;
 /// The height of a row in the dialog.
-const ROW: f32 = 20.0;
+const ROW_HEIGHT: f32 = 20.0;
 
 /// Paints the record search dialog while it is open.
 pub fn show_search(
@@ -21,65 +21,65 @@ pub fn show_search(
     search: &mut Option<(RecordSearch, usize)>,
     commands: &mut Vec<Command>,
 ) {
-    let Some((search_for, chosen)) = search else { return };
-    let more = search_for.advance(scene.model);
-    if more {
+    let Some((record_search, selected_row)) = search else { return };
+    let is_searching = record_search.advance(scene.model);
+    if is_searching {
         context.request_repaint();
     }
     let (down, up, enter) = context.input_mut(|input| {
         let mut pressed = |key| input.consume_key(Modifiers::NONE, key);
         (pressed(Key::ArrowDown), pressed(Key::ArrowUp), pressed(Key::Enter))
     });
-    let last = search_for.found().len().saturating_sub(1);
-    *chosen = (*chosen + usize::from(down)).saturating_sub(usize::from(up)).min(last);
-    let mut wanted = enter.then(|| search_for.found().get(*chosen).copied()).flatten();
+    let last = record_search.found().len().saturating_sub(1);
+    *selected_row = (*selected_row + usize::from(down)).saturating_sub(usize::from(up)).min(last);
+    let mut picked_record = enter.then(|| record_search.found().get(*selected_row).copied()).flatten();
     dialog(context, "record").show(context, |ui| {
         framed(ui, 620.0, |ui| {
             ui.label("Find a record by its key, value, offset or partition. It must match every word.");
-            let field =
-                egui::TextEdit::singleline(&mut search_for.text).hint_text("orders/0 283, or part of a key or value");
+            let field = egui::TextEdit::singleline(&mut record_search.text)
+                .hint_text("orders/0 283, or part of a key or value");
             let response = ui.add(field.desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::SearchInput, true, "Find a record"));
             response.request_focus();
             if response.changed() {
-                *chosen = 0;
+                *selected_row = 0;
             }
-            ui.label(RichText::new(status_text(search_for, more)).small().color(scene.tokens.muted));
+            ui.label(RichText::new(status_text(record_search, is_searching)).small().color(scene.tokens.muted));
             let height = (context.content_rect().height() - 260.0).clamp(60.0, 400.0);
             let mut area = egui::ScrollArea::vertical().max_height(height);
             if down || up {
-                area = area.vertical_scroll_offset((*chosen as f32 * ROW - height / 2.0).max(0.0));
+                area = area.vertical_scroll_offset((*selected_row as f32 * ROW_HEIGHT - height / 2.0).max(0.0));
             }
             ui.spacing_mut().item_spacing.y = 0.0;
-            area.show_rows(ui, ROW, search_for.found().len(), |ui, rows| {
+            area.show_rows(ui, ROW_HEIGHT, record_search.found().len(), |ui, rows| {
                 for row in rows {
-                    let record = search_for.found()[row];
-                    if show_match(scene, ui, record, row == *chosen) {
-                        wanted = Some(record);
+                    let record = record_search.found()[row];
+                    if show_match(scene, ui, record, row == *selected_row) {
+                        picked_record = Some(record);
                     }
                 }
             });
         });
     });
-    if let Some(record) = wanted {
+    if let Some(record) = picked_record {
         *search = None;
         commands.push(Command::Record(record));
     }
 }
 
-fn status_text(search: &RecordSearch, more: bool) -> String {
+fn status_text(search: &RecordSearch, is_searching: bool) -> String {
     match search.found().len() {
         _ if search.text.trim().is_empty() => "Enter or a click shows the record's life.".to_owned(),
-        0 if more => "searching\u{2026}".to_owned(),
+        0 if is_searching => "searching\u{2026}".to_owned(),
         0 => "No record matches.".to_owned(),
-        1 if !more => "1 record".to_owned(),
+        1 if !is_searching => "1 record".to_owned(),
         MAX_RECORDS => format!("the first {MAX_RECORDS} records; another word narrows them"),
-        count if more => format!("{count} records so far\u{2026}"),
+        count if is_searching => format!("{count} records so far\u{2026}"),
         count => format!("{count} records"),
     }
 }
 
-fn show_match(scene: &Scene, ui: &mut Ui, record: RecordId, chosen: bool) -> bool {
+fn show_match(scene: &Scene, ui: &mut Ui, record: RecordId, is_selected: bool) -> bool {
     let sent = scene.model.records().sent(record).map(|sent| &scene.model.events()[sent]);
     let offset = scene.model.records().offset_of(scene.model, record);
     let location = match (scene.model.partition_of(record), offset) {
@@ -90,9 +90,9 @@ fn show_match(scene: &Scene, ui: &mut Ui, record: RecordId, chosen: bool) -> boo
     let text = sent.and_then(text_of).map_or(String::new(), |text| format!("{} = {}", text.key, text.value));
     let (text, _) = fonts::readable(ui.ctx(), &text);
     let label = format!("{record}, {location}: {text}");
-    let shown = RichText::new(format!("{location}   {text}"));
+    let rich_text = RichText::new(format!("{location}   {text}"));
     let at = sent.map_or(String::new(), |event| format_time(event.at));
-    line(ui, chosen, shown, &at, &label).clicked()
+    line(ui, is_selected, rich_text, &at, &label).clicked()
 }
 
 /// Shows the selected record's fates and the steps of its life.
@@ -138,9 +138,9 @@ fn show_step(scene: &Scene, ui: &mut Ui, i: usize, step: LifeStep, commands: &mu
         (false, false) => "\u{25cb}",
     };
     let description = format!("{} {}", event.node, step.what.describe());
-    let shown = RichText::new(format!("{glyph} {description}")).color(colour);
+    let rich_text = RichText::new(format!("{glyph} {description}")).color(colour);
     let response =
-        line(ui, step.index == now, shown, &format_time(event.at), &format!("life {}: {description}", i + 1));
+        line(ui, step.index == now, rich_text, &format_time(event.at), &format!("life {}: {description}", i + 1));
     if response.on_hover_text(&description).clicked() {
         commands.push(Command::Scrub(step.index));
     }

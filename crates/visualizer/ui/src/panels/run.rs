@@ -10,12 +10,12 @@ use crate::panels::overlays::{dialog, framed};
 use crate::panels::{Scene, line};
 use crate::run::{Running, fault_template, fork};
 
-const ROW: f32 = 18.0;
+const ROW_HEIGHT: f32 = 18.0;
 
 /// Paints the run dialog while it is open.
 pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mut Vec<Command>) {
     let Some(form) = run else { return };
-    let mut started = None;
+    let mut job_to_start = None;
     let mut close = false;
     dialog(context, "run").show(context, |ui| {
         framed(ui, 680.0, |ui| {
@@ -49,13 +49,13 @@ pub fn start(context: &egui::Context, run: &mut Option<RunDialog>, commands: &mu
                 let enter = ui.input(|input| input.key_pressed(Key::Enter) && input.modifiers.command);
                 let button = ui.add_enabled(job.is_ok(), egui::Button::new("Run"));
                 if button.on_hover_text("Ctrl+Enter").clicked() || enter {
-                    started = job.ok();
+                    job_to_start = job.ok();
                 }
                 close = ui.button("Cancel").clicked();
             });
         });
     });
-    if let Some(job) = started {
+    if let Some(job) = job_to_start {
         commands.push(Command::Run(Box::new(job)));
         close = true;
     }
@@ -77,14 +77,14 @@ fn show_scenarios(ui: &mut Ui, form: &mut RunDialog) {
         return;
     };
     let typed = form.wish.scenario.trim().to_lowercase();
-    let fits = |entry: &&(String, String)| format!("{} {}", entry.0, entry.1).to_lowercase().contains(&typed);
-    let fitting: Vec<&(String, String)> = all.iter().filter(fits).collect();
+    let matches_filter = |entry: &&(String, String)| format!("{} {}", entry.0, entry.1).to_lowercase().contains(&typed);
+    let matching: Vec<&(String, String)> = all.iter().filter(matches_filter).collect();
     let mut chosen = None;
     ui.scope(|ui| {
         ui.spacing_mut().item_spacing.y = 0.0;
-        let area = egui::ScrollArea::vertical().max_height(ROW * 9.0).id_salt("scenarios");
-        area.show_rows(ui, ROW, fitting.len(), |ui, rows| {
-            for (name, intent) in &fitting[rows] {
+        let area = egui::ScrollArea::vertical().max_height(ROW_HEIGHT * 9.0).id_salt("scenarios");
+        area.show_rows(ui, ROW_HEIGHT, matching.len(), |ui, rows| {
+            for (name, intent) in &matching[rows] {
                 let label = format!("scenario {name}: {intent}");
                 let shown = RichText::new(format!("{name}   {intent}")).small();
                 if line(ui, *name == form.wish.scenario, shown, "", &label).on_hover_text(intent).clicked() {
@@ -100,20 +100,20 @@ fn show_scenarios(ui: &mut Ui, form: &mut RunDialog) {
 }
 
 fn show_variants(ui: &mut Ui, form: &mut RunDialog) {
-    let known = form.variants().to_vec();
-    if known.is_empty() {
+    let variant_names = form.variants().to_vec();
+    if variant_names.is_empty() {
         show_text_field(ui, &mut form.wish.variant, "Variant", 120.0);
         return;
     }
     let all = "all variants";
     let shown = if form.wish.variant.is_empty() { all } else { &form.wish.variant };
-    let chosen = egui::ComboBox::from_id_salt("variant").selected_text(shown).show_ui(ui, |ui| {
+    let combo_box = egui::ComboBox::from_id_salt("variant").selected_text(shown).show_ui(ui, |ui| {
         ui.selectable_value(&mut form.wish.variant, String::new(), all);
-        for variant in known {
+        for variant in variant_names {
             ui.selectable_value(&mut form.wish.variant, variant.clone(), variant);
         }
     });
-    chosen.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Variant"));
+    combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Variant"));
 }
 
 /// Paints the dialog that reruns the plan with an extra fault at the focus, while it is open.
@@ -132,7 +132,7 @@ pub fn another_fault(
             let at = format_time(scene.model.at(now));
             ui.label(RichText::new(format!("The same run, with another fault at {at}")).strong());
             ui.label("It is written as in a scenario. The new run opens beside this one.");
-            let chosen = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
+            let combo_box = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
                 for fault_type in FaultType::ALL {
                     let form = fault_type.form();
                     let selected = FaultType::parse(fault.kind) == Some(*fault_type);
@@ -142,7 +142,7 @@ pub fn another_fault(
                     }
                 }
             });
-            chosen.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Kind of fault"));
+            combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Kind of fault"));
             let field = egui::TextEdit::multiline(&mut fault.text).code_editor().desired_rows(5);
             let response = ui.add(field.desired_width(f32::INFINITY));
             response.widget_info(|| WidgetInfo::labeled(Role::MultilineTextInput, true, "Fault"));

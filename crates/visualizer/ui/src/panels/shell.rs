@@ -133,17 +133,17 @@ fn show_settings(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     }
     let languages = scene.model.languages();
     if languages.len() > 1 {
-        let chosen = egui::ComboBox::from_id_salt("language").width(48.0).selected_text(&scene.view.language).show_ui(
-            ui,
-            |ui| {
+        let combo_box = egui::ComboBox::from_id_salt("language")
+            .width(48.0)
+            .selected_text(&scene.view.language)
+            .show_ui(ui, |ui| {
                 for language in languages {
                     if ui.selectable_label(scene.view.language == language, &language).clicked() {
                         commands.push(Command::Language(language));
                     }
                 }
-            },
-        );
-        chosen.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Language of notes"));
+            });
+        combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Language of notes"));
     }
     if ui.button("Commands").on_hover_text("Every command by name (Ctrl+K)").clicked() {
         commands.push(Command::Palette);

@@ -12,8 +12,8 @@ pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<tr
     let partition = partition.map_or("orders/0".to_owned(), |partition| partition.to_string());
     let topic = partition.rsplit_once('/').map_or(partition.as_str(), |(topic, _)| topic);
     let mut text = format!("kind = \"{}\"\n", form.name);
-    let lasts = |name: &str| matches!(name, "for" | "down");
-    for parameter in form.parameters.iter().filter(|parameter| parameter.required || lasts(parameter.name)) {
+    let is_duration = |name: &str| matches!(name, "for" | "down");
+    for parameter in form.parameters.iter().filter(|parameter| parameter.required || is_duration(parameter.name)) {
         let value = match (parameter.takes, parameter.name) {
             (Takes::Selector, "to") => "\"brokers\"".to_owned(),
             (Takes::Selector, _) => format!("\"{node}\""),
@@ -41,12 +41,12 @@ pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<tr
 pub fn fork(model: &Model, now: usize, fault: &str) -> Result<Job, String> {
     let Some(plan) = model.plan() else { return Err("This trace holds no plan that this version can run.".into()) };
     let chaos = model.history().phases.iter().find(|(_, phase)| *phase == Phase::Chaos);
-    let begun = chaos.map_or(u64::MAX, |(index, _)| model.at(*index));
-    let Some(after) = model.at(now).checked_sub(begun) else {
+    let chaos_start = chaos.map_or(u64::MAX, |(index, _)| model.at(*index));
+    let Some(after) = model.at(now).checked_sub(chaos_start) else {
         return Err("No fault can begin before the chaos does: go to a later time.".into());
     };
-    let taken = |id: &str| plan.faults.iter().any(|fault| fault.id == id);
-    let id = (1..).map(|n| format!("fork-{n}")).find(|id| !taken(id)).unwrap_or_default();
+    let is_taken = |id: &str| plan.faults.iter().any(|fault| fault.id == id);
+    let id = (1..).map(|n| format!("fork-{n}")).find(|id| !is_taken(id)).unwrap_or_default();
     // Append the fault as text, so that a parse error can quote its lines.
     let text = format!("{}\n[[fault]]\nid = \"{id}\"\nat = \"{after}ns\"\n{fault}\n", plan.to_toml());
     Plan::parse("the plan", &text).map_err(|error| error.to_string())?;

@@ -13,7 +13,7 @@ use super::{FinishedRun, Job};
 /// The path of `odradek`: next to this executable if it is there, and otherwise looked up on the `PATH`.
 pub fn program() -> PathBuf {
     let name = format!("odradek{}", std::env::consts::EXE_SUFFIX);
-    let beside = std::env::current_exe().map(|own| own.with_file_name(&name)).ok();
+    let beside = std::env::current_exe().map(|current_exe_path| current_exe_path.with_file_name(&name)).ok();
     beside.filter(|program| program.is_file()).unwrap_or_else(|| name.into())
 }
 
@@ -27,7 +27,7 @@ pub struct Running {
     pub answer: Option<String>,
     /// The lines of standard error.
     stderr_lines: Vec<String>,
-    began: Instant,
+    started_at: Instant,
     child: Child,
     lines: Receiver<String>,
     errors: Receiver<String>,
@@ -64,7 +64,7 @@ impl Running {
             ran: Vec::new(),
             answer: None,
             stderr_lines: Vec::new(),
-            began: Instant::now(),
+            started_at: Instant::now(),
             child,
             lines,
             errors,
@@ -85,7 +85,7 @@ impl Running {
 
     /// The time since the process started.
     pub fn lasted(&self) -> Duration {
-        self.began.elapsed()
+        self.started_at.elapsed()
     }
 
     /// Collects new output. Returns `None` while the process runs, and afterwards success or the error message.
@@ -143,7 +143,7 @@ impl Scenarios {
     /// Starts `odradek scenarios` in the background.
     pub fn fetch(program: PathBuf) -> Scenarios {
         let scenarios = Scenarios::default();
-        let own = scenarios.clone();
+        let shared = scenarios.clone();
         thread::spawn(move || {
             let output = Command::new(program).arg("scenarios").stderr(Stdio::null()).output();
             let text = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
@@ -151,7 +151,7 @@ impl Scenarios {
                 let (name, intent) = line.split_once("  ")?;
                 Some((name.to_owned(), intent.trim().to_owned()))
             };
-            own.0.get_or_init(|| text.lines().filter_map(line).collect());
+            shared.0.get_or_init(|| text.lines().filter_map(line).collect());
         });
         scenarios
     }
@@ -204,8 +204,8 @@ mod tests {
 
     #[test]
     fn dropping_a_job_kills_its_process() {
-        let began = Instant::now();
+        let started_at = Instant::now();
         drop(start("exec sleep 600", None));
-        assert!(began.elapsed() < Duration::from_secs(60));
+        assert!(started_at.elapsed() < Duration::from_secs(60));
     }
 }

@@ -85,8 +85,8 @@ fn a_partition_without_a_leader_or_live_owner_is_labelled_and_listed_first() {
     assert!(has_label(&harness, "partition email/0: no leader for 2."));
     run(&mut harness, Command::GoTo("35s".parse().unwrap()));
     let dead = harness.get_by_label_contains("its owner mail-service-0 is down, lag ");
-    let sound = harness.get_by_label_contains(": leader 3, 3 of 3 in sync");
-    assert!(dead.rect().top() < sound.rect().top());
+    let healthy = harness.get_by_label_contains(": leader 3, 3 of 3 in sync");
+    assert!(dead.rect().top() < healthy.rect().top());
 }
 
 #[test]

@@ -12,7 +12,7 @@ const INSTANT: &str = "23s";
 
 /// Small, to keep the repository small.
 const SIZE: egui::Vec2 = egui::vec2(1180.0, 720.0);
-const SMALL: egui::Vec2 = egui::vec2(900.0, 560.0);
+const SMALL_SIZE: egui::Vec2 = egui::vec2(900.0, 560.0);
 
 fn assert_layout_snapshot(theme: Theme, preset: Preset, name: &str) {
     let mut harness = example(true, theme);
@@ -48,7 +48,7 @@ fn log_layout_light() {
 /// Uses a small window, to check that the overlay is not clipped.
 fn assert_overlay_snapshot(theme: Theme, command: Command, name: &str) {
     let mut harness = example(true, theme);
-    harness.set_size(SMALL);
+    harness.set_size(SMALL_SIZE);
     run(&mut harness, command);
     harness.run_ok();
     harness.remove_cursor();
@@ -95,7 +95,7 @@ fn fork_dialog_dark() {
 
 fn assert_tour_snapshot(theme: Theme, name: &str) {
     let mut harness = example(false, theme);
-    harness.set_size(SMALL);
+    harness.set_size(SMALL_SIZE);
     harness.run_ok();
     harness.get_by_label("Next").click();
     harness.run_ok();

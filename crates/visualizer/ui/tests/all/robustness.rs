@@ -272,17 +272,17 @@ fn a_truncated_file_shows_its_valid_prefix_with_a_warning() {
 }
 
 #[test]
-fn newer_foreign_and_missing_files_are_refused_with_a_reason() {
+fn newer_invalid_and_missing_files_are_refused_with_a_reason() {
     let folder = folder("refused");
     let newer = folder.join("newer.jsonl");
     write_trace(&newer, &Header { schema: 999, ..header() }, &[]);
-    let foreign = folder.join("foreign.jsonl");
-    std::fs::write(&foreign, [0xff, 0x00, 0x0a]).unwrap();
+    let not_a_trace = folder.join("foreign.jsonl");
+    std::fs::write(&not_a_trace, [0xff, 0x00, 0x0a]).unwrap();
     let empty = folder.join("empty.jsonl");
     std::fs::write(&empty, "").unwrap();
     for (path, reason) in [
         (&newer, "read it with a newer odradek"),
-        (&foreign, "not an Odradek trace"),
+        (&not_a_trace, "not an Odradek trace"),
         (&empty, "the file is empty"),
         (&folder.join("missing.jsonl"), "missing.jsonl"),
         (&folder, "is a folder"),

@@ -10,7 +10,7 @@ use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::run::Job;
 use visualizer_ui::theme::Theme;
 
-fn with_program() -> Harness<'static, App> {
+fn example_with_fake_program() -> Harness<'static, App> {
     let mut harness = example(true, Theme::Dark);
     harness.state_mut().run_with(program());
     harness
@@ -37,10 +37,10 @@ fn job(arguments: &[&str]) -> Box<Job> {
 
 #[test]
 fn a_run_with_another_fault_opens_beside_the_first() {
-    let mut harness = with_program();
+    let mut harness = example_with_fake_program();
     let out = std::env::temp_dir().join(format!("odradek-fork-{}", std::process::id()));
-    let wanted = job(&["run", "-", "--json", "--out", out.to_str().unwrap()]);
-    run(&mut harness, Command::Run(Box::new(Job { out: Some(out.clone()), ..*wanted })));
+    let fork_job = job(&["run", "-", "--json", "--out", out.to_str().unwrap()]);
+    run(&mut harness, Command::Run(Box::new(Job { out: Some(out.clone()), ..*fork_job })));
     wait_for_label(&mut harness, "small-mail, seed 1");
     assert_eq!(model(&harness).header().scenario, "acks-one-loses", "the first trace stays");
     std::fs::remove_dir_all(&out).unwrap();
@@ -48,7 +48,7 @@ fn a_run_with_another_fault_opens_beside_the_first() {
 
 #[test]
 fn an_error_of_the_program_is_shown_in_the_run_dialog() {
-    let mut harness = with_program();
+    let mut harness = example_with_fake_program();
     run(&mut harness, Command::Run(job(&["dance"])));
     wait_for_label(&mut harness, "no such command: dance");
     wait_for_label(&mut harness, "scenario mail.toml: A mail server gets every order.");
@@ -59,7 +59,7 @@ fn an_error_of_the_program_is_shown_in_the_run_dialog() {
 
 #[test]
 fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
-    let mut harness = with_program();
+    let mut harness = example_with_fake_program();
     run(&mut harness, Command::AskLikelihood);
     wait_for_label(&mut harness, "Only a run that lies in its folder");
     let settings = Settings { tour_seen: true, ..Settings::default() };
@@ -67,9 +67,9 @@ fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
     harness.state_mut().run_with(program());
     let folder = std::env::temp_dir().join(format!("odradek-likelihood-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
-    let own = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+    let manifest_dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     let trace = folder.join("trace.jsonl.zst");
-    std::fs::copy(own.join("assets/acks-one-loses.jsonl.zst"), &trace).unwrap();
+    std::fs::copy(manifest_dir.join("assets/acks-one-loses.jsonl.zst"), &trace).unwrap();
     std::fs::write(folder.join("plan.toml"), "").unwrap();
     harness.state_mut().open(&trace);
     wait_for_label(&mut harness, "lane events, severity");
@@ -83,7 +83,7 @@ fn the_likelihood_is_shown_and_saved_next_to_the_trace() {
 
 #[test]
 fn a_fork_before_the_chaos_phase_is_rejected() {
-    let mut harness = with_program();
+    let mut harness = example_with_fake_program();
     run(&mut harness, Command::GoTo("1s".parse().unwrap()));
     harness.key_press(Key::K);
     harness.run_steps(3);

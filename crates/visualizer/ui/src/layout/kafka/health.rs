@@ -62,8 +62,8 @@ impl Health {
 
 /// Returns a partition's health, or `None` if the partition does not exist.
 pub fn health(state: &ClusterState, partition: Partition) -> Option<Health> {
-    let own = state.partitions.get(&partition).filter(|own| !own.deleted)?;
-    let leader = match (own.leaderless_since, own.leader) {
+    let partition_state = state.partitions.get(&partition).filter(|partition_state| !partition_state.deleted)?;
+    let leader = match (partition_state.leaderless_since, partition_state.leader) {
         (Some(since), _) => format!("no leader for {:.1} s", state.at.saturating_sub(since) as f64 / 1e9),
         (None, Some(leader)) => format!("leader {leader}"),
         (None, None) => "no leader".to_owned(),
@@ -78,27 +78,27 @@ pub fn health(state: &ClusterState, partition: Partition) -> Option<Health> {
         })
         .map(|(name, group)| {
             let owner = group.members.values().find(|member| member.assigned.contains(&partition));
-            let trouble = owner.and_then(|owner| state.obstacle_of_node(owner.client));
-            let high_watermark = own.leading_replica().map_or(0, |leader| leader.high_watermark);
+            let owner_obstacle = owner.and_then(|owner| state.obstacle_of_node(owner.client));
+            let high_watermark = partition_state.leading_replica().map_or(0, |leader| leader.high_watermark);
             let committed = group.committed.get(&partition).map_or(0, |committed| committed.offset);
-            let unread = owner.is_none() || trouble.is_some();
-            let owner = match (owner, trouble) {
+            let unread = owner.is_none() || owner_obstacle.is_some();
+            let owner = match (owner, owner_obstacle) {
                 (None, _) => "no member owns it".to_owned(),
                 (Some(owner), None) => format!("{} owns it", owner.client),
-                (Some(_), Some(trouble)) => format!("its owner {}", trouble.words),
+                (Some(_), Some(owner_obstacle)) => format!("its owner {}", owner_obstacle.words),
             };
             ReaderHealth { group: *name, owner, unread, lag: high_watermark.saturating_sub(committed).max(0) }
         })
         .collect();
-    let severity = severity(own, because.is_some() || readers.iter().any(|reader| reader.unread));
-    let isr = format!("{} of {} in sync", own.isr.len(), own.assignment.len());
+    let severity = severity(partition_state, because.is_some() || readers.iter().any(|reader| reader.unread));
+    let isr = format!("{} of {} in sync", partition_state.isr.len(), partition_state.assignment.len());
     Some(Health { leader, isr, severity, because, readers })
 }
 
-fn severity(partition: &PartitionState, troubled: bool) -> Severity {
+fn severity(partition: &PartitionState, is_blocked: bool) -> Severity {
     match () {
         () if partition.leaderless_since.is_some() || partition.leader.is_none() => Severity::Error,
-        () if troubled => Severity::Warning,
+        () if is_blocked => Severity::Warning,
         () => Severity::Normal,
     }
 }
@@ -114,9 +114,9 @@ pub fn worst_first(state: &ClusterState, partitions: &mut [Partition]) {
         unread.extend(group.committed.keys().filter(|partition| !read.contains(*partition)));
     }
     partitions.sort_by_cached_key(|partition| {
-        let own = state.partitions.get(partition).filter(|own| !own.deleted);
-        let troubled = || unread.contains(partition) || state.obstacle_of_partition(*partition, 0).is_some();
-        (Reverse(own.map(|own| severity(own, troubled()))), *partition)
+        let partition_state = state.partitions.get(partition).filter(|partition_state| !partition_state.deleted);
+        let is_blocked = || unread.contains(partition) || state.obstacle_of_partition(*partition, 0).is_some();
+        (Reverse(partition_state.map(|partition_state| severity(partition_state, is_blocked()))), *partition)
     });
 }
 

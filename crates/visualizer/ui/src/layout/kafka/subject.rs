@@ -14,10 +14,18 @@ pub fn broker_facts(state: &ClusterState, node: Name) -> Vec<(String, String)> {
         facts.push(fact("role", "the controller"));
     }
     if let Some(id) = broker_id(node) {
-        let users = state.partitions.iter().filter(|(partition, own)| !is_internal(partition.topic) && !own.deleted);
-        let leads = users.clone().filter(|(_, own)| own.leader == Some(id)).map(|(partition, _)| partition);
+        let user_partitions = state
+            .partitions
+            .iter()
+            .filter(|(partition, partition_state)| !is_internal(partition.topic) && !partition_state.deleted);
+        let leads = user_partitions
+            .clone()
+            .filter(|(_, partition_state)| partition_state.leader == Some(id))
+            .map(|(partition, _)| partition);
         facts.push(fact("leads", format_list(leads)));
-        let missing = users.filter(|(_, own)| own.assignment.contains(id) && !own.isr.contains(id));
+        let missing = user_partitions.filter(|(_, partition_state)| {
+            partition_state.assignment.contains(id) && !partition_state.isr.contains(id)
+        });
         facts.push(fact("out of sync", format_list(missing.map(|(partition, _)| partition))));
     }
     facts
@@ -29,9 +37,9 @@ pub fn describe_partition(model: &Model, state: &ClusterState, partition: Partit
         return Subject { title, facts: vec![fact("leader", "does not exist at this time")], ..Subject::default() };
     };
     let mut facts = vec![fact("leader", health.leader), fact("replicas", health.isr)];
-    if let Some(own) = state.partitions.get(&partition) {
-        facts.push(fact("leader epoch", own.leader_epoch.to_string()));
-        facts.push(fact("in sync", format_list(own.isr.sorted().iter().map(trace::broker_name))));
+    if let Some(partition_state) = state.partitions.get(&partition) {
+        facts.push(fact("leader epoch", partition_state.leader_epoch.to_string()));
+        facts.push(fact("in sync", format_list(partition_state.isr.sorted().iter().map(trace::broker_name))));
     }
     for reader in health.readers {
         let lag = grouped(reader.lag.unsigned_abs());
@@ -42,15 +50,15 @@ pub fn describe_partition(model: &Model, state: &ClusterState, partition: Partit
 
 pub fn describe_group(model: &Model, state: &ClusterState, group: Name) -> Subject {
     let title = format!("group {group}");
-    let Some(own) = state.groups.get(&group) else {
+    let Some(group_state) = state.groups.get(&group) else {
         return Subject { title, facts: vec![fact("members", "none yet")], ..Subject::default() };
     };
-    let state_name = format!("{:?}", own.state).to_lowercase();
+    let state_name = format!("{:?}", group_state.state).to_lowercase();
     let mut facts = vec![
-        fact("state", format!("{state_name}, generation {}", own.generation)),
-        fact("coordinator", own.coordinator.as_str()),
+        fact("state", format!("{state_name}, generation {}", group_state.generation)),
+        fact("coordinator", group_state.coordinator.as_str()),
     ];
-    for member in own.members.values() {
+    for member in group_state.members.values() {
         let down = state.obstacle_of_node(member.client).map_or(String::new(), |it| format!(" ({})", it.words));
         facts.push((member.client.to_string(), format!("owns {}{down}", member.describe_assignment())));
     }

@@ -15,7 +15,7 @@ fn view(first: f64, cell: f32) -> LogView {
 }
 
 /// Broker 1 leads and is cut off with two unreplicated records. Broker 2 takes over.
-fn split() -> TraceBuilder {
+fn split_brain() -> TraceBuilder {
     let mut builder = TraceBuilder::new();
     for broker in 1..=3 {
         builder.emit(&format!("broker-{broker}"), 0, EventKind::NodeStarted { incarnation: 0 });
@@ -44,7 +44,7 @@ fn split() -> TraceBuilder {
 
 #[test]
 fn rows_come_leader_first_then_in_sync_then_out_of_sync_then_offline() {
-    let mut builder = split();
+    let mut builder = split_brain();
     builder.emit("broker-3", 0, EventKind::NodeStopped { reason: StopReason::Crash });
     let model = builder.model();
     let logs = logs_at(&model, model.len() - 1, &view(0.0, 20.0));
@@ -55,7 +55,7 @@ fn rows_come_leader_first_then_in_sync_then_out_of_sync_then_offline() {
 
 #[test]
 fn a_split_brain_shows_both_leaders_and_the_diverged_offsets() {
-    let model = split().model();
+    let model = split_brain().model();
     let logs = logs_at(&model, model.len() - 1, &view(0.0, 20.0));
     assert_eq!((logs.leader, logs.believed_leaders.as_slice()), (Some(2), &[1, 2][..]));
     let row = |broker: i32| logs.rows.iter().find(|row| row.broker == broker).unwrap();
@@ -110,7 +110,7 @@ fn logs_that_agree_again_diverge_only_in_between() {
 
 #[test]
 fn epoch_runs_are_clipped_to_the_view() {
-    let model = split().model();
+    let model = split_brain().model();
     let logs = logs_at(&model, model.len() - 1, &view(2.0, 100.0));
     let leader = &logs.rows[0];
     let actual: Vec<_> = leader.runs.iter().map(|run| (run.from, run.to, run.epoch, run.x, run.width)).collect();
@@ -121,7 +121,7 @@ fn epoch_runs_are_clipped_to_the_view() {
 
 #[test]
 fn small_cells_have_no_text_and_tiny_ones_are_only_runs() {
-    let model = split().model();
+    let model = split_brain().model();
     for (cell, detail) in [(14.0, Detail::Text), (13.9, Detail::Quads), (3.0, Detail::Quads), (2.9, Detail::Density)] {
         let logs = logs_at(&model, model.len() - 1, &view(0.0, cell));
         assert_eq!(logs.detail, detail);
@@ -132,7 +132,7 @@ fn small_cells_have_no_text_and_tiny_ones_are_only_runs() {
 
 #[test]
 fn truncated_batches_show_for_a_second_unless_old_removals_are_enabled() {
-    let mut builder = split();
+    let mut builder = split_brain();
     let cut = builder.emit("broker-1", 0, EventKind::Truncated { partition: orders(), to: 4, from: 6 }) as usize - 1;
     builder.follow(1, 1, 2);
     builder.append(1, 4, 2, 1, 50);

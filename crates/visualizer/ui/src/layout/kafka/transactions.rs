@@ -6,7 +6,7 @@ use crate::layout::{Span, View};
 use crate::model::{Model, Transaction};
 
 /// Adjacent committed transactions narrower than this many points are merged into one block.
-const NARROW: f32 = 3.0;
+const MERGE_WIDTH: f32 = 3.0;
 
 /// One transaction, or several narrow committed ones.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -50,13 +50,13 @@ pub fn transaction_lanes(model: &Model, view: &View) -> Vec<TransactionLane> {
         let first = all.partition_point(|transaction| transaction.to.is_some_and(|to| to < range.start));
         for transaction in all[first..].iter().take_while(|transaction| transaction.from < range.end) {
             let Some(span) = Span::of(model, view, transaction.from, transaction.to) else { continue };
-            let narrow = span.width < NARROW && transaction.committed == Some(true);
+            let is_mergeable = span.width < MERGE_WIDTH && transaction.committed == Some(true);
             match blocks.last_mut() {
                 Some(last)
-                    if narrow
+                    if is_mergeable
                         && last.committed == Some(true)
-                        && (last.count > 1 || last.span.width < NARROW)
-                        && span.x - (last.span.x + last.span.width) < NARROW =>
+                        && (last.count > 1 || last.span.width < MERGE_WIDTH)
+                        && span.x - (last.span.x + last.span.width) < MERGE_WIDTH =>
                 {
                     last.span.width = span.x + span.width - last.span.x;
                     last.span.lasted += span.lasted;

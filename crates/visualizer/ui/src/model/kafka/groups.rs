@@ -71,19 +71,23 @@ impl Groups {
                 }
             }
             EventKind::PartitionsRevoked { group, partitions, .. } => {
-                partitions.iter().for_each(|partition| self.end(*group, *partition, event.node, index));
+                partitions.iter().for_each(|partition| self.end_ownership(*group, *partition, event.node, index));
             }
             EventKind::NodeStopped { .. } => {
                 let Some(client) = before.clients.get(&event.node) else { return };
                 let Some(group) = client.membership.group else { return };
-                client.membership.owned.iter().for_each(|partition| self.end(group, *partition, event.node, index));
+                client
+                    .membership
+                    .owned
+                    .iter()
+                    .for_each(|partition| self.end_ownership(group, *partition, event.node, index));
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => self.stopped = Some(index),
             _ => {}
         }
     }
 
-    fn end(&mut self, group: Name, partition: Partition, client: Name, index: usize) {
+    fn end_ownership(&mut self, group: Name, partition: Partition, client: Name, index: usize) {
         let owners = self.all.get_mut(&group).and_then(|group| group.owners.get_mut(&partition));
         let open = owners.into_iter().flatten().rev().find(|owned| owned.client == client && owned.to.is_none());
         if let Some(owned) = open {

@@ -87,8 +87,9 @@ impl History {
                 self.push_isr(*partition, index, *isr);
             }
             EventKind::IsrChanged { partition, isr, leader_epoch, .. } => {
-                let stored = before.partitions.get(partition).is_none_or(|state| state.leader_epoch == *leader_epoch);
-                if stored {
+                let is_current_epoch =
+                    before.partitions.get(partition).is_none_or(|state| state.leader_epoch == *leader_epoch);
+                if is_current_epoch {
                     self.push_isr(*partition, index, *isr);
                 }
             }
@@ -118,8 +119,8 @@ impl History {
     }
 
     fn end_leadership(&mut self, partition: Option<Partition>, broker: i32, index: usize) {
-        let wanted = |known: &Partition| partition.is_none_or(|partition| partition == *known);
-        for (_, spans) in self.leaders.iter_mut().filter(|(known, _)| wanted(known)) {
+        let is_affected = |known: &Partition| partition.is_none_or(|partition| partition == *known);
+        for (_, spans) in self.leaders.iter_mut().filter(|(known, _)| is_affected(known)) {
             let open = spans.iter_mut().rev().find(|span| span.broker == broker).filter(|span| span.to.is_none());
             if let Some(span) = open {
                 span.to = Some(index);
@@ -128,8 +129,8 @@ impl History {
     }
 
     fn end_controller_term(&mut self, node: Name, index: usize) {
-        let own = self.controllers.iter_mut().rev().find(|span| span.node == node);
-        if let Some(span) = own.filter(|span| span.to.is_none()) {
+        let latest_term = self.controllers.iter_mut().rev().find(|span| span.node == node);
+        if let Some(span) = latest_term.filter(|span| span.to.is_none()) {
             span.to = Some(index);
         }
     }

@@ -29,7 +29,7 @@ const STEP_KINDS: &[&str] = &[
 
 /// One reader's handling of the record.
 #[derive(Clone, Copy, Default)]
-struct Reading {
+struct ReaderProgress {
     processed: u32,
     skipped: Option<Name>,
 }
@@ -43,14 +43,14 @@ struct Tracker<'a> {
     steps: Vec<LifeStep>,
     /// The brokers that have the record, each with its offset there.
     holders: BTreeMap<Name, i64>,
-    readers: BTreeMap<Name, Reading>,
+    readers: BTreeMap<Name, ReaderProgress>,
     groups: BTreeSet<Name>,
     leader: Option<Name>,
     acked: bool,
     is_committed: bool,
     expired: bool,
     /// The log is compacted below this offset.
-    cleaned: i64,
+    compacted_to: i64,
 }
 
 impl Model {
@@ -72,27 +72,27 @@ impl Model {
             acked: false,
             is_committed: false,
             expired: false,
-            cleaned: 0,
+            compacted_to: 0,
         };
-        let watched: Vec<bool> = self.index().kind_names().map(|name| STEP_KINDS.contains(&name)).collect();
+        let is_step_kind: Vec<bool> = self.index().kind_names().map(|name| STEP_KINDS.contains(&name)).collect();
         let kinds = self.index().kinds().iter().enumerate().skip(sent.unwrap_or(0));
-        for (index, _) in kinds.filter(|(_, kind)| watched[usize::from(**kind)]) {
+        for (index, _) in kinds.filter(|(_, kind)| is_step_kind[usize::from(**kind)]) {
             if let Some(what) = tracker.step(&self.events()[index]) {
                 tracker.steps.push(LifeStep { index, what });
             }
         }
-        tracker.conclude(partition)
+        tracker.into_life(partition)
     }
 
     /// The groups and standalone consumers that read a partition.
-    fn readers_of(&self, partition: Partition) -> BTreeMap<Name, Reading> {
+    fn readers_of(&self, partition: Partition) -> BTreeMap<Name, ReaderProgress> {
         let clients = self.last_state().clients.iter().filter(|(node, _)| service_of(**node).is_some());
-        let reads = clients.filter(|(_, client)| {
+        let reading_clients = clients.filter(|(_, client)| {
             client.partitions.get(&partition).is_some_and(|own| own.position.is_some() || own.polled > 0)
         });
-        let readers = reads.map(|(node, client)| client.membership.group.unwrap_or(*node));
+        let readers = reading_clients.map(|(node, client)| client.membership.group.unwrap_or(*node));
         let owners = self.groups().all.iter().filter(|(_, group)| group.owners.contains_key(&partition));
-        readers.chain(owners.map(|(group, _)| *group)).map(|reader| (reader, Reading::default())).collect()
+        readers.chain(owners.map(|(group, _)| *group)).map(|reader| (reader, ReaderProgress::default())).collect()
     }
 
     fn reader(&self, node: Name) -> Name {
@@ -110,10 +110,10 @@ impl Tracker<'_> {
         match &event.kind {
             EventKind::Appended { partition, base_offset, records, leader_epoch, leading, .. } => {
                 let covered = *base_offset..base_offset.saturating_add(i64::from(*records));
-                let holds = |(of, offset, epoch): &&(Partition, i64, i32)| {
+                let contains_record = |(of, offset, epoch): &&(Partition, i64, i32)| {
                     covered.contains(offset) && (*epoch < 0 || epoch == leader_epoch) && of == partition
                 };
-                let (_, offset, _) = *self.locations.iter().find(holds)?;
+                let (_, offset, _) = *self.locations.iter().find(contains_record)?;
                 self.holders.insert(event.node, offset);
                 Some(if *leading { LifeEvent::Appended(offset, *leader_epoch) } else { LifeEvent::Replicated })
             }
@@ -124,19 +124,20 @@ impl Tracker<'_> {
             }
             EventKind::OffsetCommitted { group, partition, offset, .. } => {
                 let leader = self.leader.filter(|leader| self.holders.contains_key(leader))?;
-                let behind = self.is_in(*partition) && self.holders[&leader] < *offset;
-                (behind && self.groups.insert(*group)).then_some(LifeEvent::OffsetCommitted(*group))
+                let commits_past_record = self.is_in_partition(*partition) && self.holders[&leader] < *offset;
+                (commits_past_record && self.groups.insert(*group)).then_some(LifeEvent::OffsetCommitted(*group))
             }
             EventKind::PositionReset { partition, from, to, reason } => {
-                let offset = *self.holders.values().next().filter(|_| self.is_in(*partition))?;
+                let offset = *self.holders.values().next().filter(|_| self.is_in_partition(*partition))?;
                 let reader = self.readers.get_mut(&self.model.reader(event.node))?;
-                let passes = (*from..*to).contains(&offset) && reason.as_str() != "committed" && reader.processed == 0;
-                passes.then(|| LifeEvent::Skipped(*reader.skipped.insert(*reason)))
+                let skips_record =
+                    (*from..*to).contains(&offset) && reason.as_str() != "committed" && reader.processed == 0;
+                skips_record.then(|| LifeEvent::Skipped(*reader.skipped.insert(*reason)))
             }
-            EventKind::BecameLeader { partition, .. } if self.is_in(*partition) => {
+            EventKind::BecameLeader { partition, .. } if self.is_in_partition(*partition) => {
                 self.leader = Some(event.node);
-                let without = !self.holders.is_empty() && !self.holders.contains_key(&event.node);
-                without.then_some(LifeEvent::LedWithout)
+                let lacks_record = !self.holders.is_empty() && !self.holders.contains_key(&event.node);
+                lacks_record.then_some(LifeEvent::LedWithout)
             }
             EventKind::Truncated { partition, to, .. } => self.on_log_cut(event, *partition, *to, LifeEvent::Truncated),
             EventKind::LogLoaded { partition, log_end, .. } => {
@@ -145,8 +146,8 @@ impl Tracker<'_> {
             EventKind::ReplicaStopped { partition, deleted: true } => {
                 self.on_log_cut(event, *partition, i64::MIN, LifeEvent::ReplicaDeleted)
             }
-            EventKind::LogCleaned { partition, upto, .. } if self.is_in(*partition) => {
-                self.cleaned = self.cleaned.max(*upto);
+            EventKind::LogCleaned { partition, upto, .. } if self.is_in_partition(*partition) => {
+                self.compacted_to = self.compacted_to.max(*upto);
                 None
             }
             EventKind::LogStartMoved { partition, to } if self.holds_below(event, *partition, *to) => {
@@ -176,19 +177,20 @@ impl Tracker<'_> {
         })
     }
 
-    fn is_in(&self, partition: Partition) -> bool {
+    fn is_in_partition(&self, partition: Partition) -> bool {
         self.locations.first().is_some_and(|(of, _, _)| *of == partition)
     }
 
     /// Whether the event's broker has the record at an offset lower than `below`.
     fn holds_below(&self, event: &Event, partition: Partition, below: i64) -> bool {
-        self.is_in(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset < below)
+        self.is_in_partition(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset < below)
     }
 
     /// Handles a broker's log being cut to `end`. Returns `step` if that removed the record.
     fn on_log_cut(&mut self, event: &Event, partition: Partition, end: i64, step: LifeEvent) -> Option<LifeEvent> {
-        let holds = self.is_in(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset >= end);
-        holds.then(|| self.holders.remove(&event.node)).flatten().map(|_| step)
+        let contains_record =
+            self.is_in_partition(partition) && self.holders.get(&event.node).is_some_and(|offset| *offset >= end);
+        contains_record.then(|| self.holders.remove(&event.node)).flatten().map(|_| step)
     }
 
     /// Whether compaction removed the record because its key has a newer value.
@@ -197,30 +199,31 @@ impl Tracker<'_> {
             EventKind::RecordSent { key, .. } => Some(key),
             _ => None,
         };
-        let (Some(own), Some((partition, offset, _))) = (self.model.records().sent(self.record), self.locations.last())
+        let (Some(sent_index), Some((partition, offset, _))) =
+            (self.model.records().sent(self.record), self.locations.last())
         else {
             return false;
         };
-        let mut later = self.model.records().range(*partition, offset.saturating_add(1), self.cleaned);
-        later.any(|(_, _, joined)| joined.sent.is_some_and(|sent| key(sent as usize) == key(own)))
+        let mut later = self.model.records().range(*partition, offset.saturating_add(1), self.compacted_to);
+        later.any(|(_, _, joined)| joined.sent.is_some_and(|sent| key(sent as usize) == key(sent_index)))
     }
 
-    fn conclude(self, partition: Option<Partition>) -> Life {
+    fn into_life(self, partition: Option<Partition>) -> Life {
         let state = partition.and_then(|partition| self.model.last_state().partitions.get(&partition));
-        let is_there = match state.and_then(|state| state.leader).map(broker_name) {
+        let is_in_log = match state.and_then(|state| state.leader).map(broker_name) {
             Some(leader) => self.holders.contains_key(&leader),
             None => !self.holders.is_empty(),
         };
         let is_deleted = state.is_some_and(|state| state.deleted);
         let is_superseded = self.is_superseded();
-        let fate = |reader: &Name, reading: &Reading| match reading {
-            Reading { processed: 1, .. } => Fate::Processed,
-            Reading { processed: 2.., .. } => Fate::ProcessedAgain,
+        let fate = |reader: &Name, progress: &ReaderProgress| match progress {
+            ReaderProgress { processed: 1, .. } => Fate::Processed,
+            ReaderProgress { processed: 2.., .. } => Fate::ProcessedAgain,
             _ if is_deleted => Fate::TopicDeleted,
-            _ if !is_there && self.expired => Fate::DeletedUnread,
-            _ if !is_there => Fate::Lost,
-            Reading { skipped: Some(reason), .. } if reason.as_str() == "initial" => Fate::SentBeforeStart,
-            Reading { skipped: Some(_), .. } => Fate::Skipped,
+            _ if !is_in_log && self.expired => Fate::DeletedUnread,
+            _ if !is_in_log => Fate::Lost,
+            ReaderProgress { skipped: Some(reason), .. } if reason.as_str() == "initial" => Fate::SentBeforeStart,
+            ReaderProgress { skipped: Some(_), .. } => Fate::Skipped,
             _ if is_superseded => Fate::Superseded,
             _ if self.groups.contains(reader) => Fate::CommittedOnly,
             _ => Fate::Unread,
@@ -228,13 +231,17 @@ impl Tracker<'_> {
         let is_group = |reader: &Name| self.model.groups().all.contains_key(reader);
         let readers = self.readers.iter().filter(|_| self.acked);
         let fates: Vec<ReaderFate> = readers
-            .map(|(reader, own)| ReaderFate { reader: *reader, is_group: is_group(reader), fate: fate(reader, own) })
+            .map(|(reader, progress)| ReaderFate {
+                reader: *reader,
+                is_group: is_group(reader),
+                fate: fate(reader, progress),
+            })
             .collect();
-        let lost = self.acked && !is_there && !is_deleted && !self.expired;
-        let is_well = |fate: &ReaderFate| matches!(fate.fate, Fate::Processed | Fate::Unread);
-        let ended_well = self.acked && !lost && fates.iter().all(is_well);
-        let decisive = self.steps.iter().find(|step| step.what.is_loss()).filter(|_| !ended_well);
-        let blame = decisive.and_then(|step| Some((step.index, self.model.fault_behind(step.index)?)));
+        let lost = self.acked && !is_in_log && !is_deleted && !self.expired;
+        let is_healthy = |fate: &ReaderFate| matches!(fate.fate, Fate::Processed | Fate::Unread);
+        let succeeded = self.acked && !lost && fates.iter().all(is_healthy);
+        let first_loss = self.steps.iter().find(|step| step.what.is_loss()).filter(|_| !succeeded);
+        let blame = first_loss.and_then(|step| Some((step.index, self.model.fault_behind(step.index)?)));
         let transactions = self.model.transactions();
         let aborted = self.locations.last().is_some_and(|(partition, offset, _)| {
             transactions.is_aborted(*partition, *offset, self.model.events().len())
@@ -269,8 +276,8 @@ mod tests {
         ];
         assert_eq!(steps, expected);
         assert!(life.lost && life.fates.iter().all(|fate| fate.fate == Fate::Lost), "{life:?}");
-        let (decisive, fault) = life.blame.unwrap();
-        assert_eq!(decisive, life.steps[3].index);
+        let (first_loss, fault) = life.blame.unwrap();
+        assert_eq!(first_loss, life.steps[3].index);
         assert!(matches!(model.events()[fault].kind, EventKind::FaultBegan { .. }));
     }
 

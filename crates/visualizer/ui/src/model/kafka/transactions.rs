@@ -73,14 +73,14 @@ impl Transactions {
     fn on_state_stored(&mut self, index: usize, id: Name, state: TransactionState) {
         use TransactionState as S;
         let all = self.all.entry(id).or_default();
-        let now = all.last_mut().filter(|last| last.to.is_none());
-        match (state, now) {
+        let ongoing = all.last_mut().filter(|last| last.to.is_none());
+        match (state, ongoing) {
             (S::Ongoing, None) => all.push(Transaction { from: index, to: None, committed: None }),
-            (S::PrepareCommit | S::PrepareAbort, Some(now)) => now.committed = Some(state == S::PrepareCommit),
-            (S::CompleteCommit | S::CompleteAbort, Some(now)) => {
-                (now.to, now.committed) = (Some(index), Some(state == S::CompleteCommit));
+            (S::PrepareCommit | S::PrepareAbort, Some(ongoing)) => ongoing.committed = Some(state == S::PrepareCommit),
+            (S::CompleteCommit | S::CompleteAbort, Some(ongoing)) => {
+                (ongoing.to, ongoing.committed) = (Some(index), Some(state == S::CompleteCommit));
             }
-            (S::Empty, Some(now)) => now.to = Some(index),
+            (S::Empty, Some(ongoing)) => ongoing.to = Some(index),
             _ => {}
         }
     }
@@ -88,18 +88,18 @@ impl Transactions {
     fn update_first_open(&mut self, index: usize, partition: Partition) {
         let open = self.open.get(&partition).into_iter().flat_map(|open| open.values().flatten());
         let first = open.map(|(from, _)| *from).min();
-        let known = self.first_open.entry(partition).or_default();
-        if known.last().map_or(first.is_some(), |(_, last)| *last != first) {
-            known.push((index, first));
+        let changes = self.first_open.entry(partition).or_default();
+        if changes.last().map_or(first.is_some(), |(_, last)| *last != first) {
+            changes.push((index, first));
         }
     }
 
     /// The first offset of the oldest open transaction after the event `index`. `read_committed` consumers cannot read
     /// from there on.
     pub fn first_open(&self, partition: Partition, index: usize) -> Option<i64> {
-        let known = self.first_open.get(&partition)?;
-        let last = known.partition_point(|(event, _)| *event <= index).checked_sub(1)?;
-        known[last].1
+        let changes = self.first_open.get(&partition)?;
+        let last = changes.partition_point(|(event, _)| *event <= index).checked_sub(1)?;
+        changes[last].1
     }
 
     /// Whether the record at `offset` had been aborted as of the event `index`.
@@ -112,11 +112,11 @@ impl Transactions {
     /// The first offset at or after `from` that holds neither a marker nor a record known to be aborted.
     pub fn next_record(&self, partition: Partition, from: i64) -> i64 {
         let aborted = self.aborted.get(&partition).map_or(&[][..], Vec::as_slice);
-        let behind = |offset: i64| match self.marker(partition, offset) {
+        let skip_hidden = |offset: i64| match self.marker(partition, offset) {
             Some(_) => Some(offset + 1),
             None => aborted.iter().map(|(range, _)| *range).find(|it| (it.0..it.1).contains(&offset)).map(|it| it.1),
         };
-        std::iter::successors(Some(from), |offset| behind(*offset)).last().unwrap_or(from)
+        std::iter::successors(Some(from), |offset| skip_hidden(*offset)).last().unwrap_or(from)
     }
 
     /// Whether there is a marker at `offset`, and if so whether it commits.

@@ -13,10 +13,10 @@ use crate::panels::{Scene, body, crown, hatch, mark, quad, small};
 use crate::theme::{Tokens, thin};
 
 /// The width of the name column, in points.
-const GUTTER: f32 = 128.0;
-const RULER: f32 = 30.0;
-const ROW: f32 = 56.0;
-const CELL: f32 = 24.0;
+const GUTTER_WIDTH: f32 = 128.0;
+const RULER_HEIGHT: f32 = 30.0;
+const ROW_HEIGHT: f32 = 56.0;
+const CELL_HEIGHT: f32 = 24.0;
 /// The limit on labelled cells in a row. More would be unreadable and slow to draw.
 const MAX_CELLS: usize = 1500;
 
@@ -50,30 +50,31 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         ui.label("The trace names no partition.");
         return;
     };
-    let width = (ui.available_width() - GUTTER - 8.0).max(40.0);
+    let width = (ui.available_width() - GUTTER_WIDTH - 8.0).max(40.0);
     let view = visible_range(scene, partition, width);
     let logs = replica_logs(scene.model, &scene.state, scene.view.focus.event, &view);
     show_toolbar(scene, ui, &logs, commands);
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
-        let height = (RULER + ROW * logs.rows.len() as f32 + consumers_height(&logs)).max(ui.available_height());
+        let height =
+            (RULER_HEIGHT + ROW_HEIGHT * logs.rows.len() as f32 + consumers_height(&logs)).max(ui.available_height());
         let (rect, response) = ui.allocate_exact_size(Vec2::new(ui.available_width(), height), Sense::click_and_drag());
         let area = Rect::from_min_max(
-            Pos2::new(rect.left() + GUTTER, rect.top()),
-            Pos2::new(rect.left() + GUTTER + width, rect.bottom()),
+            Pos2::new(rect.left() + GUTTER_WIDTH, rect.top()),
+            Pos2::new(rect.left() + GUTTER_WIDTH + width, rect.bottom()),
         );
         handle_input(ui, &response, &view, area, commands);
         let painter = ui.painter_at(rect);
         let frame = Frame { painter: &painter, tokens: scene.tokens, area, view };
         paint_ruler(&frame, rect);
         for (i, row) in logs.rows.iter().enumerate() {
-            let top = rect.top() + RULER + ROW * i as f32;
+            let top = rect.top() + RULER_HEIGHT + ROW_HEIGHT * i as f32;
             paint_row(
                 scene,
                 ui,
                 &frame,
                 &logs,
                 row,
-                Rect::from_min_size(Pos2::new(rect.left(), top), Vec2::new(rect.width(), ROW)),
+                Rect::from_min_size(Pos2::new(rect.left(), top), Vec2::new(rect.width(), ROW_HEIGHT)),
                 commands,
             );
         }
@@ -81,24 +82,27 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         paint_open_transaction(&frame, &logs);
         paint_focus_column(scene, &frame, &logs);
         paint_lost_records(ui, &frame, &logs, commands);
-        paint_consumers(&frame, &logs, rect.top() + RULER + ROW * logs.rows.len() as f32, rect.left());
+        paint_consumers(&frame, &logs, rect.top() + RULER_HEIGHT + ROW_HEIGHT * logs.rows.len() as f32, rect.left());
     });
 }
 
 fn show_toolbar(scene: &Scene, ui: &mut Ui, logs: &ReplicaLogs, commands: &mut Vec<Command>) {
     let partition = logs.partition;
     ui.horizontal(|ui| {
-        let chosen = egui::ComboBox::from_id_salt("partition").selected_text(partition.to_string()).show_ui(ui, |ui| {
-            for topic in &scene.model.outline().topics {
-                for index in &topic.partitions {
-                    let other = Partition { topic: topic.name, index: *index };
-                    if ui.selectable_label(other == partition, other.to_string()).clicked() {
-                        commands.push(Command::Partition(other));
+        let combo_box =
+            egui::ComboBox::from_id_salt("partition").selected_text(partition.to_string()).show_ui(ui, |ui| {
+                for topic in &scene.model.outline().topics {
+                    for index in &topic.partitions {
+                        let other = Partition { topic: topic.name, index: *index };
+                        if ui.selectable_label(other == partition, other.to_string()).clicked() {
+                            commands.push(Command::Partition(other));
+                        }
                     }
                 }
-            }
-        });
-        chosen.response.widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::ComboBox, true, "Partition"));
+            });
+        combo_box
+            .response
+            .widget_info(|| egui::WidgetInfo::labeled(egui::accesskit::Role::ComboBox, true, "Partition"));
         if logs.believed_leaders.len() > 1 {
             let ids: Vec<String> = logs.believed_leaders.iter().map(i32::to_string).collect();
             let both = if ids.len() == 2 { "both" } else { "all" };
@@ -161,9 +165,9 @@ fn handle_input(ui: &Ui, response: &egui::Response, view: &LogView, area: Rect, 
     if zoom != 1.0 {
         commands.push(Command::LogZoom(zoom));
     }
-    let sideways = ui.input(|input| input.smooth_scroll_delta.x);
-    if sideways != 0.0 {
-        commands.push(Command::LogFrom(view.first - f64::from(sideways / view.cell)));
+    let scroll_x = ui.input(|input| input.smooth_scroll_delta.x);
+    if scroll_x != 0.0 {
+        commands.push(Command::LogFrom(view.first - f64::from(scroll_x / view.cell)));
     }
 }
 
@@ -202,14 +206,14 @@ fn paint_row(
     paint_gutter(frame, row, rect);
     let name = mark(
         ui,
-        Rect::from_min_size(rect.min, Vec2::new(GUTTER - 4.0, ROW - 4.0)),
+        Rect::from_min_size(rect.min, Vec2::new(GUTTER_WIDTH - 4.0, ROW_HEIGHT - 4.0)),
         ("replica", row.broker),
         &row_label(row),
     );
     if name.on_hover_text(row_label(row)).clicked() {
         commands.push(Command::Node(row.node));
     }
-    let cells = Rect::from_min_size(Pos2::new(rect.left(), rect.top() + 12.0), Vec2::new(rect.width(), CELL));
+    let cells = Rect::from_min_size(Pos2::new(rect.left(), rect.top() + 12.0), Vec2::new(rect.width(), CELL_HEIGHT));
     let offline = row.standing == Standing::Offline;
     let mut layer = Mesh::default();
     let gap = if frame.view.cell >= 6.0 { 1.0 } else { 0.0 };
@@ -258,7 +262,7 @@ fn row_label(row: &ReplicaRow) -> String {
 
 fn paint_gutter(frame: &Frame, row: &ReplicaRow, rect: Rect) {
     let tokens = frame.tokens;
-    let area = Rect::from_min_size(rect.min + Vec2::new(2.0, 10.0), Vec2::new(GUTTER - 8.0, CELL + 4.0));
+    let area = Rect::from_min_size(rect.min + Vec2::new(2.0, 10.0), Vec2::new(GUTTER_WIDTH - 8.0, CELL_HEIGHT + 4.0));
     let mut layer = Mesh::default();
     quad(&mut layer, area, tokens.raised);
     if row.standing == Standing::OutOfSync {
@@ -273,13 +277,19 @@ fn paint_gutter(frame: &Frame, row: &ReplicaRow, rect: Rect) {
         crown(frame.painter, centre, 12.0, false, colour);
     }
     frame.painter.text(Pos2::new(area.left() + 24.0, area.top() + 8.0), Align2::LEFT_CENTER, row.node, body(), colour);
-    let (word, colour) = match row.standing {
+    let (status, colour) = match row.standing {
         Standing::Leader => ("leader", tokens.good),
         Standing::InSync => ("in sync", tokens.good),
         Standing::OutOfSync => ("out of sync", tokens.waiting),
         Standing::Offline => ("\u{2716} offline", tokens.absent),
     };
-    frame.painter.text(Pos2::new(area.left() + 24.0, area.bottom() - 7.0), Align2::LEFT_CENTER, word, small(), colour);
+    frame.painter.text(
+        Pos2::new(area.left() + 24.0, area.bottom() - 7.0),
+        Align2::LEFT_CENTER,
+        status,
+        small(),
+        colour,
+    );
 }
 
 fn paint_separators(frame: &Frame, row: &ReplicaRow, cells: Rect) {
@@ -307,7 +317,7 @@ fn paint_cell(
     commands: &mut Vec<Command>,
 ) {
     let left = frame.area.left() + cell.x;
-    let rect = Rect::from_min_size(Pos2::new(left, cells.top()), Vec2::new(frame.view.cell - 1.0, CELL));
+    let rect = Rect::from_min_size(Pos2::new(left, cells.top()), Vec2::new(frame.view.cell - 1.0, CELL_HEIGHT));
     if rect.left() < frame.area.left() - 0.5 || rect.right() > frame.area.right() + 0.5 {
         return;
     }
@@ -336,12 +346,12 @@ fn paint_cell(
         && rect.width() >= 20.0
     {
         let (key, _) = fonts::readable(ui.ctx(), &text.key);
-        let fits = (rect.width() / 5.0) as usize;
+        let max_chars = (rect.width() / 5.0) as usize;
         let contents = if rect.width() < 60.0 {
-            fonts::end_of(&key, fits).into_owned()
+            fonts::end_of(&key, max_chars).into_owned()
         } else {
             let (value, _) = fonts::readable(ui.ctx(), &text.value);
-            fonts::start_of(&format!("{key} = {value}"), fits).into_owned()
+            fonts::start_of(&format!("{key} = {value}"), max_chars).into_owned()
         };
         let at = rect.center_bottom() - Vec2::new(0.0, 1.0);
         frame.painter.text(at, Align2::CENTER_BOTTOM, contents, FontId::proportional(8.5), text_colour);
@@ -356,12 +366,12 @@ fn paint_cell(
         ui.label(cell.label(row.node));
         if let Some(text) = &cell.text {
             let (key, _) = fonts::readable(ui.ctx(), &text.key);
-            let (value, lacking) = fonts::readable(ui.ctx(), &text.value);
+            let (value, has_missing_glyphs) = fonts::readable(ui.ctx(), &text.value);
             ui.label(format!(
                 "key {key}\nvalue {value}\ntimestamp {} ms\nrecord {} of {}\ncrc {:08x}",
                 text.timestamp, text.sequence, text.producer, cell.crc
             ));
-            if lacking {
+            if has_missing_glyphs {
                 ui.label(fonts::ADVICE);
             }
         }
@@ -408,7 +418,7 @@ fn paint_divergence(frame: &Frame, row: &ReplicaRow, cells: Rect) {
         frame.painter.rect_stroke(rect, 0.0, stroke, StrokeKind::Outside);
         if frame.is_visible(from) {
             let teeth = 5;
-            let height = CELL / teeth as f32;
+            let height = CELL_HEIGHT / teeth as f32;
             let zigzag: Vec<Pos2> = (0..=teeth)
                 .map(|i| Pos2::new(from + if i % 2 == 0 { -2.0 } else { 2.0 }, cells.top() + height * i as f32))
                 .collect();
@@ -463,8 +473,8 @@ fn paint_leader_watermark(frame: &Frame, logs: &ReplicaLogs) {
     let Some(watermark) = logs.full_hw else { return };
     let x = frame.x(watermark);
     if frame.is_visible(x) {
-        let bottom = frame.area.top() + RULER + ROW * logs.rows.len() as f32;
-        let ends = [Pos2::new(x, frame.area.top() + RULER - 2.0), Pos2::new(x, bottom)];
+        let bottom = frame.area.top() + RULER_HEIGHT + ROW_HEIGHT * logs.rows.len() as f32;
+        let ends = [Pos2::new(x, frame.area.top() + RULER_HEIGHT - 2.0), Pos2::new(x, bottom)];
         frame.painter.extend(Shape::dashed_line(&ends, Stroke::new(1.0, frame.tokens.text), 5.0, 3.0));
     }
 }
@@ -473,17 +483,17 @@ fn paint_leader_watermark(frame: &Frame, logs: &ReplicaLogs) {
 fn paint_open_transaction(frame: &Frame, logs: &ReplicaLogs) {
     let Some(first) = logs.first_open.filter(|first| frame.is_visible(frame.x(*first))) else { return };
     let x = frame.x(first);
-    let bottom = frame.area.top() + RULER + ROW * logs.rows.len() as f32;
-    let ends = [Pos2::new(x, frame.area.top() + RULER - 8.0), Pos2::new(x, bottom)];
+    let bottom = frame.area.top() + RULER_HEIGHT + ROW_HEIGHT * logs.rows.len() as f32;
+    let ends = [Pos2::new(x, frame.area.top() + RULER_HEIGHT - 8.0), Pos2::new(x, bottom)];
     frame.painter.extend(Shape::dashed_line(&ends, Stroke::new(1.5, frame.tokens.waiting), 2.0, 3.0));
-    let at = Pos2::new(x + 3.0, frame.area.top() + RULER - 9.0);
+    let at = Pos2::new(x + 3.0, frame.area.top() + RULER_HEIGHT - 9.0);
     frame.painter.text(at, Align2::LEFT_CENTER, format!("open transaction from {first}"), small(), frame.tokens.muted);
 }
 
 fn paint_focus_column(scene: &Scene, frame: &Frame, logs: &ReplicaLogs) {
     let Some(offset) = scene.view.focus.offset else { return };
     let (left, right) = (frame.x(offset), frame.x(offset.saturating_add(1)));
-    let bottom = frame.area.top() + RULER + ROW * logs.rows.len() as f32;
+    let bottom = frame.area.top() + RULER_HEIGHT + ROW_HEIGHT * logs.rows.len() as f32;
     let rect = frame.clipped(Rect::from_min_max(
         Pos2::new(left, frame.area.top() + 16.0),
         Pos2::new(right.max(left + 2.0), bottom),

@@ -17,15 +17,15 @@ const MAX_PARTITIONS: usize = 100;
 pub fn show_partitions(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let mut all = scene.model.partitions();
     all.retain(|partition| matches_filter(scene, &partition.to_string()));
-    let (mut internal, mut users): (Vec<_>, Vec<_>) =
+    let (mut internal, mut user_partitions): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|partition| is_internal(partition.topic));
-    worst_first(&scene.state, &mut users);
-    section(ui, "Partitions", users.len(), true, |ui| show_list(scene, ui, &users, commands));
-    for own in internal.chunk_by_mut(|a, b| a.topic == b.topic) {
-        let name = own[0].topic;
-        section(ui, name.as_str(), own.len(), false, |ui| {
-            worst_first(&scene.state, own);
-            show_list(scene, ui, own, commands);
+    worst_first(&scene.state, &mut user_partitions);
+    section(ui, "Partitions", user_partitions.len(), true, |ui| show_list(scene, ui, &user_partitions, commands));
+    for topic_partitions in internal.chunk_by_mut(|a, b| a.topic == b.topic) {
+        let name = topic_partitions[0].topic;
+        section(ui, name.as_str(), topic_partitions.len(), false, |ui| {
+            worst_first(&scene.state, topic_partitions);
+            show_list(scene, ui, topic_partitions, commands);
         });
     }
 }

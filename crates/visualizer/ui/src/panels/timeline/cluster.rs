@@ -5,7 +5,7 @@ use egui::text::{LayoutJob, TextWrapping};
 use egui::{Pos2, Rect, Stroke, Vec2};
 use trace::Name;
 
-use super::frame::{Frame, LANE};
+use super::frame::{Frame, LANE_HEIGHT};
 use crate::app::command::Command;
 use crate::layout::{FaultBar, OperationColumn, View, format_time, node_lanes};
 use crate::panels::{Scene, hatch, mark, quad, small};
@@ -15,10 +15,10 @@ use crate::theme::thin;
 pub fn paint_faults(scene: &Scene, frame: &Frame, bars: &[FaultBar], top: f32, commands: &mut Vec<Command>) -> f32 {
     let rows = bars.iter().map(|bar| bar.row + 1).max().unwrap_or(0);
     if rows > 0 {
-        frame.paint_name(top, LANE, "faults");
+        frame.paint_name(top, LANE_HEIGHT, "faults");
     }
     for bar in bars {
-        let rect = frame.rect(bar.x, bar.width.max(4.0), top + bar.row as f32 * LANE + 1.0, LANE - 2.0);
+        let rect = frame.rect(bar.x, bar.width.max(4.0), top + bar.row as f32 * LANE_HEIGHT + 1.0, LANE_HEIGHT - 2.0);
         let mut layer = Mesh::default();
         quad(&mut layer, rect, thin(frame.tokens.fault, 0.30));
         hatch(&mut layer, rect, 7.0, thin(frame.tokens.fault, 0.55));
@@ -35,7 +35,7 @@ pub fn paint_faults(scene: &Scene, frame: &Frame, bars: &[FaultBar], top: f32, c
             commands.push(Command::Event(bar.index));
         }
     }
-    top + rows as f32 * LANE + 2.0
+    top + rows as f32 * LANE_HEIGHT + 2.0
 }
 
 /// Paints a fault's label. It may extend past its bar, but not into the next bar of its row.
@@ -60,17 +60,17 @@ fn paint_fault_label(frame: &Frame, bars: &[FaultBar], bar: &FaultBar, rect: Rec
 pub fn paint_nodes(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -> f32 {
     let lanes = node_lanes(scene.model, view);
     for (i, node) in nodes.iter().enumerate() {
-        let y = top + i as f32 * LANE;
-        if !frame.is_visible(y, LANE) {
+        let y = top + i as f32 * LANE_HEIGHT;
+        if !frame.is_visible(y, LANE_HEIGHT) {
             continue;
         }
-        frame.paint_name(y, LANE, node.as_str());
-        let line = frame.rect(0.0, view.width, y + LANE / 2.0 - 1.0, 2.0);
+        frame.paint_name(y, LANE_HEIGHT, node.as_str());
+        let line = frame.rect(0.0, view.width, y + LANE_HEIGHT / 2.0 - 1.0, 2.0);
         let mut layer = Mesh::default();
         quad(&mut layer, line, thin(frame.tokens.good, 0.6));
         let lane = lanes.iter().find(|lane| lane.node == *node);
         for down in lane.iter().flat_map(|lane| &lane.down) {
-            let rect = frame.rect(down.x, down.width, y + 2.0, LANE - 4.0);
+            let rect = frame.rect(down.x, down.width, y + 2.0, LANE_HEIGHT - 4.0);
             let colour = if down.reason.is_none() { frame.tokens.waiting } else { frame.tokens.fault };
             quad(&mut layer, rect, frame.tokens.panel);
             quad(&mut layer, rect, thin(colour, 0.25));
@@ -78,29 +78,30 @@ pub fn paint_nodes(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], to
         }
         frame.painter.add(layer);
         for (k, down) in lane.iter().flat_map(|lane| &lane.down).enumerate() {
-            let rect = frame.rect(down.x, down.width, y + 2.0, LANE - 4.0);
-            let word = if down.reason.is_none() { "paused" } else { "down" };
-            frame.paint_label(rect, &[word], frame.tokens.text);
-            mark(frame.ui, rect, ("down", *node, k), &format!("{node} {word}"));
+            let rect = frame.rect(down.x, down.width, y + 2.0, LANE_HEIGHT - 4.0);
+            let status = if down.reason.is_none() { "paused" } else { "down" };
+            frame.paint_label(rect, &[status], frame.tokens.text);
+            mark(frame.ui, rect, ("down", *node, k), &format!("{node} {status}"));
         }
     }
-    top + nodes.len() as f32 * LANE + 2.0
+    top + nodes.len() as f32 * LANE_HEIGHT + 2.0
 }
 
 /// Paints the outcomes of sent records.
 pub fn paint_operations(frame: &Frame, columns: &[OperationColumn], top: f32) -> f32 {
-    let height = LANE * 2.0;
+    let height = LANE_HEIGHT * 2.0;
     frame.paint_name(top, height, "clients: ok, fail, ?");
     let peak = columns.iter().map(|column| column.acked.max(column.failed + column.unknown)).max().unwrap_or(1).max(1);
     let mut layer = Mesh::default();
     let middle = top + height * 0.6;
     for column in columns {
-        let tall = |count: u32, room: f32| if count == 0 { 0.0 } else { (count as f32 / peak as f32 * room).max(1.5) };
-        let ok = tall(column.acked, height * 0.55);
+        let bar_height =
+            |count: u32, room: f32| if count == 0 { 0.0 } else { (count as f32 / peak as f32 * room).max(1.5) };
+        let ok = bar_height(column.acked, height * 0.55);
         quad(&mut layer, frame.rect(column.x, column.width, middle - ok, ok), frame.tokens.good);
-        let unknown = tall(column.unknown, height * 0.35);
+        let unknown = bar_height(column.unknown, height * 0.35);
         quad(&mut layer, frame.rect(column.x, column.width, middle + 1.0, unknown), frame.tokens.waiting);
-        let failed = tall(column.failed, height * 0.35);
+        let failed = bar_height(column.failed, height * 0.35);
         quad(&mut layer, frame.rect(column.x, column.width, middle + 1.0 + unknown, failed), frame.tokens.fault);
     }
     frame.painter.add(layer);

@@ -10,9 +10,9 @@ use crate::panels::{hatch, mark, quad, small};
 use crate::theme::{Tokens, thin};
 
 /// The width of the name column, in points.
-pub const GUTTER: f32 = 120.0;
+pub const GUTTER_WIDTH: f32 = 120.0;
 /// The height of a lane.
-pub const LANE: f32 = 15.0;
+pub const LANE_HEIGHT: f32 = 15.0;
 
 /// A period of leadership or ownership on a lane.
 pub struct Block {
@@ -78,7 +78,7 @@ impl Frame<'_> {
 
     /// Paints blocks, which must be sorted by start. Where two overlap, the earlier one gets the upper half.
     pub fn paint_blocks(&self, top: f32, blocks: &[Block], overlaps: &[Span]) {
-        let height = LANE - 3.0;
+        let height = LANE_HEIGHT - 3.0;
         let mut layer = Mesh::default();
         for block in blocks {
             quad(&mut layer, self.rect(block.x, block.width - 1.0, top + 1.0, height), block.fill);
@@ -130,8 +130,8 @@ impl Frame<'_> {
     ) {
         let mut layer = Mesh::default();
         for (x, width, share) in columns.filter(|(_, _, share)| *share > 0.0) {
-            let tall = (share * height).max(1.0);
-            quad(&mut layer, self.rect(x, width, top + height - tall, tall), colour);
+            let bar_height = (share * height).max(1.0);
+            quad(&mut layer, self.rect(x, width, top + height - bar_height, bar_height), colour);
         }
         self.painter.add(layer);
     }
@@ -145,13 +145,13 @@ impl Frame<'_> {
 
 /// Paints a period without a leader or owner: hatched, and labelled with its duration.
 pub fn paint_gap(frame: &Frame, gap: &Span, top: f32, prefixes: &[&str], label: &str, commands: &mut Vec<Command>) {
-    let rect = frame.rect(gap.x, gap.width, top + 1.0, LANE - 3.0);
+    let rect = frame.rect(gap.x, gap.width, top + 1.0, LANE_HEIGHT - 3.0);
     let mut layer = Mesh::default();
     hatch(&mut layer, rect, 4.0, frame.tokens.waiting);
     frame.painter.add(layer);
     let lasted = format!("{:.1} s", gap.lasted as f64 / 1e9);
     let candidates: Vec<String> =
-        prefixes.iter().map(|prefixes| format!("{prefixes} {lasted}").trim().to_owned()).collect();
+        prefixes.iter().map(|prefix| format!("{prefix} {lasted}").trim().to_owned()).collect();
     let candidates: Vec<&str> = candidates.iter().map(String::as_str).collect();
     frame.paint_label(rect, &candidates, frame.tokens.text);
     if mark(frame.ui, rect, ("gap", label, gap.index), label).on_hover_text(label).clicked() {

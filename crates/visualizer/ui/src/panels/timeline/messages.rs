@@ -15,30 +15,30 @@ use crate::theme::thin;
 /// More arrows than this would be unreadable.
 const MAX_ARROWS: usize = 800;
 /// The height of a node's lane, in points.
-const STEP: f32 = 18.0;
+const NODE_LANE_HEIGHT: f32 = 18.0;
 
 /// Paints delivered messages as arrows, dropped ones as crosses and the others as dotted lines. If there are too many,
 /// paints each node's counts as columns, with a cross for drops. A lane is hatched while a fault cuts its node off.
 pub fn ui(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -> f32 {
-    if !frame.is_visible(top, STEP * nodes.len() as f32) {
-        return top + STEP * nodes.len() as f32;
+    if !frame.is_visible(top, NODE_LANE_HEIGHT * nodes.len() as f32) {
+        return top + NODE_LANE_HEIGHT * nodes.len() as f32;
     }
     let diagram = diagram(scene, frame.painter.ctx(), view, nodes);
-    let y = |lane: usize| top + STEP * (lane as f32 + 0.5);
+    let y = |lane: usize| top + NODE_LANE_HEIGHT * (lane as f32 + 0.5);
     for (i, node) in nodes.iter().enumerate() {
-        frame.paint_name(y(i) - STEP / 2.0, STEP, &format!("messages {node}"));
+        frame.paint_name(y(i) - NODE_LANE_HEIGHT / 2.0, NODE_LANE_HEIGHT, &format!("messages {node}"));
         frame.painter.hline(frame.area.x_range(), y(i), Stroke::new(0.5, frame.tokens.line));
     }
     for cut in &diagram.cuts {
         let mut layer = Mesh::default();
-        let rect = frame.rect(cut.x, cut.width, y(cut.lane) - STEP / 2.0 + 1.0, STEP - 2.0);
+        let rect = frame.rect(cut.x, cut.width, y(cut.lane) - NODE_LANE_HEIGHT / 2.0 + 1.0, NODE_LANE_HEIGHT - 2.0);
         hatch(&mut layer, rect, 7.0, thin(frame.tokens.fault, 0.35));
         frame.painter.add(layer);
     }
     let painter = frame.painter.with_clip_rect(frame.area.intersect(frame.painter.clip_rect()));
     let peak = diagram.folded.iter().flatten().map(|burst| burst.sent).max().unwrap_or(1) as f32;
     for (lane, bursts) in diagram.folded.iter().enumerate() {
-        let (base, height) = (y(lane) - STEP / 2.0 + 1.0, STEP - 3.0);
+        let (base, height) = (y(lane) - NODE_LANE_HEIGHT / 2.0 + 1.0, NODE_LANE_HEIGHT - 3.0);
         // A square root keeps quiet columns visible beside busy ones.
         let share = |burst: &Burst| (burst.sent as f32 / peak).sqrt();
         let columns = bursts.iter().map(|burst| (burst.x, burst.width, share(burst)));
@@ -70,7 +70,7 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, nodes: &[Name], top: f32) -
             _ => painter.extend(Shape::dotted_line(&[from, to], frame.tokens.waiting, 4.0, 1.0)),
         }
     }
-    top + STEP * nodes.len() as f32
+    top + NODE_LANE_HEIGHT * nodes.len() as f32
 }
 
 /// Paints the cross that marks a loss.

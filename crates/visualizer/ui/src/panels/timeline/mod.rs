@@ -11,7 +11,7 @@ use egui::epaint::Mesh;
 use egui::{Align2, Pos2, Rect, Sense, Shape, Stroke, Ui, Vec2};
 use trace::Name;
 
-use self::frame::{Frame, GUTTER};
+use self::frame::{Frame, GUTTER_WIDTH};
 use crate::app::command::Command;
 use crate::layout::{Axis, DensityColumn, View, fault_bars, markers, phases, ticks};
 use crate::model::{CaptionKind, Class, NodeRole, Severity};
@@ -21,28 +21,28 @@ use crate::theme::thin;
 
 pub use messages::traffic;
 
-const RULER: f32 = 16.0;
-const DENSITY: f32 = 26.0;
+const RULER_HEIGHT: f32 = 16.0;
+const DENSITY_HEIGHT: f32 = 26.0;
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let width = (ui.available_width() - GUTTER - 10.0).max(40.0);
+    let width = (ui.available_width() - GUTTER_WIDTH - 10.0).max(40.0);
     let view = View { width, ..scene.view.timeline };
-    let partitions = kafka::partitions::with_lanes(scene);
+    let partitions = kafka::partitions::partitions_with_lanes(scene);
     let bars = fault_bars(scene.model, &view);
     let nodes = shown_nodes(scene);
     let cached = scene.view.lanes(scene.model, view);
-    let known = ui.scope_id().with("height of all lanes");
-    let lanes: f32 = ui.data(|data| data.get_temp(known)).unwrap_or(0.0);
+    let height_id = ui.scope_id().with("height of all lanes");
+    let lanes: f32 = ui.data(|data| data.get_temp(height_id)).unwrap_or(0.0);
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         let height = lanes.max(ui.available_height());
         let (rect, response) = ui.allocate_exact_size(Vec2::new(ui.available_width(), height), Sense::click_and_drag());
-        let area = Rect::from_min_size(rect.min + Vec2::new(GUTTER, 0.0), Vec2::new(width, height));
+        let area = Rect::from_min_size(rect.min + Vec2::new(GUTTER_WIDTH, 0.0), Vec2::new(width, height));
         let painter = ui.painter_at(rect);
         let frame = Frame { ui, painter: &painter, tokens: scene.tokens, area, left: rect.left() };
         handle_input(scene, ui, &response, &view, area, commands);
         paint_ruler(scene, &frame, &view);
-        paint_fault_tint(&frame, &bars, rect.top() + RULER);
-        let mut top = paint_density(&frame, &cached.density, rect.top() + RULER);
+        paint_fault_tint(&frame, &bars, rect.top() + RULER_HEIGHT);
+        let mut top = paint_density(&frame, &cached.density, rect.top() + RULER_HEIGHT);
         top = likelihood::ui(scene, &frame, &view, top, commands);
         top = record::ui(scene, &frame, &view, top, commands);
         top = cluster::paint_faults(scene, &frame, &bars, top, commands);
@@ -62,9 +62,9 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         paint_selected_time(scene, &frame, &view);
         paint_cursor(scene, &frame, &view);
         // The total height is known only after painting, so allocate it in the next frame.
-        let used = top + 4.0 - rect.top();
-        if used != lanes {
-            ui.data_mut(|data| data.insert_temp(known, used));
+        let used_height = top + 4.0 - rect.top();
+        if used_height != lanes {
+            ui.data_mut(|data| data.insert_temp(height_id, used_height));
             ui.ctx().request_repaint();
         }
     });
@@ -72,8 +72,8 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 fn shown_nodes(scene: &Scene) -> Vec<Name> {
     let nodes = scene.model.outline().nodes.iter();
-    let of_cluster = nodes.filter(|node| matches!(node.role, NodeRole::Broker | NodeRole::ZooKeeper));
-    of_cluster.map(|node| node.name).filter(|name| !scene.view.hidden.contains(name)).collect()
+    let cluster_nodes = nodes.filter(|node| matches!(node.role, NodeRole::Broker | NodeRole::ZooKeeper));
+    cluster_nodes.map(|node| node.name).filter(|name| !scene.view.hidden.contains(name)).collect()
 }
 
 fn handle_input(
@@ -119,7 +119,7 @@ fn paint_ruler(scene: &Scene, frame: &Frame, view: &View) {
         frame.painter.text(at, Align2::LEFT_CENTER, tick.label, small(), frame.tokens.muted);
     }
     let title = if view.axis == Axis::Time { "time" } else { "events in order" };
-    frame.paint_name(frame.area.top(), RULER, title);
+    frame.paint_name(frame.area.top(), RULER_HEIGHT, title);
     for band in phases(scene.model, view) {
         let x = frame.area.left() + band.x;
         if band.x > 0.0 {
@@ -131,7 +131,7 @@ fn paint_ruler(scene: &Scene, frame: &Frame, view: &View) {
             ));
         }
         if band.width > 48.0 {
-            let at = Pos2::new(frame.area.left() + band.x + band.width / 2.0, frame.area.top() + RULER + 5.0);
+            let at = Pos2::new(frame.area.left() + band.x + band.width / 2.0, frame.area.top() + RULER_HEIGHT + 5.0);
             let name = format!("{:?}", band.phase).to_lowercase();
             frame.painter.text(at, Align2::CENTER_CENTER, name, small(), frame.tokens.muted);
         }
@@ -148,34 +148,39 @@ fn paint_fault_tint(frame: &Frame, bars: &[crate::layout::FaultBar], top: f32) {
 }
 
 fn paint_density(frame: &Frame, columns: &[DensityColumn], top: f32) -> f32 {
-    frame.paint_name(top, DENSITY, "events, severity");
+    frame.paint_name(top, DENSITY_HEIGHT, "events, severity");
     let total = |counts: &[u32; Class::COUNT]| counts.iter().map(|count| f64::from(*count)).sum::<f64>();
     // A square root keeps quiet columns visible beside busy ones.
     let peak = columns.iter().map(|column| total(&column.counts)).fold(1.0, f64::max).sqrt();
     let mut layer = Mesh::default();
-    let bottom = top + DENSITY - 4.0;
+    let bottom = top + DENSITY_HEIGHT - 4.0;
     for column in columns {
         let share = (total(&column.counts).sqrt() / peak) as f32;
         if share > 0.0 {
-            let height = (share * (DENSITY - 12.0)).max(1.0);
+            let height = (share * (DENSITY_HEIGHT - 12.0)).max(1.0);
             quad(
                 &mut layer,
                 frame.rect(column.x, column.width, bottom - height, height),
                 thin(frame.tokens.kafka, 0.75),
             );
             if column.worst >= Severity::Warning {
-                let tall = if column.worst >= Severity::Violation { DENSITY - 4.0 } else { 4.0 };
+                let marker_height = if column.worst >= Severity::Violation { DENSITY_HEIGHT - 4.0 } else { 4.0 };
                 let width = if column.worst >= Severity::Violation { column.width.max(3.0) } else { column.width };
                 quad(
                     &mut layer,
-                    frame.rect(column.x, width, bottom - tall.max(4.0) + if tall < 5.0 { 4.0 } else { 0.0 }, tall),
+                    frame.rect(
+                        column.x,
+                        width,
+                        bottom - marker_height.max(4.0) + if marker_height < 5.0 { 4.0 } else { 0.0 },
+                        marker_height,
+                    ),
                     severity_colour(frame.tokens, column.worst),
                 );
             }
         }
     }
     frame.painter.add(layer);
-    top + DENSITY
+    top + DENSITY_HEIGHT
 }
 
 /// Marks violations and the scenario's notes below the ruler.
@@ -191,9 +196,9 @@ fn paint_markers(scene: &Scene, ui: &Ui, frame: &Frame, view: &View, top: f32, c
             _ => continue,
         };
         if marker.kind == CaptionKind::Violation {
-            frame.painter.vline(x, top + RULER..=frame.area.bottom(), Stroke::new(1.5, frame.tokens.violation));
+            frame.painter.vline(x, top + RULER_HEIGHT..=frame.area.bottom(), Stroke::new(1.5, frame.tokens.violation));
         }
-        let rect = Rect::from_center_size(Pos2::new(x, top + RULER + 6.0), Vec2::splat(13.0));
+        let rect = Rect::from_center_size(Pos2::new(x, top + RULER_HEIGHT + 6.0), Vec2::splat(13.0));
         frame.painter.rect_filled(rect, 2.0, frame.tokens.panel);
         frame.painter.text(rect.center(), Align2::CENTER_CENTER, glyph, crate::panels::body(), colour);
         let label = format!("{:?}: {}", marker.kind, marker.text);
@@ -211,7 +216,7 @@ fn paint_notes(scene: &Scene, frame: &Frame, view: &View, commands: &mut Vec<Com
         if !(0.0..=view.width).contains(&x) {
             continue;
         }
-        let at = Pos2::new(frame.area.left() + x, frame.area.top() + RULER + 20.0);
+        let at = Pos2::new(frame.area.left() + x, frame.area.top() + RULER_HEIGHT + 20.0);
         let rect = Rect::from_center_size(at, Vec2::splat(13.0));
         frame.painter.rect_filled(rect, 2.0, frame.tokens.panel);
         frame.painter.text(at, Align2::CENTER_CENTER, "\u{270f}", crate::panels::body(), frame.tokens.link);
@@ -232,7 +237,7 @@ fn paint_divergence(scene: &Scene, frame: &Frame, view: &View) {
     let x = frame.area.left() + x;
     let ends = [Pos2::new(x, frame.area.top()), Pos2::new(x, frame.area.bottom())];
     frame.painter.extend(Shape::dashed_line(&ends, Stroke::new(1.5, frame.tokens.link), 6.0, 3.0));
-    let rect = Rect::from_min_size(Pos2::new(x + 2.0, frame.area.top() + RULER + 13.0), Vec2::splat(13.0));
+    let rect = Rect::from_min_size(Pos2::new(x + 2.0, frame.area.top() + RULER_HEIGHT + 13.0), Vec2::splat(13.0));
     frame.painter.rect_filled(rect, 2.0, frame.tokens.panel);
     frame.painter.text(rect.center(), Align2::CENTER_CENTER, "\u{2260}", crate::panels::body(), frame.tokens.link);
     let response = frame.ui.interact(rect, frame.ui.scope_id().with("parting"), Sense::hover());
@@ -278,5 +283,5 @@ fn paint_cursor(scene: &Scene, frame: &Frame, view: &View) {
 
 /// The width of the lanes in a timeline panel that occupies `rect`.
 pub fn width(rect: Rect) -> f32 {
-    (rect.width() - 8.0 - GUTTER - 10.0).max(40.0)
+    (rect.width() - 8.0 - GUTTER_WIDTH - 10.0).max(40.0)
 }

@@ -2,7 +2,7 @@
 
 use egui::{Pos2, Rect, Stroke, Vec2};
 
-use super::frame::{Frame, LANE};
+use super::frame::{Frame, LANE_HEIGHT};
 use super::messages::paint_cross;
 use crate::app::command::Command;
 use crate::layout::{View, format_time};
@@ -15,8 +15,8 @@ const MAX_STEPS: usize = 60;
 /// selected.
 pub fn ui(scene: &Scene, frame: &Frame, view: &View, top: f32, commands: &mut Vec<Command>) -> f32 {
     let Some(life) = scene.life.as_ref().filter(|life| !life.steps.is_empty()) else { return top };
-    frame.paint_name(top, LANE, &life.record.to_string());
-    let y = top + LANE / 2.0;
+    frame.paint_name(top, LANE_HEIGHT, &life.record.to_string());
+    let y = top + LANE_HEIGHT / 2.0;
     let x = |index: usize| frame.area.left() + view.x_of(scene.model, index);
     let ends = [life.steps.first(), life.steps.last()].map(|step| step.map_or(0.0, |step| x(step.index)));
     let [from, to] = ends.map(|x| x.clamp(frame.area.left(), frame.area.right()));
@@ -37,5 +37,5 @@ pub fn ui(scene: &Scene, frame: &Frame, view: &View, top: f32, commands: &mut Ve
             commands.push(Command::Scrub(step.index));
         }
     }
-    top + LANE
+    top + LANE_HEIGHT
 }

@@ -81,7 +81,7 @@ impl Cell {
             (self.lost, ", acknowledged but lost"),
             (self.aborted, ", its transaction was aborted"),
         ];
-        problems.into_iter().filter(|(holds, _)| *holds).map(|(_, word)| word).collect()
+        problems.into_iter().filter(|(applies, _)| *applies).map(|(_, word)| word).collect()
     }
 }
 
@@ -131,7 +131,7 @@ pub(super) fn fill_row(
     view: &LogView,
     lost: &[LostCell],
 ) {
-    let (first, last) = view.shown();
+    let (first, last) = view.visible_offsets();
     let diverged = |offset: i64| {
         let next = row.diverged.partition_point(|(_, to)| *to <= offset);
         row.diverged.get(next).is_some_and(|(from, _)| *from <= offset)

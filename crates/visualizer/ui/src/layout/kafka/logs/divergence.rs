@@ -66,16 +66,16 @@ pub(super) fn differences<'a>(
 
 /// Merges adjacent or overlapping ranges, and keeps at most [`MAX_RUNS`].
 pub(super) fn merge_ranges(ranges: impl Iterator<Item = (i64, i64)>) -> Vec<(i64, i64)> {
-    let mut joined: Vec<(i64, i64)> = Vec::new();
+    let mut merged: Vec<(i64, i64)> = Vec::new();
     for (from, to) in ranges {
-        let count = joined.len();
-        match joined.last_mut() {
+        let count = merged.len();
+        match merged.last_mut() {
             Some(last) if from <= last.1 => last.1 = last.1.max(to),
             _ if count == MAX_RUNS => break,
-            _ => joined.push((from, to)),
+            _ => merged.push((from, to)),
         }
     }
-    joined
+    merged
 }
 
 /// Returns the first acknowledged offset of a partition that is missing from its leader's log.
@@ -91,24 +91,24 @@ pub(super) fn lost_cells(
     model: &Model,
     partition: &PartitionState,
     index: usize,
-    of: Partition,
+    topic_partition: Partition,
     step: i64,
     (first, last): (i64, i64),
 ) -> Vec<LostCell> {
     let Some(leader) = partition.leading_replica() else { return Vec::new() };
-    let holds = |replica: &ReplicaState, offset: i64, epoch: i32| {
+    let has_record = |replica: &ReplicaState, offset: i64, epoch: i32| {
         replica.batch_at(offset).is_some_and(|batch| batch.leader_epoch == epoch)
     };
     let mut found = Vec::new();
     let mut next = first.max(leader.log_start);
-    while let Some((offset, _, _)) = model.records().range(of, next, last).next() {
-        for (_, epoch, joined) in model.records().range(of, offset, offset.saturating_add(1)) {
+    while let Some((offset, _, _)) = model.records().range(topic_partition, next, last).next() {
+        for (_, epoch, joined) in model.records().range(topic_partition, offset, offset.saturating_add(1)) {
             let acked = joined.acked.map(|acked| acked as usize).filter(|acked| *acked <= index);
             let (Some(acked), true) = (acked, epoch >= 0) else { continue };
-            if holds(leader, offset, epoch) || epoch > leader.leader_epoch {
+            if has_record(leader, offset, epoch) || epoch > leader.leader_epoch {
                 continue;
             }
-            let on = partition.replicas.iter().filter(|(_, replica)| holds(replica, offset, epoch));
+            let on = partition.replicas.iter().filter(|(_, replica)| has_record(replica, offset, epoch));
             let on = on.map(|(id, _)| *id).collect();
             found.push(LostCell { offset, epoch, sent: joined.sent.map(|sent| sent as usize), acked, on });
         }

@@ -15,7 +15,7 @@ pub use self::view::LogView;
 
 use self::cells::fill_row;
 use self::divergence::{differences, lost_cells, merge_ranges, reference};
-use self::view::end_of;
+use self::view::max_log_end;
 use crate::layout::Detail;
 use crate::model::Model;
 
@@ -108,7 +108,7 @@ pub struct ReplicaRow {
     pub cells: Vec<Cell>,
     /// The visible ranges with one leader epoch each.
     pub runs: Vec<EpochRun>,
-    /// The visible ranges that the replica has removed.
+    /// The visible offset ranges that the replica has truncated, drawn struck through below the row.
     pub ghosts: Vec<Ghost>,
 }
 
@@ -127,11 +127,12 @@ pub struct ConsumerFlag {
 
 /// Lays out the replicas of a partition. `state` is the state after the event `index`.
 pub fn replica_logs(model: &Model, state: &ClusterState, index: usize, view: &LogView) -> ReplicaLogs {
-    let (first, last) = view.shown();
+    let (first, last) = view.visible_offsets();
     let empty = PartitionState::default();
     let partition = state.partitions.get(&view.partition).unwrap_or(&empty);
-    let runs = |broker: i32| state.nodes.get(&broker_name(broker)).is_none_or(|node| node.up);
-    let believed = partition.replicas.iter().filter(|(id, replica)| replica.role == ReplicaRole::Leader && runs(**id));
+    let is_running = |broker: i32| state.nodes.get(&broker_name(broker)).is_none_or(|node| node.up);
+    let believed_leaders =
+        partition.replicas.iter().filter(|(id, replica)| replica.role == ReplicaRole::Leader && is_running(**id));
     let reference = reference(partition);
     let none = BTreeMap::new();
     let disagreements = model.history().disagreements.get(&view.partition).unwrap_or(&none);
@@ -142,7 +143,7 @@ pub fn replica_logs(model: &Model, state: &ClusterState, index: usize, view: &Lo
         .map(|broker| {
             let none = ReplicaState::default();
             let replica = partition.replicas.get(&broker).unwrap_or(&none);
-            let mut row = empty_row(partition, broker, replica, runs(broker));
+            let mut row = empty_row(partition, broker, replica, is_running(broker));
             if let Some(reference) = reference {
                 row.diverged = merge_ranges(differences(disagreements, reference, replica));
             }
@@ -156,11 +157,11 @@ pub fn replica_logs(model: &Model, state: &ClusterState, index: usize, view: &Lo
         detail: Detail::of(view.cell),
         first,
         last,
-        end: end_of(state, view.partition),
+        end: max_log_end(state, view.partition),
         leader: partition.leader,
         leader_epoch: partition.leader_epoch,
         isr: partition.isr,
-        believed_leaders: believed.map(|(id, _)| *id).collect(),
+        believed_leaders: believed_leaders.map(|(id, _)| *id).collect(),
         full_hw: partition.leading_replica().map(|leader| leader.high_watermark),
         first_open: model.transactions().first_open(view.partition, index),
         rows,
@@ -175,9 +176,9 @@ fn brokers(partition: &PartitionState) -> impl Iterator<Item = i32> {
     partition.assignment.iter().chain(others)
 }
 
-fn empty_row(partition: &PartitionState, broker: i32, replica: &ReplicaState, runs: bool) -> ReplicaRow {
+fn empty_row(partition: &PartitionState, broker: i32, replica: &ReplicaState, is_running: bool) -> ReplicaRow {
     let standing = match () {
-        () if !runs || (replica.role == ReplicaRole::Offline && partition.replicas.contains_key(&broker)) => {
+        () if !is_running || (replica.role == ReplicaRole::Offline && partition.replicas.contains_key(&broker)) => {
             Standing::Offline
         }
         () if partition.leader == Some(broker) => Standing::Leader,
@@ -189,7 +190,7 @@ fn empty_row(partition: &PartitionState, broker: i32, replica: &ReplicaState, ru
         node: broker_name(broker),
         standing,
         preferred: partition.assignment.iter().next() == Some(broker),
-        believes_leader: runs && replica.role == ReplicaRole::Leader,
+        believes_leader: is_running && replica.role == ReplicaRole::Leader,
         leader_epoch: replica.leader_epoch,
         log_start: replica.log_start,
         log_end: replica.log_end,
@@ -205,18 +206,19 @@ fn empty_row(partition: &PartitionState, broker: i32, replica: &ReplicaState, ru
 fn consumers(state: &ClusterState, partition: &PartitionState, view: &LogView) -> Vec<ConsumerFlag> {
     let committed = partition.leading_replica().map_or(0, |leader| leader.high_watermark);
     let mut flags: BTreeMap<Name, ConsumerFlag> = BTreeMap::new();
-    for (client, all) in &state.clients {
-        let Some(own) = all.partitions.get(&view.partition) else { continue };
+    for (client, client_state) in &state.clients {
+        let Some(client_partition) = client_state.partitions.get(&view.partition) else { continue };
         let is_up = state.nodes.get(client).is_none_or(|node| node.up);
-        let reads = all.membership.group.is_none() || (is_up && all.membership.owned.contains(&view.partition));
-        if (own.polled == 0 && own.position.is_none()) || !reads {
+        let is_reading = client_state.membership.group.is_none()
+            || (is_up && client_state.membership.owned.contains(&view.partition));
+        if (client_partition.polled == 0 && client_partition.position.is_none()) || !is_reading {
             continue;
         }
         let flag = ConsumerFlag {
             client: *client,
-            position: own.position,
-            processed_to: own.processed_to,
-            lag: committed.saturating_sub(own.processed_to).max(0),
+            position: client_partition.position,
+            processed_to: client_partition.processed_to,
+            lag: committed.saturating_sub(client_partition.processed_to).max(0),
         };
         flags.insert(*client, flag);
     }

@@ -14,24 +14,24 @@ pub struct LogView {
     pub cell: f32,
     /// The total width, in points.
     pub width: f32,
-    /// Whether removals older than a second are shown too.
+    /// Whether records that were truncated more than one simulated second ago are still shown.
     pub graveyard: bool,
 }
 
 impl LogView {
     /// Shows the ends of the logs, with cells wide enough for text.
     pub fn tail(state: &ClusterState, partition: Partition, width: f32) -> LogView {
-        let end = end_of(state, partition);
+        let end = max_log_end(state, partition);
         let cell = 56.0;
-        let shown = f64::from(width / cell);
-        LogView { partition, first: (end as f64 + 1.0 - shown).max(0.0), cell, width, graveyard: false }
+        let visible_cells = f64::from(width / cell);
+        LogView { partition, first: (end as f64 + 1.0 - visible_cells).max(0.0), cell, width, graveyard: false }
     }
 
     /// Shows the whole logs.
     pub fn fit(state: &ClusterState, partition: Partition, width: f32) -> LogView {
         let start = state.partitions.get(&partition).into_iter().flat_map(|state| state.replicas.values());
         let first = start.map(|replica| replica.log_start).min().unwrap_or(0).max(0);
-        let length = end_of(state, partition).saturating_sub(first).saturating_add(1).max(1);
+        let length = max_log_end(state, partition).saturating_sub(first).saturating_add(1).max(1);
         let cell = (width / length as f32).min(56.0);
         LogView { partition, first: first as f64, cell, width, graveyard: false }
     }
@@ -46,7 +46,7 @@ impl LogView {
         (self.first + f64::from(x / self.cell.max(1e-6))).floor() as i64
     }
 
-    pub(super) fn shown(&self) -> (i64, i64) {
+    pub(super) fn visible_offsets(&self) -> (i64, i64) {
         (self.offset_at(0.0).max(0), self.offset_at(self.width).saturating_add(1).max(0))
     }
 
@@ -57,7 +57,7 @@ impl LogView {
     }
 }
 
-pub(super) fn end_of(state: &ClusterState, partition: Partition) -> i64 {
+pub(super) fn max_log_end(state: &ClusterState, partition: Partition) -> i64 {
     let replicas = state.partitions.get(&partition).into_iter().flat_map(|state| state.replicas.values());
     replicas.map(|replica| replica.log_end).max().unwrap_or(0)
 }

@@ -5,7 +5,7 @@ use egui::{Stroke, StrokeKind};
 
 use crate::app::command::Command;
 use crate::layout::{GroupLanes, OwnerBlock, OwnerLane, Span};
-use crate::panels::timeline::frame::{Block, Frame, LANE, paint_gap};
+use crate::panels::timeline::frame::{Block, Frame, LANE_HEIGHT, paint_gap};
 use crate::panels::{hatch, mark, quad};
 use crate::theme::thin;
 
@@ -16,18 +16,18 @@ const MAX_PARTITIONS: usize = 8;
 pub fn paint_groups(frame: &Frame, groups: &[GroupLanes], mut top: f32, commands: &mut Vec<Command>) -> f32 {
     for group in groups {
         paint_generations(frame, group, top, commands);
-        top += LANE;
+        top += LANE_HEIGHT;
         let all = group.partitions.len();
         let shown = if all <= MAX_PARTITIONS + 4 { all } else { MAX_PARTITIONS };
         for lane in busiest(&group.partitions, shown) {
-            if frame.is_visible(top, LANE) {
+            if frame.is_visible(top, LANE_HEIGHT) {
                 paint_owners(frame, group, lane, top, commands);
             }
-            top += LANE;
+            top += LANE_HEIGHT;
         }
         if shown < all {
-            frame.paint_name(top, LANE, &format!("and {} more", all - shown));
-            top += LANE;
+            frame.paint_name(top, LANE_HEIGHT, &format!("and {} more", all - shown));
+            top += LANE_HEIGHT;
         }
     }
     top
@@ -43,11 +43,11 @@ fn busiest(partitions: &[OwnerLane], limit: usize) -> impl Iterator<Item = &Owne
 }
 
 fn paint_generations(frame: &Frame, group: &GroupLanes, top: f32, commands: &mut Vec<Command>) {
-    if frame.paint_name(top, LANE, &format!("group {}", group.group)) {
+    if frame.paint_name(top, LANE_HEIGHT, &format!("group {}", group.group)) {
         commands.push(Command::Group(group.group));
     }
     for it in &group.generations {
-        let rect = frame.rect(it.span.x, it.span.width - 1.0, top + 1.0, LANE - 3.0);
+        let rect = frame.rect(it.span.x, it.span.width - 1.0, top + 1.0, LANE_HEIGHT - 3.0);
         let (number, members) = (it.generation.number, it.generation.members);
         let mut layer = Mesh::default();
         let label = if it.generation.stable {
@@ -68,7 +68,7 @@ fn paint_generations(frame: &Frame, group: &GroupLanes, top: f32, commands: &mut
 }
 
 fn paint_owners(frame: &Frame, group: &GroupLanes, lane: &OwnerLane, top: f32, commands: &mut Vec<Command>) {
-    if frame.paint_name(top, LANE, &format!("{} owner", lane.partition)) {
+    if frame.paint_name(top, LANE_HEIGHT, &format!("{} owner", lane.partition)) {
         commands.push(Command::Partition(lane.partition));
     }
     for gap in &lane.gaps {
@@ -83,7 +83,7 @@ fn paint_owners(frame: &Frame, group: &GroupLanes, lane: &OwnerLane, top: f32, c
     };
     frame.paint_blocks(top, &lane.blocks.iter().map(block).collect::<Vec<_>>(), &lane.overlaps);
     for block in &lane.blocks {
-        let rect = frame.rect(block.span.x, block.span.width - 1.0, top + 1.0, LANE - 3.0);
+        let rect = frame.rect(block.span.x, block.span.width - 1.0, top + 1.0, LANE_HEIGHT - 3.0);
         let label = format!("{} owned by {} in group {}", lane.partition, block.client, group.group);
         let salt = ("owner", group.group, lane.partition, block.span.index);
         if mark(frame.ui, rect, salt, &label).on_hover_text(&label).clicked() {
@@ -91,7 +91,7 @@ fn paint_owners(frame: &Frame, group: &GroupLanes, lane: &OwnerLane, top: f32, c
         }
     }
     for overlap in &lane.overlaps {
-        let rect = frame.rect(overlap.x, overlap.width, top, LANE - 1.0);
+        let rect = frame.rect(overlap.x, overlap.width, top, LANE_HEIGHT - 1.0);
         let stroke = Stroke::new(1.5, frame.tokens.waiting);
         frame.painter.rect_stroke(rect, 0.0, stroke, StrokeKind::Inside);
         let label = format!("{} has two owners for {:.1} s", lane.partition, seconds(overlap));

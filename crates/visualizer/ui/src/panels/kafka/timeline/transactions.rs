@@ -4,7 +4,7 @@ use egui::epaint::Mesh;
 
 use crate::app::command::Command;
 use crate::layout::TransactionLane;
-use crate::panels::timeline::frame::{Frame, LANE};
+use crate::panels::timeline::frame::{Frame, LANE_HEIGHT};
 use crate::panels::{hatch, mark, quad};
 use crate::theme::thin;
 
@@ -15,22 +15,22 @@ const MAX_PRODUCERS: usize = 8;
 pub fn ui(frame: &Frame, lanes: &[TransactionLane], mut top: f32, commands: &mut Vec<Command>) -> f32 {
     let shown = if lanes.len() <= MAX_PRODUCERS + 4 { lanes.len() } else { MAX_PRODUCERS };
     for lane in &lanes[..shown] {
-        if frame.is_visible(top, LANE) {
+        if frame.is_visible(top, LANE_HEIGHT) {
             paint_lane(frame, lane, top, commands);
         }
-        top += LANE;
+        top += LANE_HEIGHT;
     }
     if shown < lanes.len() {
-        frame.paint_name(top, LANE, &format!("and {} more", lanes.len() - shown));
-        top += LANE;
+        frame.paint_name(top, LANE_HEIGHT, &format!("and {} more", lanes.len() - shown));
+        top += LANE_HEIGHT;
     }
     top
 }
 
 fn paint_lane(frame: &Frame, lane: &TransactionLane, top: f32, commands: &mut Vec<Command>) {
-    frame.paint_name(top, LANE, &format!("{} transactions", lane.id));
+    frame.paint_name(top, LANE_HEIGHT, &format!("{} transactions", lane.id));
     for block in &lane.blocks {
-        let rect = frame.rect(block.span.x, block.span.width.max(1.0), top + 1.0, LANE - 3.0);
+        let rect = frame.rect(block.span.x, block.span.width.max(1.0), top + 1.0, LANE_HEIGHT - 3.0);
         let mut layer = Mesh::default();
         match block.committed {
             Some(true) => quad(&mut layer, rect, thin(frame.tokens.good, 0.45)),
