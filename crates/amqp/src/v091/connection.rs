@@ -1,0 +1,344 @@
+//! The server's side of a connection: the handshake, opening and closing channels, heartbeats and timeouts (RabbitMQ's `rabbit_reader`).
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+
+use super::assembler::{Assembler, Command, Content};
+use super::exception::{Exception, ReplyCode};
+use super::frame::{Frame, FrameError, OVERHEAD, PROTOCOL_HEADER, Payload};
+use super::handshake::{MIN_FRAME_MAX, ServerConfig, Session};
+use super::heartbeat::Heartbeat;
+use super::method::Method;
+
+/// The time that the client has to close the socket, or to send `connection.close-ok`.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
+/// The delay before the socket is closed after a failed handshake or unreadable input. The delay slows down guessing of passwords.
+const ABORT_DELAY: Duration = Duration::from_secs(3);
+
+/// Something that the caller of a [`Connection`] must do or know.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Output {
+    /// Write these bytes, which are one frame.
+    Send(Bytes),
+    /// The client has opened this channel.
+    ChannelOpened(u16),
+    /// The client has sent a command on this open channel.
+    Command(u16, Command),
+    /// This channel is closed, by either side or with its connection. Its unacknowledged messages must be requeued.
+    ChannelClosed(u16),
+    /// Close the socket. Nothing follows.
+    Disconnect,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    AwaitingHeader,
+    AwaitingStartOk,
+    AwaitingTuneOk,
+    AwaitingOpen,
+    Open,
+    /// One side has sent `connection.close`. All but the close handshake is ignored.
+    Closing,
+    /// All input is ignored until the deadline.
+    Aborting,
+    Disconnected,
+}
+
+enum ChannelState {
+    Open(Box<Assembler>),
+    /// The server has sent `channel.close`. All but the close handshake is ignored.
+    Closing,
+}
+
+/// One client's connection. Call [`Connection::take_outputs`] after any other method. Times are on the server's monotonic clock.
+pub struct Connection {
+    config: Rc<ServerConfig>,
+    state: State,
+    session: Session,
+    input: BytesMut,
+    channels: BTreeMap<u16, ChannelState>,
+    /// The time at which the socket is closed, in every state but `Open` and `Disconnected`.
+    deadline: Option<Duration>,
+    heartbeat: Option<Heartbeat>,
+    outputs: Vec<Output>,
+}
+
+impl Connection {
+    /// Starts the handshake on a socket that was accepted at `now`.
+    pub fn new(config: Rc<ServerConfig>, now: Duration) -> Connection {
+        Connection {
+            deadline: Some(now + config.handshake_timeout),
+            config,
+            state: State::AwaitingHeader,
+            session: Session { frame_max: MIN_FRAME_MAX, ..Session::default() },
+            input: BytesMut::new(),
+            channels: BTreeMap::new(),
+            heartbeat: None,
+            outputs: Vec::new(),
+        }
+    }
+
+    /// The user, virtual host and limits. They are complete before the first channel opens.
+    pub fn session(&self) -> &Session {
+        &self.session
+    }
+
+    /// Removes and returns the outputs so far, in order.
+    pub fn take_outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
+    }
+
+    /// The time at which to call [`Connection::on_timer`].
+    pub fn next_timer(&self) -> Option<Duration> {
+        self.deadline.into_iter().chain(self.heartbeat.as_ref().map(|it| it.next_tick)).min()
+    }
+
+    /// Sends a heartbeat or closes the socket, if one of these is due.
+    pub fn on_timer(&mut self, now: Duration) {
+        let is_alive = self.heartbeat.as_mut().filter(|it| it.next_tick <= now).map(|it| it.tick(now));
+        if is_alive == Some(false) || self.deadline.is_some_and(|deadline| deadline <= now) {
+            self.disconnect();
+        } else if is_alive == Some(true) {
+            self.send_frame(0, Payload::Heartbeat);
+        }
+    }
+
+    /// Handles bytes from the socket, which need not end at a frame's end.
+    pub fn on_bytes(&mut self, bytes: &[u8], now: Duration) {
+        self.heartbeat.iter_mut().for_each(Heartbeat::on_received);
+        self.input.extend_from_slice(bytes);
+        if self.state == State::AwaitingHeader {
+            if self.input.len() < PROTOCOL_HEADER.len() {
+                return;
+            }
+            self.on_protocol_header();
+        }
+        while !matches!(self.state, State::Aborting | State::Disconnected) {
+            match Frame::take(&mut self.input, self.session.frame_max) {
+                Ok(Some(frame)) => self.on_frame(frame, now),
+                Ok(None) => return,
+                Err(error) => self.on_invalid_frame(&error, now),
+            }
+        }
+        self.input.clear();
+    }
+
+    /// Closes all channels and the socket, without a handshake. Also call this when the client has closed the socket.
+    pub fn disconnect(&mut self) {
+        if self.state != State::Disconnected {
+            self.stop(State::Disconnected, None);
+            self.outputs.push(Output::Disconnect);
+        }
+    }
+
+    /// Sends a method without content. Nothing is sent on a channel that is not open, or on channel 0 of a closing connection.
+    pub fn send(&mut self, channel: u16, method: Method) {
+        assert!(!method.has_content(), "{method:?} needs content");
+        if self.is_open(channel) {
+            self.send_frame(channel, Payload::Method(method));
+        }
+    }
+
+    /// Sends a method with its content, in frames of the negotiated size. Nothing is sent on a channel that is not open.
+    pub fn send_content(&mut self, channel: u16, method: Method, content: &Content) {
+        assert!(method.has_content(), "{method:?} takes no content");
+        if !self.is_open(channel) {
+            return;
+        }
+        let (class, body_size) = (method.id().0, content.body.len() as u64);
+        self.send_frame(channel, Payload::Method(method));
+        self.send_frame(channel, Payload::Header { class, body_size, properties: content.properties.clone() });
+        for part in content.body.chunks(self.session.frame_max as usize - OVERHEAD) {
+            self.send_frame(channel, Payload::Body(content.body.slice_ref(part)));
+        }
+    }
+
+    /// Reports an error. Closes the connection if `channel` is 0 or the code requires it, and else only the channel.
+    pub fn fail(&mut self, channel: u16, exception: &Exception, now: Duration) {
+        if channel == 0 || exception.code.closes_connection() {
+            match self.state {
+                State::AwaitingOpen | State::Open => {
+                    self.send_frame(0, Payload::Method(exception.to_method(0)));
+                    self.stop(State::Closing, Some(now + CLOSE_TIMEOUT));
+                }
+                State::AwaitingHeader | State::AwaitingStartOk | State::AwaitingTuneOk => self.abort(now),
+                State::Closing | State::Aborting | State::Disconnected => {}
+            }
+        } else if self.is_open(channel) {
+            self.send_frame(channel, Payload::Method(exception.to_method(channel)));
+            self.channels.insert(channel, ChannelState::Closing);
+            self.outputs.push(Output::ChannelClosed(channel));
+        }
+    }
+
+    /// Whether a channel, or for 0 the connection, is open. Commands that were already taken as outputs when their channel closed
+    /// must be ignored.
+    pub fn is_open(&self, channel: u16) -> bool {
+        self.state == State::Open
+            && (channel == 0 || matches!(self.channels.get(&channel), Some(ChannelState::Open(_))))
+    }
+
+    fn on_protocol_header(&mut self) {
+        let header = self.input.split_to(PROTOCOL_HEADER.len());
+        if header == PROTOCOL_HEADER[..] {
+            self.send_frame(0, Payload::Method(self.config.start()));
+            self.state = State::AwaitingStartOk;
+        } else {
+            // To a client that does not speak AMQP, RabbitMQ offers AMQP 1.0 with SASL.
+            let offer = if header.starts_with(b"AMQP") { PROTOCOL_HEADER } else { b"AMQP\x03\x01\0\0" };
+            self.outputs.push(Output::Send(Bytes::from_static(offer)));
+            self.disconnect();
+        }
+    }
+
+    fn on_invalid_frame(&mut self, error: &FrameError, now: Duration) {
+        let Some(exception) = Exception::invalid_frame(error) else { return self.disconnect() };
+        self.fail(0, &exception, now);
+        if matches!(error, FrameError::TooLarge { .. } | FrameError::InvalidEnd { .. }) {
+            self.abort(now);
+        }
+    }
+
+    fn on_frame(&mut self, Frame { channel, payload }: Frame, now: Duration) {
+        let result = match (channel, payload) {
+            (0, Payload::Method(method)) => self.on_connection_method(method, now),
+            (0, Payload::Heartbeat) => Ok(()),
+            (0, payload) | (_, payload @ Payload::Heartbeat) => Err(Exception::unexpected_frame(&payload)),
+            (_, payload) if self.state != State::Open => Err(Exception::unexpected_frame(&payload)),
+            (_, payload) => self.on_channel_frame(channel, payload),
+        };
+        if let Err(exception) = result {
+            self.fail(channel, &exception, now);
+        }
+    }
+
+    fn on_connection_method(&mut self, method: Method, now: Duration) -> Result<(), Exception> {
+        let id = method.id();
+        match (self.state, method) {
+            (State::AwaitingStartOk, Method::ConnectionStartOk { client_properties, mechanism, response, .. }) => {
+                self.session.client_properties = client_properties;
+                self.on_login(self.config.authenticate(mechanism.as_str(), &response), now);
+            }
+            (State::AwaitingTuneOk, Method::ConnectionTuneOk { channel_max, frame_max, heartbeat })
+                if self.config.accepts_limits(channel_max, frame_max) =>
+            {
+                (self.session.channel_max, self.session.frame_max) = (channel_max, frame_max);
+                self.heartbeat = Heartbeat::start(heartbeat, now);
+                self.state = State::AwaitingOpen;
+            }
+            (State::AwaitingOpen, Method::ConnectionOpen { virtual_host, .. }) => {
+                if !self.config.virtual_hosts.iter().any(|name| name == virtual_host.as_str()) {
+                    return Err(
+                        Exception::new(ReplyCode::NotAllowed, format!("vhost {virtual_host} not found")).caused_by(id)
+                    );
+                }
+                self.session.virtual_host = virtual_host.into();
+                (self.state, self.deadline) = (State::Open, None);
+                self.send(0, Method::ConnectionOpenOk { known_hosts: "".into() });
+            }
+            // Passwords do not expire, so there is nothing to update.
+            (State::Open, Method::ConnectionUpdateSecret { .. }) => self.send(0, Method::ConnectionUpdateSecretOk),
+            (State::Open | State::Closing, Method::ConnectionClose { .. }) => {
+                self.stop(State::Closing, self.deadline.or(Some(now + CLOSE_TIMEOUT)));
+                self.send_frame(0, Payload::Method(Method::ConnectionCloseOk));
+            }
+            (State::Closing, Method::ConnectionCloseOk) => self.disconnect(),
+            (state, _) => {
+                let state = if state == State::Open { "running" } else { "opening" };
+                let text = format!("unexpected method in connection state {state}");
+                return Err(Exception::new(ReplyCode::ChannelError, text).caused_by(id));
+            }
+        }
+        Ok(())
+    }
+
+    fn on_login(&mut self, login: Result<String, Option<Exception>>, now: Duration) {
+        match login {
+            Ok(user) => {
+                self.session.user = user;
+                self.send_frame(0, Payload::Method(self.config.tune()));
+                self.state = State::AwaitingTuneOk;
+            }
+            Err(exception) => {
+                if let Some(exception) =
+                    exception.filter(|_| self.session.has_capability("authentication_failure_close"))
+                {
+                    self.send_frame(0, Payload::Method(exception.to_method(0)));
+                }
+                self.abort(now);
+            }
+        }
+    }
+
+    fn on_channel_frame(&mut self, channel: u16, payload: Payload) -> Result<(), Exception> {
+        let max_message_size = self.config.max_message_size;
+        match (self.channels.get_mut(&channel), payload) {
+            (Some(ChannelState::Open(assembler)), payload) => {
+                if let Some(command) = assembler.push(payload, max_message_size)? {
+                    self.on_command(channel, command)?;
+                }
+            }
+            // Both sides closed the channel at once. The client still responds to the server's close.
+            (Some(ChannelState::Closing), Payload::Method(Method::ChannelClose { .. })) => {
+                self.send_frame(channel, Payload::Method(Method::ChannelCloseOk));
+            }
+            (Some(ChannelState::Closing), Payload::Method(Method::ChannelCloseOk)) => {
+                drop(self.channels.remove(&channel))
+            }
+            (Some(ChannelState::Closing), _) => {}
+            (None, Payload::Method(Method::ChannelOpen { .. })) => self.open_channel(channel)?,
+            (None, Payload::Method(method)) => {
+                return Err(Exception::new(ReplyCode::ChannelError, "expected 'channel.open'").caused_by(method.id()));
+            }
+            (None, content) => drop(Assembler::default().push(content, max_message_size)?),
+        }
+        Ok(())
+    }
+
+    /// RabbitMQ limits the number of open channels, and not their numbers.
+    fn open_channel(&mut self, channel: u16) -> Result<(), Exception> {
+        let (count, max) = (self.channels.len(), self.session.channel_max);
+        if count >= usize::from(max) {
+            let text = format!("number of channels opened ({count}) has reached the negotiated channel_max ({max})");
+            return Err(Exception::new(ReplyCode::NotAllowed, text));
+        }
+        self.channels.insert(channel, ChannelState::Open(Box::default()));
+        self.outputs.push(Output::ChannelOpened(channel));
+        self.send(channel, Method::ChannelOpenOk { channel_id: "".into() });
+        Ok(())
+    }
+
+    fn on_command(&mut self, channel: u16, command: Command) -> Result<(), Exception> {
+        match command.method {
+            Method::ChannelOpen { .. } => {
+                return Err(Exception::new(ReplyCode::ChannelError, "second 'channel.open' seen")
+                    .caused_by(command.method.id()));
+            }
+            Method::ChannelClose { .. } => {
+                self.channels.remove(&channel);
+                self.outputs.push(Output::ChannelClosed(channel));
+                self.send_frame(channel, Payload::Method(Method::ChannelCloseOk));
+            }
+            _ => self.outputs.push(Output::Command(channel, command)),
+        }
+        Ok(())
+    }
+
+    fn abort(&mut self, now: Duration) {
+        self.stop(State::Aborting, Some(now + ABORT_DELAY));
+    }
+
+    /// Enters one of the final states, in which there are no channels and no heartbeats.
+    fn stop(&mut self, state: State, deadline: Option<Duration>) {
+        (self.state, self.deadline, self.heartbeat) = (state, deadline, None);
+        let open = std::mem::take(&mut self.channels).into_iter().filter(|(_, it)| matches!(it, ChannelState::Open(_)));
+        self.outputs.extend(open.map(|(channel, _)| Output::ChannelClosed(channel)));
+    }
+
+    fn send_frame(&mut self, channel: u16, payload: Payload) {
+        self.outputs.push(Output::Send(Frame { channel, payload }.encode()));
+    }
+}

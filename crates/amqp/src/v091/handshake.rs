@@ -1,0 +1,130 @@
+//! The server's settings, and its checks of a client's login and limits.
+
+use std::time::Duration;
+
+use amq_protocol_types::{AMQPValue, FieldTable, LongString};
+
+use super::exception::{Exception, ReplyCode};
+use super::field::{Field, Reader, Writer};
+use super::method::Method;
+
+/// The smallest `frame_max` that RabbitMQ 4.1 and later accept, and the limit before one is negotiated.
+pub(super) const MIN_FRAME_MAX: u32 = 8192;
+
+/// A server's settings for new connections. The defaults are RabbitMQ 4.2's.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ServerConfig {
+    /// The product, version and capabilities that `connection.start` announces.
+    pub properties: FieldTable,
+    /// The names and passwords of the users.
+    pub users: Vec<(String, String)>,
+    /// The user of the mechanism ANONYMOUS, which is refused if there is none.
+    pub anonymous_user: Option<String>,
+    /// The names of the virtual hosts.
+    pub virtual_hosts: Vec<String>,
+    /// The maximum number of channels of a connection.
+    pub channel_max: u16,
+    /// The maximum size of a frame, in bytes.
+    pub frame_max: u32,
+    /// The proposed heartbeat interval, in seconds. The client's choice applies.
+    pub heartbeat: u16,
+    /// The maximum size of a message's body, in bytes.
+    pub max_message_size: u64,
+    /// The time from accepting the socket until `connection.open`.
+    pub handshake_timeout: Duration,
+}
+
+impl Default for ServerConfig {
+    fn default() -> ServerConfig {
+        ServerConfig {
+            properties: FieldTable::default(),
+            users: vec![("guest".into(), "guest".into())],
+            anonymous_user: Some("guest".into()),
+            virtual_hosts: vec!["/".into()],
+            channel_max: 2047,
+            frame_max: 131_072,
+            heartbeat: 60,
+            max_message_size: 16 << 20,
+            handshake_timeout: Duration::from_secs(10),
+        }
+    }
+}
+
+/// The results of a connection's handshake.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Session {
+    /// The authenticated user.
+    pub user: String,
+    /// The product, version and capabilities that the client announced.
+    pub client_properties: FieldTable,
+    /// The virtual host that the client opened.
+    pub virtual_host: String,
+    /// The negotiated maximum number of channels.
+    pub channel_max: u16,
+    /// The negotiated maximum size of a frame, in bytes.
+    pub frame_max: u32,
+}
+
+impl Session {
+    /// Whether the client announced a capability, such as `consumer_cancel_notify`.
+    pub fn has_capability(&self, name: &str) -> bool {
+        let Some(AMQPValue::FieldTable(capabilities)) = self.client_properties.inner().get("capabilities") else {
+            return false;
+        };
+        capabilities.inner().get(name) == Some(&AMQPValue::Boolean(true))
+    }
+}
+
+impl ServerConfig {
+    pub(super) fn start(&self) -> Method {
+        Method::ConnectionStart {
+            version_major: 0,
+            version_minor: 9,
+            server_properties: self.properties.clone(),
+            mechanisms: "ANONYMOUS AMQPLAIN PLAIN".into(),
+            locales: "en_US".into(),
+        }
+    }
+
+    pub(super) fn tune(&self) -> Method {
+        Method::ConnectionTune { channel_max: self.channel_max, frame_max: self.frame_max, heartbeat: self.heartbeat }
+    }
+
+    /// Whether a client may choose these limits. 0 means unlimited, which exceeds the server's.
+    pub(super) fn accepts_limits(&self, channel_max: u16, frame_max: u32) -> bool {
+        (1..=self.channel_max).contains(&channel_max) && (MIN_FRAME_MAX..=self.frame_max).contains(&frame_max)
+    }
+
+    /// Returns the user's name. The error is `None` for an unknown mechanism or a malformed response, which are not reported.
+    pub(super) fn authenticate(&self, mechanism: &str, response: &LongString) -> Result<String, Option<Exception>> {
+        let is_user = |name: &[u8], password: &[u8]| {
+            self.users.iter().find(|it| (it.0.as_bytes(), it.1.as_bytes()) == (name, password)).map(|it| it.0.clone())
+        };
+        let user = match mechanism {
+            "ANONYMOUS" => self.anonymous_user.clone(),
+            // RFC 4616: an authorization identity, which is ignored, then the name and the password.
+            "PLAIN" => match response.as_bytes().split(|byte| *byte == 0).collect::<Vec<_>>()[..] {
+                [_, name, password] => is_user(name, password),
+                _ => return Err(None),
+            },
+            "AMQPLAIN" => {
+                let (name, password) = amqplain_credentials(response).ok_or(None)?;
+                is_user(name.as_bytes(), password.as_bytes())
+            }
+            _ => return Err(None),
+        };
+        let text = format!(
+            "Login was refused using authentication mechanism {mechanism}. For details see the broker logfile."
+        );
+        user.ok_or(Some(Exception::new(ReplyCode::AccessRefused, text)))
+    }
+}
+
+/// Reads an AMQPLAIN response, which is a field table without its length.
+fn amqplain_credentials(response: &LongString) -> Option<(LongString, LongString)> {
+    let mut with_length = Writer::default();
+    response.write(&mut with_length);
+    let table = FieldTable::read(&mut Reader::new(&with_length.finish()))?;
+    let text = |key| table.inner().get(key)?.as_long_string().cloned();
+    text("LOGIN").zip(text("PASSWORD"))
+}

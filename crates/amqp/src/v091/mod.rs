@@ -1,0 +1,23 @@
+//! AMQP 0-9-1 with RabbitMQ's extensions.
+
+mod assembler;
+mod channel;
+mod connection;
+mod exception;
+mod field;
+mod frame;
+mod handshake;
+mod heartbeat;
+mod method;
+mod properties;
+
+pub use amq_protocol_types::{AMQPValue, FieldTable, LongString, ShortString};
+
+pub use self::assembler::{Command, Content};
+pub use self::channel::{Action, Channel, Prefetch, Publish, Settlement};
+pub use self::connection::{Connection, Output};
+pub use self::exception::{Exception, ReplyCode};
+pub use self::frame::{Frame, FrameError, PROTOCOL_HEADER, Payload};
+pub use self::handshake::{ServerConfig, Session};
+pub use self::method::{Method, MethodId};
+pub use self::properties::Properties;

@@ -1,0 +1,8 @@
+//! Tests of the AMQP 0-9-1 codec, connection and channel.
+
+mod channel;
+mod codec;
+mod connection;
+mod conversations;
+mod fuzz;
+mod support;
