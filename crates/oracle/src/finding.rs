@@ -122,7 +122,7 @@ pub(crate) struct OracleStats {
     pub violations: u64,
     pub allowed: u64,
     pub exemptions: Vec<LivenessExemption>,
-    raised: IndexMap<(String, Option<Partition>), u64>,
+    reports_by_signature: IndexMap<(String, Option<Partition>), u64>,
 }
 
 /// The sink for an oracle's checks and violations.
@@ -218,9 +218,9 @@ impl Findings<'_> {
             return;
         }
         self.stats.violations += draft.count;
-        let times = self.stats.raised.entry((signature.clone(), draft.partition)).or_default();
-        *times += 1;
-        if *times > MAX_REPORTS_PER_SIGNATURE {
+        let report_count = self.stats.reports_by_signature.entry((signature.clone(), draft.partition)).or_default();
+        *report_count += 1;
+        if *report_count > MAX_REPORTS_PER_SIGNATURE {
             return;
         }
         let ViolationDraft { summary, event, at, evidence, partition, .. } = draft;

@@ -107,7 +107,7 @@ impl Judge {
         let kind = &range.first().kind;
         if let EventKind::RecordSent { .. } = kind {
             self.dispatch_sent(range, findings);
-        } else if is_observed(kind) || (self.world.recreates && is_metadata_frame(kind)) {
+        } else if is_observed(kind) || (self.world.has_recreated_partitions && is_metadata_frame(kind)) {
             self.dispatch_other(range, findings);
         }
     }
@@ -229,34 +229,34 @@ mod tests {
     /// A broker crashes, fails over and rejoins. Clients notice only a delay.
     fn failover_without_violations() -> TestRun {
         let mut run = TestRun::with_group("liveness");
-        run.compacted()
-            .coordinator(2)
+        run.enable_compaction()
+            .elect_coordinator(2)
             .group_state(GroupState::Stable, 1)
-            .acquires("a", 1, &[0])
+            .acquire("a", 1, &[0])
             .served_offset("a", -1)
-            .starts_by_reset("a", 0)
-            .zab_leads(1, 1)
-            .delivers(1, &[1, 2])
-            .delivers(2, &[1, 2])
-            .view(1, 2)
-            .control(2, 1, 102)
-            .quorum_leads(1, 1)
-            .appends(1, 0, 1, 7)
-            .commits_metadata(1, 1);
+            .start_by_reset("a", 0)
+            .become_zab_leader(1, 1)
+            .deliver(1, &[1, 2])
+            .deliver(2, &[1, 2])
+            .session_view(1, 2)
+            .apply_control(2, 1, 102)
+            .become_quorum_leader(1, 1)
+            .append_metadata(1, 0, 1, 7)
+            .commit_metadata(1, 1);
         run.sent(0).produce_as(1, 1, 9, 0, 0).replicate(1, 2).replicate(1, 3).hw(1, 1).produce_acked(1, 0);
         run.acked(0, 0).hw(2, 1).serve(2, 0).polled(0, 0);
         run.sent(1).produce_as(1, 1, 9, 0, 1).replicate(1, 2).crash(1).elect(2, &[2, 3]).replicate(2, 3);
         run.hw(2, 2).produce_acked(2, 1).acked(1, 1).hw(3, 2).serve(2, 1).polled(1, 1);
-        run.restart(1, 2).follows(1).settle().hw(1, 1).hw(1, 2).isr(2, &[1, 2, 3]);
+        run.restart(1, 2).become_follower(1).settle().hw(1, 1).hw(1, 2).isr(2, &[1, 2, 3]);
         run.sent(2).produce_as(2, 1, 9, 0, 2).replicate(2, 1).replicate(2, 3).hw(2, 3).produce_acked(2, 2);
         run.list(2, -1, 3).clean(2, 1);
         run.acked(2, 2)
             .serve(2, 2)
             .polled(2, 2)
-            .processes("a", 0)
-            .processes("a", 1)
-            .processes("a", 2)
-            .commits("a", 1, 3)
+            .process("a", 0)
+            .process("a", 1)
+            .process("a", 2)
+            .commit_offset("a", 1, 3)
             .wait(60)
             .verify()
             .expect("redelivery");
@@ -278,7 +278,7 @@ mod tests {
         assert_eq!(lost.signature, "lost-write/acked-all/after-election");
         assert_eq!(lost.partition, Some(Partition::new("email", 0)));
         assert_eq!(lost.evidence.len(), 2, "sent and acknowledged");
-        assert!(lost.event > lost.evidence[1], "committed by the election that followed");
+        assert!(lost.event > lost.evidence[1], "caused by the election that followed");
         assert!(lost.summary.contains("record 0") && lost.summary.contains("broker 2"), "{}", lost.summary);
     }
 
@@ -289,8 +289,8 @@ mod tests {
             run.sent(n).polled(n as i64, n).polled(n as i64, n);
         });
         let findings = run.findings();
-        let back = findings.iter().filter(|finding| finding.oracle == "nonmonotonic-poll").count();
-        assert_eq!(back, 3);
+        let nonmonotonic_count = findings.iter().filter(|finding| finding.oracle == "nonmonotonic-poll").count();
+        assert_eq!(nonmonotonic_count, 3);
     }
 
     #[test]

@@ -50,15 +50,16 @@ impl Latency {
         }
         let [(median_bucket, p50), (p99_bucket, p99)] =
             [50, 99].map(|percent| locate_rank(&sizes, (count * percent).div_ceil(100) - 1));
-        let (mut middle, mut top) = (Vec::<u64>::with_capacity(sizes[median_bucket]), Vec::<u64>::new());
+        let (mut median_samples, mut tail_samples) =
+            (Vec::<u64>::with_capacity(sizes[median_bucket]), Vec::<u64>::new());
         let (median_bucket, p99_bucket) = (bounds(median_bucket), *bounds(p99_bucket).start());
         let width = median_bucket.end() - median_bucket.start();
         for part in parts {
-            middle.extend(part.iter().filter(|sample| sample.wrapping_sub(*median_bucket.start()) <= width));
-            top.extend(part.iter().filter(|sample| **sample >= p99_bucket));
+            median_samples.extend(part.iter().filter(|sample| sample.wrapping_sub(*median_bucket.start()) <= width));
+            tail_samples.extend(part.iter().filter(|sample| **sample >= p99_bucket));
         }
-        let (p50, p99) = (*middle.select_nth_unstable(p50).1, *top.select_nth_unstable(p99).1);
-        Latency { count: count as u64, p50, p99, max: top.into_iter().fold(p99, u64::max) }
+        let (p50, p99) = (*median_samples.select_nth_unstable(p50).1, *tail_samples.select_nth_unstable(p99).1);
+        Latency { count: count as u64, p50, p99, max: tail_samples.into_iter().fold(p99, u64::max) }
     }
 }
 
@@ -88,7 +89,7 @@ mod tests {
     proptest! {
         #[test]
         fn percentiles_match_the_sorted_samples_of_all_parts(
-            mut samples in prop::collection::vec((any::<u64>(), 0..64).prop_map(|(bits, less)| bits >> less), 1..400),
+            mut samples in prop::collection::vec((any::<u64>(), 0..64).prop_map(|(bits, shift)| bits >> shift), 1..400),
             first in any::<prop::sample::Index>(),
         ) {
             let (one, other) = samples.split_at(first.index(samples.len()));

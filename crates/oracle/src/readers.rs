@@ -19,16 +19,16 @@ pub(crate) struct ReadState {
 }
 
 /// Readers per [`ReaderBits`].
-const BLOCK: usize = u64::BITS as usize;
+const READERS_PER_BLOCK: usize = u64::BITS as usize;
 
 /// The reader's bit in its [`ReaderBits`].
 pub(crate) fn bit(reader: usize) -> u64 {
-    1 << (reader % BLOCK)
+    1 << (reader % READERS_PER_BLOCK)
 }
 
 /// Whether the reader's bits are stored in the record itself.
 pub(crate) fn is_inline(reader: usize) -> bool {
-    reader < BLOCK
+    reader < READERS_PER_BLOCK
 }
 
 /// The bits of all readers after the first 64, whose bits are in the record itself. Most runs have no such reader.
@@ -40,7 +40,7 @@ impl Overflow {
     /// none yet.
     #[inline(always)]
     pub fn bits_mut<'a>(&'a mut self, inline: &'a mut ReaderBits, slot: &mut u32, reader: usize) -> &'a mut ReaderBits {
-        if is_inline(reader) { inline } else { self.allocate(slot, reader / BLOCK - 1) }
+        if is_inline(reader) { inline } else { self.allocate(slot, reader / READERS_PER_BLOCK - 1) }
     }
 
     #[cold]
@@ -59,7 +59,7 @@ impl Overflow {
     /// The state of a record for one reader; the arguments are those of [`Overflow::bits_mut`].
     #[inline]
     pub fn state(&self, inline: &ReaderBits, slot: u32, reader: usize) -> ReadState {
-        let overflow = || self.0.get((slot as usize).checked_sub(1)?)?.get(reader / BLOCK - 1);
+        let overflow = || self.0.get((slot as usize).checked_sub(1)?)?.get(reader / READERS_PER_BLOCK - 1);
         let Some(bits) = (if is_inline(reader) { Some(inline) } else { overflow() }) else {
             return ReadState::default();
         };

@@ -33,17 +33,17 @@ pub struct UnknownOracle(pub String);
 /// # Errors
 /// [`UnknownOracle`] if an entry is neither `default` nor a slug.
 pub fn select<S: AsRef<str>>(always: &[S]) -> Result<Vec<&'static str>, UnknownOracle> {
-    let only_removes = !always.is_empty() && always.iter().all(|entry| entry.as_ref().starts_with('-'));
-    let mut chosen = [only_removes; SLUGS.len()];
+    let has_only_removals = !always.is_empty() && always.iter().all(|entry| entry.as_ref().starts_with('-'));
+    let mut chosen = [has_only_removals; SLUGS.len()];
     for entry in always {
         let entry = entry.as_ref();
-        let (slug, wanted) = entry.strip_prefix('-').map_or((entry, true), |slug| (slug, false));
+        let (slug, is_enabled) = entry.strip_prefix('-').map_or((entry, true), |slug| (slug, false));
         if slug == "default" {
-            chosen.fill(wanted);
+            chosen.fill(is_enabled);
             continue;
         }
         let index = SLUGS.iter().position(|known| *known == slug).ok_or_else(|| UnknownOracle(slug.into()))?;
-        chosen[index] = wanted;
+        chosen[index] = is_enabled;
     }
     Ok(SLUGS.iter().zip(chosen).filter(|(_, chosen)| *chosen).map(|(slug, _)| *slug).collect())
 }
@@ -141,10 +141,10 @@ mod tests {
     #[test]
     fn select_expands_default_and_removes_slugs_with_a_minus() {
         assert_eq!(select(&["default"]).expect("known"), SLUGS);
-        let fewer = select(&["default", "-liveness"]).expect("known");
-        assert_eq!(fewer.len(), SLUGS.len() - 1);
-        assert!(!fewer.contains(&"liveness"));
-        assert_eq!(select(&["-liveness"]).expect("known"), fewer);
+        let without_liveness = select(&["default", "-liveness"]).expect("known");
+        assert_eq!(without_liveness.len(), SLUGS.len() - 1);
+        assert!(!without_liveness.contains(&"liveness"));
+        assert_eq!(select(&["-liveness"]).expect("known"), without_liveness);
         assert_eq!(select(&["unseen", "lost-write"]).expect("known"), ["lost-write", "unseen"]);
         assert_eq!(select(&["-lost-wrte"]), Err(UnknownOracle("lost-wrte".into())));
     }

@@ -75,7 +75,7 @@ pub(crate) fn recent_entry<'a, K: Hash + Eq, V>(
 }
 
 /// Slots per page.
-const PAGE: u64 = 256;
+const PAGE_SIZE: u64 = 256;
 /// The number of pages that are indexed directly: 16 million slots.
 const NEAR_PAGES: u64 = 1 << 16;
 
@@ -92,32 +92,32 @@ impl<T: Clone + Default> Sparse<T> {
     /// The value at `index`, or `None` if its page has not grown that far. Unset slots hold the default.
     #[inline]
     pub fn get(&self, index: u64) -> Option<&T> {
-        let page = index / PAGE;
+        let page = index / PAGE_SIZE;
         let slots = if page < NEAR_PAGES { self.near.get(page as usize) } else { self.far.get(&page) };
-        slots?.get((index % PAGE) as usize)
+        slots?.get((index % PAGE_SIZE) as usize)
     }
 
     /// The mutable version of [`Sparse::get`].
     #[inline]
     pub fn get_mut(&mut self, index: u64) -> Option<&mut T> {
-        let page = index / PAGE;
+        let page = index / PAGE_SIZE;
         let slots = if page < NEAR_PAGES { self.near.get_mut(page as usize) } else { self.far.get_mut(&page) };
-        slots?.get_mut((index % PAGE) as usize)
+        slots?.get_mut((index % PAGE_SIZE) as usize)
     }
 
     /// The slot at `index`, created on first use.
     #[inline]
     pub fn slot(&mut self, index: u64) -> &mut T {
-        let slot = (index % PAGE) as usize;
-        &mut self.page(index / PAGE, slot + 1)[slot]
+        let slot = (index % PAGE_SIZE) as usize;
+        &mut self.page(index / PAGE_SIZE, slot + 1)[slot]
     }
 
     /// Calls `visit` on `count` slots starting at `first`, with one lookup per page.
     #[inline]
     pub fn visit(&mut self, mut first: u64, mut count: u64, mut visit: impl FnMut(&mut T)) {
         while count > 0 {
-            let (start, end) = (first % PAGE, PAGE.min(first % PAGE + count));
-            self.page(first / PAGE, end as usize)[start as usize..end as usize].iter_mut().for_each(&mut visit);
+            let (start, end) = (first % PAGE_SIZE, PAGE_SIZE.min(first % PAGE_SIZE + count));
+            self.page(first / PAGE_SIZE, end as usize)[start as usize..end as usize].iter_mut().for_each(&mut visit);
             (first, count) = (first.wrapping_add(end - start), count - (end - start));
         }
     }
@@ -145,19 +145,20 @@ impl<T: Clone + Default> Sparse<T> {
             }
             &mut self.near[page as usize]
         };
-        slots.reserve_exact(PAGE as usize - slots.len());
+        slots.reserve_exact(PAGE_SIZE as usize - slots.len());
         slots
     }
 
     /// All pages in order, each with the index of its first slot.
     pub fn pages(&self) -> impl Iterator<Item = (u64, &[T])> {
         let near = self.near.iter().enumerate().map(|(page, slots)| (page as u64, slots));
-        near.chain(self.far.iter().map(|(page, slots)| (*page, slots))).map(|(page, slots)| (page * PAGE, &slots[..]))
+        near.chain(self.far.iter().map(|(page, slots)| (*page, slots)))
+            .map(|(page, slots)| (page * PAGE_SIZE, &slots[..]))
     }
 
     /// All slots of all pages in order.
     pub fn iter(&self) -> impl Iterator<Item = (u64, &T)> {
-        self.pages().flat_map(|(first, slots)| (0..PAGE).map(move |index| first + index).zip(slots))
+        self.pages().flat_map(|(first, slots)| (0..PAGE_SIZE).map(move |index| first + index).zip(slots))
     }
 }
 
@@ -187,9 +188,9 @@ mod tests {
     #[test]
     fn visit_continues_across_page_boundaries() {
         let (mut sparse, mut numbers) = (Sparse::<u64>::default(), 1..);
-        sparse.visit(PAGE - 2, PAGE + 4, |slot| *slot = numbers.next().unwrap());
+        sparse.visit(PAGE_SIZE - 2, PAGE_SIZE + 4, |slot| *slot = numbers.next().unwrap());
         let filled = sparse.iter().filter(|(_, value)| **value > 0).map(|(index, value)| (index, *value));
-        assert!(filled.eq((PAGE - 2..).zip(1..=PAGE + 4)));
+        assert!(filled.eq((PAGE_SIZE - 2..).zip(1..=PAGE_SIZE + 4)));
     }
 
     #[test]

@@ -42,7 +42,7 @@ pub(crate) fn conclude(plan: &Plan, options: &RunOptions, run_data: RunData) -> 
         records: records(&summary.total),
         violations,
         vacuous,
-        excused: run_data.results.excuses.iter().map(|excuse| excuse.proof.clone()).collect(),
+        excused: run_data.results.exemptions.iter().map(|exemption| exemption.proof.clone()).collect(),
         oracles: run_data.results.reports.iter().map(oracle_record).collect(),
         unavailable_seconds: by_topic(&summary, |row| row.unavailable_ns),
         blocked_seconds: by_topic(&summary, |row| row.longest_ns),
@@ -185,8 +185,8 @@ fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[Fa
         let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
         let counts = &row.records;
         if plan.is_called(row.topic.as_str()) {
-            let some = |count: u64| if count == 0 { "none" } else { "some" };
-            let (failed, unknown) = (some(counts.failed), some(counts.unknown));
+            let none_or_some = |count: u64| if count == 0 { "none" } else { "some" };
+            let (failed, unknown) = (none_or_some(counts.failed), none_or_some(counts.unknown));
             lines.push(format!(
                 "calls of {}: {failed} failed, {unknown} without an answer        blocked  {blocked}",
                 row.topic
@@ -212,7 +212,7 @@ fn closing_lines(plan: &Plan, record: &RunRecord, summary: &Summary, fates: &[Fa
         ));
     }
     lines.extend(fates::digest(fates));
-    lines.extend(record.excused.iter().map(|excuse| format!("excused  {excuse}")));
+    lines.extend(record.excused.iter().map(|exemption| format!("excused  {exemption}")));
     lines.push(coverage_line(record));
     lines.push(match record.verdict {
         Verdict::Pass => "PASS".into(),

@@ -14,14 +14,15 @@ fn condition_finding(oracle: &'static str, condition: &Condition, summary: Strin
     Finding { oracle, signature, summary, event, at, evidence: Vec::new(), partition: None }
 }
 
-/// Whether `excuse` explains why `missed` did not become true. A partition that cannot recover excuses every condition.
+/// Whether `exemption` explains why `missed` did not become true. A partition that cannot recover excuses every condition.
 /// A partition that one group cannot read excuses only that group's lag.
-pub fn is_excused_by(excuse: &LivenessExemption, missed: &Condition, plan: &Plan) -> bool {
-    let Some(group) = excuse.group else { return true };
-    let is_group_lag = |part: &&Comparison| {
-        let Target::Name(reader) = &part.target else { return false };
+pub fn is_excused_by(exemption: &LivenessExemption, missed: &Condition, plan: &Plan) -> bool {
+    let Some(group) = exemption.group else { return true };
+    let is_group_lag = |comparison: &&Comparison| {
+        let Target::Name(reader) = &comparison.target else { return false };
         let mut consumers = plan.consumers.iter().filter(|consumer| consumer.group.as_deref() == Some(group.as_str()));
-        part.function.name == "lag" && consumers.any(|consumer| *reader == consumer.name || *reader == group.as_str())
+        comparison.function.name == "lag"
+            && consumers.any(|consumer| *reader == consumer.name || *reader == group.as_str())
     };
     missed.comparisons().iter().all(is_group_lag)
 }
@@ -60,13 +61,13 @@ struct EventuallyCondition {
 struct NoteTrigger {
     trigger: Trigger,
     depends_on_traffic: bool,
-    held: bool,
+    was_true: bool,
 }
 
 impl Expectations {
     pub fn new(plan: &Plan) -> Expectations {
         let notes = plan.notes.iter();
-        let forbidden = |condition: &Condition| NeverCondition {
+        let never_condition = |condition: &Condition| NeverCondition {
             written: condition.clone(),
             condition: condition.for_any_partition(),
             was_known: false,
@@ -79,10 +80,10 @@ impl Expectations {
                 Trigger::At(_) => true,
                 Trigger::When { condition, .. } => depends_on_traffic(condition),
             },
-            held: true,
+            was_true: true,
         };
         Expectations {
-            never: plan.expect.never.iter().map(forbidden).collect(),
+            never: plan.expect.never.iter().map(never_condition).collect(),
             eventually: plan.expect.eventually.iter().map(EventuallyCondition::new).collect(),
             notes: notes.map(|it| Some(note(&it.trigger))).collect(),
             settle: None,
@@ -146,12 +147,12 @@ impl Expectations {
             let Some(note) = slot.as_mut().filter(|note| change.affects(note.depends_on_traffic)) else { continue };
             if let Trigger::When { condition, after } = &note.trigger {
                 let holds = condition.holds(view) == Some(true);
-                if holds && !note.held {
+                if holds && !note.was_true {
                     // From here on only time decides, so any event may show the note.
                     note.trigger = Trigger::At(Duration::from_nanos(view.now - chaos).plus(*after));
                     note.depends_on_traffic = true;
                 }
-                note.held = holds;
+                note.was_true = holds;
             }
             if matches!(note.trigger, Trigger::At(at) if view.now - chaos >= at.nanos()) {
                 shown.push(index as u32);
@@ -238,13 +239,13 @@ mod tests {
             .expect("the scenario parses")
             .resolve(1, None)
             .expect("the scenario resolves");
-        let excuse = |group: Option<&str>| oracle::LivenessExemption {
+        let exemption = |group: Option<&str>| oracle::LivenessExemption {
             partition: Partition::new("email", 0),
             group: group.map(Name::new),
             proof: String::new(),
         };
         let is_excused = |group, missed| {
-            is_excused_by(&excuse(group), &Condition::parse(missed).expect("the condition parses"), &plan)
+            is_excused_by(&exemption(group), &Condition::parse(missed).expect("the condition parses"), &plan)
         };
         for (missed, excused_by_group) in [
             ("lag(mail) == 0", true),

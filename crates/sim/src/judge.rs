@@ -80,7 +80,7 @@ pub struct JudgeResults {
     /// The fates of acknowledged records, by topic and reader.
     pub fates: Vec<oracle::FateRow>,
     /// Exemptions from the liveness check, with their proofs.
-    pub excuses: Vec<oracle::LivenessExemption>,
+    pub exemptions: Vec<oracle::LivenessExemption>,
     /// Record counts and latencies.
     pub tally: Tally,
     /// The digest without its closing lines, which need the verdict.
@@ -190,13 +190,16 @@ impl Judge {
 
     fn needs_ticks(&self) -> bool {
         let plan = &self.0.plan;
-        let waits = plan.faults.iter().any(|fault| match (&fault.trigger, &fault.kind) {
+        let has_condition_trigger = plan.faults.iter().any(|fault| match (&fault.trigger, &fault.kind) {
             (Trigger::When { .. }, _) => true,
             (_, FaultKind::Hold { until: Until::Condition(condition), .. })
             | (_, FaultKind::RollingRestart { wait_for: Some(condition), .. }) => measures_time(condition),
             _ => false,
         });
-        waits || !plan.expect.never.is_empty() || !plan.expect.eventually.is_empty() || !plan.notes.is_empty()
+        has_condition_trigger
+            || !plan.expect.never.is_empty()
+            || !plan.expect.eventually.is_empty()
+            || !plan.notes.is_empty()
     }
 
     /// Processes all pending events, including those that the judge emits meanwhile.
@@ -224,14 +227,15 @@ impl Judge {
         }
         let folds = &mut *self.0.folds.borrow_mut();
         // A pending condition must be evaluated after each record.
-        let waits = |folds: &Folds| !self.0.triggers.is_empty() || folds.expectations.depend_on_traffic();
-        let mut is_waiting = waits(folds);
+        let has_pending_condition =
+            |folds: &Folds| !self.0.triggers.is_empty() || folds.expectations.depend_on_traffic();
+        let mut is_waiting = has_pending_condition(folds);
         for range in events.iter() {
             if is_routine(&range.first().kind) && !is_waiting {
                 folds.state.apply_range(range);
             } else {
                 range.events().for_each(|event| self.observe(folds, &event));
-                is_waiting = waits(folds);
+                is_waiting = has_pending_condition(folds);
             }
             folds.oracles.observe_range(range, &mut folds.findings);
         }
@@ -344,7 +348,7 @@ impl Judge {
             state: std::mem::take(&mut folds.state),
             reports: folds.oracles.report(),
             fates: folds.oracles.fates().to_vec(),
-            excuses: folds.oracles.exemptions().cloned().collect(),
+            exemptions: folds.oracles.exemptions().cloned().collect(),
             tally: folds.oracles.take_tally(),
             digest: std::mem::replace(&mut folds.digest, DigestBuilder::new(String::new(), Vec::new())),
             findings: std::mem::take(&mut folds.findings),

@@ -114,7 +114,7 @@ fn skipped_dependency_reason(fault: &Fault, skipped: &[Skipped]) -> Option<Strin
     let dependency = condition
         .comparisons()
         .into_iter()
-        .find_map(|part| SkippedFaults(skipped).fault(part.function, &part.target))?;
+        .find_map(|comparison| SkippedFaults(skipped).fault(comparison.function, &comparison.target))?;
     Some(format!("it waits for {dependency}, which is left out"))
 }
 

@@ -11,25 +11,28 @@ use crate::view::View;
 
 /// Finds the obstacle that blocks a condition's subjects, or else a fault that is still active.
 pub fn find_obstacle(condition: &Condition, view: &View<'_>) -> Option<Obstacle> {
-    let parts = decisive_comparisons(condition, view);
-    parts.into_iter().find_map(|part| subject_obstacle(part, &part.target, view)).or_else(|| last_active_fault(view))
+    let decisive = decisive_comparisons(condition, view);
+    decisive
+        .into_iter()
+        .find_map(|comparison| subject_obstacle(comparison, &comparison.target, view))
+        .or_else(|| last_active_fault(view))
 }
 
 /// The comparisons that made a condition true, or keep it false.
 fn decisive_comparisons<'c>(condition: &'c Condition, view: &View<'_>) -> Vec<&'c Comparison> {
-    let (now, truths) = (condition.holds(view), condition.truths(view));
-    let is_same = |(_, truth): &&(&Comparison, Option<bool>)| *truth == now;
-    let parts: Vec<&Comparison> = truths.iter().filter(is_same).map(|(part, _)| *part).collect();
+    let (overall_truth, truths) = (condition.holds(view), condition.truths(view));
+    let is_same = |(_, truth): &&(&Comparison, Option<bool>)| *truth == overall_truth;
+    let decisive: Vec<&Comparison> = truths.iter().filter(is_same).map(|(comparison, _)| *comparison).collect();
     // Under `not`, no comparison may have the same truth value as the whole condition.
-    if parts.is_empty() { condition.comparisons() } else { parts }
+    if decisive.is_empty() { condition.comparisons() } else { decisive }
 }
 
 /// Finds the obstacle that blocks a comparison's subject, or the active fault that it names.
-fn subject_obstacle(part: &Comparison, target: &Target, view: &View<'_>) -> Option<Obstacle> {
-    match (target, part.function.argument) {
-        (Target::Error(of, _), _) => subject_obstacle(part, of, view),
+fn subject_obstacle(comparison: &Comparison, target: &Target, view: &View<'_>) -> Option<Obstacle> {
+    match (target, comparison.function.argument) {
+        (Target::Error(inner, _), _) => subject_obstacle(comparison, inner, view),
         (Target::Partition(topic, index), _) => partition_obstacle(Partition::new(topic, *index as i32), view),
-        (Target::EveryPartition(topic), _) => topic_obstacle(topic, part, view),
+        (Target::EveryPartition(topic), _) => topic_obstacle(topic, comparison, view),
         (Target::Name(name), Argument::Fault) => {
             let fault = view.state.faults.get(&Name::new(name))?;
             let words = format!("fault {name} ({} {}) lasts", fault.kind, fault.target);
@@ -37,7 +40,7 @@ fn subject_obstacle(part: &Comparison, target: &Target, view: &View<'_>) -> Opti
         }
         (Target::Name(name), _) => {
             let is_topic = view.plan.topics.iter().any(|topic| topic.name == *name);
-            if is_topic { topic_obstacle(name, part, view) } else { service_obstacle(name, view) }
+            if is_topic { topic_obstacle(name, comparison, view) } else { service_obstacle(name, view) }
         }
         (Target::Cluster, _) => view.state.nodes.keys().find_map(|node| view.state.obstacle_of_node(*node)),
     }
@@ -46,17 +49,21 @@ fn subject_obstacle(part: &Comparison, target: &Target, view: &View<'_>) -> Opti
 /// Whether the event that made a condition true also explains it. False for values that grow with time or traffic.
 pub fn is_explained_by_event(condition: &Condition) -> bool {
     const EVENT_DRIVEN: [&str; 7] = ["isr", "leader-epoch", "sessions", "members", "generations", "done", "reached"];
-    condition.comparisons().iter().all(|part| EVENT_DRIVEN.contains(&part.function.name))
+    condition.comparisons().iter().all(|comparison| EVENT_DRIVEN.contains(&comparison.function.name))
 }
 
 /// Describes the state behind a condition as a suffix for a sentence: ` (it was 312): broker-1 is down`.
 pub fn describe_state(condition: &Condition, view: &View<'_>) -> String {
-    let is_one = condition.comparisons().len() == 1;
-    let value = |part: &&Comparison| {
-        let whole = matches!(part.target, Target::EveryPartition(_));
-        let value = if whole { None } else { view.value(part.function, &part.target) };
-        let subject = if is_one { "it".to_owned() } else { format!("{}{}", part.function.name, part.target) };
-        match (value?, part.function.unit) {
+    let is_single_comparison = condition.comparisons().len() == 1;
+    let value = |comparison: &&Comparison| {
+        let is_whole_topic = matches!(comparison.target, Target::EveryPartition(_));
+        let value = if is_whole_topic { None } else { view.value(comparison.function, &comparison.target) };
+        let subject = if is_single_comparison {
+            "it".to_owned()
+        } else {
+            format!("{}{}", comparison.function.name, comparison.target)
+        };
+        match (value?, comparison.function.unit) {
             (value, Unit::Duration) => Some(format!("{subject} was {:.1}s", value as f64 / 1e9)),
             (value, Unit::Count) => Some(format!("{subject} was {value}")),
             (_, Unit::Truth) => None,
@@ -74,23 +81,23 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     let mut internal: Map<(Name, String), usize> = Map::new();
     let mut index = first_new;
     while let Some(finding) = findings.get_mut(index) {
-        let Some(at) = finding.partition.filter(|_| finding.oracle == "liveness") else {
+        let Some(partition) = finding.partition.filter(|_| finding.oracle == "liveness") else {
             index += 1;
             continue;
         };
-        if state::is_internal(at.topic) {
-            let same = internal.entry((at.topic, finding.signature.clone())).or_default();
-            *same += 1;
-            if *same > 1 {
+        if state::is_internal(partition.topic) {
+            let occurrences = internal.entry((partition.topic, finding.signature.clone())).or_default();
+            *occurrences += 1;
+            if *occurrences > 1 {
                 findings.remove(index);
                 continue;
             }
         }
         let found = match finding.signature.as_str() {
             "liveness/lag" => {
-                reader_named_in(&finding.summary, view).and_then(|reader| reader_obstacle(reader, at, view))
+                reader_named_in(&finding.summary, view).and_then(|reader| reader_obstacle(reader, partition, view))
             }
-            _ => partition_obstacle(at, view),
+            _ => partition_obstacle(partition, view),
         };
         if let Some(obstacle) = found {
             finding.summary = format!("{}: {}", finding.summary, obstacle.words);
@@ -100,7 +107,7 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
     }
     for ((topic, signature), count) in internal.into_iter().filter(|(_, count)| *count > 1) {
         let is_same_group = |finding: &&mut Finding| {
-            finding.signature == signature && finding.partition.is_some_and(|at| at.topic == topic)
+            finding.signature == signature && finding.partition.is_some_and(|partition| partition.topic == topic)
         };
         if let Some(first) = findings[first_new..].iter_mut().find(is_same_group) {
             first.summary = format!("{} ({} more partitions of {topic} too)", first.summary, count - 1);
@@ -109,19 +116,22 @@ pub fn explain(findings: &mut Vec<Finding>, first_new: usize, view: &View<'_>) {
 }
 
 /// Finds the obstacle that keeps a group or a consumer from reading a partition.
-fn reader_obstacle(reader: &str, at: Partition, view: &View<'_>) -> Option<Obstacle> {
+fn reader_obstacle(reader: &str, partition: Partition, view: &View<'_>) -> Option<Obstacle> {
     let is_group = view.plan.consumers.iter().any(|consumer| consumer.group.as_deref() == Some(reader));
-    let found =
-        if is_group { view.state.obstacle_of_reader(Name::new(reader), at) } else { service_obstacle(reader, view) };
+    let found = if is_group {
+        view.state.obstacle_of_reader(Name::new(reader), partition)
+    } else {
+        service_obstacle(reader, view)
+    };
     found.map(|obstacle| with_setting(obstacle, view))
 }
 
 /// Finds the obstacle of the topic's first blocked partition. For a condition on a duration, partitions are tried
 /// longest wait first.
-fn topic_obstacle(topic: &str, part: &Comparison, view: &View<'_>) -> Option<Obstacle> {
+fn topic_obstacle(topic: &str, comparison: &Comparison, view: &View<'_>) -> Option<Obstacle> {
     let mut indexes: Vec<u32> = (0..view.partitions(topic)?).collect();
-    if part.function.unit == Unit::Duration {
-        let waited = |index: &u32| view.value(part.function, &Target::Partition(topic.to_owned(), *index));
+    if comparison.function.unit == Unit::Duration {
+        let waited = |index: &u32| view.value(comparison.function, &Target::Partition(topic.to_owned(), *index));
         indexes.sort_by_key(|index| std::cmp::Reverse(waited(index)));
     }
     indexes.into_iter().find_map(|index| partition_obstacle(Partition::new(topic, index as i32), view))
@@ -148,9 +158,9 @@ fn service_obstacle(name: &str, view: &View<'_>) -> Option<Obstacle> {
 
 /// The group of the consumer node that a finding names, or the consumer if it has no group.
 fn reader_named_in<'a>(summary: &str, view: &View<'a>) -> Option<&'a str> {
-    let named = |node: &String| summary.split([' ', ':']).any(|word| word == node);
+    let is_named = |node: &String| summary.split([' ', ':']).any(|word| word == node);
     let plan = view.plan;
-    let consumer = plan.consumers.iter().find(|it| plan.group(&it.name).unwrap_or_default().iter().any(named))?;
+    let consumer = plan.consumers.iter().find(|it| plan.group(&it.name).unwrap_or_default().iter().any(is_named))?;
     Some(consumer.group.as_deref().unwrap_or(&consumer.name))
 }
 

@@ -160,6 +160,9 @@ const TRAFFIC_INDEPENDENT: [&str; 10] =
 
 /// Whether traffic or time alone may change a condition's truth.
 pub fn depends_on_traffic(condition: &Condition) -> bool {
-    let is_steady = |name| TRAFFIC_INDEPENDENT.contains(&name);
-    condition.comparisons().iter().any(|it| it.function.unit == Unit::Duration || !is_steady(it.function.name))
+    let is_traffic_independent = |name| TRAFFIC_INDEPENDENT.contains(&name);
+    condition
+        .comparisons()
+        .iter()
+        .any(|it| it.function.unit == Unit::Duration || !is_traffic_independent(it.function.name))
 }

@@ -45,9 +45,9 @@ pub fn run_plan(plan: &Plan, options: &RunOptions) -> Result<Outcome, RunError> 
 pub fn run_plan_with(plan: &Plan, options: &RunOptions, user_services: &UserServices) -> Result<Outcome, RunError> {
     let has_user_code = !user_services.services.is_empty() || !user_services.checks.is_empty();
     let attempt = |mode| {
-        let (owned, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
+        let (owned_plan, progress, user_services) = (plan.clone(), options.progress.clone(), user_services.clone());
         let run = move |world: host::sim::World| {
-            let run = RunContext::new(world.into(), owned, user_services);
+            let run = RunContext::new(world.into(), owned_plan, user_services);
             Box::pin(run_phases(system_of(&run.plan), run, None, progress, mode)) as _
         };
         let run_world = if has_user_code { host::sim::run } else { host::sim::run_on_scheduler };
@@ -119,10 +119,10 @@ fn run_in_real_world(
     make_external: impl FnOnce(&RealWorld) -> Option<ExternalNodeFn> + Send + 'static,
 ) -> Result<Outcome, RunError> {
     let world_options = host::real::WorldOptions { seed: plan.seed, trace: options.trace, data: data.to_owned() };
-    let (owned, progress) = (plan.clone(), options.progress.clone());
+    let (owned_plan, progress) = (plan.clone(), options.progress.clone());
     let run = move |world: RealWorld| {
         let external = make_external(&world);
-        let run = RunContext::new(world.into(), owned, UserServices::default());
+        let run = RunContext::new(world.into(), owned_plan, UserServices::default());
         Box::pin(run_phases(system_of(&run.plan), run, external, progress, JudgeMode::Immediate)) as _
     };
     let run_data: Option<RunData> =

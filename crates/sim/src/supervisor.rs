@@ -13,8 +13,8 @@ const MIN_RESTART_DELAY_NS: u64 = 1_000_000;
 
 /// Starts the supervisor if the plan has services that can be restarted.
 pub fn start(world: &World, plan: &Rc<Plan>, state: &SharedState) {
-    let restarts = plan.consumers.iter().any(|consumer| consumer.restart.is_some());
-    if restarts || plan.producers.iter().any(|producer| producer.transactions.is_some()) {
+    let has_restartable_consumer = plan.consumers.iter().any(|consumer| consumer.restart.is_some());
+    if has_restartable_consumer || plan.producers.iter().any(|producer| producer.transactions.is_some()) {
         world.spawn(supervise(world.clone(), plan.clone(), state.clone()));
     }
 }

@@ -17,8 +17,8 @@ pub fn tables(record: &RunRecord, summary: &Summary) -> String {
     text += &groups(&summary.groups);
     text += &fates::table(record);
     text += &oracles(record);
-    for excuse in &record.excused {
-        writeln!(text, "\nexcused: {excuse}").expect("writing to a String cannot fail");
+    for exemption in &record.excused {
+        writeln!(text, "\nexcused: {exemption}").expect("writing to a String cannot fail");
     }
     text + &violation_lines(&record.violations)
 }

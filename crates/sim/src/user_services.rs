@@ -82,9 +82,9 @@ impl UserServices {
         }
         for name in self.services.keys() {
             for node in plan.group(name).unwrap_or_default() {
-                if let Some(facts) = context.clients.get_mut(&Name::new(&node)) {
-                    (facts.acks, facts.idempotent, facts.max_in_flight) = (-1, false, u32::MAX);
-                    (facts.ordered_keys, facts.interval_ns) = (false, 0);
+                if let Some(spec) = context.clients.get_mut(&Name::new(&node)) {
+                    (spec.acks, spec.idempotent, spec.max_in_flight) = (-1, false, u32::MAX);
+                    (spec.ordered_keys, spec.interval_ns) = (false, 0);
                 }
             }
         }

@@ -68,8 +68,8 @@ fn errors(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
 /// Describes the counts of a passing run, including anything that `PASS` would not suggest.
 fn describe_counts(plan: &Plan, run_data: &RunData, summary: &Summary) -> String {
     let RecordCounts { acked, lost, duplicated, out_of_order, unreadable, .. } = summary.total;
-    let called = summary.topics.iter().filter(|row| plan.is_called(row.topic.as_str()));
-    let unanswered: u64 = called.map(|row| row.records.failed + row.records.unknown).sum();
+    let called_services = summary.topics.iter().filter(|row| plan.is_called(row.topic.as_str()));
+    let unanswered: u64 = called_services.map(|row| row.records.failed + row.records.unknown).sum();
     if unanswered > 0 {
         return format!("{acked} answered calls, no violation; {unanswered} more failed or had no answer");
     }

@@ -32,15 +32,15 @@ pub fn difference(before: &ClusterState, after: &ClusterState) -> Vec<Change> {
             (true, true) => "paused",
             (true, false) => "up",
         };
-        let of = |node: Option<&crate::NodeState>| node.map(|node| process(node.up, node.paused));
-        out.compare(name, "process", of(old), of(new));
+        let process_label = |node: Option<&crate::NodeState>| node.map(|node| process(node.up, node.paused));
+        out.compare(name, "process", process_label(old), process_label(new));
         out.compare(name, "incarnation", old.map(|node| node.incarnation), new.map(|node| node.incarnation));
     });
     changes.for_each_key(&before.faults, &after.faults, |name, out, old, new| {
-        let of = |fault: Option<&crate::FaultState>| {
+        let fault_label = |fault: Option<&crate::FaultState>| {
             fault.map(|fault| if fault.ended.is_some() { "healed" } else { "active" })
         };
-        out.compare(format!("fault {name}"), "state", of(old), of(new));
+        out.compare(format!("fault {name}"), "state", fault_label(old), fault_label(new));
     });
     kafka::compare_state(&mut changes, before, after);
     changes.0

@@ -65,9 +65,10 @@ fn is_same_kind(left: &EventKind, right: &EventKind) -> bool {
     match (left, right) {
         (
             EventKind::RecordSent { partition, sequence, key, text },
-            EventKind::RecordSent { partition: to, sequence: number, key: hash, text: other },
+            EventKind::RecordSent { partition: other_partition, sequence: other_sequence, key: other_key, text: other },
         ) => {
-            (partition, sequence, key) == (to, number, hash) && (text.0.is_none() || other.0.is_none() || text == other)
+            (partition, sequence, key) == (other_partition, other_sequence, other_key)
+                && (text.0.is_none() || other.0.is_none() || text == other)
         }
         _ => left == right,
     }
@@ -77,8 +78,8 @@ fn is_same_kind(left: &EventKind, right: &EventKind) -> bool {
 fn overlap<'a>(left: &'a [Event], right: &'a [Event]) -> (&'a [Event], &'a [Event]) {
     let (Some(first), Some(other)) = (left.first(), right.first()) else { return (left, right) };
     let from = first.id.max(other.id);
-    let cut = |events: &'a [Event]| &events[events.partition_point(|event| event.id < from)..];
-    (cut(left), cut(right))
+    let trim = |events: &'a [Event]| &events[events.partition_point(|event| event.id < from)..];
+    (trim(left), trim(right))
 }
 
 /// The first difference between the stories of two traces.
@@ -101,13 +102,13 @@ pub fn story_divergence<'a>(left: &'a [Event], right: &'a [Event]) -> Option<Sto
     subjects.dedup();
     let first = |subject: String| {
         let (left, right) = (left.remove(&subject).unwrap_or_default(), right.remove(&subject).unwrap_or_default());
-        let same = left.iter().zip(&right).take_while(|(left, right)| left.0 == right.0).count();
-        let next = |own: &[(String, &'a Event)]| own.get(same).map(|(_, event)| *event);
+        let common_count = left.iter().zip(&right).take_while(|(left, right)| left.0 == right.0).count();
+        let next = |own: &[(String, &'a Event)]| own.get(common_count).map(|(_, event)| *event);
         let (left, right) = (next(&left), next(&right));
         (left.is_some() || right.is_some()).then_some(StoryDivergence { subject, left, right })
     };
-    let when = |it: &StoryDivergence<'_>| it.left.into_iter().chain(it.right).map(|event| event.at).min();
-    subjects.into_iter().filter_map(first).min_by_key(when)
+    let earliest_time = |it: &StoryDivergence<'_>| it.left.into_iter().chain(it.right).map(|event| event.at).min();
+    subjects.into_iter().filter_map(first).min_by_key(earliest_time)
 }
 
 /// Groups the story's events by subject, each with the text to compare.

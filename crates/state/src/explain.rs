@@ -41,8 +41,8 @@ pub fn explain_event(events: &[Event], of: EventId) -> Option<String> {
 /// Formats a chain. Collapses consecutive transport events into one line, and only counts the events before the chaos
 /// phase.
 fn format_chain(events: &[Event], chain: &[&Event]) -> String {
-    let began = |event: &&Event| matches!(event.kind, EventKind::PhaseBegan { phase: Phase::Chaos });
-    let chaos = events.iter().find(began).map_or(0, |event| event.at);
+    let is_chaos_start = |event: &&Event| matches!(event.kind, EventKind::PhaseBegan { phase: Phase::Chaos });
+    let chaos = events.iter().find(is_chaos_start).map_or(0, |event| event.at);
     let (shown, before): (Vec<&Event>, Vec<&Event>) = chain.iter().partition(|event| event.at >= chaos);
     let shown = if shown.is_empty() { chain.to_vec() } else { shown };
     let (mut out, mut transport) = (String::new(), Vec::new());

@@ -34,8 +34,8 @@ impl ClusterState {
         if let Some(process) = process.filter(|process| process.paused) {
             return Some((process.event, "is paused".into()));
         }
-        let hit = self.faults.values().filter(|fault| fault.ended.is_none() && is_target(fault.target, node));
-        let fault = hit.max_by_key(|fault| fault.event)?;
+        let active_faults = self.faults.values().filter(|fault| fault.ended.is_none() && is_target(fault.target, node));
+        let fault = active_faults.max_by_key(|fault| fault.event)?;
         Some((fault.event, format!("is hit by {} {}", fault.kind, fault.target)))
     }
 }

@@ -40,7 +40,7 @@ struct ProducerStats {
     last: Option<u64>,
     /// The highest sequence number read so far. Tracked per partition and not per key, since readers see the log's
     /// order.
-    newest: u64,
+    max_sequence: u64,
 }
 
 impl ReadStats {
@@ -61,8 +61,8 @@ impl ReadStats {
                 if index == Some(record.partition) {
                     record.disposition = Disposition::Readable;
                 }
-                record.out_of_order |= record.copies == 1 && *sequence < producer.newest;
-                producer.newest = producer.newest.max(*sequence);
+                record.out_of_order |= record.copies == 1 && *sequence < producer.max_sequence;
+                producer.max_sequence = producer.max_sequence.max(*sequence);
                 stats.matches_acks &= record.outcome == Outcome::Acked && record.offset == *offset;
                 stats.polled_by &= record.readers.polled;
             }

@@ -120,7 +120,7 @@ impl GroupTally {
     /// Stops counting, so that the clients' shutdown does not count as time without an owner.
     pub fn finish(&mut self, now: u64) {
         self.stopped = true;
-        self.groups.values_mut().for_each(|totals| totals.close_all(now));
+        self.groups.values_mut().for_each(|totals| totals.close_unowned_gaps(now));
     }
 
     /// The rows of the report.
@@ -141,9 +141,9 @@ impl GroupTally {
 
 impl Ownership {
     fn release(&mut self, client: Name, now: u64) {
-        let had = self.owners.len();
+        let owner_count = self.owners.len();
         self.owners.retain(|owner| *owner != client);
-        if had > 0 && self.owners.is_empty() {
+        if owner_count > 0 && self.owners.is_empty() {
             self.unowned_since = Some(now);
         }
     }
@@ -164,7 +164,7 @@ impl Totals {
         self.unowned_total_ns += gap;
     }
 
-    fn close_all(&mut self, now: u64) {
+    fn close_unowned_gaps(&mut self, now: u64) {
         let open = self.partitions.values_mut().filter_map(|ownership| ownership.unowned_since.take());
         let gaps: Vec<u64> = open.map(|since| now.saturating_sub(since)).collect();
         gaps.into_iter().for_each(|gap| self.add_gap(gap));
@@ -182,9 +182,9 @@ mod tests {
     #[test]
     fn generations_commits_and_members_are_counted() {
         let mut run = TestRun::with_group("assignment");
-        run.joins("b", "").group_state(GroupState::PreparingRebalance, 1);
-        run.generation(2, &[("a", &[0]), ("b", &[1])]).commits("a", 2, 1).commits("a", 2, 2);
-        run.coordinator(2).group_state(GroupState::Stable, 2);
+        run.join_group("b", "").group_state(GroupState::PreparingRebalance, 1);
+        run.generation(2, &[("a", &[0]), ("b", &[1])]).commit_offset("a", 2, 1).commit_offset("a", 2, 2);
+        run.elect_coordinator(2).group_state(GroupState::Stable, 2);
         let row = run.summary().groups[0];
         assert_eq!((row.group.as_str(), row.generations, row.rebalances), ("mail", 2, 1));
         assert_eq!((row.members, row.commits), (1, 2));
@@ -193,26 +193,26 @@ mod tests {
     #[test]
     fn record_processed_earlier_by_any_member_counts_as_reprocessed() {
         let mut run = TestRun::with_group("assignment");
-        run.sent(0).sent(1).processes("a", 0).processes("a", 1).processes("b", 1).processes("b", 1);
-        run.verify().processes("a", 0);
+        run.sent(0).sent(1).process("a", 0).process("a", 1).process("b", 1).process("b", 1);
+        run.verify().process("a", 0);
         assert_eq!(run.summary().groups[0].reprocessed, 2);
     }
 
     #[test]
     fn unowned_time_runs_from_the_last_release_to_the_next_assignment() {
         let mut run = TestRun::with_group("assignment");
-        run.wait(100).acquires("a", 1, &[0]).revokes("a", 1, &[0]).wait(3).acquires("b", 2, &[0]);
-        run.wait(50).kill_client("mail-service-1").wait(5).acquires("a", 3, &[0]).wait(50);
+        run.wait(100).acquire("a", 1, &[0]).revoke("a", 1, &[0]).wait(3).acquire("b", 2, &[0]);
+        run.wait(50).kill_client("mail-service-1").wait(5).acquire("a", 3, &[0]).wait(50);
         let row = run.summary().groups[0];
         assert_eq!((row.unowned_longest_ns / SECOND, row.unowned_total_ns / SECOND), (5, 8));
-        run.loses("a", 3, &[0]).wait(7).verify().wait(100);
+        run.lose_partitions("a", 3, &[0]).wait(7).verify().wait(100);
         assert_eq!(run.summary().groups[0].unowned_longest_ns / SECOND, 7, "until the clients stopped");
     }
 
     #[test]
     fn partition_with_overlapping_owners_has_no_unowned_time() {
         let mut run = TestRun::with_group("assignment");
-        run.acquires("a", 1, &[0]).acquires("b", 2, &[0]).loses("a", 1, &[0]).wait(9).revokes("b", 2, &[0]);
+        run.acquire("a", 1, &[0]).acquire("b", 2, &[0]).lose_partitions("a", 1, &[0]).wait(9).revoke("b", 2, &[0]);
         assert_eq!(run.summary().groups[0].unowned_total_ns, 0);
     }
 }

@@ -31,16 +31,18 @@ impl Lineage {
     pub fn on_processed(&mut self, range: EventRange<'_>, producer: Name) {
         let service = range.first().node;
         if self.processors.contains(&service)
-            && let Some((work, _, sequence)) = range.records().last()
+            && let Some((processed_event, _, sequence)) = range.records().last()
         {
-            self.last.insert(service, (work, (producer, sequence)));
+            self.last.insert(service, (processed_event, (producer, sequence)));
         }
     }
 
     /// Notes that a service sent its record `sequence`.
     #[inline]
     pub fn on_sent(&mut self, event: &Event, sequence: u64) {
-        if let Some((_, parent)) = self.last.get(&event.node).filter(|(work, _)| *work == event.cause) {
+        if let Some((_, parent)) =
+            self.last.get(&event.node).filter(|(processed_event, _)| *processed_event == event.cause)
+        {
             self.parents.insert((event.node, sequence), *parent);
         }
     }

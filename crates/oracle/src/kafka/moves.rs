@@ -44,7 +44,7 @@ pub(crate) struct Skip {
 #[derive(Default)]
 pub(crate) struct ReaderHistory {
     /// The event of each reader's first position in a partition.
-    begun: Table<(usize, u32), EventId>,
+    first_positions: Table<(usize, u32), EventId>,
     /// The last expiry of a group's offset for a partition.
     expired: Table<(Name, u32), EventId>,
 }
@@ -65,14 +65,14 @@ impl ReaderHistory {
         event: EventId,
     ) -> MoveReason {
         let (index, name, is_group) = reader;
-        let begun = self.begun.contains_key(&(index, partition));
-        self.begun.entry((index, partition)).or_insert(event);
+        let has_begun = self.first_positions.contains_key(&(index, partition));
+        self.first_positions.entry((index, partition)).or_insert(event);
         match reason {
             "committed" => MoveReason::Committed,
             "out-of-range" => MoveReason::OutOfRange,
             "log-truncation" => MoveReason::LogTruncated,
             "seek" => MoveReason::Seek,
-            _ if !begun => MoveReason::First,
+            _ if !has_begun => MoveReason::First,
             _ if !is_group => MoveReason::Restarted,
             _ if self.expired.contains_key(&(name, partition)) => MoveReason::OffsetsExpired,
             _ => MoveReason::NothingCommitted,

@@ -146,7 +146,7 @@ pub(crate) struct Committed {
     /// The event of that commit.
     pub event: EventId,
     /// Like `offset`, but including commits during the verify phase.
-    pub late: i64,
+    pub final_offset: i64,
 }
 
 /// The first time that a reader processed a record again.
@@ -188,7 +188,7 @@ pub(crate) struct Records {
     /// Each consumer's reader index, and whether the consumer is running.
     consumers: HintedTable<Name, (usize, bool)>,
     /// The event that began the verify phase.
-    verifying: Option<EventId>,
+    verify_event: Option<EventId>,
     groups: Table<Name, Name>,
     /// One entry for each client of the scenario.
     guarantees: Table<Name, Guarantees>,
@@ -276,10 +276,10 @@ impl Records {
 
     /// The highest position of a reader's consumers in a partition at the start of the verify phase. Ignores positions
     /// set before `since`, which belong to a deleted topic.
-    pub fn reached(&self, reader: usize, partition: u32, since: Option<EventId>) -> Option<i64> {
-        let own = self.consumers.iter().filter(|(_, (index, _))| *index == reader);
-        let all = if self.verifying() { &self.positions_at_verify } else { &*self.positions };
-        let positions = own.filter_map(|(name, _)| all.get(&(*name, partition)));
+    pub fn max_position(&self, reader: usize, partition: u32, since: Option<EventId>) -> Option<i64> {
+        let reader_consumers = self.consumers.iter().filter(|(_, (index, _))| *index == reader);
+        let all = if self.is_verifying() { &self.positions_at_verify } else { &*self.positions };
+        let positions = reader_consumers.filter_map(|(name, _)| all.get(&(*name, partition)));
         positions.filter(|position| Some(position.event) > since).map(|position| position.next).max()
     }
 
@@ -289,13 +289,13 @@ impl Records {
     }
 
     /// Whether the verify phase has begun: the clients have stopped, and only the final read is running.
-    pub fn verifying(&self) -> bool {
-        self.verifying.is_some()
+    pub fn is_verifying(&self) -> bool {
+        self.verify_event.is_some()
     }
 
     /// Whether an event precedes the verify phase. Only then must the final read reflect it.
     pub fn is_before_verify(&self, event: EventId) -> bool {
-        self.verifying.is_none_or(|checks| event < checks)
+        self.verify_event.is_none_or(|verify_start| event < verify_start)
     }
 
     /// All records sent, by producer and sequence.
@@ -335,8 +335,9 @@ impl Records {
         for read in &end.reads {
             for (offset, producer, sequence) in &read.records {
                 let Some(sender) = self.senders.get_mut(producer) else { continue };
-                let is_open = sender.record(*sequence).is_some_and(|record| record.outcome != Outcome::Aborted);
-                if is_open && world.transaction_status(read.partition, *offset) == Some(TransactionStatus::Aborted) {
+                let is_unmarked = sender.record(*sequence).is_some_and(|record| record.outcome != Outcome::Aborted);
+                if is_unmarked && world.transaction_status(read.partition, *offset) == Some(TransactionStatus::Aborted)
+                {
                     let record = sender.records.slot(*sequence);
                     (record.outcome_before_abort, record.outcome) = (record.outcome, Outcome::Aborted);
                 }
@@ -364,7 +365,7 @@ impl Records {
 
     /// Notes that a range of records was acknowledged.
     pub fn on_acked(&mut self, range: EventRange<'_>) {
-        let outcome = if self.verifying() { Outcome::AckedLate } else { Outcome::Acked };
+        let outcome = if self.is_verifying() { Outcome::AckedLate } else { Outcome::Acked };
         let Some(sender) = self.senders.get_mut(&range.first().node) else { return };
         for (event, offset, sequence) in range.records() {
             if let Some(record) = sender.resolve((event, range.first().at), sequence, outcome) {
@@ -384,11 +385,11 @@ impl Records {
         let (_, offset, _) = range.records().next().expect("a range has at least one record");
         let (consumer, last) = (range.first().node, range.last_id());
         let reader = self.consumer(consumer).0;
-        let unmoved = Position { next: 0, event: last, moved: MoveReason::default() };
-        let position = self.positions.slot((consumer, partition), || unmoved);
+        let initial_position = Position { next: 0, event: last, moved: MoveReason::default() };
+        let position = self.positions.slot((consumer, partition), || initial_position);
         (position.next, position.event) = (range.end(offset), last);
         // Polls in the verify phase say nothing about the services.
-        let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
+        let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verify_event.is_none()) else { return };
         for (_, _, sequence) in range.records() {
             let record = sender.records.slot(sequence);
             let bits = self.overflow.bits_mut(&mut record.readers, &mut record.overflow, reader);
@@ -424,9 +425,14 @@ impl Records {
             }
             EventKind::OffsetCommitted { group, partition, offset, .. } => {
                 let partition = self.partition_index(*partition);
-                let now = Committed { offset: *offset, event: event.id, late: *offset };
-                let committed = self.committed.entry((*group, partition)).or_insert(Committed { offset: 0, ..now });
-                *committed = if self.verifying.is_some() { Committed { late: *offset, ..*committed } } else { now };
+                let new_commit = Committed { offset: *offset, event: event.id, final_offset: *offset };
+                let committed =
+                    self.committed.entry((*group, partition)).or_insert(Committed { offset: 0, ..new_commit });
+                *committed = if self.verify_event.is_some() {
+                    Committed { final_offset: *offset, ..*committed }
+                } else {
+                    new_commit
+                };
             }
             EventKind::OffsetForgotten { group, partition, reason, .. } if reason.as_str() == "expired" => {
                 let partition = self.partition_index(*partition);
@@ -449,11 +455,11 @@ impl Records {
                 }
             }
             EventKind::PhaseBegan { phase: Phase::Verify } => {
-                self.verifying = Some(event.id);
+                self.verify_event = Some(event.id);
                 self.positions_at_verify = Table::clone(&self.positions);
             }
             EventKind::NodeStarted { .. } => self.on_started(event.node),
-            EventKind::NodeStopped { .. } if !self.verifying() => self.on_stopped(event),
+            EventKind::NodeStopped { .. } if !self.is_verifying() => self.on_stopped(event),
             _ => {}
         }
     }
@@ -476,7 +482,7 @@ impl Records {
         let Event { node, at, .. } = *range.first();
         let reader = self.consumer(node).0;
         let bit = bit(reader);
-        let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verifying.is_none()) else { return };
+        let Some(sender) = self.senders.get_mut(&producer).filter(|_| self.verify_event.is_none()) else { return };
         for (event, offset, sequence) in range.records() {
             let record = sender.records.slot(sequence);
             let bits = self.overflow.bits_mut(&mut record.readers, &mut record.overflow, reader);
@@ -488,8 +494,8 @@ impl Records {
                 let moved = self.positions.get(&(node, index)).map_or(MoveReason::default(), |position| position.moved);
                 // The acknowledged copy may be the second one. A reader that never went back has then processed the
                 // first copy earlier.
-                let is_second = moved == MoveReason::First && record.processed_early;
-                let stored_twice = is_second || (record.offset >= 0 && record.offset != offset);
+                let is_second_copy = moved == MoveReason::First && record.processed_early;
+                let stored_twice = is_second_copy || (record.offset >= 0 && record.offset != offset);
                 let repeat = Repeat { reason: (!stored_twice).then_some(moved), event, at };
                 self.repeats.insert((reader, producer, sequence), repeat);
             }

@@ -276,12 +276,16 @@ impl Tally {
                 self.blocked(event.node, *partition).on_failed(event.at);
                 *self.failures.entry((partition.topic, *error)).or_default() += 1;
             }
-            EventKind::ProducerFull { .. } => self.blocked_at(event.node).for_each(|it| it.on_buffer_full(event.at)),
-            EventKind::ProducerFreed { .. } => self.blocked_at(event.node).for_each(|it| it.on_buffer_freed(event.at)),
+            EventKind::ProducerFull { .. } => {
+                self.blocked_states_of(event.node).for_each(|it| it.on_buffer_full(event.at))
+            }
+            EventKind::ProducerFreed { .. } => {
+                self.blocked_states_of(event.node).for_each(|it| it.on_buffer_freed(event.at))
+            }
             EventKind::ProduceRefused { partition, error } => {
                 *self.refusals.entry((partition.topic, *error)).or_default() += 1;
             }
-            EventKind::NodeStopped { .. } => self.blocked_at(event.node).for_each(|it| it.on_stopped(event.at)),
+            EventKind::NodeStopped { .. } => self.blocked_states_of(event.node).for_each(|it| it.on_stopped(event.at)),
             _ => {}
         }
     }
@@ -292,7 +296,7 @@ impl Tally {
     }
 
     /// The blocked state of every partition that this client writes to.
-    fn blocked_at(&mut self, client: Name) -> impl Iterator<Item = &mut Blocked> {
+    fn blocked_states_of(&mut self, client: Name) -> impl Iterator<Item = &mut Blocked> {
         self.blocked.iter_mut().filter(move |((producer, _), _)| *producer == client).map(|(_, blocked)| blocked)
     }
 
@@ -346,7 +350,10 @@ impl Tally {
 
     /// The longest time from sending a record of the topic to its first poll by one of these consumers, in nanoseconds.
     pub fn longest_delivery(&self, topic: Name, is_consumer: impl Fn(Name) -> bool) -> u64 {
-        let samples = self.end_to_end.iter().filter(|((consumer, _, of), _)| *of == topic && is_consumer(*consumer));
+        let samples = self
+            .end_to_end
+            .iter()
+            .filter(|((consumer, _, sample_topic), _)| *sample_topic == topic && is_consumer(*consumer));
         samples.filter_map(|(_, samples)| samples.iter().copied().max()).max().unwrap_or(0)
     }
 
@@ -391,8 +398,9 @@ impl Tally {
         let mut summary =
             Summary { groups: self.groups.rows(), transactions_begun, transactions_committed, ..Summary::default() };
         let mut topics: Map<Name, TopicTotals> = Map::new();
-        let blank = |partition: &Partition| PartitionRow { partition: *partition, unavailable_ns: 0, longest_ns: 0 };
-        summary.partitions = self.records.partitions.keys().map(blank).collect();
+        let empty_row =
+            |partition: &Partition| PartitionRow { partition: *partition, unavailable_ns: 0, longest_ns: 0 };
+        summary.partitions = self.records.partitions.keys().map(empty_row).collect();
         for ((_, index), blocked) in self.blocked.iter() {
             let row = &mut summary.partitions[*index as usize];
             row.unavailable_ns = row.unavailable_ns.max(blocked.total(self.now));
@@ -432,7 +440,7 @@ impl Tally {
 
 /// The error counts of one topic.
 fn errors_of_topic<E: Copy + Ord>(all: &Map<(Name, E), u64>, topic: Name) -> Map<E, u64> {
-    let own = all.iter().filter(|((of, _), _)| *of == topic);
+    let own = all.iter().filter(|((error_topic, _), _)| *error_topic == topic);
     own.map(|((_, error), count)| (*error, *count)).collect()
 }
 
@@ -447,7 +455,7 @@ mod tests {
         (0..6).for_each(|n| {
             run.sent_with_key(n, 7);
         });
-        run.acked(0, 0).acked(1, 1).acked(2, 2).failed(3).unknown(4);
+        run.acked(0, 0).acked(1, 1).acked(2, 2).failed(3).outcome_unknown(4);
         run.polled(0, 0).polled(0, 0).polled(1, 1).polled_by("audit-0", 0, 0);
         run.verify().polled_by("auditor-0", 0, 0).polled_by("auditor-0", 2, 2);
         let records = run.read(&[(0, 0), (1, 1), (2, 0)]).summary().total;

@@ -6,7 +6,7 @@ use host::sim::{ClockSetting, DiskFault, HoldRule};
 use scenario::{Direction, Fault, FaultKind};
 use trace::{EventId, Name};
 
-use super::{Active, Effect, HealAction, Injector, latency};
+use super::{ActiveFault, Effect, HealAction, Injector, latency};
 use crate::run_state::AdminTask;
 
 impl Injector {
@@ -65,9 +65,9 @@ impl Injector {
             | FaultKind::DiskError { .. } => self.apply_to_disks(&fault.kind, begun, first),
             FaultKind::LogDirError { log_dir, .. } => self.apply_to_log_dirs(*log_dir, begun, first),
             FaultKind::Clock { jump, back, .. } => {
-                let by = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
+                let jump_ns = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
                 for node in first {
-                    world.jump_clock(*node, if *back { -by } else { by });
+                    world.jump_clock(*node, if *back { -jump_ns } else { jump_ns });
                 }
                 HealAction::Clocks(first.to_vec())
             }
@@ -78,7 +78,7 @@ impl Injector {
             | FaultKind::ElectPreferred { .. }
             | FaultKind::Reassign { .. } => self.start_admin_task(fault_index, begun),
         };
-        self.0.active.borrow_mut().insert(fault_index, Active { begun, heal_action });
+        self.0.active.borrow_mut().insert(fault_index, ActiveFault { begun, heal_action });
         match &fault.kind {
             FaultKind::Clock { .. } => self.set_drift(first),
             FaultKind::SlowConsumer { .. } => self.update_processing_time(first),
@@ -90,19 +90,19 @@ impl Injector {
     /// fault.
     fn stop(&self, kind: &FaultKind, begun: EventId, nodes: &[Name]) -> HealAction {
         let world = &self.0.run.world;
-        let hit: Vec<Name> = match kind {
+        let affected: Vec<Name> = match kind {
             // A disk can also be replaced while its node is down.
             FaultKind::ReplaceDisk { .. } => nodes.to_vec(),
             _ => nodes.iter().copied().filter(|node| world.is_up(*node)).collect(),
         };
         if let FaultKind::Pause { .. } = kind {
-            let running: Vec<Name> = hit.into_iter().filter(|node| !world.is_paused(*node)).collect();
+            let running: Vec<Name> = affected.into_iter().filter(|node| !world.is_paused(*node)).collect();
             for node in &running {
                 world.pause(*node, begun);
             }
             return HealAction::Resume(running);
         }
-        for node in &hit {
+        for node in &affected {
             match kind {
                 FaultKind::PowerLoss { keep, .. } => {
                     let keep = match keep {
@@ -126,7 +126,7 @@ impl Injector {
                 }
             }
         }
-        HealAction::Start(hit)
+        HealAction::Start(affected)
     }
 
     /// Creates the fault's admin task and starts its operator node.
@@ -184,7 +184,7 @@ impl Injector {
         for node in nodes {
             let drifts = active.iter().filter_map(|(fault_index, active)| {
                 match (&active.heal_action, &self.0.run.plan.faults[*fault_index].kind) {
-                    (HealAction::Clocks(hit), FaultKind::Clock { drift, back, .. }) if hit.contains(node) => {
+                    (HealAction::Clocks(affected), FaultKind::Clock { drift, back, .. }) if affected.contains(node) => {
                         let ppm = drift.0.min(500_000) as i32;
                         Some(if *back { -ppm } else { ppm })
                     }
@@ -199,9 +199,9 @@ impl Injector {
     /// Undoes this fault's clock jump and removes its drift. The offset that the drift has accumulated stays.
     pub(super) fn restore_clocks(&self, fault: &Fault, nodes: &[Name]) {
         let FaultKind::Clock { jump, back, .. } = &fault.kind else { return };
-        let by = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
+        let jump_ns = i64::try_from(jump.nanos()).unwrap_or(i64::MAX);
         for node in nodes {
-            self.0.run.world.jump_clock(*node, if *back { by } else { -by });
+            self.0.run.world.jump_clock(*node, if *back { jump_ns } else { -jump_ns });
         }
         self.set_drift(nodes);
     }

@@ -4,7 +4,7 @@ use scenario::Core;
 use sorted::Set;
 use trace::{EventId, Name};
 
-use super::{Active, HealAction, Injector};
+use super::{ActiveFault, HealAction, Injector};
 
 /// The nodes that settle heals: all, including clients, except the cluster nodes outside the live core.
 struct HealedNodes {
@@ -55,10 +55,12 @@ impl Injector {
     /// Heals the part of a fault that acts on the core, and makes the rest permanent.
     fn heal_in_core(&self, fault_index: usize, healed: &HealedNodes) {
         self.0.permanent.borrow_mut().insert(fault_index);
-        let Some(Active { begun, heal_action }) = self.0.active.borrow_mut().remove(&fault_index) else { return };
+        let Some(ActiveFault { begun, heal_action }) = self.0.active.borrow_mut().remove(&fault_index) else { return };
         let world = &self.0.run.world;
-        self.0.effects.borrow_mut()[fault_index] =
-            self.effect(&self.0.run.plan.faults[fault_index].kind, &Active { begun, heal_action: heal_action.clone() });
+        self.0.effects.borrow_mut()[fault_index] = self.effect(
+            &self.0.run.plan.faults[fault_index].kind,
+            &ActiveFault { begun, heal_action: heal_action.clone() },
+        );
         let remaining = match heal_action {
             HealAction::Resume(nodes) => {
                 let (inside, outside) = split(nodes, healed);
@@ -79,9 +81,9 @@ impl Injector {
                 world.heal(begun);
                 self.apply_to_links(&self.0.run.plan.faults[fault_index].kind, begun, remaining_links)
             }
-            whole => whole,
+            unchanged => unchanged,
         };
-        self.0.active.borrow_mut().insert(fault_index, Active { begun, heal_action: remaining });
+        self.0.active.borrow_mut().insert(fault_index, ActiveFault { begun, heal_action: remaining });
     }
 }
 

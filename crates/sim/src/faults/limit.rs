@@ -19,14 +19,14 @@ impl Injector {
         let clients = matches!(fault.kind, FaultKind::KillClient { .. }).then_some("clients");
         for group in self.0.system.node_groups(&self.0.run.plan).into_iter().rev().chain(clients) {
             let members = self.0.run.plan.group(group).unwrap_or_default();
-            let hit: Set<&String> = targets.iter().filter(|node| members.contains(node)).collect();
-            if hit.is_empty() {
+            let affected: Set<&String> = targets.iter().filter(|node| members.contains(node)).collect();
+            if affected.is_empty() {
                 continue;
             }
             let is_down = if group == "clients" { Self::is_stopped_by_a_fault } else { Self::is_down };
             let down: Set<&String> = members.iter().filter(|node| is_down(self, node)).collect();
-            let together = down.len() + hit.difference(&down).count();
-            if together > limit as usize {
+            let down_after_fault = down.len() + affected.difference(&down).count();
+            if down_after_fault > limit as usize {
                 return Some(format!("{} of {group} were down already, and at most {limit} may be", down.len()));
             }
         }
@@ -44,11 +44,11 @@ impl Injector {
     /// Whether a cluster node is stopped, paused, under a disk fault or still recovering.
     fn is_down(&self, node: &str) -> bool {
         let world = &self.0.run.world;
-        let disk = self.0.active.borrow().values().any(|active| match &active.heal_action {
+        let has_disk_fault = self.0.active.borrow().values().any(|active| match &active.heal_action {
             HealAction::Disks(nodes) => nodes.iter().any(|it| it.as_str() == node),
             _ => false,
         });
-        if disk || !world.is_up(node) || world.is_paused(node) {
+        if has_disk_fault || !world.is_up(node) || world.is_paused(node) {
             return true;
         }
         self.0.judge.view(|view| self.0.system.is_recovering(view.state, Name::new(node)))

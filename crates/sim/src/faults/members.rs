@@ -42,7 +42,9 @@ impl Injector {
         for node in nodes {
             let overrides = active.iter().filter_map(|(fault_index, active)| {
                 match (&active.heal_action, &self.0.run.plan.faults[*fault_index].kind) {
-                    (HealAction::Consumers(hit), FaultKind::SlowConsumer { process, .. }) if hit.contains(node) => {
+                    (HealAction::Consumers(affected), FaultKind::SlowConsumer { process, .. })
+                        if affected.contains(node) =>
+                    {
                         Some(std::time::Duration::from_nanos(process.nanos()))
                     }
                     _ => None,

@@ -53,7 +53,7 @@ enum HealAction {
     Steps(Rc<steps::Cuts>),
 }
 
-struct Active {
+struct ActiveFault {
     begun: EventId,
     heal_action: HealAction,
 }
@@ -77,7 +77,7 @@ struct Inner {
     run: RunContext,
     system: Rc<dyn System>,
     judge: Judge,
-    active: RefCell<Map<usize, Active>>,
+    active: RefCell<Map<usize, ActiveFault>>,
     effects: RefCell<Vec<Effect>>,
     /// The indexes of the faults that settle left unhealed.
     permanent: RefCell<Set<usize>>,
@@ -258,8 +258,8 @@ impl Injector {
             }
             HealAction::Clocks(nodes) => self.restore_clocks(fault, &nodes),
             HealAction::Consumers(nodes) => self.update_processing_time(&nodes),
-            HealAction::Rolling(roll) => {
-                for node in roll.down.take() {
+            HealAction::Rolling(restart) => {
+                for node in restart.down.take() {
                     // The node may still be shutting down.
                     world.kill(node, ended);
                     self.start_node(node, ended);
@@ -272,7 +272,7 @@ impl Injector {
         }
     }
 
-    fn effect(&self, kind: &FaultKind, active: &Active) -> Effect {
+    fn effect(&self, kind: &FaultKind, active: &ActiveFault) -> Effect {
         let world = &self.0.run.world;
         let hit = |events: &[EventId]| events.iter().any(|event| world.links_hit(*event) > 0);
         let links = |hit: bool| match hit {
@@ -286,7 +286,9 @@ impl Injector {
             HealAction::Start(_) | HealAction::Resume(_) | HealAction::Clocks(_) | HealAction::Consumers(_) => {
                 Effect::Hit
             }
-            HealAction::Rolling(roll) => roll.blocked_reason.borrow().clone().map_or(Effect::Hit, Effect::Nothing),
+            HealAction::Rolling(restart) => {
+                restart.blocked_reason.borrow().clone().map_or(Effect::Hit, Effect::Nothing)
+            }
             HealAction::Links(_) => links(hit(&[active.begun])),
             HealAction::Steps(cuts) => links(hit(&cuts.all())),
             HealAction::Disks(nodes) | HealAction::Directories(nodes)
@@ -341,7 +343,7 @@ impl Injector {
     fn is_held_down(&self, node: Name) -> bool {
         self.0.active.borrow().values().any(|active| match &active.heal_action {
             HealAction::Start(nodes) => nodes.contains(&node),
-            HealAction::Rolling(roll) => roll.down.borrow().contains(&node),
+            HealAction::Rolling(restart) => restart.down.borrow().contains(&node),
             _ => false,
         })
     }

@@ -20,13 +20,19 @@ pub(super) struct RollingRestartState {
 impl Injector {
     /// Starts the rolling restart. The fault ends after the last node.
     pub(super) fn start_rolling_restart(&self, fault_index: usize, begun: EventId, nodes: &[Name]) -> HealAction {
-        let roll = Rc::new(RollingRestartState::default());
-        let (injector, this_roll, nodes) = (self.clone(), roll.clone(), nodes.to_vec());
-        self.0.run.world.spawn(async move { injector.restart_each(fault_index, begun, &this_roll, nodes).await });
-        HealAction::Rolling(roll)
+        let restart = Rc::new(RollingRestartState::default());
+        let (injector, this_restart, nodes) = (self.clone(), restart.clone(), nodes.to_vec());
+        self.0.run.world.spawn(async move { injector.restart_each(fault_index, begun, &this_restart, nodes).await });
+        HealAction::Rolling(restart)
     }
 
-    async fn restart_each(&self, fault_index: usize, begun: EventId, roll: &Rc<RollingRestartState>, nodes: Vec<Name>) {
+    async fn restart_each(
+        &self,
+        fault_index: usize,
+        begun: EventId,
+        restart: &Rc<RollingRestartState>,
+        nodes: Vec<Name>,
+    ) {
         let FaultKind::RollingRestart { down, gap, wait_for, .. } = &self.0.run.plan.faults[fault_index].kind else {
             return;
         };
@@ -34,12 +40,12 @@ impl Injector {
         for node in nodes {
             if let Some(condition) = wait_for {
                 let reason = format!("{node} was not restarted, because `{condition}` did not become true");
-                roll.blocked_reason.replace(Some(reason));
+                restart.blocked_reason.replace(Some(reason));
                 self.0.judge.catch_up();
                 self.wait_until(condition).await;
-                roll.blocked_reason.take();
+                restart.blocked_reason.take();
             }
-            if !self.is_rolling(fault_index, roll) {
+            if !self.is_rolling(fault_index, restart) {
                 return;
             }
             if !world.is_up(node) {
@@ -48,12 +54,12 @@ impl Injector {
             if !self.0.run.shutdowns.request(node, begun) {
                 world.kill(node, begun);
             }
-            roll.down.borrow_mut().push(node);
+            restart.down.borrow_mut().push(node);
             world.sleep(down.nanos()).await;
-            if !self.is_rolling(fault_index, roll) {
+            if !self.is_rolling(fault_index, restart) {
                 return;
             }
-            roll.down.borrow_mut().clear();
+            restart.down.borrow_mut().clear();
             // Kill the node in case its controlled shutdown has not finished.
             world.kill(node, begun);
             self.start_node(node, begun);
@@ -62,10 +68,9 @@ impl Injector {
         self.heal(fault_index);
     }
 
-    fn is_rolling(&self, fault_index: usize, this_roll: &Rc<RollingRestartState>) -> bool {
+    fn is_rolling(&self, fault_index: usize, this_restart: &Rc<RollingRestartState>) -> bool {
         let active = self.0.active.borrow();
-        let is_same =
-            |heal_action: &HealAction| matches!(heal_action, HealAction::Rolling(roll) if Rc::ptr_eq(roll, this_roll));
+        let is_same = |heal_action: &HealAction| matches!(heal_action, HealAction::Rolling(restart) if Rc::ptr_eq(restart, this_restart));
         active.get(&fault_index).is_some_and(|active| is_same(&active.heal_action))
     }
 }

@@ -27,9 +27,9 @@ impl Cuts {
 
     /// Restores all links that are currently cut.
     pub fn heal_all(&self, world: &World) {
-        for (event, node, cut) in self.steps.borrow_mut().iter_mut() {
+        for (event, step_fault, cut) in self.steps.borrow_mut().iter_mut() {
             if std::mem::take(cut) {
-                heal_step(world, *event, *node);
+                heal_step(world, *event, *step_fault);
             }
         }
     }
@@ -37,16 +37,16 @@ impl Cuts {
     /// Restores the links of the step at `index`.
     fn heal(&self, world: &World, index: usize) {
         let mut steps = self.steps.borrow_mut();
-        let Some((event, node, cut)) = steps.get_mut(index) else { return };
+        let Some((event, step_fault, cut)) = steps.get_mut(index) else { return };
         if std::mem::take(cut) {
-            heal_step(world, *event, *node);
+            heal_step(world, *event, *step_fault);
         }
     }
 }
 
-fn heal_step(world: &World, event: EventId, node: Option<Name>) {
+fn heal_step(world: &World, event: EventId, step_fault: Option<Name>) {
     world.heal(event);
-    if let Some(step) = node {
+    if let Some(step) = step_fault {
         world.emit(event, EventKind::FaultEnded { fault: step });
     }
 }
@@ -116,7 +116,7 @@ impl Injector {
     pub(super) async fn unswizzle(&self, fault_index: usize) {
         let FaultKind::Swizzle { gap, .. } = &self.0.run.plan.faults[fault_index].kind else { return };
         let cuts = match self.0.active.borrow().get(&fault_index) {
-            Some(super::Active { heal_action: HealAction::Steps(cuts), .. }) => cuts.clone(),
+            Some(super::ActiveFault { heal_action: HealAction::Steps(cuts), .. }) => cuts.clone(),
             _ => return,
         };
         let count = cuts.all().len();

@@ -8,8 +8,8 @@ impl Injector {
     /// Returns the target nodes, and those of the other side for a two-sided fault. For an admin operation, returns its
     /// description.
     pub(super) fn targets(&self, fault: &Fault) -> (Vec<String>, Option<Vec<String>>) {
-        if let Some(order) = fault.kind.describe_action() {
-            return (vec![order], None);
+        if let Some(description) = fault.kind.describe_action() {
+            return (vec![description], None);
         }
         let (first, second) = fault.kind.selectors();
         let first = self.resolve(fault, first, &[]);

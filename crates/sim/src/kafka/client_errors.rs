@@ -103,30 +103,30 @@ pub(crate) fn setup_error(plan: &Plan, error: &str) -> String {
 /// known.
 fn explain_error(error: &str, plan: &Plan, producer: Option<&Config>, topic: Option<&Config>) -> String {
     let broker = plan.cluster.broker_config(1);
-    let time = |config: Option<&Config>, name: &str| {
+    let duration_setting = |config: Option<&Config>, name: &str| {
         config.map_or(name.to_owned(), |it| format!("{name}={}", it.duration(name)))
     };
-    let number = |config: Option<&Config>, name: &str| {
+    let integer_setting = |config: Option<&Config>, name: &str| {
         config.map_or(name.to_owned(), |it| format!("{name}={}", it.integer(name)))
     };
     let reason = match error {
         "INVALID_TRANSACTION_TIMEOUT" => format!(
             "{} is above the brokers' {}",
-            time(producer, "transaction.timeout.ms"),
-            time(Some(&broker), "transaction.max.timeout.ms")
+            duration_setting(producer, "transaction.timeout.ms"),
+            duration_setting(Some(&broker), "transaction.max.timeout.ms")
         ),
         "PRODUCER_FENCED" | "INVALID_PRODUCER_EPOCH" => format!(
             "another producer has its transactional.id, or its transaction exceeded {}",
-            time(producer, "transaction.timeout.ms")
+            duration_setting(producer, "transaction.timeout.ms")
         ),
         "INVALID_PRODUCER_ID_MAPPING" => {
-            format!("idle for longer than {}", time(Some(&broker), "transactional.id.expiration.ms"))
+            format!("idle for longer than {}", duration_setting(Some(&broker), "transactional.id.expiration.ms"))
         }
         "FENCED_INSTANCE_ID" => "another member has its group.instance.id".into(),
         "INVALID_SESSION_TIMEOUT" => format!(
             "session.timeout.ms is not between the brokers' {} and {}",
-            time(Some(&broker), "group.min.session.timeout.ms"),
-            time(Some(&broker), "group.max.session.timeout.ms")
+            duration_setting(Some(&broker), "group.min.session.timeout.ms"),
+            duration_setting(Some(&broker), "group.max.session.timeout.ms")
         ),
         "INCONSISTENT_GROUP_PROTOCOL" => "the members have no partition.assignment.strategy in common".into(),
         "GROUP_MAX_SIZE_REACHED" => "the group has as many members as group.max.size permits".into(),
@@ -135,19 +135,25 @@ fn explain_error(error: &str, plan: &Plan, producer: Option<&Config>, topic: Opt
         "LOG_TRUNCATION" => "the log was truncated below that offset, and auto.offset.reset=none".into(),
         "CORRUPT_MESSAGE" => "a record batch is malformed or fails its CRC checksum, see check.crcs".into(),
         "NOT_ENOUGH_REPLICAS" | "NOT_ENOUGH_REPLICAS_AFTER_APPEND" => {
-            format!("fewer replicas are in sync than {}", number(topic, "min.insync.replicas"))
+            format!("fewer replicas are in sync than {}", integer_setting(topic, "min.insync.replicas"))
         }
-        "MESSAGE_TOO_LARGE" => format!("a batch is larger than {}", number(topic, "max.message.bytes")),
-        "RECORD_LIST_TOO_LARGE" => format!("a batch is larger than {}", number(topic, "segment.bytes")),
+        "MESSAGE_TOO_LARGE" => format!("a batch is larger than {}", integer_setting(topic, "max.message.bytes")),
+        "RECORD_LIST_TOO_LARGE" => format!("a batch is larger than {}", integer_setting(topic, "segment.bytes")),
         "RECORD_TOO_LARGE" => format!(
             "a record is larger than {} or {}",
-            number(producer, "max.request.size"),
-            number(producer, "buffer.memory")
+            integer_setting(producer, "max.request.size"),
+            integer_setting(producer, "buffer.memory")
         ),
-        "DELIVERY_TIMEOUT" => format!("no acknowledgement within {}", time(producer, "delivery.timeout.ms")),
-        "METADATA_TIMEOUT" => format!("no metadata of the topic within {}", time(producer, "max.block.ms")),
+        "DELIVERY_TIMEOUT" => {
+            format!("no acknowledgement within {}", duration_setting(producer, "delivery.timeout.ms"))
+        }
+        "METADATA_TIMEOUT" => format!("no metadata of the topic within {}", duration_setting(producer, "max.block.ms")),
         "BUFFER_EXHAUSTED" => {
-            format!("{} stayed full for {}", number(producer, "buffer.memory"), time(producer, "max.block.ms"))
+            format!(
+                "{} stayed full for {}",
+                integer_setting(producer, "buffer.memory"),
+                duration_setting(producer, "max.block.ms")
+            )
         }
         _ => return error.to_owned(),
     };

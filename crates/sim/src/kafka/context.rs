@@ -8,32 +8,32 @@ use trace::Name;
 use super::{retention, services};
 
 pub(super) fn context(plan: &Plan) -> Context {
-    let facts = |topic: &Topic| {
+    let topic_entry = |topic: &Topic| {
         // An operator may change the topic during the run, so the weakest guarantee of any version applies.
         let versions: Vec<Topic> = plan.versions(topic).collect();
         let configs: Vec<Config> = versions.iter().map(|it| it.effective_config(&plan.cluster)).collect();
-        let compacts = |config: &Config| config.text("cleanup.policy").unwrap_or_default().contains("compact");
+        let is_compacted = |config: &Config| config.text("cleanup.policy").unwrap_or_default().contains("compact");
         let min_insync = configs.iter().map(|config| config.integer("min.insync.replicas")).min();
-        let facts = TopicSpec {
+        let spec = TopicSpec {
             partitions: topic.partitions as i32,
             replication: versions.iter().map(|it| it.replication).min().unwrap_or(1) as i32,
             min_insync: min_insync.unwrap_or(1) as i32,
-            compacted: topic.is_internal() || configs.iter().any(compacts),
+            compacted: topic.is_internal() || configs.iter().any(is_compacted),
             expires: versions.iter().any(|it| retention::expires(plan, it)),
             retention: versions.iter().rev().find_map(|it| retention::setting(plan, it)),
             retention_ns: versions.iter().map(|it| retention::min_age(plan, it)).min().unwrap_or(0),
         };
-        (Name::new(&topic.name), facts)
+        (Name::new(&topic.name), spec)
     };
     let mut clients = Map::new();
     for producer in &plan.producers {
-        let facts = ClientSpec {
+        let spec = ClientSpec {
             interval_ns: if producer.direct.is_none() { producer.rate.interval().nanos() } else { 0 },
             transactional: producer.transactions.is_some(),
-            ..producer_facts(&producer.config)
+            ..producer_spec(&producer.config)
         };
         for node in plan.group(&producer.name).unwrap_or_default() {
-            clients.insert(Name::new(&node), facts.clone());
+            clients.insert(Name::new(&node), spec.clone());
         }
     }
     for consumer in &plan.consumers {
@@ -47,7 +47,7 @@ pub(super) fn context(plan: &Plan) -> Context {
                 Commit::Auto => Commits::Automatically,
             };
             let output = consumer.output.as_ref();
-            let facts = ClientSpec {
+            let spec = ClientSpec {
                 kind: ClientKind::Consumer,
                 read_committed: consumer.config.text("isolation.level").as_deref() == Some("read_committed"),
                 transactional: output.is_some_and(|output| output.exactly_once),
@@ -58,14 +58,14 @@ pub(super) fn context(plan: &Plan) -> Context {
                 commits,
                 revocation_commit_ns: revocation_commit_ns(consumer),
                 max_poll_interval_ns: consumer.config.duration("max.poll.interval.ms").nanos(),
-                ..output.map_or_else(ClientSpec::default, |output| producer_facts(&output.config))
+                ..output.map_or_else(ClientSpec::default, |output| producer_spec(&output.config))
             };
-            clients.insert(Name::new(&node), facts);
+            clients.insert(Name::new(&node), spec);
         }
     }
     let brokers = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id));
     let mut context = Context {
-        topics: plan.topics.iter().map(facts).collect(),
+        topics: plan.topics.iter().map(topic_entry).collect(),
         clients,
         unclean: brokers.clone().any(|config| config.boolean("unclean.leader.election.enable"))
             || plan
@@ -89,7 +89,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     if plan.consumers.iter().any(|consumer| consumer.group.is_some()) {
         context.topics.entry(Name::new(OFFSETS_TOPIC)).or_insert_with(|| offsets_topic(plan));
     }
-    if context.clients.values().any(|facts| facts.transactional) {
+    if context.clients.values().any(|spec| spec.transactional) {
         context.topics.entry(Name::new(TRANSACTIONS_TOPIC)).or_insert_with(|| transactions_topic(plan));
     }
     context.bounds.settle_ns = plan.phases.settle.nanos();
@@ -100,7 +100,7 @@ pub(super) fn context(plan: &Plan) -> Context {
 }
 
 /// The guarantees for a producer with this configuration.
-fn producer_facts(config: &Config) -> ClientSpec {
+fn producer_spec(config: &Config) -> ClientSpec {
     let acks = match config.text("acks").as_deref() {
         Some("0") => 0,
         Some("1") => 1,
@@ -161,9 +161,9 @@ mod tests {
 
     use super::*;
 
-    /// Derives the facts of a topic with the settings `topic`, on two brokers of which the second has the settings
+    /// Derives the spec of a topic with the settings `topic`, on two brokers of which the second has the settings
     /// `second`.
-    fn facts(topic: &str, second: &str) -> TopicSpec {
+    fn topic_spec(topic: &str, second: &str) -> TopicSpec {
         let text = format!(
             r#"
             schema = 1
@@ -192,7 +192,7 @@ mod tests {
 
     #[test]
     fn min_age_is_retention_ms_unless_the_run_can_reach_retention_bytes() {
-        let seconds = |topic, second| facts(topic, second).retention_ns / 1_000_000_000;
+        let seconds = |topic, second| topic_spec(topic, second).retention_ns / 1_000_000_000;
         assert_eq!(seconds(r#"retention.ms = "10s""#, ""), 10);
         assert_eq!(seconds("", r#"log.retention.ms = "20s""#), 20);
         assert_eq!(seconds("", "log.retention.minutes = 1"), 60);
@@ -202,11 +202,11 @@ mod tests {
 
     #[test]
     fn topic_expires_only_if_a_broker_has_a_size_limit_or_an_age_limit_within_the_run() {
-        assert!(!facts("", "").expires);
-        assert!(!facts(r#"retention.ms = "1d""#, "").expires);
-        assert!(facts(r#"retention.ms = "10s""#, "").expires);
-        assert!(facts(r#"retention.bytes = "1MiB""#, "").expires);
-        assert!(facts("", r#"log.retention.ms = "10s""#).expires);
-        assert!(!facts(r#"retention.bytes = "1MiB", cleanup.policy = "compact""#, "").expires);
+        assert!(!topic_spec("", "").expires);
+        assert!(!topic_spec(r#"retention.ms = "1d""#, "").expires);
+        assert!(topic_spec(r#"retention.ms = "10s""#, "").expires);
+        assert!(topic_spec(r#"retention.bytes = "1MiB""#, "").expires);
+        assert!(topic_spec("", r#"log.retention.ms = "10s""#).expires);
+        assert!(!topic_spec(r#"retention.bytes = "1MiB", cleanup.policy = "compact""#, "").expires);
     }
 }

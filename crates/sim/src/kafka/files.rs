@@ -24,13 +24,13 @@ pub(super) fn longest_segment(
 ) -> Option<(String, u64)> {
     let disk = world.disk(node);
     let directories = log_dirs(&plan.cluster).into_iter();
-    let mut in_each = directories.map(|directory| format!("{directory}/{topic}-{partition}"));
-    let (directory, entries) = in_each.find_map(|path| disk.list(&path).ok().map(|entries| (path, entries)))?;
+    let mut candidate_paths = directories.map(|directory| format!("{directory}/{topic}-{partition}"));
+    let (directory, entries) = candidate_paths.find_map(|path| disk.list(&path).ok().map(|entries| (path, entries)))?;
     let files = entries.into_iter().filter(|entry| entry.name.ends_with(".log"));
-    let measured = files.filter_map(|entry| {
+    let segments = files.filter_map(|entry| {
         let path = format!("{directory}/{}", entry.name);
         let length = disk.read(&path).ok()?.len() as u64;
         Some((path, length))
     });
-    measured.filter(|(_, length)| *length > 0).max_by_key(|(_, length)| *length)
+    segments.filter(|(_, length)| *length > 0).max_by_key(|(_, length)| *length)
 }

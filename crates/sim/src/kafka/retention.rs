@@ -25,7 +25,7 @@ struct Limits {
 
 fn limits<'a>(plan: &'a Plan, topic: &'a Topic) -> impl Iterator<Item = Limits> + 'a {
     // Brokers only compact their internal topics, whatever their default cleanup policy is.
-    let only_compacts = topic.is_internal() && !topic.config.gives("cleanup.policy");
+    let is_compact_only = topic.is_internal() && !topic.config.gives("cleanup.policy");
     let of_broker = move |broker: Config| {
         let config = topic.config.over_broker(&broker);
         let age_ms = match config.gives("retention.ms") {
@@ -35,8 +35,9 @@ fn limits<'a>(plan: &'a Plan, topic: &'a Topic) -> impl Iterator<Item = Limits> 
             }
             false => broker.integer("log.retention.hours").saturating_mul(3_600_000),
         };
-        let deletes = !only_compacts && config.text("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
-        deletes.then(|| Limits {
+        let has_delete_policy =
+            !is_compact_only && config.text("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
+        has_delete_policy.then(|| Limits {
             age_ms: age_ms.try_into().ok(),
             bytes: config.integer("retention.bytes").try_into().ok(),
         })

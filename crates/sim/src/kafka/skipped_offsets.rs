@@ -31,7 +31,7 @@ impl SkippedOffsets {
             EventKind::TransactionMarked { partition, offset, producer_id, committed, .. } => {
                 self.markers.entry(*partition).or_default().insert(*offset, offset + 1);
                 let open = self.open.entry(*producer_id).or_default();
-                let ended = open.extract_if(.., |(touched, _, _)| touched == partition);
+                let ended = open.extract_if(.., |(range_partition, _, _)| range_partition == partition);
                 let aborted = ended.filter(|_| !committed).map(|(_, from, to)| (from, to));
                 self.aborted.entry(*partition).or_default().extend(aborted);
             }
@@ -94,9 +94,9 @@ mod tests {
     fn markers_are_always_skipped_and_aborted_records_only_with_read_committed() {
         let mut skipped = SkippedOffsets::default();
         let (id, state) = (Name::new("shop"), TransactionState::Ongoing);
-        let begins =
+        let ongoing =
             EventKind::TransactionStored { id, producer_id: 7, producer_epoch: 0, state, partitions: [].into() };
-        observe_kind(&mut skipped, begins);
+        observe_kind(&mut skipped, ongoing);
         observe_kind(&mut skipped, appended(0, 0));
         end_transaction(&mut skipped, 5, true);
         observe_kind(&mut skipped, appended(6, 5));

@@ -17,15 +17,15 @@ pub(super) fn title(plan: &Plan) -> String {
         topics.push(format!("{rest} more topics"));
     }
     let topics = topics.join("; ");
-    let (brokers, keepers) = (plan.cluster.brokers, plan.cluster.metadata_nodes());
+    let (brokers, metadata) = (plan.cluster.brokers, plan.cluster.metadata_nodes());
     let flaws = match plan.cluster.flaws.as_slice() {
         [] => String::new(),
         flaws => format!("; with flaw {}", flaws.join(", ")),
     };
     let metadata_nodes = match plan.cluster.combined {
-        true => format!("{} of them controllers", keepers.count),
-        false if plan.cluster.zookeepers > 0 => plural(keepers.count, "ZooKeeper node"),
-        false => plural(keepers.count, "controller"),
+        true => format!("{} of them controllers", metadata.count),
+        false if plan.cluster.zookeepers > 0 => plural(metadata.count, "ZooKeeper node"),
+        false => plural(metadata.count, "controller"),
     };
     let nodes = format!("{}, {metadata_nodes}", plural(brokers, "broker"));
     format!("{}, seed {}: {nodes}; {topics}{flaws}", plan.name, plan.seed)

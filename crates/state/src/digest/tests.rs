@@ -48,11 +48,11 @@ fn fault(kind: &str, target: &str) -> NodeEvent {
     ("world", EventKind::FaultBegan { fault, kind, target })
 }
 
-fn stops(node: &'static str) -> NodeEvent {
+fn node_stopped(node: &'static str) -> NodeEvent {
     (node, EventKind::NodeStopped { reason: StopReason::Crash })
 }
 
-fn starts(node: &'static str, incarnation: u32) -> NodeEvent {
+fn node_started(node: &'static str, incarnation: u32) -> NodeEvent {
     (node, EventKind::NodeStarted { incarnation })
 }
 
@@ -62,7 +62,7 @@ fn crash_of_broker_1(index: i32) -> Vec<NodeEvent> {
         ("broker-2", decided(1, 2, 0, &[1, 2, 3])),
         phase(Phase::Chaos),
         fault("crash", "broker-1"),
-        stops("broker-1"),
+        node_stopped("broker-1"),
         ("broker-2", decided(0, 2, 1, &[2, 3])),
         ("broker-2", decided(index, 2, 1, &[2, 3])),
         ("world", EventKind::NoteShown { note: 0 }),
@@ -133,14 +133,14 @@ fn an_aborted_transaction_gets_a_line_only_if_it_was_open_long() {
 #[test]
 fn a_rolling_restart_shows_each_stop_and_start_with_its_time() {
     let brokers = ["broker-1", "broker-2", "broker-3"];
-    let mut story: Vec<(u64, &str, EventKind)> = brokers.map(|broker| (0, broker, starts(broker, 0).1)).into();
-    let world = |ms, (node, kind): NodeEvent| (ms, node, kind);
+    let mut story: Vec<(u64, &str, EventKind)> = brokers.map(|broker| (0, broker, node_started(broker, 0).1)).into();
+    let at = |ms, (node, kind): NodeEvent| (ms, node, kind);
     story.extend([
-        world(10_000, phase(Phase::Chaos)),
-        world(15_000, fault("rolling-restart", "broker-1, broker-2, broker-3")),
+        at(10_000, phase(Phase::Chaos)),
+        at(15_000, fault("rolling-restart", "broker-1, broker-2, broker-3")),
     ]);
     for (broker, second) in brokers.into_iter().zip([15, 25, 35]) {
-        story.extend([world(second * 1000, stops(broker)), world(second * 1000 + 5000, starts(broker, 1))]);
+        story.extend([at(second * 1000, node_stopped(broker)), at(second * 1000 + 5000, node_started(broker, 1))]);
     }
     let text = digest_with_times(story).render(true);
     let expected = "a story
@@ -158,12 +158,12 @@ PASS
 
 #[test]
 fn coordinator_changes_are_listed_in_the_story_and_counted_in_the_digest() {
-    let coordinates = |node| {
+    let coordinated_by = |node| {
         let group = Name::new("mail");
         (node, EventKind::GroupStateChanged { group, state: GroupState::Stable, generation: 1, members: 0 })
     };
-    let mut story = vec![coordinates("broker-1"), phase(Phase::Chaos), fault("flap", "broker-1")];
-    (0..3).for_each(|_| story.extend([coordinates("broker-2"), coordinates("broker-1")]));
+    let mut story = vec![coordinated_by("broker-1"), phase(Phase::Chaos), fault("flap", "broker-1")];
+    (0..3).for_each(|_| story.extend([coordinated_by("broker-2"), coordinated_by("broker-1")]));
     let digest = digest_of(story);
     let text = digest.render(true);
     for (second, change) in [(4, "broker-1 -> broker-2"), (5, "broker-2 -> broker-1"), (9, "broker-2 -> broker-1")] {

@@ -86,7 +86,7 @@ pub(crate) fn group_by_burst<T>(mut items: Vec<(u64, T)>) -> Vec<(u64, Vec<T>)> 
     let mut bursts: Vec<(u64, Vec<T>)> = Vec::new();
     for (at, item) in items {
         match bursts.last_mut() {
-            Some((first, together)) if is_same_burst(*first, at) => together.push(item),
+            Some((first, burst_items)) if is_same_burst(*first, at) => burst_items.push(item),
             _ => bursts.push((at, vec![item])),
         }
     }

@@ -119,13 +119,13 @@ mod tests {
 
     #[test]
     fn a_clone_is_unaffected_by_changes_to_the_original() {
-        let mut now = filled(130);
-        let before = now.clone();
-        (0..10).for_each(|_| now.pop());
-        now.push(batch(900));
-        assert_eq!((before.len(), now.len()), (130, 121));
+        let mut batches = filled(130);
+        let before = batches.clone();
+        (0..10).for_each(|_| batches.pop());
+        batches.push(batch(900));
+        assert_eq!((before.len(), batches.len()), (130, 121));
         assert_eq!(before.last(), Some(&batch(129)));
-        assert_eq!(now.last(), Some(&batch(900)));
+        assert_eq!(batches.last(), Some(&batch(900)));
         assert_eq!(before.iter().count(), 130);
     }
 

@@ -190,8 +190,9 @@ pub(crate) fn describe(kind: &EventKind) -> String {
                 TransactionState::CompleteCommit => "is committed",
                 TransactionState::CompleteAbort => "is aborted",
             };
-            let touched = if all.is_empty() { String::new() } else { format!(" in {}", format_partitions(all)) };
-            format!("transaction of {id} {state}{touched} (producer id {producer_id}, epoch {producer_epoch})")
+            let partitions_text =
+                if all.is_empty() { String::new() } else { format!(" in {}", format_partitions(all)) };
+            format!("transaction of {id} {state}{partitions_text} (producer id {producer_id}, epoch {producer_epoch})")
         }
 
         // Clients

@@ -34,8 +34,8 @@ fn compare_groups(changes: &mut Changes, before: &ClusterState, after: &ClusterS
         let empty = ConsumerGroup::new(Name::new(""));
         let (old, new) = (old.unwrap_or(&empty), new.unwrap_or(&empty));
         out.for_each_key(&old.members, &new.members, |member, out, old, new| {
-            let owns = |member: Option<&GroupMember>| member.map(GroupMember::describe_assignment);
-            out.compare(format!("{subject}, {member}"), "owns", owns(old), owns(new));
+            let assignment = |member: Option<&GroupMember>| member.map(GroupMember::describe_assignment);
+            out.compare(format!("{subject}, {member}"), "owns", assignment(old), assignment(new));
         });
         out.for_each_key(&old.committed, &new.committed, |partition, out, old, new| {
             let offset = |committed: Option<&CommittedOffset>| committed.map(|it| it.offset);
@@ -54,14 +54,14 @@ fn compare_zookeeper(changes: &mut Changes, before: &ClusterState, after: &Clust
         out.compare(name, "zxid", zxid(old), zxid(new));
     });
     changes.for_each_key(&before.sessions, &after.sessions, |session, out, old, new| {
-        let of = |state: Option<&crate::SessionState>| {
+        let describe_session = |state: Option<&crate::SessionState>| {
             state.map(|state| state.client.map_or("of no one yet".to_owned(), |client| format!("of {client}")))
         };
-        out.compare(format!("session {session:#x}"), "holder", of(old), of(new));
+        out.compare(format!("session {session:#x}"), "holder", describe_session(old), describe_session(new));
     });
     changes.for_each_key(&before.registered, &after.registered, |id, out, old, new| {
-        let of = |session: Option<&u64>| session.map(|session| format!("session {session:#x}"));
-        out.compare(format!("broker-{id}"), "registered by", of(old), of(new));
+        let describe_session = |session: Option<&u64>| session.map(|session| format!("session {session:#x}"));
+        out.compare(format!("broker-{id}"), "registered by", describe_session(old), describe_session(new));
     });
 }
 
@@ -83,7 +83,7 @@ fn compare_replica(changes: &mut Changes, subject: &str, old: &ReplicaState, new
     let role = |state: &ReplicaState| match state.role {
         ReplicaRole::Offline => "offline".to_owned(),
         ReplicaRole::Leader => "leader".to_owned(),
-        ReplicaRole::Follower(of) => format!("follower of {of}"),
+        ReplicaRole::Follower(leader) => format!("follower of {leader}"),
     };
     changes.compare(subject, "role", Some(role(old)), Some(role(new)));
     changes.compare(subject, "leader epoch", Some(old.leader_epoch), Some(new.leader_epoch));

@@ -56,9 +56,9 @@ impl ClusterState {
             }
         }
         if let Some(id) = broker_id(event.node) {
-            let (running, led) =
+            let (running, led_partitions) =
                 (is_running(&self.nodes, id), self.partitions.values_mut().filter(|it| it.leader == Some(id)));
-            led.for_each(|partition| partition.update_leaderless_since(running, event.at));
+            led_partitions.for_each(|partition| partition.update_leaderless_since(running, event.at));
         }
     }
 }
@@ -114,12 +114,12 @@ mod tests {
     #[test]
     fn became_leader_updates_the_stored_leader_only_with_a_higher_epoch() {
         let (partition, isr) = (Partition::new("email", 0), BrokerList::new([1]));
-        let leads =
+        let became_leader =
             |leader_epoch| EventKind::BecameLeader { partition, leader_epoch, log_end: 0, isr, partition_epoch: 9 };
-        let state = fold(vec![("broker-2", decided(-1, 7, &[1])), ("broker-1", leads(8))]);
+        let state = fold(vec![("broker-2", decided(-1, 7, &[1])), ("broker-1", became_leader(8))]);
         let stored = &state.partitions[&partition];
         assert_eq!((stored.leader, stored.leader_epoch, stored.partition_epoch), (Some(1), 8, 9));
-        let state = fold(vec![("broker-2", decided(2, 7, &[2])), ("broker-1", leads(6))]);
+        let state = fold(vec![("broker-2", decided(2, 7, &[2])), ("broker-1", became_leader(6))]);
         assert_eq!(state.partitions[&partition].leader, Some(2), "a stale leader epoch is ignored");
     }
 
@@ -133,8 +133,8 @@ mod tests {
         let created = EventKind::PartitionCreated { partition, replicas: BrokerList::new([1]) };
         assert!(!deleted(vec![first(), stopped(true), ("broker-2", created)]));
         let isr = BrokerList::new([1]);
-        let leads = EventKind::BecameLeader { partition, leader_epoch: 0, log_end: 0, isr, partition_epoch: 0 };
-        let state = fold(vec![first(), stopped(true), ("broker-1", leads)]);
+        let became_leader = EventKind::BecameLeader { partition, leader_epoch: 0, log_end: 0, isr, partition_epoch: 0 };
+        let state = fold(vec![first(), stopped(true), ("broker-1", became_leader)]);
         let recreated = &state.partitions[&partition];
         assert_eq!(
             (recreated.deleted, recreated.leader_epoch),

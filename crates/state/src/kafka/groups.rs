@@ -221,7 +221,7 @@ mod tests {
         Event { id: EventId(1), at: 0, node: Name::new(node), cause: EventId::ROOT, kind }
     }
 
-    fn folded(events: &[Event]) -> ConsumerGroup {
+    fn fold_group(events: &[Event]) -> ConsumerGroup {
         let mut groups = Map::new();
         events.iter().for_each(|event| apply(&mut groups, event));
         groups.remove(&Name::new("mail")).expect("the events mention the group")
@@ -249,7 +249,8 @@ mod tests {
         let (group, member, _) = names();
         let partitions = vec![Partition::new("orders", 0)].into_boxed_slice();
         let assigned = EventKind::MemberAssigned { group, member, generation: 1, partitions };
-        let mail = folded(&[joined("broker-1"), state("broker-1", GroupState::Stable, 1), event("broker-1", assigned)]);
+        let mail =
+            fold_group(&[joined("broker-1"), state("broker-1", GroupState::Stable, 1), event("broker-1", assigned)]);
         assert_eq!((mail.generation, mail.generations, mail.state), (1, 1, GroupState::Stable));
         assert_eq!(mail.members[&member].assigned, vec![Partition::new("orders", 0)]);
     }
@@ -263,9 +264,9 @@ mod tests {
         };
         let (member, reason) = (Name::new("i-1"), Name::new("replaced"));
         let left = event("broker-1", EventKind::MemberLeft { group, member, reason, generation: 1 });
-        let between = folded(&[joined("i-1"), left.clone()]);
+        let between = fold_group(&[joined("i-1"), left.clone()]);
         assert_eq!((between.members.len(), between.size), (1, 1));
-        let after = folded(&[joined("i-1"), left, joined("i-2")]);
+        let after = fold_group(&[joined("i-1"), left, joined("i-2")]);
         assert_eq!((after.members.keys().collect::<Vec<_>>(), after.size), (vec![&Name::new("i-2")], 1));
     }
 
@@ -277,15 +278,15 @@ mod tests {
         };
         let left = EventKind::MemberLeft { group, member: Name::new("c"), reason: instance, generation: 0 };
         let before = [joined("broker-1", "a"), joined("broker-1", "b"), state("broker-2", GroupState::Stable, 1)];
-        assert_eq!(folded(&before).size, 1, "the new coordinator loaded one member");
+        assert_eq!(fold_group(&before).size, 1, "the new coordinator loaded one member");
         let after = [&before[..], &[joined("broker-2", "c")]].concat();
-        assert_eq!(folded(&after).size, 2);
-        assert_eq!(folded(&[&after[..], &[event("broker-2", left)]].concat()).size, 1);
+        assert_eq!(fold_group(&after).size, 2);
+        assert_eq!(fold_group(&[&after[..], &[event("broker-2", left)]].concat()).size, 1);
     }
 
     #[test]
     fn empty_state_from_a_new_coordinator_clears_members_and_updates_the_coordinator() {
-        let mail = folded(&[
+        let mail = fold_group(&[
             joined("broker-1"),
             state("broker-1", GroupState::Stable, 1),
             state("broker-2", GroupState::Empty, 2),
@@ -300,7 +301,7 @@ mod tests {
         let partition = Partition::new("orders", 0);
         let commit = EventKind::OffsetCommitted { group, partition, offset: 7, member, generation: 1, at: 0 };
         let forgotten = EventKind::OffsetForgotten { group, partition, offset: 7, reason: Name::new("expired") };
-        assert_eq!(folded(&[event("broker-1", commit.clone())]).committed[&partition].offset, 7);
-        assert!(folded(&[event("broker-1", commit), event("broker-1", forgotten)]).committed.is_empty());
+        assert_eq!(fold_group(&[event("broker-1", commit.clone())]).committed[&partition].offset, 7);
+        assert!(fold_group(&[event("broker-1", commit), event("broker-1", forgotten)]).committed.is_empty());
     }
 }

@@ -12,20 +12,22 @@ impl ClusterState {
         };
         let Some(leader) = state.leader.map(broker_name) else {
             let last = state.isr.iter().map(broker_name).find_map(|broker| self.obstacle_of_node(broker));
-            let because =
+            let reason_suffix =
                 last.as_ref().map_or(String::new(), |last| format!(", and its ISR is {}: {}", state.isr, last.words));
             let event = last.map_or(state.event, |last| last.event);
-            return Some(Obstacle::new(event, format!("{partition} has no leader{because}")));
+            return Some(Obstacle::new(event, format!("{partition} has no leader{reason_suffix}")));
         };
         if let Some((event, problem)) = self.node_problem(leader) {
             return Some(Obstacle::new(event, format!("{leader}, which leads {partition}, {problem}")));
         }
-        let (isr, all) = (state.isr.sorted(), state.assignment.len());
+        let (isr, replica_count) = (state.isr.sorted(), state.assignment.len());
         let problem = match state.isr.len() {
             size if size < min_insync => {
                 format!("{partition} has the ISR {isr}, which is below min.insync.replicas={min_insync}")
             }
-            size if size < all => format!("{partition} has the ISR {isr}, not all of its {all} replicas"),
+            size if size < replica_count => {
+                format!("{partition} has the ISR {isr}, not all of its {replica_count} replicas")
+            }
             _ => return None,
         };
         let missing = state.assignment.iter().filter(|id| !state.isr.contains(*id)).map(broker_name);
@@ -144,32 +146,32 @@ mod tests {
         (node, EventKind::NodeStopped { reason: StopReason::Crash })
     }
 
-    fn found(more: Vec<(&'static str, EventKind)>) -> Option<(u64, String)> {
+    fn obstacle_after(more: Vec<(&'static str, EventKind)>) -> Option<(u64, String)> {
         let state = fold([cluster(), more].concat());
         state.obstacle_of_partition(partition(), 2).map(|obstacle| (obstacle.event.0, obstacle.words))
     }
 
     #[test]
     fn a_healthy_partition_has_no_obstacle() {
-        assert_eq!(found(Vec::new()), None);
+        assert_eq!(obstacle_after(Vec::new()), None);
     }
 
     #[test]
     fn a_crashed_leader_is_reported_with_its_stop_event() {
-        let (event, words) = found(vec![crash("broker-1")]).unwrap();
+        let (event, words) = obstacle_after(vec![crash("broker-1")]).unwrap();
         assert_eq!((event, words.as_str()), (6, "broker-1, which leads orders/0, is down"));
     }
 
     #[test]
     fn a_leaderless_partition_reports_its_last_isr_member() {
-        let (event, words) = found(vec![decided(1, &[1]), crash("broker-1"), decided(-1, &[1])]).unwrap();
+        let (event, words) = obstacle_after(vec![decided(1, &[1]), crash("broker-1"), decided(-1, &[1])]).unwrap();
         assert_eq!(event, 7);
         assert_eq!(words, "orders/0 has no leader, and its ISR is 1: broker-1 is down");
     }
 
     #[test]
     fn an_isr_below_the_minimum_names_the_broker_that_is_missing() {
-        let (event, words) = found(vec![crash("broker-3"), decided(1, &[1])]).unwrap();
+        let (event, words) = obstacle_after(vec![crash("broker-3"), decided(1, &[1])]).unwrap();
         assert_eq!(event, 6);
         assert_eq!(words, "orders/0 has the ISR 1, which is below min.insync.replicas=2: broker-3 is down");
     }
@@ -178,9 +180,9 @@ mod tests {
     fn an_isolated_leader_is_reported_until_the_fault_ends() {
         let (fault, kind, target) = (Name::new("cut"), Name::new("isolate"), Name::new("broker-1"));
         let cut = ("world", EventKind::FaultBegan { fault, kind, target });
-        let (event, words) = found(vec![cut.clone()]).unwrap();
+        let (event, words) = obstacle_after(vec![cut.clone()]).unwrap();
         assert_eq!((event, words.as_str()), (6, "broker-1, which leads orders/0, is hit by isolate broker-1"));
-        assert_eq!(found(vec![cut, ("world", EventKind::FaultEnded { fault })]), None);
+        assert_eq!(obstacle_after(vec![cut, ("world", EventKind::FaultEnded { fault })]), None);
     }
 
     #[test]
@@ -195,11 +197,12 @@ mod tests {
         let offsets = Partition::new("__consumer_offsets", 0);
         let created = EventKind::PartitionCreated { partition: offsets, replicas: BrokerList::new([1]) };
         let isr = BrokerList::new([1]);
-        let leads =
+        let became_leader =
             EventKind::BecameLeader { partition: offsets, leader_epoch: 1, log_end: 0, isr, partition_epoch: 0 };
         let group = Name::new("mail");
         let empty = EventKind::GroupStateChanged { group, state: GroupState::Empty, generation: 2, members: 0 };
-        let state = fold([cluster(), vec![("broker-1", created), ("broker-1", leads), ("broker-1", empty)]].concat());
+        let state =
+            fold([cluster(), vec![("broker-1", created), ("broker-1", became_leader), ("broker-1", empty)]].concat());
         let obstacle = state.obstacle_of_group(group).unwrap();
         assert_eq!((obstacle.event.0, obstacle.words.as_str()), (8, "group mail has no members"));
     }

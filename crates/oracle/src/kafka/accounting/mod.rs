@@ -94,38 +94,39 @@ impl Accounting {
     pub fn assign_dispositions(&self, records: &mut Records, end: &EndOfRun, excused: Option<&Set<Partition>>) {
         let reads: Table<Partition, FinalRead> =
             end.reads.iter().map(|read| (read.partition, self.final_read(read, records))).collect();
-        let mut decided: Vec<(Name, u64, Disposition)> = Vec::new();
-        let is_plain = |record: &Record| record.disposition == Disposition::Readable && self.transactions.is_empty();
-        for (producer, sequence, record) in records.iter().filter(|(.., it)| !is_plain(it) && it.was_acked()) {
+        let mut dispositions: Vec<(Name, u64, Disposition)> = Vec::new();
+        let needs_no_decision =
+            |record: &Record| record.disposition == Disposition::Readable && self.transactions.is_empty();
+        for (producer, sequence, record) in records.iter().filter(|(.., it)| !needs_no_decision(it) && it.was_acked()) {
             let partition = records.partition(record.partition);
-            let disposition = match self.aborted(producer, record) {
+            let disposition = match self.aborted_disposition(producer, record) {
                 Some(disposition) => disposition,
                 None if record.disposition == Disposition::Readable => continue,
                 None if reads.is_empty() => Disposition::Unchecked,
-                None => self.missing(partition, record, reads.get(&partition), excused),
+                None => self.missing_disposition(partition, record, reads.get(&partition), excused),
             };
-            decided.push((producer, sequence, disposition));
+            dispositions.push((producer, sequence, disposition));
         }
         let is_removed = |disposition| {
             matches!(disposition, Disposition::Expired | Disposition::ExpiredEarly | Disposition::Compacted)
         };
-        if decided.iter().any(|(.., disposition)| is_removed(*disposition)) {
+        if dispositions.iter().any(|(.., disposition)| is_removed(*disposition)) {
             let holders = self.offset_holders(records);
-            for (producer, sequence, disposition) in decided.iter_mut().filter(|it| is_removed(it.2)) {
+            for (producer, sequence, disposition) in dispositions.iter_mut().filter(|it| is_removed(it.2)) {
                 let record = records.record(*producer, *sequence).expect("an acknowledged record has a history");
-                if holders.get(&self.slot(records, record)).is_some_and(|it| it.id != (*producer, *sequence)) {
+                if holders.get(&self.log_position(records, record)).is_some_and(|it| it.id != (*producer, *sequence)) {
                     *disposition = Disposition::Lost;
                 }
             }
         }
-        for (producer, sequence, disposition) in decided {
+        for (producer, sequence, disposition) in dispositions {
             let record = records.senders.get_mut(&producer).and_then(|sender| sender.record_mut(sequence));
             record.expect("an acknowledged record has a history").disposition = disposition;
         }
     }
 
     /// The disposition of a record of an aborted transaction. The log's marker decides; without one, the producer's result does.
-    fn aborted(&self, producer: Name, record: &Record) -> Option<Disposition> {
+    fn aborted_disposition(&self, producer: Name, record: &Record) -> Option<Disposition> {
         let has_marker = record.disposition == Disposition::Readable && self.transactions.has_markers();
         match (record.outcome == Outcome::Aborted, self.transactions.is_committed(producer, record.sent)) {
             (true, Some(true)) => Some(Disposition::RolledBack),
@@ -136,7 +137,7 @@ impl Accounting {
     }
 
     /// The disposition of a record that the final read did not return.
-    fn missing(
+    fn missing_disposition(
         &self,
         partition: Partition,
         record: &Record,
@@ -181,13 +182,13 @@ impl Accounting {
     /// The record that each offset finally held. If two were acknowledged at one offset, a leader change dropped one of
     /// them before retention or compaction reached it. The survivor is the one that was read, or else the one with
     /// `acks=all`, or else the later one.
-    fn offset_holders(&self, records: &Records) -> Table<Slot, Holder> {
-        let mut holders: Table<Slot, Holder> = Table::default();
+    fn offset_holders(&self, records: &Records) -> Table<LogPosition, OffsetHolder> {
+        let mut holders: Table<LogPosition, OffsetHolder> = Table::default();
         for (producer, sequence, record) in records.iter().filter(|(.., it)| it.was_acked() && it.offset >= 0) {
             let is_read = record.disposition == Disposition::Readable;
             let rank = (is_read, records.guarantees(producer).replicated, record.resolved);
-            let holder = Holder { rank, id: (producer, sequence) };
-            let known = holders.entry(self.slot(records, record)).or_insert(holder);
+            let holder = OffsetHolder { rank, id: (producer, sequence) };
+            let known = holders.entry(self.log_position(records, record)).or_insert(holder);
             if holder.rank > known.rank {
                 *known = holder;
             }
@@ -195,17 +196,17 @@ impl Accounting {
         holders
     }
 
-    fn slot(&self, records: &Records, record: &Record) -> Slot {
+    fn log_position(&self, records: &Records, record: &Record) -> LogPosition {
         (record.partition, self.removals.generation(records.partition(record.partition), record), record.offset)
     }
 }
 
 /// A partition's index, the generation of its topic, and an offset.
-type Slot = (u32, usize, i64);
+type LogPosition = (u32, usize, i64);
 
 /// A record that was acknowledged at an offset.
 #[derive(Clone, Copy)]
-struct Holder {
+struct OffsetHolder {
     rank: (bool, bool, trace::EventId),
     id: (Name, u64),
 }
@@ -242,14 +243,14 @@ mod tests {
 
     #[test]
     fn records_of_a_topic_that_the_cluster_deletes_by_itself_are_lost() {
-        assert_lost(acked().delete_topic_unordered().read(&[]), 1, &["acked-all/unexplained"]);
+        assert_lost(acked().delete_topic_unrequested().read(&[]), 1, &["acked-all/unexplained"]);
     }
 
     #[test]
     fn a_record_that_retention_deletes_before_it_is_due_is_lost() {
         let deleted_after = |seconds| {
             let mut run = acked();
-            run.expires_after(20).wait(seconds).log_start(1, 1).wait(60).log_start(1, 2).read(&[]);
+            run.set_retention(20).wait(seconds).log_start(1, 1).wait(60).log_start(1, 2).read(&[]);
             run
         };
         assert_lost(&mut deleted_after(5), 1, &["acked-all/by-retention"]);
@@ -260,7 +261,7 @@ mod tests {
     #[test]
     fn expired_record_is_lost_if_another_record_took_its_offset() {
         let mut run = TestRun::new("lost-write");
-        run.expires().producer_acks(1).sent(0).produce(1, 1).acked(0, 0).crash(1).elect(2, &[2, 3]);
+        run.enable_retention().producer_acks(1).sent(0).produce(1, 1).acked(0, 0).crash(1).elect(2, &[2, 3]);
         run.sent(1).produce(2, 1).acked(1, 0).log_start(2, 1).read(&[]);
         assert_eq!(run.summary().total.expired, 1);
         assert_lost(&mut run, 1, &["acked-one/after-election"]);
@@ -275,7 +276,7 @@ mod tests {
 
     #[test]
     fn records_that_cannot_be_read_are_lost() {
-        assert_lost(acked().unreadable("timeout"), 1, &["acked-all/unreadable"]);
+        assert_lost(acked().fail_final_read("timeout"), 1, &["acked-all/unreadable"]);
     }
 
     #[test]

@@ -36,7 +36,7 @@ pub(super) struct Removals {
     topics: Map<Name, TopicSpec>,
     services_delete_topics: bool,
     /// The last `delete-topic` fault of each topic.
-    ordered: Table<Name, EventId>,
+    delete_faults: Table<Name, EventId>,
     deletions: Deletions,
     /// The last `PartitionCreated` of each partition.
     creations: Table<Partition, EventId>,
@@ -49,7 +49,7 @@ impl Removals {
         Removals {
             topics: context.topics.clone(),
             services_delete_topics: context.services_delete_topics,
-            ordered: Table::default(),
+            delete_faults: Table::default(),
             deletions: Deletions::default(),
             creations: Table::default(),
             generations: Table::default(),
@@ -63,13 +63,14 @@ impl Removals {
             {
                 // The target has the form `orders` or `orders, created again after 5s`.
                 let topic = target.as_str().split(',').next().unwrap_or_default();
-                self.ordered.insert(Name::new(topic), event.id);
+                self.delete_faults.insert(Name::new(topic), event.id);
             }
             EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } => self.deletions.observe(event),
             EventKind::PartitionCreated { partition, .. } => {
                 // A controller that dies may leave no event of the deletion, so the fault alone is enough here.
                 let (topic, before) = (partition.topic, self.creations.insert(*partition, event.id));
-                let follows_deletion = self.ordered.get(&topic).copied() > before || self.is_gone(topic, before);
+                let follows_deletion =
+                    self.delete_faults.get(&topic).copied() > before || self.has_requested_deletion(topic, before);
                 let generation = Generation { created: event.id, follows_deletion, ..Generation::default() };
                 self.generations.entry(*partition).or_default().push(generation);
             }
@@ -77,27 +78,27 @@ impl Removals {
             // may lead it too, so a later `PartitionCreated` also starts a generation.
             EventKind::BecameLeader { partition, .. } if !self.deletions.is_in_progress(partition.topic) => {
                 let latest = self.generations.get(partition).and_then(|all| all.last()).map(|it| it.created);
-                if self.is_gone(partition.topic, latest) {
+                if self.has_requested_deletion(partition.topic, latest) {
                     let generation = Generation { created: event.id, follows_deletion: true, ..Generation::default() };
                     self.generations.entry(*partition).or_default().push(generation);
                 }
             }
             EventKind::LogStartMoved { partition, to }
             | EventKind::LogLoaded { partition, log_start: to @ 1.., .. } => {
-                let starts = self.current(*partition).log_starts.entry(event.node).or_default();
+                let starts = self.current_generation(*partition).log_starts.entry(event.node).or_default();
                 if starts.last().is_none_or(|(known, _)| to > known) {
                     starts.push((*to, event.at));
                 }
             }
             EventKind::LogCleaned { partition, upto, .. } => {
-                let cleaned = &mut self.current(*partition).cleaned;
+                let cleaned = &mut self.current_generation(*partition).cleaned;
                 *cleaned = (*upto).max(*cleaned);
             }
             _ => {}
         }
     }
 
-    fn current(&mut self, partition: Partition) -> &mut Generation {
+    fn current_generation(&mut self, partition: Partition) -> &mut Generation {
         let all = self.generations.entry(partition).or_insert_with(|| vec![Generation::default()]);
         all.last_mut().expect("a partition has a generation")
     }
@@ -107,9 +108,9 @@ impl Removals {
     }
 
     /// Whether an ordered deletion of the topic is in progress, or was completed after `since`.
-    fn is_gone(&self, topic: Name, since: Option<EventId>) -> bool {
-        let is_ordered = self.services_delete_topics || self.ordered.contains_key(&topic);
-        is_ordered && (self.deletions.is_in_progress(topic) || self.deletions.completed(topic) > since)
+    fn has_requested_deletion(&self, topic: Name, since: Option<EventId>) -> bool {
+        let is_requested = self.services_delete_topics || self.delete_faults.contains_key(&topic);
+        is_requested && (self.deletions.is_in_progress(topic) || self.deletions.completed(topic) > since)
     }
 
     /// Whether the partition belongs to a topic. A direct call between services has the callee's name as its topic.
@@ -126,7 +127,7 @@ impl Removals {
     pub fn is_deleted(&self, partition: Partition, record: &Record) -> bool {
         let mut later = self.all(partition).iter().filter(|it| it.created > record.sent);
         let latest = self.all(partition).last().map(|it| it.created);
-        later.any(|it| it.follows_deletion) || self.is_gone(partition.topic, latest)
+        later.any(|it| it.follows_deletion) || self.has_requested_deletion(partition.topic, latest)
     }
 
     /// Whether retention deleted the record, and when. The last replica that deleted it decides, since any replica may lead.

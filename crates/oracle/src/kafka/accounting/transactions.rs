@@ -114,7 +114,7 @@ impl Transactions {
     }
 
     /// The transaction that was open at `sent`.
-    fn at(&self, node: Name, sent: EventId) -> Option<&Transaction> {
+    fn open_at(&self, node: Name, sent: EventId) -> Option<&Transaction> {
         let all = self.by_node.get(&node)?;
         let last = all[..all.partition_point(|it| it.began < sent)].last()?;
         (!last.overlaps && last.result.is_none_or(|(ended, _)| ended > sent)).then_some(last)
@@ -122,12 +122,12 @@ impl Transactions {
 
     /// Whether the producer saw the transaction of the record sent at `sent` commit; `None` if it got no result.
     pub fn is_committed(&self, node: Name, sent: EventId) -> Option<bool> {
-        self.at(node, sent)?.result.map(|(_, committed)| committed)
+        self.open_at(node, sent)?.result.map(|(_, committed)| committed)
     }
 
     /// Why the transaction of the record sent at `sent` was aborted.
     pub fn abort_reason(&self, node: Name, sent: EventId) -> AbortReason {
-        match self.at(node, sent) {
+        match self.open_at(node, sent) {
             Some(Transaction { failure: Some(reason), .. }) => *reason,
             Some(Transaction { result: None, .. }) => AbortReason::Abandoned,
             _ => AbortReason::Requested,

@@ -39,9 +39,10 @@ pub(super) fn causes(
     row: &FateRow,
     by_reason: &Map<(Fate, Reason), RecordCount>,
 ) -> Vec<FateCause> {
-    let explained = by_reason.iter().filter_map(|((fate, why), counted)| {
-        let (text, detail) = CauseFormatter::new(ctx, row).explain(*fate, *why, counted.at)?;
-        let (count, first, event) = (counted.count, counted.first.sent, (counted.event, counted.at));
+    let explained = by_reason.iter().filter_map(|((fate, why), record_count)| {
+        let (text, detail) = CauseFormatter::new(ctx, row).explain(*fate, *why, record_count.at)?;
+        let (count, first, event) =
+            (record_count.count, record_count.first.sent, (record_count.event, record_count.at));
         Some(FateCause { fate: *fate, count, why: text, detail, first, event })
     });
     explained.collect()
@@ -75,28 +76,30 @@ impl CauseFormatter {
     fn explain(&self, fate: Fate, reason: Reason, at: u64) -> Option<(String, String)> {
         let CauseFormatter { reader, reset, retention, .. } = self;
         let seconds = at as f64 / 1e9;
-        let then = format!(" (at {seconds:.1} s)");
-        let plain = |text: String| Some((text, String::new()));
+        let time_suffix = format!(" (at {seconds:.1} s)");
+        let without_detail = |text: String| Some((text, String::new()));
         match (fate, reason) {
             (Fate::Processed | Fate::TopicDeleted | Fate::Lost, _) => None,
             (Fate::ProcessedAgain, Reason::StoredTwice) => {
-                plain("a retry had stored them twice, since enable.idempotence=false".to_owned())
+                without_detail("a retry had stored them twice, since enable.idempotence=false".to_owned())
             }
-            (Fate::ProcessedAgain, Reason::Moved(moved)) => plain(self.explain_repeat(moved)),
-            (Fate::ProcessedAgain, _) => plain(format!("{reader} got them again")),
-            (Fate::Unread, Reason::Unreadable) => plain("their partition cannot be read to its end".to_owned()),
-            (Fate::Unread, Reason::ReaderDown) => plain(format!("no process of {reader} ran at the end")),
-            (Fate::Unread, Reason::NeverAssigned) => plain(format!("{reader} never got a partition")),
-            (Fate::Unread, _) => plain(format!("{reader} was behind when the run ended")),
-            (Fate::DeletedUnread, _) => plain(format!("{retention} was over before {reader} read them")),
-            (Fate::Superseded, _) => plain("cleanup.policy=compact keeps the newest value only".to_owned()),
+            (Fate::ProcessedAgain, Reason::Moved(moved)) => without_detail(self.explain_repeat(moved)),
+            (Fate::ProcessedAgain, _) => without_detail(format!("{reader} got them again")),
+            (Fate::Unread, Reason::Unreadable) => {
+                without_detail("their partition cannot be read to its end".to_owned())
+            }
+            (Fate::Unread, Reason::ReaderDown) => without_detail(format!("no process of {reader} ran at the end")),
+            (Fate::Unread, Reason::NeverAssigned) => without_detail(format!("{reader} never got a partition")),
+            (Fate::Unread, _) => without_detail(format!("{reader} was behind when the run ended")),
+            (Fate::DeletedUnread, _) => without_detail(format!("{retention} was over before {reader} read them")),
+            (Fate::Superseded, _) => without_detail("cleanup.policy=compact keeps the newest value only".to_owned()),
             (Fate::SentBeforeStart, _) => {
                 let detail = format!(", and first got its partitions at {seconds:.1} s");
                 Some((format!("{reader} starts at {reset}"), detail))
             }
-            (Fate::Skipped, Reason::Moved(moved)) => Some((self.explain_skip(moved), then)),
-            (Fate::Skipped, _) => plain(format!("their offsets held other records when {reader} read them")),
-            (Fate::CommittedOnly, _) => plain(match self.commits {
+            (Fate::Skipped, Reason::Moved(moved)) => Some((self.explain_skip(moved), time_suffix)),
+            (Fate::Skipped, _) => without_detail(format!("their offsets held other records when {reader} read them")),
+            (Fate::CommittedOnly, _) => without_detail(match self.commits {
                 Commits::BeforeProcessing => format!("{reader} commits before it processes"),
                 Commits::Automatically => {
                     format!("{reader} has enable.auto.commit, which commits what is not done yet")

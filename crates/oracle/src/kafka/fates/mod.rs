@@ -135,13 +135,13 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
         let partition = ctx.records.partition(record.partition);
         let readers = recent_entry(&mut readers, &mut recent, partition.topic, || readers_of(ctx, partition.topic));
         for reader in readers {
-            let done = processed_fate(ctx, reader, record);
-            if done == Some(Fate::Processed) {
+            let fate_if_processed = processed_fate(ctx, reader, record);
+            if fate_if_processed == Some(Fate::Processed) {
                 reader.processed.get_or_insert_with(|| RecordCount::new(record, (EventId::ROOT, 0))).count += 1;
                 continue;
             }
             let by_reason = by_reason.entry((partition.topic, reader.name)).or_default();
-            let (fate, reason, (event, at)) = match done {
+            let (fate, reason, (event, at)) = match fate_if_processed {
                 Some(Fate::ProcessedAgain) => reprocessed_fate(ctx, reader, (producer, sequence)),
                 Some(fate) => (fate, Reason::Unspecified, (EventId::ROOT, 0)),
                 None => {
@@ -153,8 +153,11 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
         }
     }
     for (topic, reader) in readers.iter().flat_map(|(topic, readers)| readers.iter().map(move |it| (*topic, it))) {
-        if let Some(counted) = reader.processed {
-            by_reason.entry((topic, reader.name)).or_default().insert((Fate::Processed, Reason::Unspecified), counted);
+        if let Some(record_count) = reader.processed {
+            by_reason
+                .entry((topic, reader.name))
+                .or_default()
+                .insert((Fate::Processed, Reason::Unspecified), record_count);
         }
     }
     let rows = by_reason.into_iter().map(|((topic, reader), by_reason)| row(ctx, topic, reader, by_reason));
@@ -164,8 +167,8 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
 fn row(ctx: &FinalContext, topic: Name, reader: Name, by_reason: Map<(Fate, Reason), RecordCount>) -> FateRow {
     let is_group = ctx.context.clients.values().any(|spec| spec.group == Some(reader));
     let mut counts: Map<Fate, u64> = Map::new();
-    for ((fate, _), counted) in &by_reason {
-        *counts.entry(*fate).or_default() += counted.count;
+    for ((fate, _), record_count) in &by_reason {
+        *counts.entry(*fate).or_default() += record_count.count;
     }
     let acked = counts.values().sum();
     let mut row = FateRow { topic, reader, is_group, acked, counts, causes: Vec::new() };
@@ -245,7 +248,7 @@ fn unprocessed_fate(
         return (Fate::CommittedOnly, Reason::Unspecified, (committed.event, 0));
     }
     let reached =
-        reader.reader_index.and_then(|reader_index| ctx.records.reached(reader_index, record.partition, since));
+        reader.reader_index.and_then(|reader_index| ctx.records.max_position(reader_index, record.partition, since));
     let is_polled = reader.reader_index.is_some_and(|reader_index| ctx.records.read_state(record, reader_index).polled);
     if found.is_some() && reached > found && !is_polled {
         return (Fate::Skipped, Reason::PassedBeforeStored, no_event);
@@ -274,7 +277,7 @@ mod tests {
         run
     }
 
-    const ALL: [(i64, u64); 5] = [(0, 0), (1, 1), (2, 2), (3, 3), (4, 4)];
+    const ALL_RECORDS: [(i64, u64); 5] = [(0, 0), (1, 1), (2, 2), (3, 3), (4, 4)];
 
     #[track_caller]
     fn assert_fates(run: &mut TestRun, expected: &[(Fate, u64)]) -> Vec<String> {
@@ -289,36 +292,30 @@ mod tests {
     fn processed_records_count_as_processed_once_or_again() {
         let mut run = five_records();
         (0..5).for_each(|n| {
-            run.processes("a", n);
+            run.process("a", n);
         });
-        run.processes("b", 4).processes("b", 4).read(&ALL);
+        run.process("b", 4).process("b", 4).read(&ALL_RECORDS);
         assert_fates(&mut run, &[(Fate::Processed, 4), (Fate::ProcessedAgain, 1)]);
     }
 
     #[test]
     fn records_beyond_the_position_are_unread() {
         let mut run = five_records();
-        run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0).read(&ALL);
+        run.start_by_reset("a", 0).poll("a", 0).process("a", 0).read(&ALL_RECORDS);
         assert_fates(&mut run, &[(Fate::Processed, 1), (Fate::Unread, 4)]);
     }
 
     #[test]
     fn records_still_in_progress_at_verify_are_unread() {
         let mut run = five_records();
-        run.starts_by_reset("a", 0)
-            .reads("a", 0)
-            .processes("a", 0)
-            .reads("a", 1)
-            .reads("a", 2)
-            .verify()
-            .processes("a", 1);
-        assert_fates(run.commits("a", 1, 3).read(&ALL), &[(Fate::Processed, 1), (Fate::Unread, 4)]);
+        run.start_by_reset("a", 0).poll("a", 0).process("a", 0).poll("a", 1).poll("a", 2).verify().process("a", 1);
+        assert_fates(run.commit_offset("a", 1, 3).read(&ALL_RECORDS), &[(Fate::Processed, 1), (Fate::Unread, 4)]);
     }
 
     #[test]
     fn records_before_a_start_at_latest_are_sent_before_start() {
         let mut run = five_records();
-        run.starts_by_reset("a", 4).reads("a", 4).processes("a", 4).read(&ALL);
+        run.start_by_reset("a", 4).poll("a", 4).process("a", 4).read(&ALL_RECORDS);
         let causes = assert_fates(&mut run, &[(Fate::Processed, 1), (Fate::SentBeforeStart, 4)]);
         assert!(
             causes[0].starts_with("4 never read: group mail") && causes[0].contains("auto.offset.reset"),
@@ -328,44 +325,53 @@ mod tests {
 
     #[test]
     fn records_passed_by_a_reset_are_skipped_and_expired_ones_deleted_unread() {
-        let begun = || {
+        let after_first_record = || {
             let mut run = five_records();
-            run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0);
+            run.start_by_reset("a", 0).poll("a", 0).process("a", 0);
             run
         };
-        let mut skips = begun();
-        skips.resets_position("a", "out-of-range", 1, 5).read(&ALL);
-        assert_fates(&mut skips, &[(Fate::Processed, 1), (Fate::Skipped, 4)]);
-        let mut expired = begun();
-        expired.expires().log_start(1, 3).resets_position("a", "out-of-range", 1, 3).reads("a", 3).processes("a", 3);
-        expired.read(&ALL[3..]);
+        let mut skipped = after_first_record();
+        skipped.reset_position("a", "out-of-range", 1, 5).read(&ALL_RECORDS);
+        assert_fates(&mut skipped, &[(Fate::Processed, 1), (Fate::Skipped, 4)]);
+        let mut expired = after_first_record();
+        expired
+            .enable_retention()
+            .log_start(1, 3)
+            .reset_position("a", "out-of-range", 1, 3)
+            .poll("a", 3)
+            .process("a", 3);
+        expired.read(&ALL_RECORDS[3..]);
         assert_fates(&mut expired, &[(Fate::Processed, 2), (Fate::Unread, 1), (Fate::DeletedUnread, 2)]);
-        let mut away = begun();
-        away.expires().log_start(1, 3).read(&ALL[3..]);
-        assert_fates(&mut away, &[(Fate::Processed, 1), (Fate::Unread, 2), (Fate::DeletedUnread, 2)]);
+        let mut stalled = after_first_record();
+        stalled.enable_retention().log_start(1, 3).read(&ALL_RECORDS[3..]);
+        assert_fates(&mut stalled, &[(Fate::Processed, 1), (Fate::Unread, 2), (Fate::DeletedUnread, 2)]);
     }
 
     #[test]
     fn committed_but_unprocessed_record_is_committed_only() {
         let mut run = five_records();
-        run.commit_mode(Commits::BeforeProcessing).starts_by_reset("a", 0).reads("a", 0).commits("a", 1, 1).read(&ALL);
+        run.commit_mode(Commits::BeforeProcessing)
+            .start_by_reset("a", 0)
+            .poll("a", 0)
+            .commit_offset("a", 1, 1)
+            .read(&ALL_RECORDS);
         assert_fates(&mut run, &[(Fate::CommittedOnly, 1), (Fate::Unread, 4)]);
     }
 
     #[test]
     fn missing_records_are_lost_and_unreadable_ones_unread() {
         let mut lost = five_records();
-        lost.starts_by_reset("a", 0).read(&ALL[..3]);
+        lost.start_by_reset("a", 0).read(&ALL_RECORDS[..3]);
         assert_fates(&mut lost, &[(Fate::Unread, 3), (Fate::Lost, 2)]);
         let mut unreadable = five_records();
-        unreadable.starts_by_reset("a", 0).unreadable("a batch is damaged");
+        unreadable.start_by_reset("a", 0).fail_final_read("a batch is damaged");
         assert_fates(&mut unreadable, &[(Fate::Unread, 5)]);
     }
 
     #[test]
     fn records_stored_below_the_position_are_skipped() {
         let mut run = five_records();
-        run.starts_by_reset("a", 0).reads("a", 4).processes("a", 4).read(&ALL);
+        run.start_by_reset("a", 0).poll("a", 4).process("a", 4).read(&ALL_RECORDS);
         let causes = assert_fates(&mut run, &[(Fate::Processed, 1), (Fate::Skipped, 4)]);
         assert!(causes[0].contains("held other records"), "{causes:?}");
     }
@@ -373,9 +379,9 @@ mod tests {
     #[test]
     fn unread_records_of_a_deleted_topic_are_topic_deleted() {
         let mut run = five_records();
-        run.starts_by_reset("a", 0)
-            .reads("a", 0)
-            .processes("a", 0)
+        run.start_by_reset("a", 0)
+            .poll("a", 0)
+            .process("a", 0)
             .recreate()
             .sent(5)
             .commit(1)

@@ -190,10 +190,10 @@ impl World {
                 let decision = self.new_decision(event.id, broker, *leader_epoch, *isr, *partition_epoch);
                 self.store_decision(index, decision);
                 let leader = self.partitions[index].replicas.iter_mut().find(|replica| replica.broker == broker);
-                if let Some(Role::Leader { epoch, isr: mine, pending }) = leader.map(|replica| &mut replica.role)
+                if let Some(Role::Leader { epoch, isr: leader_isr, pending }) = leader.map(|replica| &mut replica.role)
                     && epoch == leader_epoch
                 {
-                    (*mine, *pending) = (*isr, None);
+                    (*leader_isr, *pending) = (*isr, None);
                 }
             }
             _ => return false,
@@ -238,10 +238,10 @@ impl World {
             }
             EventKind::HighWatermarkMoved { to, leader_epoch, .. } => {
                 let partition = &mut self.partitions[index];
-                let wanted = partition.leader().map_or(*to, |leader| leader.hw.max(*to));
+                let catch_up_offset = partition.leader().map_or(*to, |leader| leader.hw.max(*to));
                 let replica = partition.replica_mut(broker);
                 (replica.hw, replica.hw_epoch, replica.hw_may_fall) = (*to, *leader_epoch, false);
-                replica.lost_data &= replica.log.end < wanted;
+                replica.lost_data &= replica.log.end < catch_up_offset;
             }
             EventKind::ReplicaStopped { .. } => {
                 change_replica(self.partitions[index].replica_mut(broker), event.id, &event.kind);

@@ -5,7 +5,7 @@ use super::log::{Batch, BatchLookup, ReplicaLog};
 /// A batch that one log holds and the other does not.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Difference {
-    pub has: Batch,
+    pub present: Batch,
     /// The other log's batch at that offset.
     pub other: Option<Batch>,
 }
@@ -13,14 +13,14 @@ pub(crate) struct Difference {
 /// The first batch of log `a` entirely within `from..to` that log `b` certainly lacks, other than by compaction.
 fn difference(a: &ReplicaLog, b: &ReplicaLog, (from, to): (i64, i64), cleaned: i64) -> Option<Difference> {
     let from = from.max(a.start).max(b.start);
-    let whole = a.range(from, to).iter().filter(|batch| batch.base >= from && batch.end() <= to);
-    for batch in whole {
+    let contained = a.range(from, to).iter().filter(|batch| batch.base >= from && batch.end() <= to);
+    for batch in contained {
         match b.at(batch.base) {
             BatchLookup::Batch(other) if other.matches(batch, cleaned) => {}
             BatchLookup::Unknown => {}
             BatchLookup::Absent if b.may_lack(batch.base, cleaned) => {}
-            BatchLookup::Batch(other) => return Some(Difference { has: *batch, other: Some(*other) }),
-            BatchLookup::Absent => return Some(Difference { has: *batch, other: None }),
+            BatchLookup::Batch(other) => return Some(Difference { present: *batch, other: Some(*other) }),
+            BatchLookup::Absent => return Some(Difference { present: *batch, other: None }),
         }
     }
     None
@@ -97,7 +97,7 @@ mod tests {
         assert!(difference(&a, &b, (0, 2), 0).is_none());
         assert!(difference(&a, &b, (0, 3), 0).is_none(), "the second batch ends beyond");
         assert!(difference(&a, &b, (4, 6), 0).is_none());
-        assert_eq!(difference(&a, &b, (0, 4), 0).expect("they differ").has.crc, 2);
+        assert_eq!(difference(&a, &b, (0, 4), 0).expect("they differ").present.crc, 2);
         assert!(difference(&a, &log_of(&[1]), (0, 4), 0).expect("one is shorter").other.is_none());
     }
 

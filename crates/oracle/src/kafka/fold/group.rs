@@ -17,26 +17,26 @@ pub(crate) struct Member {
     pub joined: EventId,
     /// The last generation that gave the member an assignment (even an empty one), or -1.
     pub assigned_in: i32,
-    pub left: Option<Left>,
+    pub left: Option<Departure>,
 }
 
 /// A member's departure from its group.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Left {
+pub(crate) struct Departure {
     pub coordinator: Name,
     pub event: EventId,
 }
 
 /// A group as one broker sees it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct View {
+pub(crate) struct CoordinatorView {
     pub state: GroupState,
     pub generation: i32,
     /// The last `GroupStateChanged` event.
     pub event: EventId,
 }
 
-impl View {
+impl CoordinatorView {
     pub fn has_members(&self) -> bool {
         !matches!(self.state, GroupState::Empty | GroupState::Dead)
     }
@@ -46,17 +46,17 @@ impl View {
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Group {
     pub members: Table<Name, Member>,
-    views: Table<Name, View>,
+    views: Table<Name, CoordinatorView>,
 }
 
 impl Group {
     /// This broker's view, if it has coordinated the group.
-    pub fn view(&self, broker: Name) -> Option<&View> {
+    pub fn view(&self, broker: Name) -> Option<&CoordinatorView> {
         self.views.get(&broker)
     }
 
     /// The members that have an assignment from the current or previous generation in this broker's view.
-    pub fn live(&self, broker: Name) -> impl Iterator<Item = (Name, &Member)> {
+    pub fn live_members(&self, broker: Name) -> impl Iterator<Item = (Name, &Member)> {
         let view = self.view(broker).filter(|view| view.has_members());
         // During a rebalance, members keep the previous generation's assignment.
         let min_generation = view.map_or(i32::MAX, |view| view.generation - 1);
@@ -74,8 +74,8 @@ impl Group {
         evicted.for_each(|member| member.left = None);
     }
 
-    fn change(&mut self, event: &Event, state: GroupState, generation: i32) {
-        self.views.insert(event.node, View { state, generation, event: event.id });
+    fn set_state(&mut self, event: &Event, state: GroupState, generation: i32) {
+        self.views.insert(event.node, CoordinatorView { state, generation, event: event.id });
     }
 }
 
@@ -83,7 +83,7 @@ impl Group {
 pub(super) fn apply(groups: &mut Table<Name, Group>, event: &Event) {
     match &event.kind {
         EventKind::GroupStateChanged { group, state, generation, .. } => {
-            groups.entry(*group).or_default().change(event, *state, *generation);
+            groups.entry(*group).or_default().set_state(event, *state, *generation);
         }
         EventKind::MemberJoined { group, member, instance, client, .. } => {
             let (client, instance, coordinator, joined) = (*client, *instance, event.node, event.id);
@@ -92,7 +92,7 @@ pub(super) fn apply(groups: &mut Table<Name, Group>, event: &Event) {
         }
         EventKind::MemberLeft { group, member, .. } => {
             if let Some(member) = groups.entry(*group).or_default().members.get_mut(member) {
-                member.left = Some(Left { coordinator: event.node, event: event.id });
+                member.left = Some(Departure { coordinator: event.node, event: event.id });
             }
         }
         EventKind::MemberAssigned { group, member, generation, .. } => {

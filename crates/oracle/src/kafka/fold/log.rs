@@ -184,7 +184,7 @@ impl ReplicaLog {
     /// Records a flush. The first flush after a truncation may have started before it, so it counts only up to the
     /// truncation offset.
     pub(super) fn flush(&mut self, to: i64) {
-        let certain = match &mut self.truncation {
+        let certain_end = match &mut self.truncation {
             Some(truncation) if !truncation.flushed_since => {
                 truncation.flushed_since = true;
                 to.min(truncation.to)
@@ -194,11 +194,11 @@ impl ReplicaLog {
                 to
             }
         };
-        self.flushed = self.flushed.max(certain.min(self.end));
+        self.flushed = self.flushed.max(certain_end.min(self.end));
     }
 
     /// The lowest and highest log end offset that a broker may find when it loads the log after a stop.
-    pub fn loadable(&self, power_lost: bool) -> (i64, i64) {
+    pub fn loadable_end_range(&self, power_lost: bool) -> (i64, i64) {
         if !power_lost {
             return (self.end, self.end);
         }
@@ -209,16 +209,16 @@ impl ReplicaLog {
     /// Sets the log to what the broker loaded: the old content up to `end`. Where an unsynced truncation may have been
     /// undone, the content becomes unknown.
     pub(super) fn load(&mut self, start: i64, end: i64, power_lost: bool) {
-        let mut certain = self.end.min(end);
+        let mut certain_end = self.end.min(end);
         if power_lost {
-            certain = self.truncation.map_or(certain, |truncation| certain.min(truncation.to));
+            certain_end = self.truncation.map_or(certain_end, |truncation| certain_end.min(truncation.to));
             self.truncation = None;
         }
-        self.drop_from(certain);
+        self.drop_from(certain_end);
         self.start = start;
         self.end = end;
         self.flushed = self.flushed.min(end);
-        // The truncation may end below `certain` if that is inside a batch, or may leave an older unknown range.
+        // The truncation may end below `certain_end` if that is inside a batch, or may leave an older unknown range.
         let known = self.batches.last().map_or(start.min(end), Batch::end).min(end);
         if known < end {
             self.unknown = Some((self.unknown.map_or(known, |(from, _)| from.min(known)), end));
@@ -268,8 +268,8 @@ mod tests {
     fn crash_keeps_all_batches_and_power_loss_only_flushed_ones() {
         let mut log = log_of(5);
         log.flush(4);
-        assert_eq!(log.loadable(false), (10, 10));
-        assert_eq!(log.loadable(true), (4, 10));
+        assert_eq!(log.loadable_end_range(false), (10, 10));
+        assert_eq!(log.loadable_end_range(true), (4, 10));
         log.load(0, 6, true);
         assert_eq!((crc_at(&log, 5), crc_at(&log, 6)), (Some(2), None));
     }
@@ -279,7 +279,7 @@ mod tests {
         let mut log = log_of(5);
         log.truncate(4);
         log.append(batch(4, 2, 90));
-        assert_eq!(log.loadable(true), (0, 10));
+        assert_eq!(log.loadable_end_range(true), (0, 10));
         log.load(0, 8, true);
         assert_eq!(crc_at(&log, 3), Some(1));
         assert!(matches!(log.at(4), BatchLookup::Unknown) && matches!(log.at(7), BatchLookup::Unknown));
@@ -296,16 +296,16 @@ mod tests {
         log.truncate(4);
         log.append(batch(4, 2, 90));
         log.flush(6);
-        assert_eq!(log.flushed, 4, "this flush may have begun before the cut");
+        assert_eq!(log.flushed, 4, "this flush may have begun before the truncation");
         log.flush(6);
-        assert_eq!((log.flushed, log.loadable(true)), (6, (6, 6)));
+        assert_eq!((log.flushed, log.loadable_end_range(true)), (6, (6, 6)));
     }
 
     #[test]
     fn compacted_batch_matches_despite_a_different_crc() {
-        let (whole, left) = (batch(4, 2, 1), batch(4, 2, 9));
-        assert!(whole.matches(&left, 5) && !whole.matches(&left, 4));
-        assert!(!whole.matches(&batch(4, 1, 1), 5) && !whole.matches(&Batch { epoch: 1, ..whole }, 5));
+        let (original, compacted) = (batch(4, 2, 1), batch(4, 2, 9));
+        assert!(original.matches(&compacted, 5) && !original.matches(&compacted, 4));
+        assert!(!original.matches(&batch(4, 1, 1), 5) && !original.matches(&Batch { epoch: 1, ..original }, 5));
         let log = log_of(2);
         assert!(log.may_lack(3, 9) && !log.may_lack(4, 9) && !log.may_lack(3, 3));
     }

@@ -54,7 +54,7 @@ pub(crate) struct World {
     pub faults: Faults,
     deletions: Deletions,
     /// Whether any partition was recreated after its topic was deleted.
-    pub recreates: bool,
+    pub has_recreated_partitions: bool,
     pub partitions: Vec<PartitionFold>,
     /// Consumer groups by name.
     pub groups: Table<Name, Group>,
@@ -107,7 +107,7 @@ impl World {
     }
 
     /// Whether the topic was deleted, even if it was recreated since. Its earlier offsets are then meaningless.
-    pub fn is_gone(&self, partition: Partition) -> bool {
+    pub fn was_ever_deleted(&self, partition: Partition) -> bool {
         let deleted =
             |fold: &PartitionFold| fold.recreated.is_some() || fold.replicas.iter().any(|replica| replica.deleted);
         self.was_deleted(partition.topic) || self.partition(partition).is_some_and(deleted)
@@ -129,11 +129,11 @@ impl World {
 
     /// Whether any topic was deleted.
     pub fn has_deleted_topics(&self) -> bool {
-        self.recreates || !self.deletions.is_empty()
+        self.has_recreated_partitions || !self.deletions.is_empty()
     }
 
     /// Whether `event` concerns a deleted topic: the partition is deleted, or was recreated after the event.
-    pub fn is_former(&self, partition: Partition, event: EventId) -> bool {
+    pub fn predates_deletion(&self, partition: Partition, event: EventId) -> bool {
         if !self.has_deleted_topics() {
             return false;
         }
@@ -155,9 +155,10 @@ impl World {
     /// Whether the event comes from a transaction coordinator that has been replaced and does not know it yet.
     pub fn is_of_former_coordinator(&self, event: &Event) -> bool {
         let EventKind::TransactionStored { id, .. } = &event.kind else { return false };
-        let home =
-            self.coordinator_partition("__transaction_state", *id).and_then(|home| self.partition_indexes.get(&home));
-        home.is_some_and(|index| self.is_deposed(*index, event))
+        let state_partition = self
+            .coordinator_partition("__transaction_state", *id)
+            .and_then(|state_partition| self.partition_indexes.get(&state_partition));
+        state_partition.is_some_and(|index| self.is_deposed(*index, event))
     }
 
     /// Whether the fold at `index` is its partition's newest.
@@ -177,11 +178,11 @@ impl World {
 
     /// Whether the event's broker still acts in a leader epoch that has been superseded. Its appends will be truncated.
     pub fn is_deposed(&self, index: usize, event: &Event) -> bool {
-        let own = match &event.kind {
+        let own_epoch = match &event.kind {
             EventKind::BecameLeader { leader_epoch, .. } => *leader_epoch,
             _ => self.replica(index, event.node).map_or(-1, |replica| replica.role.epoch()),
         };
-        self.partitions[index].newest_term().is_some_and(|term| term.epoch > own)
+        self.partitions[index].newest_term().is_some_and(|term| term.epoch > own_epoch)
     }
 
     /// Whether `broker` is alive, registered, and still has the broker epoch that it had when `decision` was stored.
@@ -202,7 +203,7 @@ impl World {
         let known = self.partition_indexes.get(&partition).copied();
         let recreated = known.map(|_| event.id);
         let former = known.filter(|_| self.deletions.is_immediate(partition.topic));
-        self.recreates |= recreated.is_some();
+        self.has_recreated_partitions |= recreated.is_some();
         self.partitions.push(PartitionFold { recreated, former, ..PartitionFold::new(partition) });
         self.partition_indexes.insert(partition, self.partitions.len() - 1);
         Some(self.partitions.len() - 1)
@@ -215,8 +216,8 @@ impl World {
             return None;
         }
         let former = |index: &usize| self.partitions[*index].former;
-        let mut formers = std::iter::successors(former(&index), former);
-        formers.find(|index| self.replica(*index, event.node).is_some_and(|replica| !replica.deleted))
+        let mut former_indexes = std::iter::successors(former(&index), former);
+        former_indexes.find(|index| self.replica(*index, event.node).is_some_and(|replica| !replica.deleted))
     }
 
     /// Whether this is the first event of a recreated partition. A controller that dies before its write is confirmed
@@ -225,12 +226,17 @@ impl World {
     /// lead and follow.
     fn is_recreation(&self, fold: &PartitionFold, event: &Event) -> bool {
         let topic = fold.partition.topic;
-        let is_gone = || !self.deletions.is_in_progress(topic) && self.deletions.completed(topic) > fold.recreated;
+        let is_deletion_complete =
+            || !self.deletions.is_in_progress(topic) && self.deletions.completed(topic) > fold.recreated;
         match &event.kind {
             // A decision stored before the deletion concerns the deleted topic, however late the controller reports it.
-            EventKind::LeadershipDecided { .. } => is_gone() && self.deletions.completed(topic) < Some(event.cause),
-            EventKind::PartitionCreated { .. } => is_gone() || fold.replicas.iter().any(|replica| replica.deleted),
-            EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => is_gone(),
+            EventKind::LeadershipDecided { .. } => {
+                is_deletion_complete() && self.deletions.completed(topic) < Some(event.cause)
+            }
+            EventKind::PartitionCreated { .. } => {
+                is_deletion_complete() || fold.replicas.iter().any(|replica| replica.deleted)
+            }
+            EventKind::BecameLeader { .. } | EventKind::BecameFollower { .. } => is_deletion_complete(),
             _ => false,
         }
     }
@@ -257,7 +263,7 @@ pub(crate) fn appended_batch(kind: &EventKind) -> Option<Batch> {
 /// The partition that a cluster event concerns. Client and coordinator events are folded elsewhere, and a rejected
 /// Produce may name a partition that does not exist.
 fn partition_of(kind: &EventKind) -> Option<Partition> {
-    let elsewhere =
+    let is_folded_elsewhere =
         kind.is_client_event() || kind.is_coordinator_event() || matches!(kind, EventKind::ProduceRefused { .. });
-    if elsewhere { None } else { kind.partition() }
+    if is_folded_elsewhere { None } else { kind.partition() }
 }

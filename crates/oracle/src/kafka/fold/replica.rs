@@ -118,8 +118,8 @@ impl Replica {
 
     /// The last loss of `offset` from this log before the event `limit`.
     pub fn loss_of(&self, offset: i64, limit: EventId) -> Option<&Loss> {
-        let hit = |loss: &&Loss| loss.event < limit && (loss.to..loss.from).contains(&offset);
-        self.losses.iter().rev().find(hit)
+        let covers_offset = |loss: &&Loss| loss.event < limit && (loss.to..loss.from).contains(&offset);
+        self.losses.iter().rev().find(covers_offset)
     }
 }
 

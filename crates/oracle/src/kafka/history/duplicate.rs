@@ -28,7 +28,7 @@ pub(crate) struct Duplicate {
     first_polls: Table<(Name, Partition), FirstPolls>,
     /// By partition, producer id and producer epoch: the log end offset that the leader had loaded at its start, noted
     /// when that producer epoch began.
-    before_start: Table<(Partition, i64, i16), i64>,
+    log_end_at_leader_start: Table<(Partition, i64, i16), i64>,
 }
 
 impl Duplicate {
@@ -40,24 +40,30 @@ impl Duplicate {
         };
         let replica = ctx.partition_index.and_then(|index| ctx.world.replica(index, ctx.event.node));
         if let Some(replica) = replica.filter(|_| *producer_epoch > 0) {
-            self.before_start.insert((*partition, *producer_id, *producer_epoch), replica.opened_at);
+            self.log_end_at_leader_start.insert((*partition, *producer_id, *producer_epoch), replica.opened_at);
         }
     }
 
     /// The signature for a record that is at both offsets, and a suffix for the summary.
-    fn classify(&self, world: &World, partition: Partition, offsets: (i64, i64), seen: &str) -> (String, &'static str) {
+    fn classify(
+        &self,
+        world: &World,
+        partition: Partition,
+        offsets: (i64, i64),
+        source: &str,
+    ) -> (String, &'static str) {
         let (first, second) = (offsets.0.min(offsets.1), offsets.0.max(offsets.1));
         let replicas = world.partition(partition).map_or(&[][..], |fold| &fold.replicas);
-        let held = replicas.iter().find_map(|replica| match replica.log.at(second) {
+        let producer_key = replicas.iter().find_map(|replica| match replica.log.at(second) {
             BatchLookup::Batch(batch) => Some((partition, batch.producer_id, batch.producer_epoch)),
             _ => None,
         });
-        let opened_at = held.and_then(|epoch| self.before_start.get(&epoch));
+        let opened_at = producer_key.and_then(|epoch| self.log_end_at_leader_start.get(&epoch));
         if opened_at.is_some_and(|end| first < *end) {
             let suffix = "; its leader had restarted in between, and knew only the last batch of each producer";
-            (format!("forgotten/{seen}"), suffix)
+            (format!("forgotten/{source}"), suffix)
         } else {
-            (seen.to_owned(), "")
+            (source.to_owned(), "")
         }
     }
 }
@@ -77,9 +83,9 @@ impl Oracle for Duplicate {
         if !ctx.world.has_deleted_topics() && self.first_polls.entry(key).or_default().try_add_range(ctx.range) {
             return findings.count_checks(ctx.range.count());
         }
-        let is_former = |record: &Record| ctx.world.is_former(*partition, record.sent);
+        let predates_deletion = |record: &Record| ctx.world.predates_deletion(*partition, record.sent);
         for (event, offset, sequence) in ctx.range.records() {
-            if ctx.records.record(*producer, sequence).is_some_and(is_former) {
+            if ctx.records.record(*producer, sequence).is_some_and(predates_deletion) {
                 continue;
             }
             findings.count_check();
@@ -105,8 +111,9 @@ impl Oracle for Duplicate {
             }
             let mut first: Table<(Name, u64), i64> = Table::default();
             for ReadRecord { offset, producer, sequence, guarantees, record } in read.records() {
-                let is_former = record.is_some_and(|record| ctx.world.is_former(read.partition, record.sent));
-                if !guarantees.unique || is_former {
+                let predates_deletion =
+                    record.is_some_and(|record| ctx.world.predates_deletion(read.partition, record.sent));
+                if !guarantees.unique || predates_deletion {
                     continue;
                 }
                 findings.count_check();
@@ -147,18 +154,18 @@ mod tests {
 
     #[test]
     fn duplicate_after_a_leader_restart_has_the_forgotten_signature() {
-        let again = |restarts: bool| {
+        let retried = |leader_restarts: bool| {
             let mut run = new_run();
             run.sent(0).sent(1).produce_as(1, 1, 9, 0, 0).produce_as(1, 1, 9, 0, 1);
-            if restarts {
+            if leader_restarts {
                 run.crash(1).restart(1, 2).elect(1, &[1]);
             }
             run.produce_as(1, 1, 9, 1, 0);
             run
         };
-        again(true).read(&[(0, 0), (1, 1), (2, 0)]).assert_violations(&["forgotten/stored"]);
-        again(true).polled(0, 0).polled(2, 0).assert_violations(&["forgotten/polled"]);
-        again(false).read(&[(0, 0), (1, 1), (2, 0)]).assert_violations(&["stored"]);
+        retried(true).read(&[(0, 0), (1, 1), (2, 0)]).assert_violations(&["forgotten/stored"]);
+        retried(true).polled(0, 0).polled(2, 0).assert_violations(&["forgotten/polled"]);
+        retried(false).read(&[(0, 0), (1, 1), (2, 0)]).assert_violations(&["stored"]);
     }
 
     #[test]

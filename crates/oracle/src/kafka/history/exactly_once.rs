@@ -42,7 +42,7 @@ impl Oracle for ExactlyOnce {
         for (group, spec) in groups {
             let Some(outputs) = count_outputs(ctx, group, spec) else { continue };
             for read in ctx.end.reads.iter().filter(|read| spec.topics.contains(&read.partition.topic)) {
-                if read.error.is_none() && !ctx.world.is_gone(read.partition) {
+                if read.error.is_none() && !ctx.world.was_ever_deleted(read.partition) {
                     check(ctx, read, (group, spec), &outputs, findings);
                 }
             }
@@ -55,7 +55,7 @@ impl Oracle for ExactlyOnce {
 struct Outputs {
     all: u32,
     /// Excludes outputs acknowledged during the verify phase, whose transaction may end after the run.
-    in_time: u32,
+    before_verify: u32,
 }
 
 /// Counts the group's outputs for each input record. `None` if the output topic is unreadable, was deleted, or may
@@ -63,22 +63,25 @@ struct Outputs {
 fn count_outputs(ctx: &FinalContext, group: Name, spec: &ClientSpec) -> Option<Table<RecordId, Outputs>> {
     let mut outputs: Table<RecordId, Outputs> = Table::default();
     for read in ctx.end.reads.iter().filter(|read| Some(read.partition.topic) == spec.output) {
-        if read.error.is_some() || ctx.world.is_gone(read.partition) || ctx.context.may_expire(read.partition.topic) {
+        if read.error.is_some()
+            || ctx.world.was_ever_deleted(read.partition)
+            || ctx.context.may_expire(read.partition.topic)
+        {
             return None;
         }
         for (offset, producer, sequence) in &read.records {
-            let counts = !matches!(
+            let is_committed = !matches!(
                 ctx.world.transaction_status(read.partition, *offset),
                 Some(TransactionStatus::Aborted | TransactionStatus::Open)
             );
-            if counts
+            if is_committed
                 && ctx.records.group_of(*producer) == Some(group)
                 && let Some(parent) = ctx.records.lineage.parent((*producer, *sequence))
             {
                 let record = ctx.records.record(*producer, *sequence);
                 let outputs = outputs.entry(parent).or_default();
                 outputs.all += 1;
-                outputs.in_time += u32::from(record.is_none_or(|record| record.outcome != Outcome::AckedLate));
+                outputs.before_verify += u32::from(record.is_none_or(|record| record.outcome != Outcome::AckedLate));
             }
         }
     }
@@ -92,7 +95,7 @@ fn count_inputs(
 ) -> Table<RecordId, Input> {
     let reader = ctx.records.readers.iter().position(|reader| reader.name == group);
     let index = ctx.records.partitions.get_index_of(&read.partition);
-    let committed = ctx.records.committed(group, read.partition).map_or((0, 0), |it| (it.offset, it.late));
+    let committed = ctx.records.committed(group, read.partition).map_or((0, 0), |it| (it.offset, it.final_offset));
     let mut inputs: Table<RecordId, Input> = Table::default();
     for (offset, producer, sequence) in &read.records {
         let hidden = spec.read_committed
@@ -128,7 +131,7 @@ fn check(
         let outputs = outputs.get(&id).copied().unwrap_or_default();
         let kind = match (max_outputs, input.uncommitted_copies) {
             _ if outputs.all < committed_copies => "lost",
-            _ if outputs.in_time <= max_outputs || !spec.transactional => continue,
+            _ if outputs.before_verify <= max_outputs || !spec.transactional => continue,
             (0, 1..) => "offset-not-committed",
             _ => "twice",
         };
@@ -174,32 +177,32 @@ mod tests {
 
     #[test]
     fn committed_input_without_an_output_is_lost() {
-        TestRun::with_processor(true).writes_output(0, 0).commits("a", 1, 1).assert_passes();
-        TestRun::with_processor(true).commits("a", 1, 1).assert_violations(&["lost"]);
-        TestRun::with_processor(false).commits("a", 1, 1).assert_violations(&["lost"]);
+        TestRun::with_processor(true).write_output(0, 0).commit_offset("a", 1, 1).assert_passes();
+        TestRun::with_processor(true).commit_offset("a", 1, 1).assert_violations(&["lost"]);
+        TestRun::with_processor(false).commit_offset("a", 1, 1).assert_violations(&["lost"]);
     }
 
     #[test]
     fn two_outputs_for_one_input_are_reported_only_with_transactions() {
         TestRun::with_processor(true)
-            .writes_output(0, 0)
-            .writes_output(0, 1)
-            .commits("a", 1, 1)
+            .write_output(0, 0)
+            .write_output(0, 1)
+            .commit_offset("a", 1, 1)
             .assert_violations(&["twice"]);
-        TestRun::with_processor(false).writes_output(0, 0).writes_output(0, 1).commits("a", 1, 1).assert_passes();
+        TestRun::with_processor(false).write_output(0, 0).write_output(0, 1).commit_offset("a", 1, 1).assert_passes();
     }
 
     #[test]
     fn output_for_an_uncommitted_input_is_reported() {
-        TestRun::with_processor(true).writes_output(0, 0).assert_violations(&["offset-not-committed"]);
+        TestRun::with_processor(true).write_output(0, 0).assert_violations(&["offset-not-committed"]);
         TestRun::with_processor(true).assert_passes();
     }
 
     #[test]
     fn processing_during_the_final_read_is_neither_lost_nor_duplicated() {
-        TestRun::with_processor(true).verify().commits("a", 1, 1).assert_passes();
-        TestRun::with_processor(true).verify().writes_output(0, 0).assert_passes();
-        TestRun::with_processor(true).verify().writes_output(0, 0).commits("a", 1, 1).assert_passes();
-        TestRun::with_processor(true).commits("a", 1, 1).verify().assert_violations(&["lost"]);
+        TestRun::with_processor(true).verify().commit_offset("a", 1, 1).assert_passes();
+        TestRun::with_processor(true).verify().write_output(0, 0).assert_passes();
+        TestRun::with_processor(true).verify().write_output(0, 0).commit_offset("a", 1, 1).assert_passes();
+        TestRun::with_processor(true).commit_offset("a", 1, 1).verify().assert_violations(&["lost"]);
     }
 }

@@ -16,7 +16,7 @@ pub(super) struct FirstPolls {
     /// The start of each range in `sequences`, and the poll of its first record.
     ranges: Vec<(usize, Poll)>,
     /// The range that a second reader will probably poll next.
-    expected: usize,
+    next_range: usize,
     /// Records that were first polled after one with a higher sequence number.
     out_of_order: Table<u64, Poll>,
 }
@@ -32,24 +32,24 @@ impl FirstPolls {
             self.sequences.extend(sequences);
             return true;
         }
-        let Some((start, (known, _))) = self.ranges.get(self.expected) else { return false };
-        self.expected += 1;
-        let end = self.ranges.get(self.expected).map_or(self.sequences.len(), |(next, _)| *next);
+        let Some((start, (known, _))) = self.ranges.get(self.next_range) else { return false };
+        self.next_range += 1;
+        let end = self.ranges.get(self.next_range).map_or(self.sequences.len(), |(next, _)| *next);
         *known == offset && self.sequences[*start..end].iter().copied().eq(sequences)
     }
 
     /// Adds the poll of one record. Returns the record's first poll, which may be this one.
-    pub fn add(&mut self, sequence: u64, now: Poll) -> Poll {
+    pub fn add(&mut self, sequence: u64, poll: Poll) -> Poll {
         if self.is_newest(sequence) {
-            self.ranges.push((self.sequences.len(), now));
+            self.ranges.push((self.sequences.len(), poll));
             self.sequences.push(sequence);
-            return now;
+            return poll;
         }
         let Ok(index) = self.sequences.binary_search(&sequence) else {
-            return *self.out_of_order.entry(sequence).or_insert(now);
+            return *self.out_of_order.entry(sequence).or_insert(poll);
         };
-        self.expected = self.ranges.partition_point(|(start, _)| *start <= index);
-        let (start, (offset, event)) = self.ranges[self.expected - 1];
+        self.next_range = self.ranges.partition_point(|(start, _)| *start <= index);
+        let (start, (offset, event)) = self.ranges[self.next_range - 1];
         (offset + (index - start) as i64, EventId(event.0 + (index - start) as u64))
     }
 

@@ -18,7 +18,7 @@ use crate::traffic::Traffic;
 
 /// The record that a read returned at an offset.
 #[derive(Clone, Copy, Default)]
-struct Value {
+struct ObservedRecord {
     producer: Option<Name>,
     sequence: u64,
     event: EventId,
@@ -26,20 +26,20 @@ struct Value {
 
 #[derive(Default)]
 pub(crate) struct InconsistentOffsets {
-    values: Table<Partition, Sparse<Value>>,
+    values: Table<Partition, Sparse<ObservedRecord>>,
 }
 
 /// Stores the first read of an offset. Returns that read if `value` is a different record.
 #[inline]
-fn record_read(known: &mut Value, value: Value) -> Option<Value> {
+fn record_read(known: &mut ObservedRecord, value: ObservedRecord) -> Option<ObservedRecord> {
     if known.producer.is_none() {
         *known = value;
     }
     ((known.producer, known.sequence) != (value.producer, value.sequence)).then_some(*known)
 }
 
-fn describe(partition: Partition, offset: i64, known: &Value, value: &Value) -> String {
-    let name = |value: &Value| value.producer.map_or("no one", Name::as_str);
+fn describe(partition: Partition, offset: i64, known: &ObservedRecord, value: &ObservedRecord) -> String {
+    let name = |value: &ObservedRecord| value.producer.map_or("no one", Name::as_str);
     format!(
         "{partition}: offset {offset} was read as {}'s record {}, and then as {}'s record {}",
         name(known),
@@ -64,7 +64,7 @@ impl Oracle for InconsistentOffsets {
         let mut records = ctx.range.records();
         values.visit(*offset as u64, ctx.range.count() as u64, |slot| {
             let (event, offset, sequence) = records.next().expect("the range has a record for each slot");
-            let value = Value { producer: Some(*producer), sequence, event };
+            let value = ObservedRecord { producer: Some(*producer), sequence, event };
             if let Some(known) = record_read(slot, value) {
                 let summary = describe(*partition, offset, &known, &value);
                 let draft = ViolationDraft::at(ctx.event, Some(*partition), "polled", summary);
@@ -78,7 +78,8 @@ impl Oracle for InconsistentOffsets {
             let values = self.values.entry(read.partition).or_default();
             findings.count_checks(read.records.len());
             for (offset, producer, sequence) in &read.records {
-                let value = Value { producer: Some(*producer), sequence: *sequence, event: ctx.end.last_event };
+                let value =
+                    ObservedRecord { producer: Some(*producer), sequence: *sequence, event: ctx.end.last_event };
                 if let Some(known) = record_read(values.slot(*offset as u64), value) {
                     let summary = describe(read.partition, *offset, &known, &value);
                     let draft = ViolationDraft::at_end(ctx.end, Some(read.partition), "read-at-end", summary);

@@ -159,13 +159,13 @@ impl LostWrite {
         }
         let fold = ctx.world.partition(partition).filter(|_| record.offset >= 0);
         fold.and_then(|fold| explain_by_election(fold, record)).unwrap_or_else(|| {
-            let nowhere = (EventId::ROOT, 0);
+            let no_event = (EventId::ROOT, 0);
             let (step, text) = if record.offset < 0 {
                 ("never-stored", "no one waited for a broker to store it")
             } else {
                 ("unexplained", "no election explains it")
             };
-            LossExplanation { step, caused_by: nowhere, cause: EventId::ROOT, text: text.to_owned() }
+            LossExplanation { step, caused_by: no_event, cause: EventId::ROOT, text: text.to_owned() }
         })
     }
 }
@@ -197,9 +197,10 @@ fn explain_without_election(ctx: &FinalContext, partition: Partition, record: &R
 /// Explains a loss by an election whose leader lacked the record: the first one after the acknowledgement, or else the
 /// last one while the acknowledgement was in flight.
 fn explain_by_election(fold: &PartitionFold, record: &Record) -> Option<LossExplanation> {
-    let mut without = fold.terms.iter().filter(|term| term.event > record.sent && term.start <= record.offset);
-    let later = without.clone().find(|term| term.event > record.resolved);
-    let term = later.or_else(|| without.next_back())?;
+    let mut terms_without_record =
+        fold.terms.iter().filter(|term| term.event > record.sent && term.start <= record.offset);
+    let later = terms_without_record.clone().find(|term| term.event > record.resolved);
+    let term = later.or_else(|| terms_without_record.next_back())?;
     let loss = fold.replica(term.broker).and_then(|leader| leader.loss_of(record.offset, term.event));
     let loss = loss.filter(|loss| loss.event > record.sent);
     let step = match loss {
@@ -222,7 +223,7 @@ mod tests {
 
     #[test]
     fn only_acknowledged_records_must_be_readable() {
-        new_run().sent(0).acked(0, 0).sent(1).failed(1).sent(2).unknown(2).read(&[(0, 0)]).assert_passes();
+        new_run().sent(0).acked(0, 0).sent(1).failed(1).sent(2).outcome_unknown(2).read(&[(0, 0)]).assert_passes();
     }
 
     #[test]
@@ -277,7 +278,13 @@ mod tests {
     #[test]
     fn record_acknowledged_by_a_deposed_leader_is_reported() {
         let mut run = new_run();
-        run.producer_acks(1).decide(2, &[2, 3]).leads(2).sent(0).produce(1, 1).produce_acked_by_one(1, 0).acked(0, 0);
+        run.producer_acks(1)
+            .decide(2, &[2, 3])
+            .become_leader(2)
+            .sent(0)
+            .produce(1, 1)
+            .produce_acked_by_one(1, 0)
+            .acked(0, 0);
         run.read(&[]).assert_violations(&["acked-one/by-deposed-leader"]);
     }
 
@@ -286,9 +293,9 @@ mod tests {
         let mut power = new_run();
         power.sent(0).commit(1).acked(0, 0).power_loss(1).restart(1, 0).elect(1, &[1]).read(&[]);
         power.assert_violations(&["acked-all/after-power-loss"]);
-        let mut cut = new_run();
-        cut.sent(0).commit(1).acked(0, 0).crash(1).truncate(2, 0).elect(2, &[2]).read(&[]);
-        cut.assert_violations(&["acked-all/after-truncation"]);
+        let mut truncated = new_run();
+        truncated.sent(0).commit(1).acked(0, 0).crash(1).truncate(2, 0).elect(2, &[2]).read(&[]);
+        truncated.assert_violations(&["acked-all/after-truncation"]);
         let mut unclean = new_run();
         unclean.isr(1, &[1]).sent(0).produce(1, 1).hw(1, 1).acked(0, 0).crash(1).elect_unclean(2).read(&[]);
         unclean.assert_violations(&["acked-all/after-unclean-election"]);
@@ -308,8 +315,8 @@ mod tests {
             run.sent(0).commit(1).acked(0, 0).log_start(1, 1).read(&[]);
             run
         };
-        deleted().expires().assert_passes();
-        assert_eq!(deleted().expires().summary().total.lost, 0);
+        deleted().enable_retention().assert_passes();
+        assert_eq!(deleted().enable_retention().summary().total.lost, 0);
         // A broker's clock was wrong.
         deleted().assert_violations(&["acked-all/by-retention"]);
         assert_eq!(deleted().summary().total.lost, 1);
@@ -317,21 +324,21 @@ mod tests {
 
     #[test]
     fn compaction_excuses_only_superseded_records_in_the_compacted_range() {
-        let two = || {
+        let two_records = || {
             let mut run = new_run();
-            run.compacted().sent_with_key(0, 7).sent_with_key(1, 7).commit(1).commit(1).acked(0, 0).acked(1, 1);
+            run.enable_compaction().sent_with_key(0, 7).sent_with_key(1, 7).commit(1).commit(1).acked(0, 0).acked(1, 1);
             run
         };
-        two().clean(1, 1).read(&[(1, 1)]).assert_passes();
-        two().read(&[(1, 1)]).assert_violations(&["acked-all/unexplained"]);
-        two().clean(1, 2).read(&[(0, 0)]).assert_violations(&["acked-all/unexplained"]);
+        two_records().clean(1, 1).read(&[(1, 1)]).assert_passes();
+        two_records().read(&[(1, 1)]).assert_violations(&["acked-all/unexplained"]);
+        two_records().clean(1, 2).read(&[(0, 0)]).assert_violations(&["acked-all/unexplained"]);
     }
 
     #[test]
     fn missing_acks_zero_record_is_lost_unless_the_log_was_compacted() {
         let lost = |upto: i64| {
             let mut run = new_run();
-            run.compacted()
+            run.enable_compaction()
                 .producer_acks(0)
                 .sent_with_key(0, 7)
                 .acked(0, -1)

@@ -59,10 +59,10 @@ impl NeverRead {
     /// Whether all processes of a group have stopped, and at least one exited without a fault removing it.
     fn has_exited(&self, ctx: &FinalContext, row: &FateRow) -> bool {
         let members = ctx.context.clients.iter().filter(|(_, spec)| spec.group == Some(row.reader));
-        let mut ended = members.filter_map(|(name, _)| Some((name, ctx.world.node(*name)?))).peekable();
+        let mut nodes = members.filter_map(|(name, _)| Some((name, ctx.world.node(*name)?))).peekable();
         let mut exited_by_itself = false;
-        ended.peek().is_some()
-            && ended.all(|(name, node)| {
+        nodes.peek().is_some()
+            && nodes.all(|(name, node)| {
                 exited_by_itself |= node.last_stop == Some(StopReason::Exit) && !self.removed.contains(name);
                 !node.alive
             })
@@ -87,30 +87,30 @@ mod tests {
     #[test]
     fn group_that_processes_every_record_passes() {
         let mut run = new_run();
-        run.starts_by_reset("a", 0);
+        run.start_by_reset("a", 0);
         (0..5).for_each(|n| {
-            run.reads("a", n).processes("a", n);
+            run.poll("a", n).process("a", n);
         });
         run.assert_passes();
     }
 
     #[test]
     fn records_before_a_start_at_latest_are_reported() {
-        new_run().starts_by_reset("a", 4).reads("a", 4).processes("a", 4).assert_violations(&["before-start"]);
+        new_run().start_by_reset("a", 4).poll("a", 4).process("a", 4).assert_violations(&["before-start"]);
     }
 
     #[test]
     fn records_skipped_by_a_reset_or_retention_are_reported() {
-        let begun = || {
+        let after_first_record = || {
             let mut run = new_run();
-            run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0);
+            run.start_by_reset("a", 0).poll("a", 0).process("a", 0);
             run
         };
-        begun().resets_position("a", "out-of-range", 1, 5).assert_violations(&["offset-reset"]);
-        begun()
-            .expires()
+        after_first_record().reset_position("a", "out-of-range", 1, 5).assert_violations(&["offset-reset"]);
+        after_first_record()
+            .enable_retention()
             .log_start(1, 3)
-            .resets_position("a", "out-of-range", 1, 3)
+            .reset_position("a", "out-of-range", 1, 3)
             .read(&[(3, 3), (4, 4)])
             .assert_violations(&["retention"]);
     }
@@ -118,15 +118,15 @@ mod tests {
     #[test]
     fn allowed_signature_is_not_reported() {
         let mut run = new_run();
-        run.starts_by_reset("a", 4).reads("a", 4).processes("a", 4).allow("never-read/before-start").assert_passes();
+        run.start_by_reset("a", 4).poll("a", 4).process("a", 4).allow("never-read/before-start").assert_passes();
     }
 
     #[test]
     fn unread_records_are_reported_if_the_service_exited_but_not_if_it_was_removed() {
         let ended = |removed: &str| {
             let mut run = new_run();
-            run.starts_by_reset("a", 0).reads("a", 0).processes("a", 0).fault("remove-member", removed);
-            run.client_exits("mail-service-0").client_exits("mail-service-1");
+            run.start_by_reset("a", 0).poll("a", 0).process("a", 0).fault("remove-member", removed);
+            run.exit_client("mail-service-0").exit_client("mail-service-1");
             run
         };
         ended("another-0").assert_violations(&["gave-up"]);

@@ -62,18 +62,17 @@ mod tests {
     #[test]
     fn member_may_go_back_only_in_a_new_assignment() {
         let mut run = TestRun::with_group("nonmonotonic-poll");
-        run.acquires("a", 1, &[0])
-            .starts_at_committed("a", 0)
+        run.acquire("a", 1, &[0])
+            .start_at_committed("a", 0)
             .polled(0, 0)
             .polled(0, 0)
             .assert_violations(&["without-reset"]);
         let mut run = TestRun::with_group("nonmonotonic-poll");
-        run.acquires("a", 1, &[0])
-            .starts_at_committed("a", 0)
-            .polled(0, 0)
-            .polled(1, 1)
-            .revokes("a", 1, &[0])
-            .acquires("a", 2, &[0]);
-        run.starts_at_committed("a", 1).polled(1, 1).assert_passes();
+        run.acquire("a", 1, &[0]).start_at_committed("a", 0).polled(0, 0).polled(1, 1).revoke("a", 1, &[0]).acquire(
+            "a",
+            2,
+            &[0],
+        );
+        run.start_at_committed("a", 1).polled(1, 1).assert_passes();
     }
 }

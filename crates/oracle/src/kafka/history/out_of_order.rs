@@ -102,13 +102,13 @@ mod tests {
 
     #[test]
     fn records_in_flight_at_a_producer_crash_may_follow_those_of_its_successor() {
-        let restarts = || {
+        let with_restart = || {
             let mut run = new_run();
             run.sent_with_key(0, 7).sent_with_key(1, 7).restart_client(PRODUCER).sent_with_key(2, 7);
             run
         };
-        restarts().read(&[(0, 0), (1, 2), (2, 1)]).assert_passes();
-        restarts().read(&[(0, 1), (1, 0), (2, 2)]).assert_violations(&["stored"]);
+        with_restart().read(&[(0, 0), (1, 2), (2, 1)]).assert_passes();
+        with_restart().read(&[(0, 1), (1, 0), (2, 2)]).assert_violations(&["stored"]);
         let mut acked = new_run();
         acked.sent_with_key(0, 7).acked(0, 0).restart_client(PRODUCER).sent_with_key(1, 7).read(&[(0, 1), (1, 0)]);
         acked.assert_violations(&["stored"]);

@@ -77,14 +77,14 @@ mod tests {
     #[test]
     fn skip_is_reported_within_an_assignment_but_not_between_two() {
         let mut run = TestRun::with_group("poll-skip");
-        run.commit(1).commit(1).commit(1).acquires("a", 1, &[0]).starts_at_committed("a", 0).polled(0, 0).polled(2, 2);
+        run.commit(1).commit(1).commit(1).acquire("a", 1, &[0]).start_at_committed("a", 0).polled(0, 0).polled(2, 2);
         run.assert_violations(&["without-reset"]);
         let mut run = TestRun::with_group("poll-skip");
-        run.commit(1).commit(1).commit(1).acquires("a", 1, &[0]).starts_at_committed("a", 0).polled(0, 0).revokes(
+        run.commit(1).commit(1).commit(1).acquire("a", 1, &[0]).start_at_committed("a", 0).polled(0, 0).revoke(
             "a",
             1,
             &[0],
         );
-        run.acquires("a", 2, &[0]).starts_at_committed("a", 2).polled(2, 2).assert_passes();
+        run.acquire("a", 2, &[0]).start_at_committed("a", 2).polled(2, 2).assert_passes();
     }
 }

@@ -52,28 +52,25 @@ mod tests {
 
     fn new_run(commits: Commits) -> TestRun {
         let mut run = TestRun::with_group("redelivery");
-        run.commit_mode(commits).sent(0).reads("a", 0).processes("a", 0);
+        run.commit_mode(commits).sent(0).poll("a", 0).process("a", 0);
         run
     }
 
     #[test]
     fn at_least_once_redelivery_is_not_checked() {
-        new_run(Commits::AfterProcessing).processes("a", 0).assert_vacuous();
-        new_run(Commits::Automatically).processes("b", 0).assert_vacuous();
+        new_run(Commits::AfterProcessing).process("a", 0).assert_vacuous();
+        new_run(Commits::Automatically).process("b", 0).assert_vacuous();
     }
 
     #[test]
     fn at_most_once_redelivery_is_reported() {
         new_run(Commits::BeforeProcessing).assert_passes();
-        new_run(Commits::BeforeProcessing).processes("a", 0).assert_violations(&["committed-before"]);
-        new_run(Commits::BeforeProcessing).reads("b", 0).processes("b", 0).assert_violations(&["committed-before"]);
+        new_run(Commits::BeforeProcessing).process("a", 0).assert_violations(&["committed-before"]);
+        new_run(Commits::BeforeProcessing).poll("b", 0).process("b", 0).assert_violations(&["committed-before"]);
     }
 
     #[test]
     fn at_least_once_redelivery_is_reported_if_expected() {
-        new_run(Commits::AfterProcessing)
-            .expect("redelivery")
-            .processes("a", 0)
-            .assert_violations(&["processed-again"]);
+        new_run(Commits::AfterProcessing).expect("redelivery").process("a", 0).assert_violations(&["processed-again"]);
     }
 }

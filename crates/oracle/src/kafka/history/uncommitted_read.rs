@@ -94,10 +94,10 @@ mod tests {
     #[test]
     fn read_committed_poll_of_a_committed_record_passes() {
         let mut run = TestRun::with_transactions("aborted-read");
-        run.adds_to_transaction(&[0])
+        run.add_to_transaction(&[0])
             .produce_in_transaction(1, 1)
             .replicate_all()
-            .writes_marker(true)
+            .write_marker(true)
             .polled(0, 0)
             .assert_passes();
     }
@@ -106,20 +106,20 @@ mod tests {
     fn read_committed_poll_of_an_aborted_or_open_record_is_reported() {
         let new_run = |slug| {
             let mut run = TestRun::with_transactions(slug);
-            run.adds_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
+            run.add_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
             run
         };
-        new_run("aborted-read").writes_marker(false).polled(0, 0).assert_violations(&["aborted"]);
+        new_run("aborted-read").write_marker(false).polled(0, 0).assert_violations(&["aborted"]);
         new_run("precommitted-read").polled(0, 0).assert_violations(&["open"]);
-        new_run("aborted-read").writes_marker(false).reads_uncommitted().polled(0, 0).assert_vacuous();
+        new_run("aborted-read").write_marker(false).use_read_uncommitted().polled(0, 0).assert_vacuous();
     }
 
     #[test]
     fn processing_an_aborted_record_under_read_uncommitted_is_reported() {
         let new_run = |committed| {
             let mut run = TestRun::with_transactions("aborted-read");
-            run.reads_uncommitted().adds_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
-            run.polled(0, 0).processes("a", 0).writes_marker(committed);
+            run.use_read_uncommitted().add_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
+            run.polled(0, 0).process("a", 0).write_marker(committed);
             run
         };
         new_run(true).assert_passes();

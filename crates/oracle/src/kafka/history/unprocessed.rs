@@ -32,7 +32,7 @@ impl Oracle for Unprocessed {
                 let since = ctx.world.partition(read.partition).and_then(|fold| fold.recreated);
                 let committed = ctx.records.committed(reader.name, read.partition);
                 // An offset committed for a deleted topic says nothing about the recreated one.
-                let committed = committed.filter(|it| !ctx.world.is_former(read.partition, it.event));
+                let committed = committed.filter(|it| !ctx.world.predates_deletion(read.partition, it.event));
                 if let Some(committed) = committed {
                     check(ctx, read, (reader_index, reader.name, committed.offset), since, findings);
                 }
@@ -87,50 +87,54 @@ mod tests {
 
     fn new_run(commits: Commits) -> TestRun {
         let mut run = TestRun::with_group("unprocessed");
-        run.commit_mode(commits).sent(0).acked(0, 0).sent(1).acked(1, 1).reads("a", 0).reads("a", 1);
+        run.commit_mode(commits).sent(0).acked(0, 0).sent(1).acked(1, 1).poll("a", 0).poll("a", 1);
         run
     }
 
     #[test]
     fn commit_of_processed_records_passes() {
         let mut all = new_run(Commits::AfterProcessing);
-        all.processes("a", 0).processes("a", 1).commits("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_passes();
+        all.process("a", 0).process("a", 1).commit_offset("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_passes();
         let mut first = new_run(Commits::AfterProcessing);
-        first.processes("a", 0).commits("a", 1, 1).read(&[(0, 0), (1, 1)]).assert_passes();
+        first.process("a", 0).commit_offset("a", 1, 1).read(&[(0, 0), (1, 1)]).assert_passes();
     }
 
     #[test]
     fn commit_during_the_final_read_is_ignored() {
-        new_run(Commits::AfterProcessing).verify().commits("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_vacuous();
+        new_run(Commits::AfterProcessing).verify().commit_offset("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_vacuous();
     }
 
     #[test]
     fn commit_past_an_unprocessed_record_is_reported() {
         let mut run = new_run(Commits::AfterProcessing);
-        run.processes("a", 1).commits("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_violations(&["committed"]);
+        run.process("a", 1).commit_offset("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_violations(&["committed"]);
     }
 
     #[test]
     fn deleted_topic_is_not_checked_but_a_recreated_one_is() {
         let mut deleted = new_run(Commits::AfterProcessing);
-        deleted.processes("a", 1).commits("a", 1, 2).delete_topic().read(&[(0, 0), (1, 1)]).assert_vacuous();
-        let mut again = new_run(Commits::AfterProcessing);
-        again
-            .processes("a", 0)
-            .processes("a", 1)
-            .commits("a", 1, 2)
+        deleted.process("a", 1).commit_offset("a", 1, 2).delete_topic().read(&[(0, 0), (1, 1)]).assert_vacuous();
+        let mut recreated = new_run(Commits::AfterProcessing);
+        recreated
+            .process("a", 0)
+            .process("a", 1)
+            .commit_offset("a", 1, 2)
             .recreate()
             .sent(2)
             .acked(2, 0)
             .read(&[(0, 2)])
             .assert_vacuous();
-        again.commits("a", 1, 2).assert_violations(&["committed/topic-created-again"]);
+        recreated.commit_offset("a", 1, 2).assert_violations(&["committed/topic-created-again"]);
     }
 
     #[test]
     fn at_most_once_loss_is_reported_only_if_expected() {
-        new_run(Commits::BeforeProcessing).commits("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_vacuous();
+        new_run(Commits::BeforeProcessing).commit_offset("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_vacuous();
         let mut requested = new_run(Commits::BeforeProcessing);
-        requested.expect("unprocessed").commits("a", 1, 2).read(&[(0, 0), (1, 1)]).assert_violations(&["committed"]);
+        requested
+            .expect("unprocessed")
+            .commit_offset("a", 1, 2)
+            .read(&[(0, 0), (1, 1)])
+            .assert_violations(&["committed"]);
     }
 }

@@ -37,10 +37,10 @@ fn should_read(ctx: &FinalContext, reader: &Reader, partition: Partition) -> boo
     if ctx.exemptions.iter().any(|exemption| exemption.partition == partition && exemption.group == Some(reader.name)) {
         return false;
     }
-    let member = |(name, spec): (&trace::Name, &crate::ClientSpec)| {
+    let is_subscribed_member = |(name, spec): (&trace::Name, &crate::ClientSpec)| {
         spec.group.unwrap_or(*name) == reader.name && spec.topics.contains(&partition.topic)
     };
-    ctx.context.clients.iter().any(member)
+    ctx.context.clients.iter().any(is_subscribed_member)
 }
 
 fn check(ctx: &FinalContext, read: &PartitionRead, (reader_index, reader): (usize, &Reader), findings: &mut Findings) {
@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn only_acknowledged_records_must_be_polled() {
-        new_run().sent(0).acked(0, 0).sent(1).unknown(1).polled(0, 0).read(&[(0, 0), (1, 1)]).assert_passes();
+        new_run().sent(0).acked(0, 0).sent(1).outcome_unknown(1).polled(0, 0).read(&[(0, 0), (1, 1)]).assert_passes();
     }
 
     #[test]
@@ -100,14 +100,14 @@ mod tests {
 
     #[test]
     fn recreated_topic_must_be_read_from_its_start() {
-        let again = || {
+        let recreated = || {
             let mut run = new_run();
             run.sent(0).commit(1).acked(0, 0).polled(0, 0).reset(0, 1).recreate();
             run.sent(1).commit(1).acked(1, 0).sent(2).commit(1).acked(2, 1);
             run
         };
-        again().polled(0, 1).polled(1, 2).read(&[(0, 1), (1, 2)]).assert_passes();
-        again().polled(1, 2).read(&[(0, 1), (1, 2)]).assert_violations(&["acked/topic-created-again"]);
+        recreated().polled(0, 1).polled(1, 2).read(&[(0, 1), (1, 2)]).assert_passes();
+        recreated().polled(1, 2).read(&[(0, 1), (1, 2)]).assert_violations(&["acked/topic-created-again"]);
     }
 
     #[test]

@@ -50,10 +50,10 @@ struct GroupAssignments {
     /// The member id and generation of each client's last JoinGroup response.
     joined: Table<Name, (Name, i32)>,
     /// Static members that others have replaced.
-    replaced: Table<Name, Replaced>,
+    replaced: Table<Name, Replacement>,
 }
 
-struct Replaced {
+struct Replacement {
     /// Whether the replacement is persisted in the group's log.
     persisted: bool,
     /// The first JoinGroup response in the group after the replacement.
@@ -75,9 +75,9 @@ impl Oracle for Assignment {
         match &event.kind {
             EventKind::CoordinatorLoaded { partition, .. } => {
                 self.loads.insert(event.node, event.id);
-                let read = |group: &Name| ctx.world.offsets_partition(*group) == Some(*partition);
+                let is_reloaded = |group: &Name| ctx.world.offsets_partition(*group) == Some(*partition);
                 // Replacements that the previous coordinator had not persisted are lost.
-                for (_, assigned) in self.groups.iter_mut().filter(|(group, _)| read(group)) {
+                for (_, assigned) in self.groups.iter_mut().filter(|(group, _)| is_reloaded(group)) {
                     assigned.replaced.retain(|_, it| it.persisted);
                 }
             }
@@ -111,8 +111,8 @@ impl Oracle for Assignment {
             EventKind::PartitionsAssigned { group, member, generation, partitions } => {
                 let assigned = self.groups.entry(*group).or_default();
                 for partition in partitions {
-                    let taken = Ownership { member: *member, generation: *generation, event: event.id };
-                    assigned.take_over(ctx, *group, *partition, taken, findings);
+                    let new_ownership = Ownership { member: *member, generation: *generation, event: event.id };
+                    assigned.take_over(ctx, *group, *partition, new_ownership, findings);
                 }
             }
             EventKind::PartitionsRevoked { group, partitions, .. } => {
@@ -143,8 +143,8 @@ impl Assignment {
         findings.count_check();
         let has_read_since =
             |response: &EventId| self.loads.get(&ctx.event.node).is_some_and(|loaded| loaded > response);
-        let counts = replaced.persisted && !self.may_have_lost_state;
-        if let Some(response) = replaced.response.filter(|response| counts && has_read_since(response)) {
+        let must_be_gone = replaced.persisted && !self.may_have_lost_state;
+        if let Some(response) = replaced.response.filter(|response| must_be_gone && has_read_since(response)) {
             let summary = format!(
                 "{group}: {} still knew {member}, and its successor was told that it had replaced it",
                 ctx.event.node
@@ -165,8 +165,10 @@ impl Assignment {
         findings.count_check();
         let loaded = self.loads.get(&ctx.event.node).copied().unwrap_or(EventId::ROOT);
         // Ignore joins from before the coordinator last reloaded its groups.
-        let counts = |it: &Member| it.left.is_none() && it.coordinator == ctx.event.node && it.joined > loaded;
-        let other = known.members.iter().find(|(id, it)| **id != member && it.instance == instance && counts(it));
+        let is_current_member =
+            |it: &Member| it.left.is_none() && it.coordinator == ctx.event.node && it.joined > loaded;
+        let other =
+            known.members.iter().find(|(id, it)| **id != member && it.instance == instance && is_current_member(it));
         if let Some((other, it)) = other {
             let summary = format!(
                 "{group}: {member} joined as {instance}, which {other} on {} is, and neither is fenced",
@@ -185,18 +187,18 @@ fn check_member(ctx: &EventContext, group: Name, member: Name, partitions: &[Par
     }
     findings.count_check();
     let known = ctx.world.groups.get(&group).and_then(|group| group.members.get(&member));
-    let gone = known.and_then(|member| member.left).filter(|left| left.coordinator == ctx.event.node);
-    if known.is_none() || gone.is_some() {
+    let departure = known.and_then(|member| member.left).filter(|left| left.coordinator == ctx.event.node);
+    if known.is_none() || departure.is_some() {
         let summary = format!("{group}: {} is assigned to {member}, which is no member", partitions[0]);
         let draft = ViolationDraft::at(ctx.event, Some(partitions[0]), "not-a-member", summary);
-        findings.raise(draft.with_evidence(gone.map(|left| left.event)));
+        findings.raise(draft.with_evidence(departure.map(|left| left.event)));
     }
 }
 
 impl GroupAssignments {
     fn remove_member(&mut self, member: Name, reason: Name, persisted: bool) {
         if reason.as_str() == "replaced" {
-            self.replaced.insert(member, Replaced { persisted, response: None });
+            self.replaced.insert(member, Replacement { persisted, response: None });
         }
         for generation in &mut self.generations {
             generation.owners.retain(|_, (owner, _)| *owner != member);
@@ -249,7 +251,7 @@ impl GroupAssignments {
         ctx: &EventContext,
         group: Name,
         partition: Partition,
-        taken: Ownership,
+        new_ownership: Ownership,
         findings: &mut Findings,
     ) {
         findings.count_check();
@@ -259,23 +261,23 @@ impl GroupAssignments {
             if *other == client || *held != partition {
                 continue;
             }
-            let newest = ownership.generation.max(taken.generation);
-            let counts = |client: Name, member: Name| self.takes_part(known, newest, client, member);
-            if counts(*other, ownership.member) && counts(client, taken.member) {
+            let newest = ownership.generation.max(new_ownership.generation);
+            let is_participant = |client: Name, member: Name| self.is_in_generation(known, newest, client, member);
+            if is_participant(*other, ownership.member) && is_participant(client, new_ownership.member) {
                 let summary = format!(
                     "{group}: {client} takes {partition} over in generation {}, and {other}, a member of generation \
                      {newest}, has it since generation {}",
-                    taken.generation, ownership.generation
+                    new_ownership.generation, ownership.generation
                 );
                 let draft = ViolationDraft::at(ctx.event, Some(partition), "double-owned", summary);
                 findings.raise(draft.with_evidence([ownership.event]));
             }
         }
-        self.ownerships.insert((client, partition), taken);
+        self.ownerships.insert((client, partition), new_ownership);
     }
 
     /// Whether a consumer takes part in a generation, and so had to revoke the partitions that it does not keep.
-    fn takes_part(&self, group: Option<&Group>, number: i32, client: Name, member: Name) -> bool {
+    fn is_in_generation(&self, group: Option<&Group>, number: i32, client: Name, member: Name) -> bool {
         let generation = self.generations.iter().find(|known| known.number == number);
         if !generation.is_some_and(|generation| generation.members.contains(&member)) {
             return false;
@@ -300,29 +302,29 @@ mod tests {
     /// Member `b` has joined; `a` owns partition 0 and `b` partition 1.
     fn two_members() -> TestRun {
         let mut run = new_run();
-        run.acquires("a", 1, &[0]).joins("b", "").generation(2, &[("a", &[0]), ("b", &[1])]).acquires("b", 2, &[1]);
+        run.acquire("a", 1, &[0]).join_group("b", "").generation(2, &[("a", &[0]), ("b", &[1])]).acquire("b", 2, &[1]);
         run
     }
 
     #[test]
     fn orderly_handover_between_members_passes() {
         two_members()
-            .revokes("a", 2, &[0])
+            .revoke("a", 2, &[0])
             .generation(3, &[("a", &[1]), ("b", &[0])])
-            .acquires("b", 3, &[0])
+            .acquire("b", 3, &[0])
             .assert_passes();
     }
 
     #[test]
     fn partition_assigned_to_two_members_is_reported() {
-        new_run().joins("b", "").generation(2, &[("a", &[0]), ("b", &[0])]).assert_violations(&["two-owners"]);
+        new_run().join_group("b", "").generation(2, &[("a", &[0]), ("b", &[0])]).assert_violations(&["two-owners"]);
     }
 
     #[test]
     fn new_or_reused_generation_may_reassign_partitions() {
         two_members().generation(3, &[("a", &[1]), ("b", &[0])]).assert_passes();
         two_members()
-            .coordinator_without_log(2)
+            .elect_coordinator_without_log(2)
             .group_state(GroupState::Stable, 1)
             .generation(2, &[("a", &[1]), ("b", &[0])])
             .assert_passes();
@@ -332,8 +334,8 @@ mod tests {
     fn assignment_to_a_non_member_is_reported() {
         new_run().generation(2, &[("a", &[0]), ("x", &[1])]).assert_violations(&["not-a-member"]);
         new_run()
-            .joins("b", "")
-            .leaves("b", "left")
+            .join_group("b", "")
+            .leave_group("b", "left")
             .generation(2, &[("a", &[0]), ("b", &[1])])
             .assert_violations(&["not-a-member"]);
     }
@@ -341,34 +343,38 @@ mod tests {
     #[test]
     fn takeover_of_a_partition_that_another_member_still_owns_is_reported() {
         let mut run = two_members();
-        run.generation(3, &[("a", &[]), ("b", &[0, 1])]).acquires("b", 3, &[0]).assert_violations(&["double-owned"]);
+        run.generation(3, &[("a", &[]), ("b", &[0, 1])]).acquire("b", 3, &[0]).assert_violations(&["double-owned"]);
     }
 
     #[test]
     fn evicted_or_dead_consumer_is_no_second_owner() {
         let mut evicted = two_members();
-        evicted.leaves("a", "session-timeout").generation(3, &[("b", &[0, 1])]).acquires("b", 3, &[0]).assert_passes();
-        evicted.loses("a", 2, &[0]).assert_passes();
+        evicted
+            .leave_group("a", "session-timeout")
+            .generation(3, &[("b", &[0, 1])])
+            .acquire("b", 3, &[0])
+            .assert_passes();
+        evicted.lose_partitions("a", 2, &[0]).assert_passes();
         let mut dead = two_members();
         dead.kill_client("mail-service-0")
             .generation(3, &[("a", &[]), ("b", &[0, 1])])
-            .acquires("b", 3, &[0])
+            .acquire("b", 3, &[0])
             .assert_passes();
     }
 
     #[test]
     fn evicted_member_that_gets_its_assignment_late_is_no_second_owner() {
         let mut run = new_run();
-        run.joins("b", "").generation(2, &[("a", &[]), ("b", &[0])]).leaves("b", "session-timeout");
-        run.generation(3, &[("a", &[0])]).acquires("a", 3, &[0]).acquires("b", 2, &[0]).assert_passes();
+        run.join_group("b", "").generation(2, &[("a", &[]), ("b", &[0])]).leave_group("b", "session-timeout");
+        run.generation(3, &[("a", &[0])]).acquire("a", 3, &[0]).acquire("b", 2, &[0]).assert_passes();
     }
 
     #[test]
     fn two_members_with_one_instance_id_are_reported() {
         // static-duplicate-instance, KAFKA-8225.
-        new_run().joins("a-1", "i").joins("b-1", "i").assert_violations(&["duplicate-instance"]);
-        new_run().joins("a-1", "i").joins("b-1", "j").assert_passes();
-        new_run().joins("a-1", "i").leaves("a-1", "replaced").joins("b-1", "i").assert_passes();
+        new_run().join_group("a-1", "i").join_group("b-1", "i").assert_violations(&["duplicate-instance"]);
+        new_run().join_group("a-1", "i").join_group("b-1", "j").assert_passes();
+        new_run().join_group("a-1", "i").leave_group("a-1", "replaced").join_group("b-1", "i").assert_passes();
     }
 
     #[test]
@@ -376,22 +382,26 @@ mod tests {
         // static-rejoin-not-persisted, KAFKA-10284.
         let replaced = || {
             let mut run = new_run();
-            run.joins("a-1", "i").leaves("a-1", "replaced").joins("a-2", "i");
+            run.join_group("a-1", "i").leave_group("a-1", "replaced").join_group("a-2", "i");
             run
         };
         replaced()
             .generation(2, &[("a-2", &[0])])
-            .coordinator(2)
-            .leaves("a-1", "session-timeout")
+            .elect_coordinator(2)
+            .leave_group("a-1", "session-timeout")
             .assert_violations(&["replaced-member-back"]);
-        replaced().coordinator(2).leaves("a-1", "session-timeout").assert_passes();
+        replaced().elect_coordinator(2).leave_group("a-1", "session-timeout").assert_passes();
         // The coordinator loaded the group earlier, and does not know yet that it is deposed.
-        replaced().coordinator(2).generation(2, &[("a-2", &[0])]).leaves("a-1", "session-timeout").assert_passes();
+        replaced()
+            .elect_coordinator(2)
+            .generation(2, &[("a-2", &[0])])
+            .leave_group("a-1", "session-timeout")
+            .assert_passes();
         replaced()
             .generation(2, &[("a-2", &[0])])
             .power_loss(1)
-            .coordinator(2)
-            .leaves("a-1", "session-timeout")
+            .elect_coordinator(2)
+            .leave_group("a-1", "session-timeout")
             .assert_passes();
     }
 
@@ -399,33 +409,45 @@ mod tests {
     fn member_replaced_during_a_rebalance_may_reappear_if_that_was_not_persisted() {
         // Found by a sweep: groups.toml, seed 20891.
         let mut run = new_run();
-        run.joins("a-1", "i").generation(1, &[("a-1", &[0])]).group_state(GroupState::PreparingRebalance, 1);
-        run.leaves("a-1", "replaced").joins("a-2", "i").join_response("a-2", 2);
-        run.coordinator(2).generation(2, &[("a-1", &[0])]).leaves("a-1", "rebalance-timeout").assert_passes();
+        run.join_group("a-1", "i").generation(1, &[("a-1", &[0])]).group_state(GroupState::PreparingRebalance, 1);
+        run.leave_group("a-1", "replaced").join_group("a-2", "i").join_response("a-2", 2);
+        run.elect_coordinator(2)
+            .generation(2, &[("a-1", &[0])])
+            .leave_group("a-1", "rebalance-timeout")
+            .assert_passes();
     }
 
     #[test]
     fn instance_that_the_previous_coordinator_did_not_persist_may_rejoin() {
-        new_run().joins("a-1", "i").coordinator(2).joins("a-2", "i").assert_passes();
-        new_run().joins("a-1", "i").coordinator(2).coordinator(1).joins("a-2", "i").assert_passes();
+        new_run().join_group("a-1", "i").elect_coordinator(2).join_group("a-2", "i").assert_passes();
+        new_run()
+            .join_group("a-1", "i")
+            .elect_coordinator(2)
+            .elect_coordinator(1)
+            .join_group("a-2", "i")
+            .assert_passes();
     }
 
     #[test]
     fn replaced_static_member_may_keep_its_partition_until_fenced() {
         let mut run = new_run();
-        run.joins("a-1", "i").generation(2, &[("a-1", &[0])]).acquires("a-1", 2, &[0]);
-        run.leaves("a-1", "replaced")
-            .joins("b-1", "i")
-            .is_assigned("b-1", 2, &[0])
-            .acquires("b-1", 2, &[0])
+        run.join_group("a-1", "i").generation(2, &[("a-1", &[0])]).acquire("a-1", 2, &[0]);
+        run.leave_group("a-1", "replaced")
+            .join_group("b-1", "i")
+            .assign("b-1", 2, &[0])
+            .acquire("b-1", 2, &[0])
             .assert_passes();
     }
 
     #[test]
     fn partition_of_a_silent_static_member_may_be_taken_over() {
         let mut run = new_run();
-        run.joins("a-1", "i").joins("b", "").generation(2, &[("a-1", &[0]), ("b", &[1])]).acquires("a-1", 2, &[0]);
-        run.group_state(GroupState::CompletingRebalance, 3).is_assigned("a-1", 3, &[]).is_assigned("b", 3, &[0]);
-        run.acquires("b", 3, &[0]).assert_passes();
+        run.join_group("a-1", "i").join_group("b", "").generation(2, &[("a-1", &[0]), ("b", &[1])]).acquire(
+            "a-1",
+            2,
+            &[0],
+        );
+        run.group_state(GroupState::CompletingRebalance, 3).assign("a-1", 3, &[]).assign("b", 3, &[0]);
+        run.acquire("b", 3, &[0]).assert_passes();
     }
 }

@@ -111,8 +111,8 @@ fn was_out_of_range(fold: &PartitionFold, position: i64) -> bool {
         replica.role.is_leader() || fold.terms.iter().any(|term| term.broker == replica.broker && term.event > loss)
     };
     fold.replicas.iter().any(|replica| {
-        let took = |loss: &Loss| loss.to < position && position <= loss.from;
-        let lost = replica.losses.iter().any(|loss| took(loss) && led_since(replica, loss.event));
+        let removed_position = |loss: &Loss| loss.to < position && position <= loss.from;
+        let lost = replica.losses.iter().any(|loss| removed_position(loss) && led_since(replica, loss.event));
         lost || replica.log.start > position || (replica.role.is_leader() && replica.log.end < position)
     })
 }
@@ -128,12 +128,12 @@ impl ClientContract {
     ) {
         let client = ctx.event.node;
         let served = || self.served.get(&(client, partition)).map_or([].as_slice(), Vec::as_slice);
-        let grouped = ctx.records.group_of(client).is_some();
+        let is_in_group = ctx.records.group_of(client).is_some();
         let (kind, detail) = match reason.as_str() {
             "out-of-range" => {
                 let fold = ctx.world.partition(partition);
                 let excused = fold.is_some_and(|it| it.unclean.is_some() || it.rewritten.is_some())
-                    || ctx.world.is_gone(partition);
+                    || ctx.world.was_ever_deleted(partition);
                 findings.count_check();
                 // A consumer without a position sends no fetch, so it cannot be out of range.
                 if from >= 0 && (excused || fold.is_some_and(|fold| was_out_of_range(fold, from))) {
@@ -148,7 +148,7 @@ impl ClientContract {
                 }
                 ("not-as-served", format!("and was told that {:?} is committed", served()))
             }
-            "initial" if grouped => {
+            "initial" if is_in_group => {
                 findings.count_check();
                 if served().contains(&-1) {
                     return;
@@ -174,85 +174,85 @@ mod tests {
 
     fn member() -> TestRun {
         let mut run = TestRun::with_group("client-contract");
-        run.commit(1).commit(1).commit(1).acquires("a", 1, &[0]);
+        run.commit(1).commit(1).commit(1).acquire("a", 1, &[0]);
         run
     }
 
     #[test]
     fn polls_from_a_declared_position_pass() {
         new_run()
-            .starts_by_reset("a", 0)
+            .start_by_reset("a", 0)
             .polled(0, 0)
             .polled(1, 1)
-            .resets_position("a", "seek", 2, 0)
+            .reset_position("a", "seek", 2, 0)
             .polled(0, 0)
             .assert_passes();
-        member().served_offset("a", 1).starts_at_committed("a", 1).polled(1, 1).assert_passes();
-        member().served_offset("a", -1).starts_by_reset("a", 0).polled(0, 0).assert_passes();
+        member().served_offset("a", 1).start_at_committed("a", 1).polled(1, 1).assert_passes();
+        member().served_offset("a", -1).start_by_reset("a", 0).polled(0, 0).assert_passes();
     }
 
     #[test]
     fn poll_without_a_declared_position_is_reported() {
         new_run().polled(0, 0).assert_violations(&["undeclared-position"]);
-        let mut again = member();
-        again
+        let mut reassigned = member();
+        reassigned
             .served_offset("a", 0)
-            .starts_at_committed("a", 0)
+            .start_at_committed("a", 0)
             .polled(0, 0)
-            .revokes("a", 1, &[0])
-            .acquires("a", 2, &[0])
+            .revoke("a", 1, &[0])
+            .acquire("a", 2, &[0])
             .polled(1, 1);
-        again.assert_violations(&["undeclared-position"]);
+        reassigned.assert_violations(&["undeclared-position"]);
     }
 
     #[test]
     fn out_of_range_reset_within_the_log_is_reported() {
         // reset-on-transient-error, librdkafka 1.8.0.
         new_run()
-            .starts_by_reset("a", 0)
+            .start_by_reset("a", 0)
             .polled(0, 0)
-            .resets_position("a", "out-of-range", 1, 3)
+            .reset_position("a", "out-of-range", 1, 3)
             .assert_violations(&["reset-without-cause"]);
-        new_run().resets_position("a", "out-of-range", -1, 3).assert_violations(&["reset-without-cause"]);
+        new_run().reset_position("a", "out-of-range", -1, 3).assert_violations(&["reset-without-cause"]);
     }
 
     #[test]
     fn out_of_range_reset_after_retention_or_data_loss_passes() {
-        new_run().starts_by_reset("a", 0).log_start(1, 2).resets_position("a", "out-of-range", 0, 2).assert_passes();
+        new_run().start_by_reset("a", 0).log_start(1, 2).reset_position("a", "out-of-range", 0, 2).assert_passes();
         let mut lost = new_run();
-        lost.starts_by_reset("a", 3)
+        lost.start_by_reset("a", 3)
             .power_loss(1)
             .restart(1, 1)
             .elect(1, &[1])
             .produce(1, 5)
-            .resets_position("a", "out-of-range", 3, 6)
+            .reset_position("a", "out-of-range", 3, 6)
             .assert_passes();
-        new_run().starts_by_reset("a", 3).elect_unclean(3).resets_position("a", "out-of-range", 3, 0).assert_passes();
+        new_run().start_by_reset("a", 3).elect_unclean(3).reset_position("a", "out-of-range", 3, 0).assert_passes();
     }
 
     #[test]
     fn earlier_data_loss_does_not_excuse_a_reset_from_a_later_offset() {
         let mut run = new_run();
-        run.power_loss(1).restart(1, 1).elect(1, &[1]).produce(1, 5).starts_by_reset("a", 5);
-        run.resets_position("a", "out-of-range", 5, 6).assert_violations(&["reset-without-cause"]);
+        run.power_loss(1).restart(1, 1).elect(1, &[1]).produce(1, 5).start_by_reset("a", 5);
+        run.reset_position("a", "out-of-range", 5, 6).assert_violations(&["reset-without-cause"]);
     }
 
     #[test]
     fn start_at_another_offset_than_the_served_one_is_reported() {
-        member().served_offset("a", 1).starts_at_committed("a", 2).assert_violations(&["not-as-served"]);
-        member().starts_at_committed("a", 2).assert_violations(&["not-as-served"]);
-        member().served_offset("a", 1).served_offset("a", 2).starts_at_committed("a", 1).assert_passes();
+        member().served_offset("a", 1).start_at_committed("a", 2).assert_violations(&["not-as-served"]);
+        member().start_at_committed("a", 2).assert_violations(&["not-as-served"]);
+        member().served_offset("a", 1).served_offset("a", 2).start_at_committed("a", 1).assert_passes();
     }
 
     #[test]
     fn auto_offset_reset_despite_a_committed_offset_is_reported() {
-        member().served_offset("a", 1).starts_by_reset("a", 3).assert_violations(&["initial-despite-committed"]);
+        member().served_offset("a", 1).start_by_reset("a", 3).assert_violations(&["initial-despite-committed"]);
     }
 
     #[test]
     fn second_outcome_of_a_send_is_reported() {
-        new_run().sent(0).acked(0, 0).sent(1).unknown(1).assert_passes();
-        new_run().sent(0).acked(0, 0).unknown(0).assert_violations(&["resolved-twice"]);
+        new_run().sent(0).acked(0, 0).sent(1).outcome_unknown(1).assert_passes();
+        new_run().sent(0).acked(0, 0).outcome_unknown(0).assert_violations(&["resolved-twice"]);
         new_run().sent(0).failed(0).acked(0, 0).assert_violations(&["resolved-twice"]);
     }
 }

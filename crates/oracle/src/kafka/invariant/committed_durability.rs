@@ -36,12 +36,12 @@ impl Commit {
 }
 
 #[derive(Default)]
-struct Committed {
+struct CommittedBatches {
     /// In offset order, without overlaps.
     commits: Vec<Commit>,
 }
 
-impl Committed {
+impl CommittedBatches {
     /// Searches for the commit that begins at `base`, like `binary_search`.
     fn find(&self, base: i64) -> Result<usize, usize> {
         let index = sorted::partition_point_near_end(&self.commits, |commit| commit.batch.base < base);
@@ -51,7 +51,7 @@ impl Committed {
 
 #[derive(Default)]
 pub(crate) struct CommittedDurability {
-    partitions: Slots<Committed>,
+    partitions: Slots<CommittedBatches>,
 }
 
 impl Oracle for CommittedDurability {
@@ -65,18 +65,18 @@ impl Oracle for CommittedDurability {
         match &ctx.event.kind {
             EventKind::HighWatermarkMoved { to, leader_epoch, leading: true, .. } => {
                 if let Some(leader) = ctx.world.replica(index, ctx.event.node) {
-                    let newly = leader.log.range(leader.hw, *to).iter().filter(|batch| batch.end() <= *to);
-                    newly.for_each(|batch| self.commit(ctx, fold, *leader_epoch, (batch, false), findings));
+                    let newly_committed = leader.log.range(leader.hw, *to).iter().filter(|batch| batch.end() <= *to);
+                    newly_committed.for_each(|batch| self.commit(ctx, fold, *leader_epoch, (batch, false), findings));
                 }
             }
             EventKind::ProduceAcked { base_offset, leader_epoch, acks: -1, .. } => {
                 self.on_acked(ctx, fold, *base_offset, *leader_epoch, findings);
             }
             EventKind::BecameLeader { leader_epoch, .. } => {
-                let leads = ctx.world.replica(index, ctx.event.node).is_some_and(|leader| leader.role.is_leader());
+                let was_leader = ctx.world.replica(index, ctx.event.node).is_some_and(|leader| leader.role.is_leader());
                 let epoch = fold.newest_term().map_or(-1, |term| term.epoch);
                 // A new controller may make a restarted broker lead its old epoch again.
-                if epoch < *leader_epoch || (epoch == *leader_epoch && !leads) {
+                if epoch < *leader_epoch || (epoch == *leader_epoch && !was_leader) {
                     self.check_new_leader(ctx, fold, *leader_epoch, findings);
                 }
             }
@@ -177,9 +177,9 @@ impl CommittedDurability {
             return;
         }
         let start = first_retained_offset(ctx.context, fold, leader);
-        let wanted = committed.commits.iter().filter(|commit| commit.batch.base >= start);
+        let required = committed.commits.iter().filter(|commit| commit.batch.base >= start);
         let missing: Vec<Commit> =
-            wanted.filter(|commit| !may_hold(leader, &commit.batch, fold.cleaned)).copied().collect();
+            required.filter(|commit| !may_hold(leader, &commit.batch, fold.cleaned)).copied().collect();
         findings.count_checks(committed.commits.len());
         let Some(first) = missing.first() else { return };
         let loss = leader.loss_of(first.batch.base, ctx.event.id);
@@ -261,7 +261,7 @@ fn check_disk(
     ctx: &FinalContext,
     fold: &PartitionFold,
     term: &Term,
-    committed: &Committed,
+    committed: &CommittedBatches,
     findings: &mut Findings,
 ) -> bool {
     let (Some(name), Some(replica)) = (ctx.world.broker_name(term.broker), fold.replica(term.broker)) else {
@@ -295,7 +295,7 @@ fn check_disk(
 }
 
 /// Checks that the final read returned a record of every uncompacted batch that was committed before the read began.
-fn check_read(ctx: &FinalContext, fold: &PartitionFold, committed: &Committed, findings: &mut Findings) {
+fn check_read(ctx: &FinalContext, fold: &PartitionFold, committed: &CommittedBatches, findings: &mut Findings) {
     let read = ctx.end.reads.iter().find(|read| read.partition == fold.partition && read.error.is_none());
     let Some(read) = read else { return };
     let mut offsets: Vec<i64> = read.records.iter().map(|(offset, ..)| *offset).collect();
@@ -397,7 +397,7 @@ mod tests {
         run.commit(1)
             .power_loss(1)
             .restart(1, 0)
-            .leads(1)
+            .become_leader(1)
             .assert_violations(&["below-high-watermark/after-power-loss"]);
     }
 
@@ -421,7 +421,7 @@ mod tests {
             run.commit(1).commit(1).log_start(2, 1).crash(1).elect(2, &[2, 3]).read(&[(1, 1)]);
             run
         };
-        deleted().expires().assert_passes();
+        deleted().enable_retention().assert_passes();
         deleted().assert_violations(&["below-high-watermark/not-readable"]);
     }
 
@@ -441,7 +441,7 @@ mod tests {
     #[test]
     fn commit_by_a_deposed_leader_that_its_successor_lacks_is_reported() {
         let mut run = new_run();
-        run.produce(1, 1).decide(2, &[2, 3]).leads(2).hw(1, 1);
+        run.produce(1, 1).decide(2, &[2, 3]).become_leader(2).hw(1, 1);
         run.assert_violations(&["below-high-watermark/by-deposed-leader"]);
     }
 

@@ -32,11 +32,11 @@ pub(crate) struct ControlFencing {
     applied: Table<Name, (i32, EventId)>,
     elected: Map<i32, (Name, EventId)>,
     /// Version and zxid of every change of /controller_epoch.
-    fences: Map<i32, u64>,
+    epoch_change_zxids: Map<i32, u64>,
     /// Controller epoch minus version of /controller_epoch.
-    offset: Option<i32>,
+    epoch_offset: Option<i32>,
     /// Zxids of the partitions' state znodes, by partition and version.
-    states: Map<(Partition, i32), u64>,
+    state_zxids: Map<(Partition, i32), u64>,
     paths: Table<Name, Option<Partition>>,
     pending: Vec<PendingWrite>,
 }
@@ -71,7 +71,7 @@ impl Oracle for ControlFencing {
 
 impl ControlFencing {
     fn on_applied(&mut self, ctx: &EventContext, api: Name, epochs: (i32, i64, i64), findings: &mut Findings) {
-        let (controller_epoch, broker_epoch, own) = epochs;
+        let (controller_epoch, broker_epoch, own_broker_epoch) = epochs;
         let event = ctx.event;
         findings.count_check();
         let highest = self.applied.entry(event.node).or_insert((controller_epoch, event.id));
@@ -85,12 +85,14 @@ impl ControlFencing {
             *highest = (controller_epoch, event.id);
         }
         let registered = ctx.world.node(event.node).map_or(-1, |node| node.broker_epoch);
-        let since = if own >= 0 {
-            format!("it is {own} since it registered again")
+        let since = if own_broker_epoch >= 0 {
+            format!("it is {own_broker_epoch} since it registered again")
         } else {
             "it has started again since, and is not registered".to_owned()
         };
-        if broker_epoch >= 0 && (broker_epoch < own || (own < 0 && broker_epoch <= registered)) {
+        if broker_epoch >= 0
+            && (broker_epoch < own_broker_epoch || (own_broker_epoch < 0 && broker_epoch <= registered))
+        {
             let summary = format!("{} applied {api} meant for its broker epoch {broker_epoch}; {since}", event.node);
             findings.raise(ViolationDraft::at(event, None, "old-incarnation", summary));
         }
@@ -105,21 +107,21 @@ impl ControlFencing {
             findings.raise(ViolationDraft::at(event, None, "two-controllers", summary).with_evidence([first]));
         }
         // Another candidate may have raised the epoch since, so the largest difference is the true one.
-        if let Some((version, _)) = self.fences.last_key_value() {
-            let offset = epoch.saturating_sub(*version);
-            self.offset = Some(self.offset.map_or(offset, |known| known.max(offset)));
+        if let Some((version, _)) = self.epoch_change_zxids.last_key_value() {
+            let epoch_offset = epoch.saturating_sub(*version);
+            self.epoch_offset = Some(self.epoch_offset.map_or(epoch_offset, |known| known.max(epoch_offset)));
         }
     }
 
     fn on_znode_changed(&mut self, path: Name, version: i32, zxid: u64, ctx: &EventContext, findings: &mut Findings) {
         if path.as_str() == "/controller_epoch" {
-            self.fences.insert(version, zxid);
+            self.epoch_change_zxids.insert(version, zxid);
             return;
         }
         let Some(partition) = *self.paths.entry(path).or_insert_with(|| parse_state_path(path.as_str())) else {
             return;
         };
-        self.states.insert((partition, version), zxid);
+        self.state_zxids.insert((partition, version), zxid);
         let mut pending = std::mem::take(&mut self.pending);
         pending.retain(|pending| {
             (pending.partition, pending.version) != (partition, version) || !self.check_write(ctx, pending, findings)
@@ -129,10 +131,10 @@ impl ControlFencing {
 
     /// Checks whether a controller wrote after its epoch had ended. Returns false if the write's zxid is not known yet.
     fn check_write(&self, ctx: &EventContext, write: &PendingWrite, findings: &mut Findings) -> bool {
-        let stale = match (self.offset, self.states.get(&(write.partition, write.version))) {
-            (Some(offset), Some(zxid)) => self
-                .fences
-                .get(&write.controller_epoch.saturating_add(1).saturating_sub(offset))
+        let stale = match (self.epoch_offset, self.state_zxids.get(&(write.partition, write.version))) {
+            (Some(epoch_offset), Some(zxid)) => self
+                .epoch_change_zxids
+                .get(&write.controller_epoch.saturating_add(1).saturating_sub(epoch_offset))
                 .is_some_and(|fence| zxid > fence),
             (Some(_), None) => return false,
             // Without ZooKeeper's events in the trace, fall back on the order of events.
@@ -166,7 +168,7 @@ fn parse_state_path(path: &str) -> Option<Partition> {
 mod tests {
     use trace::ZnodeChange::{Created, DataChanged};
 
-    use crate::kafka::testing::{STATE, TestRun};
+    use crate::kafka::testing::{STATE_ZNODE, TestRun};
 
     fn new_run() -> TestRun {
         TestRun::new("control-fencing")
@@ -174,58 +176,69 @@ mod tests {
 
     #[test]
     fn requests_with_increasing_controller_epochs_pass() {
-        new_run().control(2, 1, 102).controller(2, 2).control(2, 2, 102).control(1, 2, 101).assert_passes();
+        new_run()
+            .apply_control(2, 1, 102)
+            .elect_controller(2, 2)
+            .apply_control(2, 2, 102)
+            .apply_control(1, 2, 101)
+            .assert_passes();
     }
 
     #[test]
     fn applying_a_request_of_an_older_controller_is_reported() {
-        new_run().control(2, 2, 102).control(2, 1, 102).assert_violations(&["old-controller"]);
+        new_run().apply_control(2, 2, 102).apply_control(2, 1, 102).assert_violations(&["old-controller"]);
     }
 
     #[test]
     fn restarted_broker_may_apply_a_lower_controller_epoch() {
-        new_run().control(2, 2, 102).crash(2).restart(2, 0).control(2, 1, 202).assert_passes();
+        new_run().apply_control(2, 2, 102).crash(2).restart(2, 0).apply_control(2, 1, 202).assert_passes();
     }
 
     #[test]
     fn request_for_an_older_broker_epoch_is_reported_but_not_for_a_newer_one() {
         // KIP-380 for the older epoch, KAFKA-9839 for the newer one.
-        new_run().crash(2).restart(2, 0).control(2, 1, 102).assert_violations(&["old-incarnation"]);
-        new_run().control(2, 1, 103).assert_passes();
+        new_run().crash(2).restart(2, 0).apply_control(2, 1, 102).assert_violations(&["old-incarnation"]);
+        new_run().apply_control(2, 1, 103).assert_passes();
     }
 
     #[test]
     fn unregistered_broker_that_applies_a_request_for_its_old_registration_is_reported() {
-        new_run().crash(2).boot(2, 0).control_unregistered(2, 1, 102).assert_violations(&["old-incarnation"]);
-        new_run().crash(2).boot(2, 0).control_unregistered(2, 1, 202).assert_passes();
+        new_run().crash(2).boot(2, 0).apply_control_unregistered(2, 1, 102).assert_violations(&["old-incarnation"]);
+        new_run().crash(2).boot(2, 0).apply_control_unregistered(2, 1, 202).assert_passes();
     }
 
     #[test]
     fn two_controllers_in_one_epoch_are_reported() {
-        new_run().controller(2, 2).controller(3, 2).assert_violations(&["two-controllers"]);
+        new_run().elect_controller(2, 2).elect_controller(3, 2).assert_violations(&["two-controllers"]);
     }
 
     #[test]
     fn write_by_a_deposed_controller_is_reported() {
         // zombie-controller-zk-write, KAFKA-6082: zxid 12 is after the fence at zxid 11.
         let mut run = new_run();
-        run.znode("/controller_epoch", Created, 0, 0, 5).controller(1, 5).znode(
+        run.znode("/controller_epoch", Created, 0, 0, 5).elect_controller(1, 5).znode(
             "/controller_epoch",
             DataChanged,
             1,
             0,
             11,
         );
-        run.controller(2, 6).znode(STATE, DataChanged, 9, 0, 12).decide_as(2, 1, &[2, 3], 9, 5);
+        run.elect_controller(2, 6).znode(STATE_ZNODE, DataChanged, 9, 0, 12).decide_as(2, 1, &[2, 3], 9, 5);
         run.assert_violations(&["deposed-controller-wrote"]);
     }
 
     #[test]
     fn write_stored_in_time_but_reported_late_passes() {
         let mut run = new_run();
-        run.znode("/controller_epoch", Created, 0, 0, 5).controller(1, 5).znode(STATE, DataChanged, 9, 0, 10);
+        run.znode("/controller_epoch", Created, 0, 0, 5).elect_controller(1, 5).znode(
+            STATE_ZNODE,
+            DataChanged,
+            9,
+            0,
+            10,
+        );
         run.znode("/controller_epoch", DataChanged, 1, 0, 11)
-            .controller(2, 6)
+            .elect_controller(2, 6)
             .decide_as(2, 1, &[2, 3], 9, 5)
             .assert_passes();
     }

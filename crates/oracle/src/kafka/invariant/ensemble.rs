@@ -22,7 +22,7 @@ use crate::sparse::Table;
 
 /// The first delivery of a transaction by any member. `before` is the zxid that precedes it.
 #[derive(Clone, Copy)]
-struct Delivered {
+struct FirstDelivery {
     member: Name,
     digest: u64,
     /// The hash of the member's tree before the transaction; 0 if unknown.
@@ -32,7 +32,7 @@ struct Delivered {
 }
 
 /// An ended session, whose ephemerals must be deleted at `zxid`.
-struct Ended {
+struct EndedSession {
     session: u64,
     zxid: u64,
     event: EventId,
@@ -40,7 +40,7 @@ struct Ended {
 
 #[derive(Default)]
 pub(crate) struct Ensemble {
-    order: Map<u64, Delivered>,
+    order: Map<u64, FirstDelivery>,
     /// The last zxid of every member's tree.
     members: Table<Name, u64>,
     /// Members whose tree was found to differ, until they next synchronize.
@@ -48,9 +48,9 @@ pub(crate) struct Ensemble {
     leaders: Map<u32, (Name, EventId)>,
     views: Table<u64, (u64, EventId)>,
     ephemerals: Map<Name, u64>,
-    ended: Map<u64, Ended>,
+    ended: Map<u64, EndedSession>,
     /// Ended sessions whose ephemerals have not been checked yet.
-    closing: Vec<Ended>,
+    unchecked_sessions: Vec<EndedSession>,
     /// The last zxid whose changes were reported. A restarted leader reports older ones again while it replays its log.
     last_reported_zxid: u64,
 }
@@ -93,9 +93,9 @@ impl Oracle for Ensemble {
                 if *zxid < self.last_reported_zxid => {}
             EventKind::SessionEnded { session, zxid, .. } => {
                 self.last_reported_zxid = *zxid;
-                let ended = || Ended { session: *session, zxid: *zxid, event: event.id };
+                let ended = || EndedSession { session: *session, zxid: *zxid, event: event.id };
                 self.ended.insert(*session, ended());
-                self.closing.push(ended());
+                self.unchecked_sessions.push(ended());
             }
             EventKind::ZnodeChanged { path, change, owner, zxid, .. } => {
                 self.last_reported_zxid = *zxid;
@@ -121,8 +121,8 @@ impl Ensemble {
         }
         // A member's previous zxid is comparable only if some member delivered it.
         let before = last.filter(|last| self.order.contains_key(last));
-        let now = Delivered { member: name, digest, tree, before, event: event.id };
-        let first = self.order.entry(zxid).or_insert(now);
+        let delivery = FirstDelivery { member: name, digest, tree, before, event: event.id };
+        let first = self.order.entry(zxid).or_insert(delivery);
         if first.digest != digest {
             let summary = format!("{name} delivered another transaction as zxid {zxid:#x} than a member before");
             findings.raise(ViolationDraft::at(event, None, "other-transaction", summary).with_evidence([first.event]));
@@ -178,16 +178,17 @@ impl Ensemble {
 
     /// Checks that no ephemeral is left of the sessions that ended before `zxid`.
     fn check_ended_sessions(&mut self, event: &Event, zxid: u64, findings: &mut Findings) {
-        if self.closing.iter().all(|ended| ended.zxid >= zxid) {
+        if self.unchecked_sessions.iter().all(|ended| ended.zxid >= zxid) {
             return;
         }
-        let (past, open) = std::mem::take(&mut self.closing).into_iter().partition(|ended| ended.zxid < zxid);
-        self.closing = open;
-        let past: Vec<Ended> = past;
-        for ended in past {
+        let (due_sessions, open) =
+            std::mem::take(&mut self.unchecked_sessions).into_iter().partition(|ended| ended.zxid < zxid);
+        self.unchecked_sessions = open;
+        let due_sessions: Vec<EndedSession> = due_sessions;
+        for ended in due_sessions {
             findings.count_check();
-            let left = self.ephemerals.iter().find(|(_, owner)| **owner == ended.session);
-            if let Some((path, _)) = left {
+            let leftover = self.ephemerals.iter().find(|(_, owner)| **owner == ended.session);
+            if let Some((path, _)) = leftover {
                 let summary = format!(
                     "session {:#x} ended at zxid {:#x}, and its ephemeral {path} outlived it",
                     ended.session, ended.zxid
@@ -213,53 +214,53 @@ mod tests {
     #[test]
     fn members_that_deliver_in_one_order_pass() {
         let mut run = new_run();
-        run.zab_leads(1, 1).delivers(1, &[1, 2, 3]).delivers(2, &[1, 2, 3]).synchronized(3, 2).delivers(3, &[3]);
-        run.zab_leads(2, 2).delivers(2, &[9]).synchronized(1, 9).delivers(3, &[9]).assert_passes();
+        run.become_zab_leader(1, 1).deliver(1, &[1, 2, 3]).deliver(2, &[1, 2, 3]).synchronized(3, 2).deliver(3, &[3]);
+        run.become_zab_leader(2, 2).deliver(2, &[9]).synchronized(1, 9).deliver(3, &[9]).assert_passes();
     }
 
     #[test]
     fn skipped_transaction_is_reported() {
-        new_run().delivers(1, &[1, 2, 3]).delivers(2, &[1, 3]).assert_violations(&["order"]);
+        new_run().deliver(1, &[1, 2, 3]).deliver(2, &[1, 3]).assert_violations(&["order"]);
     }
 
     #[test]
     fn delivering_an_older_zxid_is_reported_unless_the_member_synchronized() {
-        new_run().delivers(1, &[1, 2, 1]).assert_violations(&["order"]);
-        new_run().delivers(1, &[1, 2]).synchronized(1, 0).delivers(1, &[1, 2]).assert_passes();
+        new_run().deliver(1, &[1, 2, 1]).assert_violations(&["order"]);
+        new_run().deliver(1, &[1, 2]).synchronized(1, 0).deliver(1, &[1, 2]).assert_passes();
     }
 
     #[test]
     fn two_transactions_with_one_zxid_are_reported() {
-        new_run().delivers(1, &[1]).delivers_other(2, 1).assert_violations(&["other-transaction"]);
+        new_run().deliver(1, &[1]).deliver_conflicting(2, 1).assert_violations(&["other-transaction"]);
     }
 
     #[test]
     fn different_trees_after_the_same_transactions_are_reported() {
         new_run()
-            .delivers(1, &[1, 2])
-            .delivers_to_tree(2, 1, 5)
-            .delivers_to_tree(2, 2, 6)
+            .deliver(1, &[1, 2])
+            .deliver_to_tree(2, 1, 5)
+            .deliver_to_tree(2, 2, 6)
             .assert_violations(&["other-tree"]);
-        new_run().delivers(1, &[1, 2]).delivers_to_tree(2, 1, 0).assert_passes();
-        let mut again = new_run();
-        again.delivers(1, &[1, 2]).delivers_to_tree(2, 1, 5).synchronized(2, 1).delivers(2, &[2]);
-        again
+        new_run().deliver(1, &[1, 2]).deliver_to_tree(2, 1, 0).assert_passes();
+        let mut resynchronized = new_run();
+        resynchronized.deliver(1, &[1, 2]).deliver_to_tree(2, 1, 5).synchronized(2, 1).deliver(2, &[2]);
+        resynchronized
             .assert_violations(&["other-tree"])
             .synchronized(2, 1)
-            .delivers_to_tree(2, 2, 5)
+            .deliver_to_tree(2, 2, 5)
             .assert_violations(&["other-tree", "other-tree"]);
     }
 
     #[test]
     fn two_leaders_in_one_epoch_are_reported() {
-        new_run().zab_leads(1, 1).zab_leads(1, 1).assert_passes();
-        new_run().zab_leads(1, 1).zab_leads(2, 1).assert_violations(&["two-leaders"]);
+        new_run().become_zab_leader(1, 1).become_zab_leader(1, 1).assert_passes();
+        new_run().become_zab_leader(1, 1).become_zab_leader(2, 1).assert_violations(&["two-leaders"]);
     }
 
     #[test]
     fn session_that_sees_an_older_zxid_is_reported() {
-        new_run().view(7, 3).view(8, 1).view(7, 3).view(7, 4).assert_passes();
-        new_run().view(7, 3).view(7, 2).assert_violations(&["view-went-back"]);
+        new_run().session_view(7, 3).session_view(8, 1).session_view(7, 3).session_view(7, 4).assert_passes();
+        new_run().session_view(7, 3).session_view(7, 2).assert_violations(&["view-went-back"]);
     }
 
     #[test]
@@ -290,7 +291,7 @@ mod tests {
         run.znode("/brokers/ids/9", Created, 0, 9, 1).session_ended(9, 2).znode("/brokers/ids/9", Deleted, 0, 9, 2);
         run.znode("/other", Created, 0, 0, 3)
             .znode("/brokers/ids/9", Created, 0, 9, 1)
-            .delivers(2, &[3])
+            .deliver(2, &[3])
             .assert_passes();
     }
 
@@ -299,7 +300,7 @@ mod tests {
         new_run()
             .znode("/controller", Created, 0, 9, 1)
             .znode("/controller", Deleted, 0, 9, 2)
-            .view(9, 2)
+            .session_view(9, 2)
             .assert_passes();
     }
 }

@@ -11,14 +11,14 @@ use crate::finding::{Findings, ViolationDraft};
 use crate::judge::EventContext;
 
 /// The last decision about a partition.
-struct Decided {
+struct LastDecision {
     leader: i32,
     isr: BrokerList,
     partition_epoch: i32,
     event: EventId,
 }
 
-impl Decided {
+impl LastDecision {
     /// Whether the decision requires this broker to be unfenced.
     fn relies_on(&self, broker: i32) -> bool {
         let is_last_member = self.leader < 0 && self.isr.len() == 1;
@@ -30,7 +30,7 @@ impl Decided {
 #[derive(Default)]
 pub(super) struct FencedBrokers {
     fenced: Map<i32, EventId>,
-    decided: Map<Partition, Decided>,
+    decided: Map<Partition, LastDecision>,
 }
 
 impl FencedBrokers {
@@ -55,7 +55,7 @@ impl FencedBrokers {
             EventKind::LeadershipDecided { partition, leader, isr, partition_epoch, .. } => {
                 findings.count_check();
                 let decided =
-                    Decided { leader: *leader, isr: *isr, partition_epoch: *partition_epoch, event: event.id };
+                    LastDecision { leader: *leader, isr: *isr, partition_epoch: *partition_epoch, event: event.id };
                 let fenced_member = self.fenced.iter().find(|(broker, _)| decided.relies_on(**broker));
                 if let Some((broker, since)) = fenced_member {
                     let action = if leader == broker { "to lead" } else { "into the ISR of" };
@@ -78,16 +78,16 @@ mod tests {
 
     fn new_run() -> TestRun {
         let mut run = TestRun::new("quorum");
-        run.kraft().quorum_leads(1, 1);
+        run.kraft().become_quorum_leader(1, 1);
         run
     }
 
     #[test]
     fn fenced_broker_as_leader_or_isr_member_is_reported() {
-        new_run().decide(1, &[1, 3]).fences(2).assert_passes();
-        new_run().decide(1, &[1, 3]).fences(2).decide(1, &[1, 2, 3]).assert_violations(&["fenced-replica"]);
-        new_run().decide(1, &[1, 3]).fences(2).decide(2, &[3]).assert_violations(&["fenced-replica"]);
-        new_run().decide(2, &[1, 2]).fences(2).assert_violations(&["fenced-replica"]);
+        new_run().decide(1, &[1, 3]).fence(2).assert_passes();
+        new_run().decide(1, &[1, 3]).fence(2).decide(1, &[1, 2, 3]).assert_violations(&["fenced-replica"]);
+        new_run().decide(1, &[1, 3]).fence(2).decide(2, &[3]).assert_violations(&["fenced-replica"]);
+        new_run().decide(2, &[1, 2]).fence(2).assert_violations(&["fenced-replica"]);
     }
 
     #[test]
@@ -95,19 +95,19 @@ mod tests {
         let mut run = new_run();
         run.decide_as(3, 0, &[1, 3], 5, 1)
             .decide_as(1, 1, &[1], 6, 1)
-            .fences(3)
+            .fence(3)
             .decide_as(3, 0, &[1, 3], 5, 2)
             .assert_passes();
     }
 
     #[test]
     fn only_the_last_member_of_an_isr_without_a_leader_may_be_fenced() {
-        new_run().decide(-1, &[2]).fences(2).assert_passes();
-        new_run().decide(-1, &[1, 2]).fences(2).assert_violations(&["fenced-replica"]);
+        new_run().decide(-1, &[2]).fence(2).assert_passes();
+        new_run().decide(-1, &[1, 2]).fence(2).assert_violations(&["fenced-replica"]);
     }
 
     #[test]
     fn unfenced_broker_may_lead_and_rejoin_the_isr() {
-        new_run().decide(1, &[1, 3]).fences(2).unfences(2).decide(2, &[1, 2, 3]).assert_passes();
+        new_run().decide(1, &[1, 3]).fence(2).unfence(2).decide(2, &[1, 2, 3]).assert_passes();
     }
 }

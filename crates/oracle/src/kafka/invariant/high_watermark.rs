@@ -65,21 +65,22 @@ impl HighWatermark {
         &mut self,
         ctx: &EventContext,
         fold: &PartitionFold,
-        (mine, to, epoch): (&Replica, i64, i32),
+        (follower, to, epoch): (&Replica, i64, i32),
         findings: &mut Findings,
     ) {
-        let leads = |other: &&Replica| other.role.is_leader() && other.role.epoch() == epoch;
-        let Some(leader) = fold.replicas.iter().find(leads) else { return };
+        let is_epoch_leader = |other: &&Replica| other.role.is_leader() && other.role.epoch() == epoch;
+        let Some(leader) = fold.replicas.iter().find(is_epoch_leader) else { return };
         let matched = self.matched.at(ctx.partition_index.expect("the event has a partition"));
-        let found = matched.compare(epoch, (to, fold.cleaned), (mine.broker, &mine.log), (leader.broker, &leader.log));
-        if let Some(Difference { has, other }) = found {
-            let theirs = other.map_or_else(
+        let found =
+            matched.compare(epoch, (to, fold.cleaned), (follower.broker, &follower.log), (leader.broker, &leader.log));
+        if let Some(Difference { present, other }) = found {
+            let leader_batch_text = other.map_or_else(
                 || "nothing".to_owned(),
                 |batch| format!("a batch of epoch {} (crc {:08x})", batch.epoch, batch.crc),
             );
             let summary = format!(
-                "{}: {} moved its high watermark to {to} over offset {} of epoch {} (crc {:08x}), where its leader, broker {}, has {theirs}",
-                fold.partition, ctx.event.node, has.base, has.epoch, has.crc, leader.broker
+                "{}: {} moved its high watermark to {to} over offset {} of epoch {} (crc {:08x}), where its leader, broker {}, has {leader_batch_text}",
+                fold.partition, ctx.event.node, present.base, present.epoch, present.crc, leader.broker
             );
             let kind = "follower/covers-other-batch";
             findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), kind, summary));
@@ -148,14 +149,14 @@ mod tests {
     fn isr_member_may_be_deleted_before_its_leader_only_during_a_topic_deletion() {
         let mut run = new_run();
         run.commit(2).produce(1, 1).replicate(1, 2).replicate(1, 3).delete_topic();
-        run.deletes_replica(3).hw(1, 3).assert_passes();
+        run.delete_replica(3).hw(1, 3).assert_passes();
         let mut without_deletion = new_run();
         without_deletion
             .commit(2)
             .produce(1, 1)
             .replicate(1, 2)
             .replicate(1, 3)
-            .deletes_replica(3)
+            .delete_replica(3)
             .hw(1, 3)
             .assert_violations(&["leader/isr-behind"]);
     }
@@ -168,7 +169,7 @@ mod tests {
             .replicate(1, 2)
             .replicate(1, 3)
             .reassigned(&[1, 2, 4])
-            .deletes_replica(3)
+            .delete_replica(3)
             .hw(1, 3)
             .assert_passes();
     }
@@ -176,7 +177,7 @@ mod tests {
     #[test]
     fn late_isr_response_to_a_removed_replica_does_not_affect_the_recreated_topic() {
         let mut run = new_run();
-        run.commit(2).reassigned(&[2, 3]).deletes_replica(1).isr_refused(1).recreate_kraft().follows(1);
+        run.commit(2).reassigned(&[2, 3]).delete_replica(1).isr_refused(1).recreate_kraft().become_follower(1);
         run.produce(2, 1).replicate(2, 1).replicate(2, 3).hw(2, 1).assert_passes();
     }
 
@@ -191,20 +192,27 @@ mod tests {
         let mut run = new_run();
         run.commit(1).produce(1, 1).replicate(1, 2).replicate(1, 3).hw(1, 2).hw(3, 2);
         run.crash(1).elect(2, &[2, 3]).hw(3, 1).hw(2, 2).hw(3, 2);
-        run.restart(1, 2).follows(1).hw(1, 1).assert_passes();
+        run.restart(1, 2).become_follower(1).hw(1, 1).assert_passes();
     }
 
     #[test]
     fn follower_high_watermark_may_fall_after_a_late_update_from_the_old_leader() {
         let mut run = new_run();
-        run.commit(1).produce(1, 1).replicate(1, 2).replicate(1, 3).decide(2, &[2, 3]).leads(2).hw(3, 2).follows(3);
+        run.commit(1)
+            .produce(1, 1)
+            .replicate(1, 2)
+            .replicate(1, 3)
+            .decide(2, &[2, 3])
+            .become_leader(2)
+            .hw(3, 2)
+            .become_follower(3);
         run.hw(3, 1).assert_passes();
         run.hw(2, 0).assert_violations(&["fell"]);
     }
 
     #[test]
     fn follower_high_watermark_may_fall_when_a_restarted_leader_resumes_its_epoch() {
-        new_run().commit(1).commit(1).crash(1).restart(1, 2).leads(1).hw(1, 1).hw(3, 1).assert_passes();
+        new_run().commit(1).commit(1).crash(1).restart(1, 2).become_leader(1).hw(1, 1).hw(3, 1).assert_passes();
     }
 
     #[test]
@@ -235,8 +243,15 @@ mod tests {
     fn follower_high_watermark_over_a_diverged_batch_is_reported() {
         // hw-before-truncate, KAFKA-14704.
         let mut run = new_run();
-        run.commit(1).produce(1, 1).decide(2, &[2, 3]).leads(2).follows(3).produce(2, 1).replicate(2, 3).hw(2, 2);
-        run.follows(1).hw(1, 2).assert_violations(&["follower/covers-other-batch"]);
+        run.commit(1)
+            .produce(1, 1)
+            .decide(2, &[2, 3])
+            .become_leader(2)
+            .become_follower(3)
+            .produce(2, 1)
+            .replicate(2, 3)
+            .hw(2, 2);
+        run.become_follower(1).hw(1, 2).assert_violations(&["follower/covers-other-batch"]);
     }
 
     #[test]

@@ -74,8 +74,8 @@ fn check_append(ctx: &EventContext, fold: &PartitionFold, replica: &Replica, bat
     let Batch { base, producer_id, producer_epoch, sequence, .. } = batch;
     let same_epoch = |old: &&Batch| old.producer_epoch == *producer_epoch;
     let overlaps = |old: &&Batch| old.sequence <= *sequence && *sequence <= old.last_sequence();
-    let again = std::iter::once(last).chain(earlier).filter(same_epoch).find(overlaps);
-    let (kind, detail) = match again {
+    let original = std::iter::once(last).chain(earlier).filter(same_epoch).find(overlaps);
+    let (kind, detail) = match original {
         Some(old) => ("appended-twice", format!("which is at offset {} already", old.base)),
         None => ("sequence-gap", format!("and expected was {expected}")),
     };
@@ -126,21 +126,21 @@ fn check_acked_offsets(ctx: &FinalContext, read: &PartitionRead, findings: &mut 
     };
     // One copy of each record: the one at the acknowledged offset if there is one.
     let mut copies: Table<(Name, u64), ReadRecord> = Table::default();
-    let mut singles = Vec::new();
+    let mut misplaced = Vec::new();
     for found in read.records().iter().filter(is_checked) {
-        let is_there = found.record.is_some_and(|record| record.offset == found.offset);
+        let is_at_acked_offset = found.record.is_some_and(|record| record.offset == found.offset);
         if read.stats.is_ascending {
             findings.count_check();
-            singles.extend((!is_there).then_some(*found));
+            misplaced.extend((!is_at_acked_offset).then_some(*found));
         } else {
             let known = copies.entry((found.producer, found.sequence)).or_insert(*found);
-            if is_there {
+            if is_at_acked_offset {
                 *known = *found;
             }
         }
     }
     findings.count_checks(copies.len());
-    for ReadRecord { offset, producer, sequence, record, .. } in singles.into_iter().chain(copies.into_values()) {
+    for ReadRecord { offset, producer, sequence, record, .. } in misplaced.into_iter().chain(copies.into_values()) {
         let record = record.expect("a checked record has a history");
         if record.offset != offset {
             let summary = format!(

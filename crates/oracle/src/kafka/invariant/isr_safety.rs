@@ -45,11 +45,11 @@ impl Oracle for IsrSafety {
         let fold = &ctx.world.partitions[index];
         match &ctx.event.kind {
             EventKind::HighWatermarkMoved { to, leading: true, .. } => {
-                check_size(ctx, fold, *to, findings);
+                check_min_isr(ctx, fold, *to, findings);
                 if let Some(decision) = &fold.decided {
                     let members = running_members(ctx, fold, decision);
-                    let at = PresumedLeader { broker: ctx.event.node.as_str().into(), hw: *to };
-                    members.for_each(|member| check_member(ctx, fold, member, &at, findings));
+                    let leader = PresumedLeader { broker: ctx.event.node.as_str().into(), hw: *to };
+                    members.for_each(|member| check_member(ctx, fold, member, &leader, findings));
                 }
             }
             EventKind::LeadershipDecided { leader, leader_epoch, isr, partition_epoch, .. } => {
@@ -89,7 +89,7 @@ fn running_members<'a>(
 }
 
 /// Checks that the high watermark does not move while the ISR is smaller than `min.insync.replicas`.
-fn check_size(ctx: &EventContext, fold: &PartitionFold, to: i64, findings: &mut Findings) {
+fn check_min_isr(ctx: &EventContext, fold: &PartitionFold, to: i64, findings: &mut Findings) {
     let replica = ctx.world.replica(ctx.partition_index.expect("the event has a partition"), ctx.event.node);
     let (Some(Role::Leader { isr, .. }), Some(spec)) =
         (replica.map(|replica| replica.role), ctx.context.topics.get(&fold.partition.topic))
@@ -142,8 +142,8 @@ fn presumed_leaders(fold: &PartitionFold) -> impl Iterator<Item = PresumedLeader
 fn check_truncation(ctx: &EventContext, fold: &PartitionFold, to: i64, findings: &mut Findings) {
     let replica = ctx.world.replica(ctx.partition_index.expect("the event has a partition"), ctx.event.node);
     let (Some(replica), Some(decision)) = (replica, &fold.decided) else { return };
-    let runs = decision.isr.contains(replica.broker) && ctx.world.runs_as_member(replica.broker, decision);
-    if !runs || fold.unclean.is_some() || replica.lost_data {
+    let is_running_member = decision.isr.contains(replica.broker) && ctx.world.runs_as_member(replica.broker, decision);
+    if !is_running_member || fold.unclean.is_some() || replica.lost_data {
         return;
     }
     for leader in presumed_leaders(fold) {
@@ -338,7 +338,7 @@ mod tests {
     #[test]
     fn isr_write_by_a_deposed_leader_is_reported() {
         // isr-blind-write, KAFKA-8836.
-        new_run().decide(2, &[2, 3]).leads(2).isr_as(1, 0, &[1], 2).assert_violations(&["stale-write"]);
+        new_run().decide(2, &[2, 3]).become_leader(2).isr_as(1, 0, &[1], 2).assert_violations(&["stale-write"]);
         new_run().decide(2, &[2, 3]).isr_as(1, 0, &[1], 1).assert_violations(&["version-written-twice"]);
     }
 
@@ -346,7 +346,7 @@ mod tests {
     fn writes_may_be_reported_in_any_order() {
         new_run().decide_as(2, 1, &[2, 3], 2, 1).isr_as(1, 0, &[1, 2], 1).assert_passes();
         let mut late = new_run();
-        late.decide_as(2, 1, &[2, 3], 2, 1).isr_as(1, 0, &[1, 2, 3], 1).leads(2).follows(3);
+        late.decide_as(2, 1, &[2, 3], 2, 1).isr_as(1, 0, &[1, 2, 3], 1).become_leader(2).become_follower(3);
         late.produce(2, 1).replicate(2, 3).hw(2, 1).assert_passes();
     }
 

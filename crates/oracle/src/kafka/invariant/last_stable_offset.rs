@@ -21,7 +21,7 @@ use crate::traffic::Traffic;
 type OpenTransactions = Map<i64, (i64, EventId)>;
 
 /// The signature for a partition that the coordinator lost from a transaction.
-const FORGOTTEN: &str = "unmarked/forgotten";
+const FORGOTTEN_SIGNATURE: &str = "unmarked/forgotten";
 
 /// The partitions of a producer's transaction.
 #[derive(Default)]
@@ -35,7 +35,7 @@ struct TransactionPartitions {
 #[derive(Default)]
 pub(crate) struct LastStableOffset {
     open: Table<usize, OpenTransactions>,
-    members: Map<i64, TransactionPartitions>,
+    transaction_partitions: Map<i64, TransactionPartitions>,
     /// Partitions, each with a producer id, that a coordinator had added to a transaction and no longer had when it
     /// ended. The producer's next marker in the partition ends that transaction too.
     forgotten: Set<(Partition, i64)>,
@@ -51,13 +51,15 @@ impl Oracle for LastStableOffset {
             && !ctx.world.is_of_former_coordinator(ctx.event)
         {
             use TransactionState as S;
-            let members = self.members.entry(*producer_id).or_default();
+            let transaction_partitions = self.transaction_partitions.entry(*producer_id).or_default();
             match state {
-                S::Ongoing => members.added.extend(partitions),
-                S::PrepareCommit | S::PrepareAbort => members.decided = Some(partitions.iter().copied().collect()),
+                S::Ongoing => transaction_partitions.added.extend(partitions),
+                S::PrepareCommit | S::PrepareAbort => {
+                    transaction_partitions.decided = Some(partitions.iter().copied().collect())
+                }
                 S::CompleteCommit | S::CompleteAbort => {
                     if let Some(TransactionPartitions { added, decided: Some(decided) }) =
-                        self.members.remove(producer_id)
+                        self.transaction_partitions.remove(producer_id)
                     {
                         let lost = added.difference(&decided).map(|partition| (*partition, *producer_id));
                         self.forgotten.extend(lost);
@@ -122,7 +124,7 @@ impl Oracle for LastStableOffset {
                 if !is_known_to_coordinator(ctx.world, fold.partition, *producer_id) {
                     let summary = describe_hanging(fold.partition, *producer_id, *first);
                     let is_forgotten = self.forgotten.contains(&(fold.partition, *producer_id));
-                    let signature = if is_forgotten { FORGOTTEN } else { "hanging/to-the-end" };
+                    let signature = if is_forgotten { FORGOTTEN_SIGNATURE } else { "hanging/to-the-end" };
                     let draft = ViolationDraft::at_end(ctx.end, Some(fold.partition), signature, summary);
                     findings.raise(draft.with_evidence([*event]));
                 }
@@ -138,15 +140,16 @@ impl LastStableOffset {
         for (index, open) in &self.open {
             let fold = &ctx.world.partitions[*index];
             // During a leader change, neither leader's log is authoritative.
-            let leads = fold.leader().map(|leader| leader.role.epoch()) == fold.newest_term().map(|term| term.epoch);
+            let has_current_leader =
+                fold.leader().map(|leader| leader.role.epoch()) == fold.newest_term().map(|term| term.epoch);
             if let Some((first, event)) = open.get(&producer_id)
-                && leads
+                && has_current_leader
                 && ctx.world.is_current(*index)
                 && !ctx.world.is_deleted(fold.partition)
             {
                 let is_forgotten = self.forgotten.contains(&(fold.partition, producer_id));
                 let (signature, reason) = match is_forgotten {
-                    true => (FORGOTTEN, ": its coordinator has lost the entry for this partition"),
+                    true => (FORGOTTEN_SIGNATURE, ": its coordinator has lost the entry for this partition"),
                     false => ("unmarked", ""),
                 };
                 let summary = format!(
@@ -206,7 +209,7 @@ mod tests {
 
     fn new_run() -> TestRun {
         let mut run = TestRun::with_transactions("last-stable-offset");
-        run.adds_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
+        run.add_to_transaction(&[0]).produce_in_transaction(1, 1).replicate_all();
         run
     }
 
@@ -214,20 +217,20 @@ mod tests {
     fn serving_an_open_transaction_to_a_read_committed_consumer_is_reported() {
         new_run().serve(1, 0).assert_violations(&["served-undecided"]);
         new_run().produce(1, 1).replicate_all().serve(1, 1).assert_violations(&["served-undecided"]);
-        new_run().prepare_transaction(true).writes_marker(true).replicate_all().serve(1, 0).assert_passes();
+        new_run().prepare_transaction(true).write_marker(true).replicate_all().serve(1, 0).assert_passes();
     }
 
     #[test]
     fn transaction_unknown_to_its_coordinator_is_reported_as_hanging() {
         new_run().assert_passes();
         let mut late = new_run();
-        late.prepare_transaction(false).writes_marker(false).complete_transaction(false).produce_in_transaction(1, 1);
+        late.prepare_transaction(false).write_marker(false).complete_transaction(false).produce_in_transaction(1, 1);
         late.assert_violations(&["hanging", "hanging/to-the-end"]);
     }
 
     #[test]
     fn transaction_completed_without_a_marker_is_reported() {
-        new_run().prepare_transaction(true).writes_marker(true).complete_transaction(true).assert_passes();
+        new_run().prepare_transaction(true).write_marker(true).complete_transaction(true).assert_passes();
         new_run()
             .prepare_transaction(true)
             .complete_transaction(true)
@@ -236,23 +239,23 @@ mod tests {
 
     #[test]
     fn partition_lost_by_the_coordinator_is_reported_as_forgotten_until_the_next_marker() {
-        let forgets = || {
+        let with_forgotten_partition = || {
             let mut run = new_run();
             run.prepare_transaction_in(1, true).complete_transaction(true);
             run
         };
-        forgets().assert_violations(&["unmarked/forgotten", "unmarked/forgotten"]);
-        let mut elected = forgets();
+        with_forgotten_partition().assert_violations(&["unmarked/forgotten", "unmarked/forgotten"]);
+        let mut elected = with_forgotten_partition();
         elected
             .elect(2, &[1, 2, 3])
-            .follows(1)
-            .leads(2)
-            .adds_to_transaction(&[1])
+            .become_follower(1)
+            .become_leader(2)
+            .add_to_transaction(&[1])
             .prepare_transaction_in(1, true)
             .complete_transaction(true);
         elected.assert_violations(&["unmarked/forgotten", "unmarked/forgotten", "unmarked/forgotten"]);
-        let mut marked = forgets();
-        marked.writes_marker(true).produce_in_transaction(1, 1).prepare_transaction(true).complete_transaction(true);
+        let mut marked = with_forgotten_partition();
+        marked.write_marker(true).produce_in_transaction(1, 1).prepare_transaction(true).complete_transaction(true);
         marked.assert_violations(&["unmarked/forgotten", "hanging", "unmarked", "hanging/to-the-end"]);
     }
 }

@@ -86,7 +86,7 @@ impl ListOffsets {
     }
 }
 
-fn check_bounds(ctx: &EventContext, index: usize, asked: i64, offset: i64, findings: &mut Findings) {
+fn check_bounds(ctx: &EventContext, index: usize, timestamp: i64, offset: i64, findings: &mut Findings) {
     let partition = ctx.world.partitions[index].partition;
     let Some(replica) = ctx.world.replica(index, ctx.event.node) else { return };
     let (start, hw, name) = (replica.log.start, replica.hw, ctx.event.node);
@@ -94,7 +94,7 @@ fn check_bounds(ctx: &EventContext, index: usize, asked: i64, offset: i64, findi
         let summary = format!("{partition}: {name} told offset {offset}, and its high watermark is {hw}");
         findings.raise(ViolationDraft::at(ctx.event, Some(partition), "above-high-watermark", summary));
     }
-    if asked == EARLIEST && offset != start {
+    if timestamp == EARLIEST && offset != start {
         let summary = format!("{partition}: {name} told that its log starts at {offset}; it starts at {start}");
         findings.raise(ViolationDraft::at(ctx.event, Some(partition), "earliest/not-log-start", summary));
     }

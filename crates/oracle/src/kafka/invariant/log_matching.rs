@@ -65,23 +65,28 @@ impl LogMatching {
         findings: &mut Findings,
     ) {
         let index = ctx.partition_index.expect("the event has a partition");
-        let Some(mine) = ctx.world.replica(index, ctx.event.node) else { return };
-        let in_epoch =
-            |other: &&Replica| other.broker != mine.broker && other.role.epoch() == epoch && other.hw_epoch == epoch;
+        let Some(own_replica) = ctx.world.replica(index, ctx.event.node) else { return };
+        let in_epoch = |other: &&Replica| {
+            other.broker != own_replica.broker && other.role.epoch() == epoch && other.hw_epoch == epoch
+        };
         for other in fold.replicas.iter().filter(in_epoch) {
             findings.count_check();
             let upto = to.min(other.hw);
             let matched = self.matched.at(index);
-            let found =
-                matched.compare(epoch, (upto, fold.cleaned), (mine.broker, &mine.log), (other.broker, &other.log));
-            if let Some(Difference { has, other: there }) = found {
-                let theirs = there.map_or("none".to_owned(), |batch| describe(&batch));
+            let found = matched.compare(
+                epoch,
+                (upto, fold.cleaned),
+                (own_replica.broker, &own_replica.log),
+                (other.broker, &other.log),
+            );
+            if let Some(Difference { present, other: other_batch }) = found {
+                let other_text = other_batch.map_or("none".to_owned(), |batch| describe(&batch));
                 let summary = format!(
-                    "{}: below the high watermark of both, at offset {}, broker {} holds {} and broker {} holds {theirs}",
+                    "{}: below the high watermark of both, at offset {}, broker {} holds {} and broker {} holds {other_text}",
                     fold.partition,
-                    has.base,
-                    mine.broker,
-                    describe(&has),
+                    present.base,
+                    own_replica.broker,
+                    describe(&present),
                     other.broker
                 );
                 let kind = "diverged/below-high-watermark";
@@ -97,14 +102,14 @@ fn describe(batch: &Batch) -> String {
 
 fn compare_append(ctx: &EventContext, fold: &PartitionFold, batch: &Batch, findings: &mut Findings) {
     let broker = ctx.world.node(ctx.event.node).and_then(|node| node.broker);
-    let mine = broker.and_then(|broker| fold.replica(broker));
+    let own_replica = broker.and_then(|broker| fold.replica(broker));
     for other in fold.replicas.iter().filter(|other| Some(other.broker) != broker) {
-        let BatchLookup::Batch(held) = other.log.at(batch.base) else { continue };
-        if held.epoch != batch.epoch || batch.base < other.log.start {
+        let BatchLookup::Batch(other_batch) = other.log.at(batch.base) else { continue };
+        if other_batch.epoch != batch.epoch || batch.base < other.log.start {
             continue;
         }
         findings.count_check();
-        if !held.matches(batch, fold.cleaned) {
+        if !other_batch.matches(batch, fold.cleaned) {
             let kind = "diverged/same-epoch";
             let summary = format!(
                 "{}: {} appended {}, and broker {} holds {}",
@@ -112,14 +117,16 @@ fn compare_append(ctx: &EventContext, fold: &PartitionFold, batch: &Batch, findi
                 ctx.event.node,
                 describe(batch),
                 other.broker,
-                describe(held)
+                describe(other_batch)
             );
             findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), kind, summary));
             continue;
         }
-        let before = mine.filter(|mine| mine.log.end == batch.base).and_then(|mine| mine.log.before(batch.base));
-        if let (Some(before), Some(theirs)) = (before, other.log.before(batch.base))
-            && !before.matches(theirs, fold.cleaned)
+        let before = own_replica
+            .filter(|own_replica| own_replica.log.end == batch.base)
+            .and_then(|own_replica| own_replica.log.before(batch.base));
+        if let (Some(before), Some(other_before)) = (before, other.log.before(batch.base))
+            && !before.matches(other_before, fold.cleaned)
         {
             let summary = format!(
                 "{}: {} and broker {} agree on offset {} of epoch {}, but before it one holds {} and the other {}",
@@ -129,7 +136,7 @@ fn compare_append(ctx: &EventContext, fold: &PartitionFold, batch: &Batch, findi
                 batch.base,
                 batch.epoch,
                 describe(before),
-                describe(theirs)
+                describe(other_before)
             );
             findings.raise(ViolationDraft::at(ctx.event, Some(fold.partition), "diverged/prefix", summary));
         }
@@ -168,7 +175,7 @@ mod tests {
         // fast-failover-divergence, KIP-279: broker 2 wrote in epoch 1 alone, broker 3 in epoch 2.
         let mut run = new_run();
         run.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
-        run.produce(3, 1).produce(3, 1).restart(2, 2).follows(2).replicate(3, 2);
+        run.produce(3, 1).produce(3, 1).restart(2, 2).become_follower(2).replicate(3, 2);
         run.assert_violations(&["diverged/prefix"]);
     }
 
@@ -176,14 +183,14 @@ mod tests {
     fn difference_below_both_high_watermarks_is_reported() {
         let mut run = new_run();
         run.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
-        run.produce(3, 1).hw(3, 2).restart(2, 2).follows(2).hw(2, 2);
+        run.produce(3, 1).hw(3, 2).restart(2, 2).become_follower(2).hw(2, 2);
         run.assert_violations(&["diverged/below-high-watermark"]);
     }
 
     #[test]
     fn leader_that_resumes_its_epoch_after_a_power_loss_may_rewrite_offsets() {
         let mut run = new_run();
-        run.commit(1).produce(1, 1).replicate(1, 2).power_loss(1).restart(1, 1).leads(1);
+        run.commit(1).produce(1, 1).replicate(1, 2).power_loss(1).restart(1, 1).become_leader(1);
         run.append(1, 1, 1, 0, 0xbad).assert_passes();
     }
 
@@ -191,14 +198,21 @@ mod tests {
     fn a_follower_that_truncates_first_matches() {
         let mut run = new_run();
         run.commit(1).crash(1).elect(2, &[2, 3]).produce(2, 1).crash(2).elect(3, &[3]);
-        run.produce(3, 1).hw(3, 2).restart(2, 2).follows(2).truncate(2, 1).replicate(3, 2).hw(2, 2).assert_passes();
+        run.produce(3, 1)
+            .hw(3, 2)
+            .restart(2, 2)
+            .become_follower(2)
+            .truncate(2, 1)
+            .replicate(3, 2)
+            .hw(2, 2)
+            .assert_passes();
     }
 
     #[test]
     fn high_watermark_from_an_earlier_epoch_is_not_compared() {
         let mut run = new_run();
         run.commit(1).isr(1, &[1, 3]).elect(2, &[2]).produce(2, 1).hw(2, 2).elect(3, &[3]);
-        run.produce(3, 1).follows(2).hw(3, 2).assert_passes();
+        run.produce(3, 1).become_follower(2).hw(3, 2).assert_passes();
         run.hw(2, 2).assert_violations(&["diverged/below-high-watermark"]);
     }
 
@@ -219,6 +233,6 @@ mod tests {
     fn logs_may_differ_below_the_high_watermarks_after_an_unclean_election() {
         let mut run = new_run();
         run.isr(1, &[1, 2]).produce(1, 1).replicate(1, 2).hw(1, 1).hw(2, 1).crash(1).crash(2);
-        run.elect_unclean(3).produce(3, 1).hw(3, 1).restart(2, 1).follows(2).hw(2, 1).assert_passes();
+        run.elect_unclean(3).produce(3, 1).hw(3, 1).restart(2, 1).become_follower(2).hw(2, 1).assert_passes();
     }
 }

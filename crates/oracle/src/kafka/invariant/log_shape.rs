@@ -116,17 +116,17 @@ fn epoch_cache_mismatch(epochs: &[(i32, i64)], replica: &Replica, cleaned: i64) 
         if log.last().is_some_and(|(epoch, _)| *epoch == batch.epoch) {
             continue;
         }
-        let gone = batch.base < cleaned && known(batch.epoch).is_none_or(|start| start > batch.base);
-        if !gone {
+        let is_compacted_away = batch.base < cleaned && known(batch.epoch).is_none_or(|start| start > batch.base);
+        if !is_compacted_away {
             log.push((batch.epoch, batch.base));
         }
     }
     let mut pairs = (0..log.len().max(epochs.len())).map(|index| (log.get(index), epochs.get(index)));
-    let (has, known) = pairs.find(|(has, known)| has != known)?;
+    let (in_log, known) = pairs.find(|(in_log, known)| in_log != known)?;
     let describe = |entry: Option<&(i32, i64)>| {
         entry.map_or("no further epoch".to_owned(), |(epoch, start)| format!("epoch {epoch} from offset {start} on"))
     };
-    Some(format!("has {} in its log, and its epoch cache {}", describe(has), describe(known)))
+    Some(format!("has {} in its log, and its epoch cache {}", describe(in_log), describe(known)))
 }
 
 /// Describes the first mismatch between a disk and the reported log, allowing for compaction below `cleaned`.
@@ -164,8 +164,8 @@ fn disk_mismatch(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> O
             return Some(("disk/different", detail));
         }
     }
-    let whole = scanned.batches.iter().filter(|batch| batch.base_offset >= cleaned);
-    let stored: i64 = whole.map(|batch| i64::from(batch.records)).sum();
+    let uncompacted = scanned.batches.iter().filter(|batch| batch.base_offset >= cleaned);
+    let stored: i64 = uncompacted.map(|batch| i64::from(batch.records)).sum();
     let reported = replica.log.batches().iter().filter(|batch| batch.base >= replica.log.start.max(cleaned));
     let reported: i64 = reported.map(|batch| i64::from(batch.records)).sum();
     let folded = replica.log.batches().last().map_or(0, |last| last.end());

@@ -94,24 +94,27 @@ fn entry_for_epoch(epochs: &mut Vec<EpochLeader>, epoch: i32) -> &mut EpochLeade
 }
 
 fn check_unique(
-    held: &mut (i32, EventId),
+    first_claim: &mut (i32, EventId),
     broker: i32,
     event: &Event,
     partition: Partition,
     (action, epoch): (&str, i32),
     findings: &mut Findings,
 ) {
-    if held.0 == 0 {
-        *held = (broker, event.id);
-    } else if held.0 != broker {
+    if first_claim.0 == 0 {
+        *first_claim = (broker, event.id);
+    } else if first_claim.0 != broker {
         let summary = match action {
             "decided" => {
-                format!("{partition}: epoch {epoch} was given to broker {}, and now to broker {broker}", held.0)
+                format!("{partition}: epoch {epoch} was given to broker {}, and now to broker {broker}", first_claim.0)
             }
-            _ => format!("{partition}: broker {broker} {action} in epoch {epoch}, as broker {} did before", held.0),
+            _ => format!(
+                "{partition}: broker {broker} {action} in epoch {epoch}, as broker {} did before",
+                first_claim.0
+            ),
         };
         findings.raise(
-            ViolationDraft::at(event, Some(partition), format!("two-{action}"), summary).with_evidence([held.1]),
+            ViolationDraft::at(event, Some(partition), format!("two-{action}"), summary).with_evidence([first_claim.1]),
         );
     }
 }
@@ -126,12 +129,12 @@ mod tests {
 
     #[test]
     fn deposed_leader_may_continue_in_its_own_epoch() {
-        new_run().commit(1).decide(2, &[2, 3]).leads(2).produce(1, 1).produce(2, 1).assert_passes();
+        new_run().commit(1).decide(2, &[2, 3]).become_leader(2).produce(1, 1).produce(2, 1).assert_passes();
     }
 
     #[test]
     fn two_leaders_in_one_epoch_are_reported() {
-        new_run().leads_in(2, 0).assert_violations(&["two-led", "led-by-another"]);
+        new_run().become_leader_in(2, 0).assert_violations(&["two-led", "led-by-another"]);
     }
 
     #[test]
@@ -153,7 +156,11 @@ mod tests {
     #[test]
     fn deleted_replica_that_becomes_leader_again_does_not_start_a_new_topic() {
         let mut run = new_run();
-        run.delete_topic().deletes_replica(1).leads(1).leads_in(2, 0).assert_violations(&["two-led", "led-by-another"]);
+        run.delete_topic()
+            .delete_replica(1)
+            .become_leader(1)
+            .become_leader_in(2, 0)
+            .assert_violations(&["two-led", "led-by-another"]);
     }
 
     #[test]

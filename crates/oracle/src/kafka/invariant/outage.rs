@@ -62,7 +62,7 @@ pub(super) struct Outages {
     /// The time and event of the last rejected write to each partition.
     refused: Map<Partition, (u64, EventId)>,
     /// A change whose effect has not been evaluated yet.
-    changed: Option<Change>,
+    pending_change: Option<Change>,
     /// Whether the last evaluation covered only some partitions.
     is_partial: bool,
     next_check: u64,
@@ -74,7 +74,7 @@ struct Change {
     /// The last of these events.
     event: EventId,
     /// The affected partitions; `None` if all may be affected.
-    only: Option<Set<Partition>>,
+    affected: Option<Set<Partition>>,
 }
 
 impl Outages {
@@ -88,7 +88,7 @@ impl Outages {
         let event = range.first();
         // Oracles see the state before an event, so a change is evaluated at the next instant. That also evaluates all
         // changes of one instant, such as a thousand new partitions, together.
-        if let Some(change) = self.changed.take_if(|change| change.at < event.at) {
+        if let Some(change) = self.pending_change.take_if(|change| change.at < event.at) {
             self.evaluate(change, world, context);
         }
         // Once a live core is healed, partitions that cannot recover need a proof, which the rest of `liveness` checks.
@@ -97,7 +97,7 @@ impl Outages {
         if event.at >= self.next_check && is_checked {
             self.next_check = event.at.saturating_add(CHECK_INTERVAL);
             if self.is_partial {
-                self.evaluate(Change { at: event.at, event: event.id, only: None }, world, context);
+                self.evaluate(Change { at: event.at, event: event.id, affected: None }, world, context);
             }
             self.report(event, (world, records), context, findings);
         }
@@ -145,12 +145,12 @@ impl Outages {
 
     #[inline(never)]
     fn note_change(&mut self, event: &Event, partition: Option<Partition>) {
-        let before = self.changed.take().map_or(Some(Set::new()), |change| change.only);
-        let only = before.zip(partition).map(|(mut only, partition)| {
-            only.insert(partition);
-            only
+        let before = self.pending_change.take().map_or(Some(Set::new()), |change| change.affected);
+        let affected = before.zip(partition).map(|(mut affected, partition)| {
+            affected.insert(partition);
+            affected
         });
-        self.changed = Some(Change { at: event.at, event: event.id, only });
+        self.pending_change = Some(Change { at: event.at, event: event.id, affected });
     }
 
     fn track(&mut self, event: &Event, context: &Context) {
@@ -195,13 +195,13 @@ impl Outages {
 
     /// Updates which partitions, brokers and producers have their prerequisites met, and since when.
     #[inline(never)]
-    fn evaluate(&mut self, Change { at, event, only }: Change, world: &World, context: &Context) {
+    fn evaluate(&mut self, Change { at, event, affected }: Change, world: &World, context: &Context) {
         let view = ClusterView { world, members: &self.members, controller: self.controller };
-        self.is_partial = only.is_some();
+        self.is_partial = affected.is_some();
         // A recreated partition has a new index.
         self.leaderless.retain(|index, _| world.is_current(*index));
-        let folds: Vec<(usize, &PartitionFold)> = match &only {
-            Some(only) => only.iter().filter_map(|partition| world.find(*partition)).collect(),
+        let folds: Vec<(usize, &PartitionFold)> = match &affected {
+            Some(affected) => affected.iter().filter_map(|partition| world.find(*partition)).collect(),
             None => world.current().collect(),
         };
         for (index, fold) in folds.into_iter().filter(|(_, fold)| context.topics.contains_key(&fold.partition.topic)) {
@@ -218,7 +218,7 @@ impl Outages {
                 self.fenced.remove(&name);
             }
         }
-        let is_affected = |partition| only.as_ref().is_none_or(|only| only.contains(partition));
+        let is_affected = |partition| affected.as_ref().is_none_or(|affected| affected.contains(partition));
         for ((client, partition), waiting) in
             self.waiting.iter_mut().filter(|((_, partition), _)| is_affected(partition))
         {
@@ -254,8 +254,9 @@ impl Outages {
             if !since.becomes_overdue(event.at) {
                 continue;
             }
-            let lasts = seconds(event.at - since.at);
-            let summary = format!("{broker} has been fenced for {lasts} s, though it runs and reaches the controllers");
+            let fenced_seconds = seconds(event.at - since.at);
+            let summary =
+                format!("{broker} has been fenced for {fenced_seconds} s, though it runs and reaches the controllers");
             findings.raise(ViolationDraft::at(event, None, "outage/fenced", summary).with_evidence([since.event]));
         }
         let mut waiting: Vec<(&(Name, Partition), &mut PendingSends)> = self
@@ -336,7 +337,7 @@ struct ClusterView<'a> {
 
 impl ClusterView<'_> {
     /// Whether the node is running and no fault affects it.
-    fn works(&self, node: Name) -> bool {
+    fn is_healthy(&self, node: Name) -> bool {
         self.world.node(node).is_none_or(|it| it.alive) && !self.world.faults.affects_node(node)
     }
 
@@ -346,7 +347,7 @@ impl ClusterView<'_> {
 
     /// Whether a ZooKeeper or KRaft leader has a quorum.
     fn has_quorum(&self) -> bool {
-        let working = |(name, _): &(&Name, &ZabRole)| self.works(**name);
+        let working = |(name, _): &(&Name, &ZabRole)| self.is_healthy(**name);
         // A partitioned leader may not know yet that another was elected.
         let mut leaders = self.members.iter().filter(working).filter(|(_, role)| **role == ZabRole::Leading);
         leaders.any(|(leader, _)| {
@@ -364,7 +365,7 @@ impl ClusterView<'_> {
 
     /// Whether the broker works, and no fault separates it from a ZooKeeper member or KRaft controller.
     fn reaches_quorum_members(&self, broker: Name) -> bool {
-        self.works(broker) && self.members.keys().all(|member| self.reach_each_other(broker, *member))
+        self.is_healthy(broker) && self.members.keys().all(|member| self.reach_each_other(broker, *member))
     }
 
     /// Whether the broker works, is registered, and reaches all quorum members.
@@ -376,7 +377,7 @@ impl ClusterView<'_> {
 
     /// Whether a controller can make `broker` the leader: the current controller, or the next one if its session has
     /// ended.
-    fn is_controlled(&self, broker: Name) -> bool {
+    fn is_reachable_by_controller(&self, broker: Name) -> bool {
         let has_session = |name: &Name| self.world.node(*name).is_some_and(|node| node.in_session);
         let controller = self.controller.filter(has_session);
         controller.is_none_or(|controller| self.is_connected(controller) && self.reach_each_other(controller, broker))
@@ -385,12 +386,12 @@ impl ClusterView<'_> {
     /// Whether the partition has no working leader although one could be elected.
     fn could_have_a_leader(&self, fold: &PartitionFold) -> bool {
         let Some(decision) = &fold.decided else { return false };
-        let can_lead = |broker: Name| self.is_connected(broker) && self.is_controlled(broker);
-        let chosen = self.world.broker_name(decision.leader);
-        let chosen = chosen.filter(|name| self.world.node(*name).is_some_and(|node| node.in_session));
-        let is_possible = match chosen {
+        let can_lead = |broker: Name| self.is_connected(broker) && self.is_reachable_by_controller(broker);
+        let stored_leader = self.world.broker_name(decision.leader);
+        let stored_leader = stored_leader.filter(|name| self.world.node(*name).is_some_and(|node| node.in_session));
+        let is_possible = match stored_leader {
             // No other broker can lead until the stored leader's session ends.
-            Some(chosen) => !has_working_leader(fold) && can_lead(chosen),
+            Some(stored_leader) => !has_working_leader(fold) && can_lead(stored_leader),
             None => decision.isr.iter().filter_map(|id| self.world.broker_name(id)).any(can_lead),
         };
         is_possible && self.has_quorum()
@@ -405,9 +406,9 @@ impl ClusterView<'_> {
         let min_isr = context.topics.get(&fold.partition.topic).map_or(1, |spec| spec.min_insync);
         let mut members = decision.isr.iter().filter_map(|id| self.world.broker_name(id));
         let in_sync = decision.isr.len() as i32 >= min_isr
-            && members.all(|member| self.works(member) && self.reach_each_other(leader, member));
+            && members.all(|member| self.is_healthy(member) && self.reach_each_other(leader, member));
         let can_discover_leader = !context.kraft || self.has_quorum() || !self.has_unregistered_broker();
-        in_sync && can_discover_leader && self.works(client) && self.reach_each_other(client, leader)
+        in_sync && can_discover_leader && self.is_healthy(client) && self.reach_each_other(client, leader)
     }
 
     /// Whether a running broker is waiting to be registered. Until then it accepts no clients, and a client that knows
@@ -433,20 +434,20 @@ mod tests {
     /// The chaos phase, with three ZooKeeper members of which the first leads.
     fn new_run() -> TestRun {
         let mut run = TestRun::new("liveness");
-        run.zab(1, Leading).zab(2, Following).zab(3, Following).chaos();
+        run.set_zab_role(1, Leading).set_zab_role(2, Following).set_zab_role(3, Following).chaos();
         run
     }
 
     /// The partition's leader has crashed, and its session has expired.
     fn without_leader() -> TestRun {
         let mut run = new_run();
-        run.controller(2, 2).crash(1).session_expired(1).decide(-1, &[2, 3]);
+        run.elect_controller(2, 2).crash(1).session_expired(1).decide(-1, &[2, 3]);
         run
     }
 
     /// Waits, then emits an unrelated event so that the oracle sees the time.
     fn advance(run: &mut TestRun, seconds: u64) -> &mut TestRun {
-        run.wait(seconds).view(9, seconds)
+        run.wait(seconds).session_view(9, seconds)
     }
 
     #[test]
@@ -471,7 +472,7 @@ mod tests {
             let mut run = without_leader();
             advance(run.fault("pause", fault), 40).elect(2, &[2, 3]).settle().verify().assert_passes();
         }
-        advance(without_leader().zab(1, Looking), 40).elect(2, &[2, 3]).settle().verify().assert_passes();
+        advance(without_leader().set_zab_role(1, Looking), 40).elect(2, &[2, 3]).settle().verify().assert_passes();
         // The leader's session is still alive, so it cannot be replaced.
         advance(new_run().crash(1), 40).elect(2, &[2, 3]).settle().verify().assert_passes();
     }
@@ -480,7 +481,7 @@ mod tests {
     fn recovery_timeout_starts_when_the_last_fault_ends() {
         let healed = |seconds| {
             let mut run = without_leader();
-            advance(run.fault("pause", "broker-2, broker-3"), 40).healed();
+            advance(run.fault("pause", "broker-2, broker-3"), 40).heal();
             advance(&mut run, seconds).elect(2, &[2, 3]).settle().verify();
             run
         };
@@ -492,15 +493,20 @@ mod tests {
     fn reachable_broker_that_stays_fenced_is_reported() {
         let fenced = |seconds| {
             let mut run = TestRun::new("liveness");
-            run.kraft().quorum_leads(1, 1).quorum_follows(2, 1).quorum_follows(3, 1).chaos().fences(3);
-            run.isr(1, &[1, 2]).wait(seconds).view(9, 1);
+            run.kraft()
+                .become_quorum_leader(1, 1)
+                .become_quorum_follower(2, 1)
+                .become_quorum_follower(3, 1)
+                .chaos()
+                .fence(3);
+            run.isr(1, &[1, 2]).wait(seconds).session_view(9, 1);
             run
         };
         fenced(31).assert_violations(&["outage/fenced"]);
-        fenced(29).unfences(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
-        let mut cut = fenced(0);
-        cut.fault("partition", "broker-3 <-> controller-1, controller-2").wait(60).view(9, 60);
-        cut.healed().unfences(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
+        fenced(29).unfence(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
+        let mut partitioned = fenced(0);
+        partitioned.fault("partition", "broker-3 <-> controller-1, controller-2").wait(60).session_view(9, 60);
+        partitioned.heal().unfence(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
     }
 
     #[test]
@@ -521,14 +527,14 @@ mod tests {
     fn producer_may_be_blocked_while_a_broker_waits_for_a_quorum() {
         let without_quorum = |is_fenced: bool| {
             let mut run = TestRun::new("liveness");
-            run.kraft().quorum_leads(1, 1).quorum_follows(2, 1).quorum_follows(3, 1).chaos();
+            run.kraft().become_quorum_leader(1, 1).become_quorum_follower(2, 1).become_quorum_follower(3, 1).chaos();
             if is_fenced {
-                run.fences(3).isr(1, &[1, 2]);
+                run.fence(3).isr(1, &[1, 2]);
             }
             advance(run.fault("pause", "controller-2, controller-3").sent(0), 40).acked(0, 0);
             run
         };
-        without_quorum(true).healed().unfences(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
+        without_quorum(true).heal().unfence(3).isr(1, &[1, 2, 3]).settle().verify().assert_passes();
         without_quorum(false).assert_violations(&["outage/blocked"]);
     }
 }

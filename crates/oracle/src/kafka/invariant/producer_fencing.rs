@@ -63,8 +63,8 @@ impl Oracle for ProducerFencing {
         let key = (index, batch.producer_id);
         let known = self.newest.get(&key).copied().filter(|(epoch, offset, _)| {
             let log = ctx.world.replica(index, ctx.event.node).map(|replica| &replica.log);
-            let held = log.map(|log| log.at(*offset));
-            matches!(held, Some(BatchLookup::Batch(it)) if (it.producer_id, it.producer_epoch) == (batch.producer_id, *epoch))
+            let found_batch = log.map(|log| log.at(*offset));
+            matches!(found_batch, Some(BatchLookup::Batch(it)) if (it.producer_id, it.producer_epoch) == (batch.producer_id, *epoch))
         });
         match known {
             Some((epoch, _, event)) if batch.producer_epoch < epoch => {
@@ -98,13 +98,13 @@ mod tests {
 
     #[test]
     fn producers_that_alternate_under_one_transactional_id_are_reported() {
-        let began = |run: &mut TestRun, node: &str| {
+        let begin_on = |run: &mut TestRun, node: &str| {
             run.begin_transaction_as(node);
         };
         let mut run = new_run();
-        ["shop-0", "shop-1", "shop-1"].into_iter().for_each(|node| began(&mut run, node));
+        ["shop-0", "shop-1", "shop-1"].into_iter().for_each(|node| begin_on(&mut run, node));
         run.assert_passes();
-        began(&mut run, "shop-0");
+        begin_on(&mut run, "shop-0");
         run.assert_violations(&["shared-id"]);
     }
 

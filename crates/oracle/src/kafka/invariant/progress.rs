@@ -38,11 +38,11 @@ impl Progress {
         for (name, spec) in &context.clients {
             // Services publish in the first half of settle.
             let has_work = spec.interval_ns > 0 && spec.interval_ns.saturating_mul(2) <= context.bounds.settle_ns / 2;
-            let runs = world.node(*name).is_some_and(|node| node.alive);
-            let Some(sender) = records.senders.get(name).filter(|_| has_work && runs) else { continue };
-            let used = sender.records.iter().filter(|(_, record)| record.sent != EventId::ROOT);
-            let mut used = used.map(|(_, record)| records.partition(record.partition));
-            if used.all(|partition| world.is_deleted(partition)) {
+            let is_running = world.node(*name).is_some_and(|node| node.alive);
+            let Some(sender) = records.senders.get(name).filter(|_| has_work && is_running) else { continue };
+            let used_partitions = sender.records.iter().filter(|(_, record)| record.sent != EventId::ROOT);
+            let mut used_partitions = used_partitions.map(|(_, record)| records.partition(record.partition));
+            if used_partitions.all(|partition| world.is_deleted(partition)) {
                 continue;
             }
             findings.count_check();
@@ -67,7 +67,7 @@ mod tests {
         // buffer-memory-leak.
         let new_run = || {
             let mut run = TestRun::new("liveness");
-            run.publishes_every(1).sent(0).produce(1, 1).acked(0, 0).settle().wait(31);
+            run.publish_every(1).sent(0).produce(1, 1).acked(0, 0).settle().wait(31);
             run
         };
         new_run().verify().assert_violations(&["stands-still"]);
@@ -75,6 +75,6 @@ mod tests {
         new_run().sent(1).acked(1, 1).verify().assert_passes();
         new_run().kill_client("order-service-0").verify().assert_passes();
         // The producer publishes too seldom to have a record due.
-        new_run().publishes_every(20).verify().assert_passes();
+        new_run().publish_every(20).verify().assert_passes();
     }
 }

@@ -144,45 +144,49 @@ mod tests {
     /// The first controller leads epoch 1, and two of three have its first record.
     fn new_run() -> TestRun {
         let mut run = TestRun::new("quorum");
-        run.kraft().quorum_leads(1, 1).appends(1, 0, 1, 7).appends(2, 0, 1, 7).commits_metadata(1, 1);
+        run.kraft()
+            .become_quorum_leader(1, 1)
+            .append_metadata(1, 0, 1, 7)
+            .append_metadata(2, 0, 1, 7)
+            .commit_metadata(1, 1);
         run
     }
 
     #[test]
     fn two_leaders_in_one_epoch_are_reported() {
-        new_run().quorum_leads(2, 2).assert_passes();
-        new_run().quorum_leads(2, 1).assert_violations(&["two-leaders"]);
+        new_run().become_quorum_leader(2, 2).assert_passes();
+        new_run().become_quorum_leader(2, 1).assert_violations(&["two-leaders"]);
     }
 
     #[test]
     fn new_leader_without_a_committed_record_is_reported() {
-        new_run().quorum_leads(3, 2).assert_violations(&["leader-lacks-committed"]);
-        new_run().appends(3, 0, 2, 8).quorum_leads(3, 3).assert_violations(&["leader-lacks-committed"]);
+        new_run().become_quorum_leader(3, 2).assert_violations(&["leader-lacks-committed"]);
+        new_run().append_metadata(3, 0, 2, 8).become_quorum_leader(3, 3).assert_violations(&["leader-lacks-committed"]);
     }
 
     #[test]
     fn snapshot_covers_the_committed_records_before_its_offset() {
-        new_run().loads_snapshot(3, 1).quorum_leads(3, 2).assert_passes();
-        new_run().loads_snapshot(3, 0).quorum_leads(3, 2).assert_violations(&["leader-lacks-committed"]);
+        new_run().load_snapshot(3, 1).become_quorum_leader(3, 2).assert_passes();
+        new_run().load_snapshot(3, 0).become_quorum_leader(3, 2).assert_violations(&["leader-lacks-committed"]);
     }
 
     #[test]
     fn committing_a_different_record_is_reported() {
-        new_run().commits_metadata(2, 1).assert_passes();
-        new_run().appends(3, 0, 2, 8).commits_metadata(3, 1).assert_violations(&["committed-differently"]);
+        new_run().commit_metadata(2, 1).assert_passes();
+        new_run().append_metadata(3, 0, 2, 8).commit_metadata(3, 1).assert_violations(&["committed-differently"]);
     }
 
     #[test]
     fn an_exit_is_a_violation_if_the_metadata_log_contradicts_itself() {
-        new_run().exits_with(1, "metadata-lost").assert_violations(&["metadata-lost"]);
-        new_run().exits_with(1, "inconsistent-leader").assert_violations(&["inconsistent-leader"]);
-        new_run().exits_with(1, "metadata-log-dir-failed").assert_passes();
+        new_run().exit_with(1, "metadata-lost").assert_violations(&["metadata-lost"]);
+        new_run().exit_with(1, "inconsistent-leader").assert_violations(&["inconsistent-leader"]);
+        new_run().exit_with(1, "metadata-log-dir-failed").assert_passes();
     }
 
     #[test]
     fn truncating_or_uncommitting_a_committed_record_is_reported() {
-        new_run().appends(1, 1, 1, 9).truncates_metadata(1, 1).assert_passes();
-        new_run().truncates_metadata(1, 0).assert_violations(&["committed-cut"]);
-        new_run().commits_metadata(1, 0).assert_violations(&["commitment-back"]);
+        new_run().append_metadata(1, 1, 1, 9).truncate_metadata(1, 1).assert_passes();
+        new_run().truncate_metadata(1, 0).assert_violations(&["committed-cut"]);
+        new_run().commit_metadata(1, 0).assert_violations(&["commitment-back"]);
     }
 }

@@ -12,7 +12,7 @@ use crate::finding::{Findings, ViolationDraft};
 
 /// The time that a coordinator may need beyond the timeout, in nanoseconds: its timers run twice a second, and it must
 /// store a record.
-const SLACK: u64 = 5_000_000_000;
+const TIMEOUT_TOLERANCE: u64 = 5_000_000_000;
 
 /// Each group's current generation, from the JoinGroup responses until the next rebalance begins.
 #[derive(Default)]
@@ -125,10 +125,10 @@ impl Generation {
         let members = context.clients.values().filter(|spec| spec.group == Some(group));
         let bound = members.map(|spec| spec.max_poll_interval_ns).max().unwrap_or(0);
         findings.count_check();
-        let took = event.at.saturating_sub(self.since);
-        if bound > 0 && took > bound.saturating_add(SLACK) {
-            let (took, bound) = (took as f64 / 1e9, bound as f64 / 1e9);
-            let summary = format!("{description} for {took:.1} s; max.poll.interval.ms is {bound:.1} s");
+        let elapsed = event.at.saturating_sub(self.since);
+        if bound > 0 && elapsed > bound.saturating_add(TIMEOUT_TOLERANCE) {
+            let (elapsed, bound) = (elapsed as f64 / 1e9, bound as f64 / 1e9);
+            let summary = format!("{description} for {elapsed:.1} s; max.poll.interval.ms is {bound:.1} s");
             findings.raise(ViolationDraft::at(event, None, detail, summary).with_evidence([self.event]));
         }
     }

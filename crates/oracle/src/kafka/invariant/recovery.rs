@@ -74,7 +74,7 @@ impl Recovery {
         if clean && node.crashed_with_logs {
             report("recovery-skipped", "believed its shutdown clean after a crash and recovered nothing".to_owned());
         }
-        let (min_end, max_end) = replica.log.loadable(replica.power_lost);
+        let (min_end, max_end) = replica.log.loadable_end_range(replica.power_lost);
         let after = if replica.power_lost { "power-loss" } else { "restart" };
         if end < min_end {
             let detail = if replica.power_lost { "was flushed" } else { "was written (the page cache stays)" };
@@ -152,7 +152,7 @@ mod tests {
             .flush(2, 1)
             .power_loss(2)
             .restart_without_log(2)
-            .follows_at(2, 0)
+            .become_follower_at(2, 0)
             .assert_violations(&["lost/after-power-loss"]);
     }
 

@@ -80,8 +80,8 @@ impl RecreatedTopics {
         }
         findings.count_check();
         let is_validated = self.validated.get(&(ctx.event.node, client)).is_some_and(|response| *response > recreated);
-        let is_former = position.next > 0 && position.event < recreated && !is_validated;
-        if is_former && self.reported.insert((client, partition), recreated) != Some(recreated) {
+        let predates_deletion = position.next > 0 && position.event < recreated && !is_validated;
+        if predates_deletion && self.reported.insert((client, partition), recreated) != Some(recreated) {
             let summary = format!(
                 "{partition}: {client} reads from offset {base} of a topic that was created anew, where it stood in the former \
                  one at {}",
@@ -100,7 +100,7 @@ mod tests {
     /// A consumer has read two records of a topic that is then deleted and recreated.
     fn recreated_after_two_polls() -> TestRun {
         let mut run = TestRun::new("client-contract");
-        run.commit(1).commit(1).commit(1).starts_by_reset("a", 0).polled(0, 0).polled(1, 1).recreate();
+        run.commit(1).commit(1).commit(1).start_by_reset("a", 0).polled(0, 0).polled(1, 1).recreate();
         run.commit(1).commit(1).commit(1);
         run
     }
@@ -109,7 +109,7 @@ mod tests {
     fn fetch_from_a_position_in_the_deleted_topic_is_reported() {
         // topic-recreated-same-name, KAFKA-12257.
         recreated_after_two_polls()
-            .applies_update_metadata(2)
+            .apply_update_metadata(2)
             .metadata_response(2)
             .serve(1, 2)
             .assert_violations(&["old-incarnation"]);
@@ -119,19 +119,19 @@ mod tests {
     fn client_without_the_new_metadata_may_keep_its_position() {
         recreated_after_two_polls().serve(1, 2).assert_passes();
         // The consumer's metadata came from a broker that did not know of the new topic either.
-        recreated_after_two_polls().applies_update_metadata(1).metadata_response(2).serve(1, 2).assert_passes();
+        recreated_after_two_polls().apply_update_metadata(1).metadata_response(2).serve(1, 2).assert_passes();
     }
 
     #[test]
     fn position_validated_by_the_serving_broker_may_be_kept() {
         recreated_after_two_polls()
-            .applies_update_metadata(2)
+            .apply_update_metadata(2)
             .metadata_response(2)
             .epoch_end_response(1)
             .serve(1, 2)
             .assert_passes();
         recreated_after_two_polls()
-            .applies_update_metadata(2)
+            .apply_update_metadata(2)
             .metadata_response(2)
             .epoch_end_response(2)
             .serve(1, 2)
@@ -141,9 +141,9 @@ mod tests {
     #[test]
     fn a_recreated_topic_may_be_read_from_a_declared_position() {
         recreated_after_two_polls()
-            .applies_update_metadata(2)
+            .apply_update_metadata(2)
             .metadata_response(2)
-            .resets_position("a", "log-truncation", 2, 0)
+            .reset_position("a", "log-truncation", 2, 0)
             .serve(1, 0)
             .polled(0, 0)
             .assert_passes();

@@ -78,8 +78,8 @@ fn log_start_decreased(replica: &Replica, to: i64) -> (&'static str, String) {
 fn check_keys(ctx: &FinalContext, fold: &PartitionFold, read: &FreshRead, findings: &mut Findings) {
     let mut latest: Table<u32, (Name, u64, &Record)> = Table::default();
     for (producer, sequence, record) in ctx.records.iter() {
-        let here = ctx.records.partition(record.partition) == fold.partition;
-        if here && record.outcome == Outcome::Acked && record.offset >= 0 {
+        let is_in_partition = ctx.records.partition(record.partition) == fold.partition;
+        if is_in_partition && record.outcome == Outcome::Acked && record.offset >= 0 {
             let known = latest.entry(record.key).or_insert((producer, sequence, record));
             if record.offset > known.2.offset {
                 *known = (producer, sequence, record);
@@ -88,8 +88,8 @@ fn check_keys(ctx: &FinalContext, fold: &PartitionFold, read: &FreshRead, findin
     }
     let start = fold.newest_term().and_then(|term| fold.replica(term.broker)).map_or(0, |leader| leader.log.start);
     for (producer, sequence, record) in latest.into_values() {
-        let elected_without = fold.terms.iter().any(|term| term.event > record.sent && term.start <= record.offset);
-        if !(start..fold.cleaned).contains(&record.offset) || elected_without {
+        let is_lost_in_election = fold.terms.iter().any(|term| term.event > record.sent && term.start <= record.offset);
+        if !(start..fold.cleaned).contains(&record.offset) || is_lost_in_election {
             continue;
         }
         findings.count_check();
@@ -117,7 +117,7 @@ mod tests {
 
     fn new_run() -> TestRun {
         let mut run = TestRun::new("retention");
-        run.compacted();
+        run.enable_compaction();
         run
     }
 
@@ -186,7 +186,7 @@ mod tests {
     #[test]
     fn unacknowledged_later_record_also_supersedes_a_key() {
         let mut run = cleaned();
-        run.sent_with_key(3, 7).commit(1).unknown(3).read(&[(2, 2), (3, 3)]).assert_passes();
+        run.sent_with_key(3, 7).commit(1).outcome_unknown(3).read(&[(2, 2), (3, 3)]).assert_passes();
     }
 
     #[test]

@@ -32,7 +32,7 @@ struct ProducerTransaction {
 pub(crate) struct TransactionAtomicity {
     /// The sequence numbers in each client's open transaction; `None` while it has no records.
     open: Table<Name, Option<(u64, u64)>>,
-    transaction: Vec<ProducerTransaction>,
+    finished: Vec<ProducerTransaction>,
 }
 
 impl Oracle for TransactionAtomicity {
@@ -66,20 +66,20 @@ impl Oracle for TransactionAtomicity {
 
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         let stored = locate_records(ctx);
-        for transaction in &self.transaction {
+        for transaction in &self.finished {
             findings.count_check();
             let Some(committed) = transaction.committed else {
                 check_without_result(ctx, &stored, transaction, findings);
                 continue;
             };
-            let wanted = if committed { TransactionStatus::Committed } else { TransactionStatus::Aborted };
-            let mut others = (transaction.records.0..transaction.records.1).filter_map(|sequence| {
+            let expected_status = if committed { TransactionStatus::Committed } else { TransactionStatus::Aborted };
+            let mut mismatched = (transaction.records.0..transaction.records.1).filter_map(|sequence| {
                 let (partition, offset) = *stored.get(&(transaction.producer, sequence))?;
                 let status = ctx.world.transaction_status(partition, offset)?;
-                (status != wanted).then_some((sequence, partition, offset))
+                (status != expected_status).then_some((sequence, partition, offset))
             });
-            let Some((first, partition, offset)) = others.next() else { continue };
-            let count = others.count() as u64 + 1;
+            let Some((first, partition, offset)) = mismatched.next() else { continue };
+            let count = mismatched.count() as u64 + 1;
             let outcome_text = if committed { "committed" } else { "aborted" };
             let summary = format!(
                 "{partition}: {} was told that its transaction with the records {} to {} is {outcome_text}, and {count} of them are not, the first \
@@ -102,7 +102,7 @@ impl TransactionAtomicity {
     fn end(&mut self, ctx: &EventContext, committed: Option<bool>) {
         let event = ctx.event;
         if let Some(Some(records)) = self.open.swap_remove(&event.node) {
-            self.transaction.push(ProducerTransaction {
+            self.finished.push(ProducerTransaction {
                 producer: event.node,
                 records,
                 committed,
@@ -122,9 +122,9 @@ fn check_without_result(
     findings: &mut Findings,
 ) {
     let numbers = || transaction.records.0..transaction.records.1;
-    let outcome = |sequence| ctx.records.record(transaction.producer, sequence);
+    let record_of = |sequence| ctx.records.record(transaction.producer, sequence);
     let is_acked = |record: &Record| matches!(record.outcome, Outcome::Acked | Outcome::AckedLate);
-    let Some(missing) = numbers().find(|it| outcome(*it).is_some_and(|record| !is_acked(record))) else {
+    let Some(missing) = numbers().find(|it| record_of(*it).is_some_and(|record| !is_acked(record))) else {
         return;
     };
     let mut committed = numbers().filter_map(|sequence| {
@@ -142,7 +142,7 @@ fn check_without_result(
         transaction.records.1 - 1,
     );
     let draft = ViolationDraft::at_end(ctx.end, Some(partition), "torn/half", summary);
-    let evidence = outcome(missing).into_iter().flat_map(|record| [record.sent, record.resolved]);
+    let evidence = record_of(missing).into_iter().flat_map(|record| [record.sent, record.resolved]);
     findings.raise(draft.caused_by(transaction.event, transaction.at).with_evidence(evidence).with_count(count));
 }
 
@@ -195,7 +195,7 @@ mod tests {
     fn new_run() -> TestRun {
         let mut run = TestRun::with_transactions("transaction-atomicity");
         run.begin_transaction()
-            .adds_to_transaction(&[0])
+            .add_to_transaction(&[0])
             .sent(0)
             .produce_in_transaction(1, 1)
             .replicate_all()
@@ -205,20 +205,15 @@ mod tests {
 
     #[test]
     fn marker_that_matches_the_decision_and_the_producers_result_passes() {
-        new_run().prepare_transaction(true).writes_marker(true).end_transaction(true).read(&[(0, 0)]).assert_passes();
-        new_run()
-            .prepare_transaction(false)
-            .writes_marker(false)
-            .end_transaction(false)
-            .read(&[(0, 0)])
-            .assert_passes();
+        new_run().prepare_transaction(true).write_marker(true).end_transaction(true).read(&[(0, 0)]).assert_passes();
+        new_run().prepare_transaction(false).write_marker(false).end_transaction(false).read(&[(0, 0)]).assert_passes();
     }
 
     #[test]
     fn marker_without_a_matching_decision_is_reported() {
-        new_run().writes_marker(true).assert_violations(&["marker/undecided"]);
-        new_run().prepare_transaction(false).writes_marker(true).assert_violations(&["marker/otherwise"]);
-        new_run().prepare_transaction(true).writes_marker(true).writes_marker(false).assert_passes();
+        new_run().write_marker(true).assert_violations(&["marker/undecided"]);
+        new_run().prepare_transaction(false).write_marker(true).assert_violations(&["marker/otherwise"]);
+        new_run().prepare_transaction(true).write_marker(true).write_marker(false).assert_passes();
     }
 
     #[test]
@@ -226,31 +221,31 @@ mod tests {
         new_run()
             .sent(1)
             .prepare_transaction(true)
-            .writes_marker(true)
-            .client_exits(PRODUCER)
+            .write_marker(true)
+            .exit_client(PRODUCER)
             .read(&[(0, 0)])
             .assert_violations(&["torn/half"]);
         new_run()
             .sent(1)
             .prepare_transaction(false)
-            .writes_marker(false)
-            .client_exits(PRODUCER)
+            .write_marker(false)
+            .exit_client(PRODUCER)
             .read(&[(0, 0)])
             .assert_passes();
-        new_run().prepare_transaction(true).writes_marker(true).client_exits(PRODUCER).read(&[(0, 0)]).assert_passes();
+        new_run().prepare_transaction(true).write_marker(true).exit_client(PRODUCER).read(&[(0, 0)]).assert_passes();
     }
 
     #[test]
     fn marker_that_contradicts_the_producers_result_is_reported() {
         new_run()
             .prepare_transaction(false)
-            .writes_marker(false)
+            .write_marker(false)
             .end_transaction(true)
             .read(&[(0, 0)])
             .assert_violations(&["torn/committed"]);
         new_run()
             .prepare_transaction(true)
-            .writes_marker(true)
+            .write_marker(true)
             .end_transaction(false)
             .read(&[(0, 0)])
             .assert_violations(&["torn/aborted"]);

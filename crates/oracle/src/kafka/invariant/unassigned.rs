@@ -80,36 +80,39 @@ mod tests {
     /// Static member `a-1` must revoke `email/0` for `b`, so it is unassigned. A second record is waiting there.
     fn unassigned() -> TestRun {
         let mut run = TestRun::with_group("liveness");
-        run.sent(0).commit(1).acked(0, 0).served_offset("a", -1).starts_by_reset("a", 0).polled(0, 0);
-        run.joins("a-1", "i").joins("b", "").generation(2, &[("a-1", &[0]), ("b", &[])]);
+        run.sent(0).commit(1).acked(0, 0).served_offset("a", -1).start_by_reset("a", 0).polled(0, 0);
+        run.join_group("a-1", "i").join_group("b", "").generation(2, &[("a-1", &[0]), ("b", &[])]);
         run.generation(3, &[("a-1", &[]), ("b", &[])]).sent(1).commit(1).acked(1, 1);
         run
     }
 
     /// The signatures that all oracles report if the final read returns `records`.
-    fn found(run: &mut TestRun, records: &[(i64, u64)]) -> Vec<String> {
+    fn signatures(run: &mut TestRun, records: &[(i64, u64)]) -> Vec<String> {
         let findings = run.settle().wait(31).verify().read(records).findings();
         findings.into_iter().map(|finding| finding.signature).collect()
     }
 
     #[test]
     fn a_partition_without_an_owner_is_excused_only_if_its_static_owner_was_restarted() {
-        assert_eq!(found(&mut unassigned(), &[(0, 0), (1, 1)]), ["liveness/lag", "unseen/acked"]);
-        assert!(found(unassigned().leaves("a-1", "replaced").joins("a-2", "i"), &[(0, 0), (1, 1)]).is_empty());
+        assert_eq!(signatures(&mut unassigned(), &[(0, 0), (1, 1)]), ["liveness/lag", "unseen/acked"]);
+        assert!(
+            signatures(unassigned().leave_group("a-1", "replaced").join_group("a-2", "i"), &[(0, 0), (1, 1)])
+                .is_empty()
+        );
     }
 
     #[test]
     fn recreated_topic_may_be_unassigned_if_the_static_group_leader_restarted_before_noticing() {
         let missed = |restarts: bool, first: bool| {
             let mut run = TestRun::with_group("liveness");
-            run.joins("a-1", "i").generation(2, &[("a-1", &[])]);
+            run.join_group("a-1", "i").generation(2, &[("a-1", &[])]);
             run.leader_join_response("a-1", 2);
             if restarts && first {
-                run.leaves("a-1", "replaced").joins("a-2", "i");
+                run.leave_group("a-1", "replaced").join_group("a-2", "i");
             }
             run.delete_topic().recreate().commit(1);
             if restarts && !first {
-                run.leaves("a-1", "replaced").joins("a-2", "i");
+                run.leave_group("a-1", "replaced").join_group("a-2", "i");
             }
             run.settle().wait(31).verify();
             run
@@ -121,7 +124,7 @@ mod tests {
 
     #[test]
     fn lost_write_is_reported_even_if_the_partition_is_unassigned() {
-        let found = found(unassigned().leaves("a-1", "replaced").joins("a-2", "i"), &[(0, 0)]);
-        assert!(found.iter().any(|signature| signature.starts_with("lost-write/")), "{found:?}");
+        let signatures = signatures(unassigned().leave_group("a-1", "replaced").join_group("a-2", "i"), &[(0, 0)]);
+        assert!(signatures.iter().any(|signature| signature.starts_with("lost-write/")), "{signatures:?}");
     }
 }

@@ -148,12 +148,12 @@ mod tests {
 
     #[test]
     fn served_batch_may_change_after_a_power_loss_but_not_after_a_truncation() {
-        let mut powerless = new_run();
-        powerless.commit(1).serve(1, 0).power_loss(1).restart(1, 0).elect(1, &[1]).produce(1, 1).hw(1, 1);
-        powerless.serve(1, 0).assert_passes();
-        let mut cut = new_run();
-        cut.commit(1).serve(1, 0).crash(1).truncate(2, 0).elect(2, &[2]).produce(2, 1).hw(2, 1);
-        cut.serve(2, 0).assert_violations(&["changed"]);
+        let mut after_power_loss = new_run();
+        after_power_loss.commit(1).serve(1, 0).power_loss(1).restart(1, 0).elect(1, &[1]).produce(1, 1).hw(1, 1);
+        after_power_loss.serve(1, 0).assert_passes();
+        let mut truncated = new_run();
+        truncated.commit(1).serve(1, 0).crash(1).truncate(2, 0).elect(2, &[2]).produce(2, 1).hw(2, 1);
+        truncated.serve(2, 0).assert_violations(&["changed"]);
     }
 
     #[test]

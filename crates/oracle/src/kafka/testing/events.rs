@@ -23,7 +23,7 @@ impl TestRun {
         self.emit_on_broker(id, EventKind::LogsClosed)
     }
 
-    pub(super) fn loaded(&mut self, id: i32, log_end: i64, clean: bool) {
+    pub(super) fn load_log(&mut self, id: i32, log_end: i64, clean: bool) {
         let partition = email();
         self.emit_on_broker(id, EventKind::LogLoaded { partition, log_start: 0, log_end, high_watermark: 0, clean });
     }
@@ -40,7 +40,7 @@ impl TestRun {
 
     /// The process restarts and loads its log, but does not register yet.
     pub fn boot(&mut self, id: i32, log_end: i64) -> &mut TestRun {
-        self.emit_on_broker(id, EventKind::NodeStarted { incarnation: 1 }).loaded(id, log_end, false);
+        self.emit_on_broker(id, EventKind::NodeStarted { incarnation: 1 }).load_log(id, log_end, false);
         self
     }
 
@@ -57,12 +57,12 @@ impl TestRun {
 
     /// The process restarts, registers, and loads a log that ends at `log_end`.
     pub fn restart(&mut self, id: i32, log_end: i64) -> &mut TestRun {
-        self.restart_without_log(id).loaded(id, log_end, false);
+        self.restart_without_log(id).load_log(id, log_end, false);
         self
     }
 
     pub fn restart_clean(&mut self, id: i32, log_end: i64) -> &mut TestRun {
-        self.restart_without_log(id).loaded(id, log_end, true);
+        self.restart_without_log(id).load_log(id, log_end, true);
         self
     }
 
@@ -76,14 +76,14 @@ impl TestRun {
     }
 
     /// A broker exits because the last fault requested it.
-    pub fn exits_on_request(&mut self, id: i32) -> &mut TestRun {
+    pub fn exit_on_request(&mut self, id: i32) -> &mut TestRun {
         let request = self.events.iter().rfind(|event| matches!(event.kind, EventKind::FaultBegan { .. }));
         let request = request.expect("a fault").id;
         self.emit_caused_by(&broker(id), request, EventKind::NodeStopped { reason: StopReason::Exit })
     }
 
     /// The last fault ends.
-    pub fn healed(&mut self) -> &mut TestRun {
+    pub fn heal(&mut self) -> &mut TestRun {
         self.emit("world", EventKind::FaultEnded { fault: Name::new("f") })
     }
 
@@ -107,15 +107,15 @@ impl TestRun {
 
 /// The ZooKeeper ensemble.
 impl TestRun {
-    pub fn zab_leads(&mut self, member: i32, epoch: u32) -> &mut TestRun {
+    pub fn become_zab_leader(&mut self, member: i32, epoch: u32) -> &mut TestRun {
         self.emit(&format!("zk-{member}"), EventKind::ZabRoleChanged { role: ZabRole::Leading, epoch })
     }
 
-    pub fn zab(&mut self, member: i32, role: ZabRole) -> &mut TestRun {
+    pub fn set_zab_role(&mut self, member: i32, role: ZabRole) -> &mut TestRun {
         self.emit(&format!("zk-{member}"), EventKind::ZabRoleChanged { role, epoch: 1 })
     }
 
-    pub fn delivers(&mut self, member: i32, zxids: &[u64]) -> &mut TestRun {
+    pub fn deliver(&mut self, member: i32, zxids: &[u64]) -> &mut TestRun {
         for zxid in zxids {
             self.emit(&format!("zk-{member}"), Self::delivery(*zxid, zxid * 7, 100 + zxid));
         }
@@ -127,11 +127,11 @@ impl TestRun {
     }
 
     /// A member delivers the same transaction as the others, but to a different tree.
-    pub fn delivers_to_tree(&mut self, member: i32, zxid: u64, tree: u64) -> &mut TestRun {
+    pub fn deliver_to_tree(&mut self, member: i32, zxid: u64, tree: u64) -> &mut TestRun {
         self.emit(&format!("zk-{member}"), Self::delivery(zxid, zxid * 7, tree))
     }
 
-    pub fn delivers_other(&mut self, member: i32, zxid: u64) -> &mut TestRun {
+    pub fn deliver_conflicting(&mut self, member: i32, zxid: u64) -> &mut TestRun {
         self.emit(&format!("zk-{member}"), Self::delivery(zxid, 0, 100 + zxid))
     }
 
@@ -139,7 +139,7 @@ impl TestRun {
         self.emit(&format!("zk-{member}"), EventKind::ZabSynchronized { zxid })
     }
 
-    pub fn view(&mut self, session: u64, zxid: u64) -> &mut TestRun {
+    pub fn session_view(&mut self, session: u64, zxid: u64) -> &mut TestRun {
         self.emit_on_broker(1, EventKind::SessionView { session, zxid })
     }
 
@@ -173,7 +173,7 @@ impl TestRun {
         self.emit(PRODUCER, EventKind::RecordFailed { partition: email(), sequence, error })
     }
 
-    pub fn unknown(&mut self, sequence: u64) -> &mut TestRun {
+    pub fn outcome_unknown(&mut self, sequence: u64) -> &mut TestRun {
         let error = Name::new("delivery.timeout.ms");
         self.emit(PRODUCER, EventKind::RecordUnknown { partition: email(), sequence, error })
     }
@@ -199,7 +199,7 @@ impl TestRun {
     }
 
     /// A client's process exits by itself.
-    pub fn client_exits(&mut self, name: &str) -> &mut TestRun {
+    pub fn exit_client(&mut self, name: &str) -> &mut TestRun {
         self.emit(name, EventKind::NodeStopped { reason: StopReason::Exit })
     }
 
@@ -215,7 +215,7 @@ impl TestRun {
         self
     }
 
-    pub fn unreadable(&mut self, error: &str) -> &mut TestRun {
+    pub fn fail_final_read(&mut self, error: &str) -> &mut TestRun {
         self.end.reads = vec![FreshRead { partition: email(), records: Vec::new(), error: Some(error.to_owned()) }];
         self
     }

@@ -9,18 +9,18 @@ use super::{CONSUMER, SECOND, TestRun, broker, email, list};
 use crate::kafka::fold::Batch;
 use crate::{ClientSpec, Commits, Context};
 
-const OTHER: &str = "mail-service-1";
+const OTHER_CONSUMER: &str = "mail-service-1";
 
 fn mail() -> Name {
     Name::new("mail")
 }
 
-fn offsets() -> Partition {
+fn offsets_partition() -> Partition {
     Partition::new("__consumer_offsets", 0)
 }
 
 fn client(member: &str) -> &'static str {
-    if member.starts_with('a') { CONSUMER } else { OTHER }
+    if member.starts_with('a') { CONSUMER } else { OTHER_CONSUMER }
 }
 
 fn partitions(indexes: &[i32]) -> Box<[Partition]> {
@@ -32,7 +32,7 @@ fn add_group(mut context: Context) -> Context {
     (spec.group, spec.revocation_commit_ns) = (Some(mail()), 300 * SECOND);
     spec.max_poll_interval_ns = 10 * SECOND;
     let spec = spec.clone();
-    context.clients.insert(Name::new(OTHER), spec);
+    context.clients.insert(Name::new(OTHER_CONSUMER), spec);
     context
 }
 
@@ -41,12 +41,15 @@ impl TestRun {
     pub fn with_group(slug: &'static str) -> TestRun {
         let mut run = TestRun::new(slug);
         run.context = add_group(run.context);
-        run.emit_on_broker(1, EventKind::PartitionCreated { partition: offsets(), replicas: list(&[1, 2, 3]) });
+        run.emit_on_broker(
+            1,
+            EventKind::PartitionCreated { partition: offsets_partition(), replicas: list(&[1, 2, 3]) },
+        );
         for id in 1..=3 {
-            let (partition, log_start, log_end, high_watermark) = (offsets(), 0, 0, 0);
+            let (partition, log_start, log_end, high_watermark) = (offsets_partition(), 0, 0, 0);
             run.emit_on_broker(id, EventKind::LogLoaded { partition, log_start, log_end, high_watermark, clean: true });
         }
-        run.coordinator(1).joins("a", "").generation(1, &[("a", &[0])]);
+        run.elect_coordinator(1).join_group("a", "").generation(1, &[("a", &[0])]);
         run
     }
 
@@ -58,7 +61,7 @@ impl TestRun {
     }
 
     fn coordinator_id(&self) -> i32 {
-        let decided = self.world.partition(offsets()).and_then(|fold| fold.decided);
+        let decided = self.world.partition(offsets_partition()).and_then(|fold| fold.decided);
         decided.expect("a coordinator").leader
     }
 
@@ -67,16 +70,16 @@ impl TestRun {
     }
 
     fn offsets_log(&self, id: i32) -> Vec<Batch> {
-        let fold = self.world.partition(offsets()).expect("the offsets partition exists");
+        let fold = self.world.partition(offsets_partition()).expect("the offsets partition exists");
         fold.replica(id).map(|replica| replica.log.batches().to_vec()).unwrap_or_default()
     }
 
     /// A broker becomes leader of the group's partition and loads the group.
-    pub fn coordinator(&mut self, id: i32) -> &mut TestRun {
-        let decided = self.world.partition(offsets()).and_then(|fold| fold.decided);
+    pub fn elect_coordinator(&mut self, id: i32) -> &mut TestRun {
+        let decided = self.world.partition(offsets_partition()).and_then(|fold| fold.decided);
         let (epoch, version) = decided.map_or((0, 0), |decided| (decided.epoch + 1, decided.partition_epoch + 1));
         let (partition, isr, log_end) =
-            (offsets(), list(&[1, 2, 3]), self.offsets_log(id).last().map_or(0, Batch::end));
+            (offsets_partition(), list(&[1, 2, 3]), self.offsets_log(id).last().map_or(0, Batch::end));
         self.emit_on_broker(
             1,
             EventKind::LeadershipDecided {
@@ -97,28 +100,28 @@ impl TestRun {
     }
 
     /// A broker that has lost its whole log of the group's partition becomes the coordinator.
-    pub fn coordinator_without_log(&mut self, id: i32) -> &mut TestRun {
-        let partition = offsets();
+    pub fn elect_coordinator_without_log(&mut self, id: i32) -> &mut TestRun {
+        let partition = offsets_partition();
         let from = self.offsets_log(id).last().map_or(0, Batch::end);
-        self.emit_on_broker(id, EventKind::Truncated { partition, to: 0, from }).coordinator(id)
+        self.emit_on_broker(id, EventKind::Truncated { partition, to: 0, from }).elect_coordinator(id)
     }
 
     pub fn group_state(&mut self, state: GroupState, generation: i32) -> &mut TestRun {
         self.emit_on_coordinator(EventKind::GroupStateChanged { group: mail(), state, generation, members: 1 })
     }
 
-    pub fn joins(&mut self, member: &str, instance: &str) -> &mut TestRun {
+    pub fn join_group(&mut self, member: &str, instance: &str) -> &mut TestRun {
         let (group, instance, client) = (mail(), Name::new(instance), Name::new(client(member)));
         let member = Name::new(member);
         self.emit_on_coordinator(EventKind::MemberJoined { group, member, instance, client, generation: 0 })
     }
 
-    pub fn leaves(&mut self, member: &str, reason: &str) -> &mut TestRun {
+    pub fn leave_group(&mut self, member: &str, reason: &str) -> &mut TestRun {
         let (group, member, reason) = (mail(), Name::new(member), Name::new(reason));
         self.emit_on_coordinator(EventKind::MemberLeft { group, member, reason, generation: 0 })
     }
 
-    pub fn syncs(&mut self, member: &str) -> &mut TestRun {
+    pub fn sync_group(&mut self, member: &str) -> &mut TestRun {
         self.emit_on_coordinator(EventKind::MemberSynced { group: mail(), member: Name::new(member) })
     }
 
@@ -129,7 +132,7 @@ impl TestRun {
             self.join_response(member, generation);
         }
         self.group_state(GroupState::Stable, generation);
-        members.iter().fold(self, |run, (member, indexes)| run.is_assigned(member, generation, indexes))
+        members.iter().fold(self, |run, (member, indexes)| run.assign(member, generation, indexes))
     }
 
     /// A member receives its JoinGroup response.
@@ -146,81 +149,83 @@ impl TestRun {
         self.emit(client(member), joined)
     }
 
-    pub fn is_assigned(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
+    pub fn assign(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
         let (group, member, partitions) = (mail(), Name::new(member), partitions(indexes));
         self.emit_on_coordinator(EventKind::MemberAssigned { group, member, generation, partitions })
     }
 
     /// A member takes over partitions.
-    pub fn acquires(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
+    pub fn acquire(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
         let (group, id, partitions) = (mail(), Name::new(member), partitions(indexes));
         self.emit(client(member), EventKind::PartitionsAssigned { group, member: id, generation, partitions })
     }
 
-    pub fn revokes(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
-        self.revoked(member, generation, indexes, false)
+    pub fn revoke(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
+        self.emit_revoked(member, generation, indexes, false)
     }
 
-    pub fn loses(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
-        self.revoked(member, generation, indexes, true)
+    pub fn lose_partitions(&mut self, member: &str, generation: i32, indexes: &[i32]) -> &mut TestRun {
+        self.emit_revoked(member, generation, indexes, true)
     }
 
-    fn revoked(&mut self, member: &str, generation: i32, indexes: &[i32], lost: bool) -> &mut TestRun {
+    fn emit_revoked(&mut self, member: &str, generation: i32, indexes: &[i32], lost: bool) -> &mut TestRun {
         let (group, id, partitions) = (mail(), Name::new(member), partitions(indexes));
         self.emit(client(member), EventKind::PartitionsRevoked { group, member: id, generation, lost, partitions })
     }
 
     /// A member's position moves without delivery.
-    pub fn resets_position(&mut self, member: &str, reason: &str, from: i64, to: i64) -> &mut TestRun {
+    pub fn reset_position(&mut self, member: &str, reason: &str, from: i64, to: i64) -> &mut TestRun {
         let reason = Name::new(reason);
         self.emit(client(member), EventKind::PositionReset { partition: email(), from, to, reason })
     }
 
     /// A member starts at the committed offset.
-    pub fn starts_at_committed(&mut self, member: &str, to: i64) -> &mut TestRun {
-        self.resets_position(member, "committed", -1, to)
+    pub fn start_at_committed(&mut self, member: &str, to: i64) -> &mut TestRun {
+        self.reset_position(member, "committed", -1, to)
     }
 
     /// A member starts at the offset given by `auto.offset.reset`.
-    pub fn starts_by_reset(&mut self, member: &str, to: i64) -> &mut TestRun {
-        self.resets_position(member, "initial", -1, to)
+    pub fn start_by_reset(&mut self, member: &str, to: i64) -> &mut TestRun {
+        self.reset_position(member, "initial", -1, to)
     }
 
-    pub fn reads(&mut self, member: &str, offset: i64) -> &mut TestRun {
+    pub fn poll(&mut self, member: &str, offset: i64) -> &mut TestRun {
         self.polled_by(client(member), offset, offset as u64)
     }
 
-    pub fn processes(&mut self, member: &str, offset: i64) -> &mut TestRun {
+    pub fn process(&mut self, member: &str, offset: i64) -> &mut TestRun {
         let (partition, sequence, producer) = (email(), offset as u64, Name::new(super::PRODUCER));
         self.emit(client(member), EventKind::RecordProcessed { partition, offset, sequence, producer, key: 0 })
     }
 
     /// A commit is validated, appended at the log end, replicated and accepted.
-    pub fn commits(&mut self, member: &str, generation: i32, offset: i64) -> &mut TestRun {
-        let at = self.validates_commit(member, generation).writes_commit();
-        self.commits_at(member, generation, offset, at)
+    pub fn commit_offset(&mut self, member: &str, generation: i32, offset: i64) -> &mut TestRun {
+        let at = self.validate_commit(member, generation).write_commit();
+        self.commit_offset_at(member, generation, offset, at)
     }
 
     /// The coordinator validates the member and generation of a commit.
-    pub fn validates_commit(&mut self, member: &str, generation: i32) -> &mut TestRun {
+    pub fn validate_commit(&mut self, member: &str, generation: i32) -> &mut TestRun {
         let (group, member) = (mail(), Name::new(member));
         self.emit_on_coordinator(EventKind::OffsetCommitChecked { group, member, generation })
     }
 
     /// Appends a commit's record to all replicas and advances the high watermark. Returns the record's offset.
-    pub fn writes_commit(&mut self) -> i64 {
-        let at = self.writes_commit_to(&[1, 2, 3]);
+    pub fn write_commit(&mut self) -> i64 {
+        let at = self.write_commit_to(&[1, 2, 3]);
         let leader = self.coordinator_id();
-        let leader_epoch = self.world.partition(offsets()).and_then(|fold| fold.decided).expect("decided").epoch;
-        let (partition, to) = (offsets(), at + 1);
+        let leader_epoch =
+            self.world.partition(offsets_partition()).and_then(|fold| fold.decided).expect("decided").epoch;
+        let (partition, to) = (offsets_partition(), at + 1);
         self.emit_on_broker(leader, EventKind::HighWatermarkMoved { partition, to, leader_epoch, leading: true });
         at
     }
 
     /// Appends a commit's record to the coordinator's log and those of `brokers`. Returns the record's offset.
-    pub fn writes_commit_to(&mut self, brokers: &[i32]) -> i64 {
+    pub fn write_commit_to(&mut self, brokers: &[i32]) -> i64 {
         let leader = self.coordinator_id();
-        let leader_epoch = self.world.partition(offsets()).and_then(|fold| fold.decided).expect("decided").epoch;
+        let leader_epoch =
+            self.world.partition(offsets_partition()).and_then(|fold| fold.decided).expect("decided").epoch;
         let base_offset = self.offsets_log(leader).last().map_or(0, Batch::end);
         self.next_crc += 1;
         let crc = self.next_crc;
@@ -229,7 +234,7 @@ impl TestRun {
                 continue;
             }
             let kind = EventKind::Appended {
-                partition: offsets(),
+                partition: offsets_partition(),
                 base_offset,
                 producer_id: -1,
                 records: 1,
@@ -244,7 +249,7 @@ impl TestRun {
         base_offset
     }
 
-    pub fn commits_at(&mut self, member: &str, generation: i32, offset: i64, at: i64) -> &mut TestRun {
+    pub fn commit_offset_at(&mut self, member: &str, generation: i32, offset: i64, at: i64) -> &mut TestRun {
         let (group, partition, member) = (mail(), email(), Name::new(member));
         self.emit_on_coordinator(EventKind::OffsetCommitted { group, partition, offset, member, generation, at })
     }
@@ -269,13 +274,13 @@ impl TestRun {
         self.emit(&broker(id), EventKind::OffsetServed { group, partition, offset, client })
     }
 
-    pub fn removes_offset(&mut self, offset: i64, reason: &str) -> &mut TestRun {
+    pub fn remove_offset(&mut self, offset: i64, reason: &str) -> &mut TestRun {
         let (group, partition, reason) = (mail(), email(), Name::new(reason));
         self.emit_on_coordinator(EventKind::OffsetForgotten { group, partition, offset, reason })
     }
 
     /// A broker deletes its replica.
-    pub fn deletes_replica(&mut self, id: i32) -> &mut TestRun {
+    pub fn delete_replica(&mut self, id: i32) -> &mut TestRun {
         self.emit_on_broker(id, EventKind::ReplicaStopped { partition: email(), deleted: true })
     }
 
@@ -294,7 +299,7 @@ impl TestRun {
     }
 
     /// A broker applies an UpdateMetadata request.
-    pub fn applies_update_metadata(&mut self, id: i32) -> &mut TestRun {
+    pub fn apply_update_metadata(&mut self, id: i32) -> &mut TestRun {
         let (api, epoch) = (Name::new("UpdateMetadata"), 1);
         self.emit_on_broker(
             id,
@@ -336,35 +341,31 @@ impl TestRun {
     /// A service requests the topic's deletion.
     pub fn delete_topic(&mut self) -> &mut TestRun {
         self.context.services_delete_topics = true;
-        self.delete_topic_unordered()
+        self.delete_topic_unrequested()
     }
 
     /// The topic's deletion begins, although the scenario did not order it.
-    pub fn delete_topic_unordered(&mut self) -> &mut TestRun {
+    pub fn delete_topic_unrequested(&mut self) -> &mut TestRun {
         self.deletion_znode(ZnodeChange::Created)
     }
 
     /// The controllers have lost the topic's metadata: brokers delete their replicas, and the topic is created again.
     pub fn lose_topic_metadata(&mut self) -> &mut TestRun {
-        self.deletes_replica(1).deletes_replica(2).deletes_replica(3);
+        self.delete_replica(1).delete_replica(2).delete_replica(3);
         self.emit_on_broker(1, EventKind::PartitionCreated { partition: email(), replicas: list(&[1, 2, 3]) });
-        self.decide_as(1, 0, &[1, 2, 3], 0, 1).leads(1).follows(2).follows(3)
+        self.decide_as(1, 0, &[1, 2, 3], 0, 1).become_leader(1).become_follower(2).become_follower(3)
     }
 
     /// The topic is deleted completely.
     fn complete_deletion(&mut self) -> &mut TestRun {
-        self.delete_topic()
-            .deletes_replica(1)
-            .deletes_replica(2)
-            .deletes_replica(3)
-            .deletion_znode(ZnodeChange::Deleted)
+        self.delete_topic().delete_replica(1).delete_replica(2).delete_replica(3).deletion_znode(ZnodeChange::Deleted)
     }
 
     /// The topic is deleted and recreated.
     pub fn recreate(&mut self) -> &mut TestRun {
         self.complete_deletion();
         self.emit_on_broker(1, EventKind::PartitionCreated { partition: email(), replicas: list(&[1, 2, 3]) });
-        self.decide_as(1, 0, &[1, 2, 3], 0, 1).leads(1).follows(2).follows(3)
+        self.decide_as(1, 0, &[1, 2, 3], 0, 1).become_leader(1).become_follower(2).become_follower(3)
     }
 
     /// The topic is recreated in KRaft mode, which does not wait for brokers. Only 2 and 3 know of it, and 2 leads the
@@ -373,7 +374,11 @@ impl TestRun {
         self.context.services_delete_topics = true;
         self.emit_on_broker(2, EventKind::TopicDeleted { topic: email().topic });
         self.emit_on_broker(2, EventKind::PartitionCreated { partition: email(), replicas: list(&[2, 3, 1]) });
-        self.decide_as(2, 0, &[1, 2, 3], 0, 1).deletes_replica(2).deletes_replica(3).leads_in(2, 0).follows(3)
+        self.decide_as(2, 0, &[1, 2, 3], 0, 1)
+            .delete_replica(2)
+            .delete_replica(3)
+            .become_leader_in(2, 0)
+            .become_follower(3)
     }
 
     /// The topic is recreated, but the controller dies before its write is confirmed. The first event is the next
@@ -397,6 +402,6 @@ impl TestRun {
     /// The topic is recreated, but the controller dies before its write is confirmed. The first event is a broker
     /// becoming leader.
     pub fn recreate_unreported(&mut self, leader: i32) -> &mut TestRun {
-        self.complete_deletion().leads_unreported(leader, (0, 0), &[1, 2, 3])
+        self.complete_deletion().become_leader_unreported(leader, (0, 0), &[1, 2, 3])
     }
 }

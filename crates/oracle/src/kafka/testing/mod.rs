@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The znode that stores the state of email/0.
-pub(crate) const STATE: &str = "/brokers/topics/email/partitions/0/state";
+pub(crate) const STATE_ZNODE: &str = "/brokers/topics/email/partitions/0/state";
 pub const PRODUCER: &str = "order-service-0";
 const CONSUMER: &str = "mail-service-0";
 const SECOND: u64 = 1_000_000_000;
@@ -85,10 +85,10 @@ impl TestRun {
             let (broker_epoch, session) = (100 + i64::from(id), id as u64);
             run.emit_on_broker(id, EventKind::BrokerRegistered { broker_epoch, session });
         }
-        run.controller(1, 1);
+        run.elect_controller(1, 1);
         run.emit_on_broker(1, EventKind::PartitionCreated { partition: email(), replicas: list(&[1, 2, 3]) });
-        (1..=3).for_each(|id| run.loaded(id, 0, false));
-        run.decide_as(1, 0, &[1, 2, 3], 0, 1).leads(1).follows(2).follows(3);
+        (1..=3).for_each(|id| run.load_log(id, 0, false));
+        run.decide_as(1, 0, &[1, 2, 3], 0, 1).become_leader(1).become_follower(2).become_follower(3);
         run
     }
 
@@ -103,7 +103,7 @@ impl TestRun {
     }
 
     /// Sets the live core.
-    pub fn core(&mut self, nodes: &[&str]) -> &mut TestRun {
+    pub fn set_live_core(&mut self, nodes: &[&str]) -> &mut TestRun {
         self.context.core = Some(nodes.iter().map(|node| Name::new(node)).collect());
         self
     }
@@ -193,7 +193,7 @@ impl TestRun {
         self.world.partition(email()).and_then(|fold| fold.replica(id)).map_or(0, |replica| replica.log.end)
     }
 
-    fn decided(&self) -> (i32, i32) {
+    fn decided_epochs(&self) -> (i32, i32) {
         let decision = self.world.partition(email()).and_then(|fold| fold.decided).expect("decided");
         (decision.epoch, decision.partition_epoch)
     }
@@ -223,7 +223,7 @@ impl TestRun {
     }
 
     /// Lets coordinators acknowledge unreplicated commits.
-    pub fn unreplicated_commits(&mut self) -> &mut TestRun {
+    pub fn allow_unreplicated_commits(&mut self) -> &mut TestRun {
         self.context.lone_commits = true;
         self
     }
@@ -234,18 +234,18 @@ impl TestRun {
     }
 
     /// Lets retention delete segments.
-    pub fn expires(&mut self) -> &mut TestRun {
+    pub fn enable_retention(&mut self) -> &mut TestRun {
         self.context.topics.values_mut().for_each(|topic| topic.expires = true);
         self
     }
 
     /// Sets the topic's `retention.ms`, in seconds.
-    pub fn expires_after(&mut self, seconds: u64) -> &mut TestRun {
+    pub fn set_retention(&mut self, seconds: u64) -> &mut TestRun {
         self.context.topics.values_mut().for_each(|topic| topic.retention_ns = seconds * 1_000_000_000);
-        self.expires()
+        self.enable_retention()
     }
 
-    pub fn compacted(&mut self) -> &mut TestRun {
+    pub fn enable_compaction(&mut self) -> &mut TestRun {
         self.context.topics.values_mut().for_each(|topic| topic.compacted = true);
         self
     }
@@ -255,7 +255,7 @@ impl TestRun {
     }
 
     /// Sets the interval between the producer's records.
-    pub fn publishes_every(&mut self, seconds: u64) -> &mut TestRun {
+    pub fn publish_every(&mut self, seconds: u64) -> &mut TestRun {
         self.client(PRODUCER).interval_ns = seconds * SECOND;
         self
     }
@@ -416,7 +416,7 @@ impl TestRun {
 impl TestRun {
     /// The controller stores a leader and ISR with the next leader epoch and version.
     pub fn decide(&mut self, leader: i32, isr: &[i32]) -> &mut TestRun {
-        let (epoch, version) = self.decided();
+        let (epoch, version) = self.decided_epochs();
         self.decide_as(leader, epoch + 1, isr, version + 1, 1)
     }
 
@@ -428,10 +428,10 @@ impl TestRun {
         partition_epoch: i32,
         controller_epoch: i32,
     ) -> &mut TestRun {
-        self.decision((leader, leader_epoch), isr, (partition_epoch, controller_epoch), false)
+        self.emit_decision((leader, leader_epoch), isr, (partition_epoch, controller_epoch), false)
     }
 
-    fn decision(
+    fn emit_decision(
         &mut self,
         (leader, leader_epoch): (i32, i32),
         isr: &[i32],
@@ -451,12 +451,12 @@ impl TestRun {
     }
 
     /// A broker becomes leader in the last decided epoch.
-    pub fn leads(&mut self, id: i32) -> &mut TestRun {
-        let epoch = self.decided().0;
-        self.leads_in(id, epoch)
+    pub fn become_leader(&mut self, id: i32) -> &mut TestRun {
+        let epoch = self.decided_epochs().0;
+        self.become_leader_in(id, epoch)
     }
 
-    pub fn leads_in(&mut self, id: i32, leader_epoch: i32) -> &mut TestRun {
+    pub fn become_leader_in(&mut self, id: i32, leader_epoch: i32) -> &mut TestRun {
         let decision = self.world.partition(email()).and_then(|fold| fold.decided).expect("decided");
         let (log_end, isr, partition_epoch) = (self.log_end(id), decision.isr, decision.partition_epoch);
         self.emit_on_broker(
@@ -466,7 +466,7 @@ impl TestRun {
     }
 
     /// A broker becomes leader from a stored state that no controller reported.
-    pub fn leads_unreported(
+    pub fn become_leader_unreported(
         &mut self,
         id: i32,
         (leader_epoch, partition_epoch): (i32, i32),
@@ -480,21 +480,21 @@ impl TestRun {
     }
 
     /// A broker becomes follower in the last decided epoch.
-    pub fn follows(&mut self, id: i32) -> &mut TestRun {
+    pub fn become_follower(&mut self, id: i32) -> &mut TestRun {
         let log_end = self.log_end(id);
-        self.follows_at(id, log_end)
+        self.become_follower_at(id, log_end)
     }
 
-    pub fn follows_at(&mut self, id: i32, log_end: i64) -> &mut TestRun {
+    pub fn become_follower_at(&mut self, id: i32, log_end: i64) -> &mut TestRun {
         let decision = self.world.partition(email()).and_then(|fold| fold.decided).expect("decided");
         let (leader_epoch, leader) = (decision.epoch, decision.leader);
         self.emit_on_broker(id, EventKind::BecameFollower { partition: email(), leader_epoch, leader, log_end })
     }
 
     fn take_over(&mut self, leader: i32, isr: &[i32]) -> &mut TestRun {
-        self.leads(leader);
+        self.become_leader(leader);
         for follower in isr.iter().filter(|id| **id != leader) {
-            self.follows(*follower);
+            self.become_follower(*follower);
         }
         self
     }
@@ -505,12 +505,12 @@ impl TestRun {
     }
 
     pub fn elect_unclean(&mut self, leader: i32) -> &mut TestRun {
-        let (epoch, version) = self.decided();
-        self.decision((leader, epoch + 1), &[leader], (version + 1, 1), true).take_over(leader, &[leader])
+        let (epoch, version) = self.decided_epochs();
+        self.emit_decision((leader, epoch + 1), &[leader], (version + 1, 1), true).take_over(leader, &[leader])
     }
 
     pub fn propose(&mut self, id: i32, isr: &[i32]) -> &mut TestRun {
-        let (leader_epoch, partition_epoch) = (self.role(id).epoch(), self.decided().1);
+        let (leader_epoch, partition_epoch) = (self.role(id).epoch(), self.decided_epochs().1);
         self.emit_on_broker(
             id,
             EventKind::IsrProposed { partition: email(), isr: list(isr), leader_epoch, partition_epoch },
@@ -519,7 +519,7 @@ impl TestRun {
 
     /// A leader changes its ISR.
     pub fn isr(&mut self, id: i32, isr: &[i32]) -> &mut TestRun {
-        let (epoch, version) = (self.role(id).epoch(), self.decided().1);
+        let (epoch, version) = (self.role(id).epoch(), self.decided_epochs().1);
         self.propose(id, isr).isr_as(id, epoch, isr, version + 1)
     }
 
@@ -530,22 +530,28 @@ impl TestRun {
         )
     }
 
-    pub fn controller(&mut self, id: i32, epoch: i32) -> &mut TestRun {
+    pub fn elect_controller(&mut self, id: i32, epoch: i32) -> &mut TestRun {
         self.emit_on_broker(id, EventKind::ControllerElected { epoch })
     }
 
     /// A broker applies a control request.
-    pub fn control(&mut self, id: i32, controller_epoch: i32, broker_epoch: i64) -> &mut TestRun {
+    pub fn apply_control(&mut self, id: i32, controller_epoch: i32, broker_epoch: i64) -> &mut TestRun {
         let own_broker_epoch = self.world.broker(id).map_or(-1, |node| node.broker_epoch);
-        self.control_as(id, controller_epoch, broker_epoch, own_broker_epoch)
+        self.apply_control_as(id, controller_epoch, broker_epoch, own_broker_epoch)
     }
 
     /// A broker applies a control request before its current incarnation has registered.
-    pub fn control_unregistered(&mut self, id: i32, controller_epoch: i32, broker_epoch: i64) -> &mut TestRun {
-        self.control_as(id, controller_epoch, broker_epoch, -1)
+    pub fn apply_control_unregistered(&mut self, id: i32, controller_epoch: i32, broker_epoch: i64) -> &mut TestRun {
+        self.apply_control_as(id, controller_epoch, broker_epoch, -1)
     }
 
-    fn control_as(&mut self, id: i32, controller_epoch: i32, broker_epoch: i64, own_broker_epoch: i64) -> &mut TestRun {
+    fn apply_control_as(
+        &mut self,
+        id: i32,
+        controller_epoch: i32,
+        broker_epoch: i64,
+        own_broker_epoch: i64,
+    ) -> &mut TestRun {
         let api = Name::new("LeaderAndIsr");
         self.emit_on_broker(id, EventKind::ControlApplied { api, controller_epoch, broker_epoch, own_broker_epoch })
     }

@@ -15,11 +15,11 @@ type Step = (u8, i64, u64, i64);
 fn new_run(mut run: TestRun, steps: &[Step]) -> TestRun {
     run.expect("redelivery")
         .commit(4)
-        .adds_to_transaction(&[0])
+        .add_to_transaction(&[0])
         .produce_in_transaction(1, 3)
         .prepare_transaction(false)
-        .writes_marker(false);
-    run.complete_transaction(false).adds_to_transaction(&[0]).produce_in_transaction(1, 4).replicate_all();
+        .write_marker(false);
+    run.complete_transaction(false).add_to_transaction(&[0]).produce_in_transaction(1, 4).replicate_all();
     (0..14).for_each(|sequence| _ = run.sent(sequence));
     let consumers = run.context.clients.iter().filter(|(_, spec)| spec.kind == ClientKind::Consumer);
     let consumers: Vec<&str> = consumers.map(|(name, _)| name.as_str()).collect();

@@ -21,20 +21,20 @@ impl TestRun {
         run
     }
 
-    pub fn reads_uncommitted(&mut self) -> &mut TestRun {
+    pub fn use_read_uncommitted(&mut self) -> &mut TestRun {
         self.client(CONSUMER).read_committed = false;
         self
     }
 
-    fn stores_transaction(&mut self, state: TransactionState, partitions: Box<[Partition]>) -> &mut TestRun {
+    fn store_transaction(&mut self, state: TransactionState, partitions: Box<[Partition]>) -> &mut TestRun {
         let (id, producer_id, producer_epoch) = (Name::new(PRODUCER), PRODUCER_ID, 0);
         self.emit_on_broker(1, EventKind::TransactionStored { id, producer_id, producer_epoch, state, partitions })
     }
 
     /// The coordinator adds partitions of `email` to the transaction.
-    pub fn adds_to_transaction(&mut self, indexes: &[i32]) -> &mut TestRun {
+    pub fn add_to_transaction(&mut self, indexes: &[i32]) -> &mut TestRun {
         let partitions = indexes.iter().map(|index| Partition::new("email", *index)).collect();
-        self.stores_transaction(TransactionState::Ongoing, partitions)
+        self.store_transaction(TransactionState::Ongoing, partitions)
     }
 
     /// The coordinator stores PrepareCommit or PrepareAbort.
@@ -45,13 +45,13 @@ impl TestRun {
     /// Like [`TestRun::prepare_transaction`], with only partition `index` of `email` in the transaction.
     pub fn prepare_transaction_in(&mut self, index: i32, committed: bool) -> &mut TestRun {
         let state = if committed { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
-        self.stores_transaction(state, Box::new([Partition::new("email", index)]))
+        self.store_transaction(state, Box::new([Partition::new("email", index)]))
     }
 
     /// The coordinator stores CompleteCommit or CompleteAbort.
     pub fn complete_transaction(&mut self, committed: bool) -> &mut TestRun {
         let state = if committed { TransactionState::CompleteCommit } else { TransactionState::CompleteAbort };
-        self.stores_transaction(state, Box::default())
+        self.store_transaction(state, Box::default())
     }
 
     pub fn produce_in_transaction(&mut self, id: i32, records: u32) -> &mut TestRun {
@@ -65,7 +65,7 @@ impl TestRun {
     }
 
     /// The leader appends the transaction's marker.
-    pub fn writes_marker(&mut self, committed: bool) -> &mut TestRun {
+    pub fn write_marker(&mut self, committed: bool) -> &mut TestRun {
         let offset = self.log_end(1);
         self.produce_as(1, 1, PRODUCER_ID, 0, -1);
         let (partition, producer_id, producer_epoch) = (email(), PRODUCER_ID, 0);
@@ -98,18 +98,18 @@ impl TestRun {
         for spec in run.context.clients.values_mut().filter(|spec| spec.group.is_some()) {
             (spec.output, spec.transactional) = (Some(topic), exactly_once);
         }
-        run.starts_by_reset("a", 0).sent(0).commit(1).acked(0, 0).read(&[(0, 0)]);
+        run.start_by_reset("a", 0).sent(0).commit(1).acked(0, 0).read(&[(0, 0)]);
         run.end.reads.push(FreshRead { partition: invoices(), records: Vec::new(), error: None });
         run
     }
 
-    /// Member `a` processes the record at offset `of` and writes output record `sequence`, which the final read
+    /// Member `a` processes the record at offset `input_offset` and writes output record `sequence`, which the final read
     /// returns.
-    pub fn writes_output(&mut self, of: i64, sequence: u64) -> &mut TestRun {
-        self.processes("a", of);
-        let work = self.events.last().expect("RecordProcessed was just emitted").id;
+    pub fn write_output(&mut self, input_offset: i64, sequence: u64) -> &mut TestRun {
+        self.process("a", input_offset);
+        let processed_event = self.events.last().expect("RecordProcessed was just emitted").id;
         let sent = EventKind::RecordSent { partition: invoices(), sequence, key: 0, text: Text::default() };
-        self.emit_caused_by(CONSUMER, work, sent);
+        self.emit_caused_by(CONSUMER, processed_event, sent);
         self.emit(CONSUMER, EventKind::RecordAcked { partition: invoices(), offset: sequence as i64, sequence });
         let read = self.end.reads.last_mut().expect("the invoices have a final read");
         read.records.push((sequence as i64, Name::new(CONSUMER), sequence));

@@ -62,8 +62,8 @@ fn add_written(partitions: &mut Vec<Partition>, state: &ClusterState) {
     let written =
         state.clients.values().flat_map(|client| client.partitions.iter()).filter(|(_, counters)| counters.acked > 0);
     let exists = |partition: &Partition| state.partitions.get(partition).is_some_and(|it| !it.deleted);
-    let more: Set<Partition> = written.map(|(it, _)| *it).filter(|it| !known.contains(it) && exists(it)).collect();
-    partitions.extend(more);
+    let unplanned: Set<Partition> = written.map(|(it, _)| *it).filter(|it| !known.contains(it) && exists(it)).collect();
+    partitions.extend(unplanned);
 }
 
 /// An upper bound of the audit's duration, even if nothing can be read.

@@ -47,20 +47,20 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
         (FaultKind::Reassign { topic, partition, replicas, throttle }, _) => {
             let partition = Partition::new(topic, *partition as i32);
             let replicas: Vec<i32> = replicas.iter().map(|id| *id as i32).collect();
-            let limit = async |rate: Option<u64>| {
+            let set_throttle = async |rate: Option<u64>| {
                 let request = || admin.throttle(task.cause.get(), partition, rate, REQUEST_TIMEOUT);
                 retry_until_done(&host, &task, ErrorCode::None, request).await;
             };
             let rate = throttle.map(|throttle| throttle.0 / 8);
             if rate.is_some() {
-                limit(rate).await;
+                set_throttle(rate).await;
             }
             let request = || admin.reassign(task.cause.get(), partition, &replicas, REQUEST_TIMEOUT);
             retry_until_done(&host, &task, ErrorCode::None, request).await;
             let request = || admin.wait_for_reassignment(task.cause.get(), partition, REQUEST_TIMEOUT);
             retry_until_done(&host, &task, ErrorCode::None, request).await;
             if rate.is_some() {
-                limit(None).await;
+                set_throttle(None).await;
             }
         }
         (FaultKind::DeleteTopic { topic: name, recreate }, topic) => {

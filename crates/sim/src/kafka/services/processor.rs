@@ -93,8 +93,9 @@ impl Processor<'_> {
     /// Processes a record and returns the output record.
     async fn transform(&self, record: &PolledRecord) -> Record {
         self.state.simulate_processing(&self.host, Duration::from_nanos(self.service.process.nanos())).await;
-        let done = self.consumer.processed(record);
-        let output_record = Record::new(Name::new(&self.output.to), self.state.take_number(&self.host)).cause(done);
+        let processed_event = self.consumer.processed(record);
+        let output_record =
+            Record::new(Name::new(&self.output.to), self.state.take_number(&self.host)).cause(processed_event);
         Record { key: record.key.clone(), value: record.value.clone(), ..output_record }
     }
 

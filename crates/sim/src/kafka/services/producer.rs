@@ -28,17 +28,17 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
     };
     let mut batcher = None;
     if let (Destination::Kafka(kafka), Some(transactions)) = (&destination, producer.transactions) {
-        let Ok(begun) = TransactionBatcher::init(&host, kafka, transactions).await else {
+        let Ok(initialized) = TransactionBatcher::init(&host, kafka, transactions).await else {
             return state.report_failure(&host);
         };
-        batcher = Some(begun);
+        batcher = Some(initialized);
     }
     let mut outcomes = match &destination {
         Destination::Kafka(kafka) if producer.resends => Some(kafka.deliveries()),
         _ => None,
     };
     let interval = Duration::from_nanos(producer.rate.interval().nanos());
-    let mut source = Source { topic: Name::new(&producer.topic), renderer: producer.renderer(plan.seed, index) };
+    let mut source = RecordSource { topic: Name::new(&producer.topic), renderer: producer.renderer(plan.seed, index) };
     let mut due = host.now();
     let next = state.next_number(&host);
     for n in next.get().. {
@@ -95,23 +95,23 @@ const RESEND_BACKOFF: Duration = Duration::from_secs(1);
 async fn resend_failed(
     kafka: &Producer,
     outcomes: Option<&mut UnboundedReceiver<Delivery>>,
-    source: &mut Source,
+    source: &mut RecordSource,
 ) -> bool {
     let Some(outcomes) = outcomes else { return false };
     // Drain first: a resend that fails immediately is reported immediately, and must wait for the next call.
     let deliveries: Vec<Delivery> = std::iter::from_fn(|| outcomes.try_recv().ok()).collect();
     let failed = deliveries.iter().filter(|delivery| !matches!(delivery.outcome, Outcome::Acked { .. }));
-    let mut any = false;
+    let mut has_resent = false;
     for delivery in failed {
-        any = true;
+        has_resent = true;
         source.send(kafka, delivery.sequence).await;
     }
-    any
+    has_resent
 }
 
 async fn publish_one(
     kafka: &Producer,
-    source: &mut Source,
+    source: &mut RecordSource,
     n: u64,
     batcher: Option<&mut TransactionBatcher>,
 ) -> Result<(), FatalError> {
@@ -146,12 +146,12 @@ pub(super) fn new_producer(host: &Host, plan: &Plan, name: &str, config: &Config
 }
 
 /// Generates and sends a service's records.
-struct Source {
+struct RecordSource {
     topic: Name,
     renderer: Renderer,
 }
 
-impl Source {
+impl RecordSource {
     /// Sends record `n` if that is possible without waiting. The client adds the record's identity as a header.
     fn try_send(&mut self, kafka: &Producer, n: u64) -> bool {
         let (key, value) = self.renderer.render(n);

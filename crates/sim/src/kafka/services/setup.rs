@@ -59,21 +59,21 @@ pub(super) async fn create(
 ) -> EventId {
     // Kafka creates a topic only with the same number of replicas for each partition. Extra replicas are added by a
     // reassignment.
-    let mut even = topics.to_vec();
-    let mut larger = Vec::new();
-    for topic in &mut even {
+    let mut uniform_topics = topics.to_vec();
+    let mut reassignments = Vec::new();
+    for topic in &mut uniform_topics {
         for (index, replicas) in (0..).zip(topic.assignment.iter_mut().flatten()) {
             if replicas.len() > topic.replication as usize {
-                larger.push((Partition { topic: topic.name, index }, replicas.clone()));
+                reassignments.push((Partition { topic: topic.name, index }, replicas.clone()));
                 replicas.truncate(topic.replication as usize);
             }
         }
     }
-    let mut response = retry(host, &on_error, || admin.create_topics(cause, &even, REQUEST_TIMEOUT)).await;
-    for (partition, replicas) in &larger {
+    let mut response = retry(host, &on_error, || admin.create_topics(cause, &uniform_topics, REQUEST_TIMEOUT)).await;
+    for (partition, replicas) in &reassignments {
         response = retry(host, &on_error, || admin.reassign(response, *partition, replicas, REQUEST_TIMEOUT)).await;
     }
-    for (partition, _) in &larger {
+    for (partition, _) in &reassignments {
         response = retry(host, &on_error, || admin.wait_for_reassignment(response, *partition, REQUEST_TIMEOUT)).await;
     }
     response

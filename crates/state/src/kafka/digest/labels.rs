@@ -33,7 +33,7 @@ impl PartitionCounts {
     pub fn label(&self, partitions: &[Partition]) -> String {
         let mut by_topic: Map<Name, Vec<i32>> = Map::new();
         partitions.iter().for_each(|partition| by_topic.entry(partition.topic).or_default().push(partition.index));
-        let (mut users, mut internal) = (Vec::new(), Vec::new());
+        let (mut user_topics, mut internal) = (Vec::new(), Vec::new());
         let mut counts = Vec::new();
         for (topic, mut indexes) in by_topic {
             indexes.sort_unstable();
@@ -45,7 +45,7 @@ impl PartitionCounts {
                 internal.push(format!("{topic}/{}", indexes[0]));
             } else {
                 counts.push(count);
-                users.push(match count {
+                user_topics.push(match count {
                     _ if count == size && count > 1 => format!("{topic}/*"),
                     _ if count > MAX_LISTED => format!("{count} of {size} partitions of {topic}"),
                     _ => {
@@ -55,13 +55,13 @@ impl PartitionCounts {
                 });
             }
         }
-        if users.len() > MAX_LISTED {
+        if user_topics.len() > MAX_LISTED {
             let rest: usize = counts[LISTED_WHEN_TRUNCATED..].iter().sum();
-            users.truncate(LISTED_WHEN_TRUNCATED);
-            users.push(format!("and {rest} partitions of {} more topics", counts.len() - LISTED_WHEN_TRUNCATED));
+            user_topics.truncate(LISTED_WHEN_TRUNCATED);
+            user_topics.push(format!("and {rest} partitions of {} more topics", counts.len() - LISTED_WHEN_TRUNCATED));
         }
-        let users = (!users.is_empty()).then(|| users.join(" "));
-        users.into_iter().chain(internal).collect::<Vec<_>>().join(", ")
+        let user_topics = (!user_topics.is_empty()).then(|| user_topics.join(" "));
+        user_topics.into_iter().chain(internal).collect::<Vec<_>>().join(", ")
     }
 }
 

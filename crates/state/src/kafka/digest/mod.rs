@@ -104,10 +104,11 @@ impl KafkaChanges {
         let Some(group) = state.groups.get(&name) else { return };
         let timeline = self.groups.entry(name).or_default();
         // Commits are frequent, and can change only the coordinator in the summary.
-        let commits = matches!(event.kind, EventKind::OffsetCommitted { .. } | EventKind::OffsetForgotten { .. });
+        let is_offset_event =
+            matches!(event.kind, EventKind::OffsetCommitted { .. } | EventKind::OffsetForgotten { .. });
         let same_coordinator =
             timeline.current().as_ref().is_some_and(|summary| summary.coordinator == group.coordinator);
-        if !commits || !same_coordinator {
+        if !is_offset_event || !same_coordinator {
             timeline.set(event.at, Some(group.summary()));
         }
     }
@@ -182,10 +183,10 @@ impl KafkaChanges {
         let mut lines: Vec<(u64, String, Vec<Partition>)> = Vec::new();
         for (partition, timeline) in self.partitions.iter().filter(|(partition, _)| !is_internal(partition.topic)) {
             for (at, change) in render_timeline(timeline, granularity, render::partition) {
-                let same = |(first, text, _): &&mut (u64, String, Vec<Partition>)| {
+                let is_same_change = |(first, text, _): &&mut (u64, String, Vec<Partition>)| {
                     *text == change && (is_same_burst(*first, at) && is_same_burst(at, *first))
                 };
-                match lines.iter_mut().find(same) {
+                match lines.iter_mut().find(is_same_change) {
                     Some((first, _, partitions)) => {
                         *first = at.min(*first);
                         partitions.push(*partition);
@@ -248,10 +249,10 @@ impl KafkaChanges {
             roles.push("ZooKeeper leader".to_owned());
         }
         let id = trace::broker_id(target);
-        let led = state.partitions.iter().filter(|(_, partition)| id.is_some() && partition.leader == id);
-        let led: Vec<Partition> = led.map(|(partition, _)| *partition).collect();
-        if !led.is_empty() {
-            roles.push(format!("leads {}", PartitionCounts::of(state.partitions.keys()).label(&led)));
+        let led_partitions = state.partitions.iter().filter(|(_, partition)| id.is_some() && partition.leader == id);
+        let led_partitions: Vec<Partition> = led_partitions.map(|(partition, _)| *partition).collect();
+        if !led_partitions.is_empty() {
+            roles.push(format!("leads {}", PartitionCounts::of(state.partitions.keys()).label(&led_partitions)));
         }
         let roles = if roles.is_empty() { String::new() } else { format!(" ({})", roles.join(", ")) };
         (roles, detail)

@@ -84,10 +84,10 @@ fn isr(old: BrokerList, new: BrokerList, history: &[Step<Option<LeaderAndIsr>>])
 /// Counts how often an ISR started to shrink. Consecutive shrinks count once.
 fn count_shrinks(isrs: &[BrokerList]) -> usize {
     let sizes = isrs.iter().map(BrokerList::len);
-    let (mut times, mut shrinks, mut last) = (0, false, 0);
+    let (mut times, mut is_shrinking, mut last) = (0, false, 0);
     for size in sizes {
-        times += usize::from(size < last && !shrinks);
-        shrinks = size < last || (size == last && shrinks);
+        times += usize::from(size < last && !is_shrinking);
+        is_shrinking = size < last || (size == last && is_shrinking);
         last = size;
     }
     times
@@ -130,15 +130,15 @@ mod tests {
     fn a_temporary_isr_shrink_shows_the_smallest_isr_or_a_count() {
         let once = history(&[(1, 0, &[1, 2, 3]), (1, 0, &[1, 3]), (1, 0, &[1]), (1, 0, &[1, 2, 3])]);
         assert_eq!(partition(&once).unwrap(), "ISR 1,2,3 -> 1 -> 1,2,3");
-        let whole: &[i32] = &[1, 2, 3];
+        let full_isr: &[i32] = &[1, 2, 3];
         let thrice = history(&[
-            (1, 0, whole),
+            (1, 0, full_isr),
             (1, 0, &[2, 3]),
-            (1, 0, whole),
+            (1, 0, full_isr),
             (1, 0, &[1, 3]),
-            (1, 0, whole),
+            (1, 0, full_isr),
             (1, 0, &[1, 2]),
-            (1, 0, whole),
+            (1, 0, full_isr),
         ]);
         assert_eq!(partition(&thrice).unwrap(), "ISR 1,2,3 -> 1,2,3, shrank 3 times");
     }

@@ -54,7 +54,7 @@ struct Commit {
 
 /// A group's commits for one partition, in log order.
 #[derive(Default)]
-struct Committed {
+struct CommitHistory {
     commits: VecDeque<Commit>,
     removed: bool,
     /// The offsets of the commits that any coordinator accepted, newest last.
@@ -89,7 +89,7 @@ struct ConsumerProgress {
 pub(crate) struct GroupOffsets {
     /// The partition of `__consumer_offsets` that stores each group.
     offsets_partitions: Table<Name, Partition>,
-    committed: Table<(Name, Partition), Committed>,
+    committed: Table<(Name, Partition), CommitHistory>,
     /// By client and partition.
     consumers: Table<(Name, Partition), ConsumerProgress>,
 }
@@ -168,13 +168,13 @@ fn check_committer(ctx: &EventContext, group: Name, member: Name, generation: i3
 
 /// Checks that no live member reads the topic of an expired or deleted offset.
 fn check_removed(ctx: &EventContext, (group, partition): (Name, Partition), reason: Name, findings: &mut Findings) {
-    let Some(known) = ctx.world.groups.get(&group).filter(|_| !ctx.world.is_gone(partition)) else { return };
+    let Some(known) = ctx.world.groups.get(&group).filter(|_| !ctx.world.was_ever_deleted(partition)) else { return };
     findings.count_check();
-    let reads = |client: Name| {
+    let is_subscribed = |client: Name| {
         let spec = ctx.context.clients.get(&client);
         spec.is_some_and(|spec| spec.group == Some(group) && spec.topics.contains(&partition.topic))
     };
-    if let Some((_, member)) = known.live(ctx.event.node).find(|(_, member)| reads(member.client)) {
+    if let Some((_, member)) = known.live_members(ctx.event.node).find(|(_, member)| is_subscribed(member.client)) {
         let summary =
             format!("{partition}: group {group}: the committed offset was {reason}, and {} reads it", member.client);
         let kind = format!("{reason}-while-read");
@@ -199,7 +199,7 @@ fn batch_at(replica: &Replica, at: i64) -> Option<(i32, u32)> {
     }
 }
 
-impl Committed {
+impl CommitHistory {
     /// The last commit before offset `limit` that this replica's log holds.
     fn last(&self, replica: &Replica, limit: i64) -> Option<&Commit> {
         let before = self.commits.iter().rev().filter(|commit| commit.at < limit);
@@ -229,15 +229,15 @@ impl Committed {
 impl GroupOffsets {
     /// The event's broker's replica of the group's `__consumer_offsets` partition, if it leads.
     fn coordinator_replica<'a>(&mut self, ctx: &'a EventContext, group: Name) -> Option<&'a Replica> {
-        let home = match self.offsets_partitions.get(&group) {
-            Some(home) => *home,
+        let group_partition = match self.offsets_partitions.get(&group) {
+            Some(group_partition) => *group_partition,
             None => {
-                let home = ctx.world.offsets_partition(group)?;
-                self.offsets_partitions.insert(group, home);
-                home
+                let group_partition = ctx.world.offsets_partition(group)?;
+                self.offsets_partitions.insert(group, group_partition);
+                group_partition
             }
         };
-        let fold = ctx.world.partition(home)?;
+        let fold = ctx.world.partition(group_partition)?;
         let replica = fold.replica(ctx.world.node(ctx.event.node)?.broker?)?;
         replica.role.is_leader().then_some(replica)
     }
@@ -259,7 +259,7 @@ impl GroupOffsets {
         let committed = self.committed.entry(key).or_default();
         if commit.generation >= 0
             && let Some(progress) = self.consumers.get(&(commit.client, key.1))
-            && !ctx.world.is_gone(key.1)
+            && !ctx.world.was_ever_deleted(key.1)
         {
             check_polled(ctx, key, &commit, progress, findings);
             let before = committed.last(replica, commit.at).filter(|_| !committed.removed);
@@ -277,10 +277,10 @@ impl GroupOffsets {
         let fold = self
             .offsets_partitions
             .get(&key.0)
-            .and_then(|home| ctx.world.partition(*home))
+            .and_then(|offsets_partition| ctx.world.partition(*offsets_partition))
             .expect("the coordinator's partition is folded");
         let is_deposed = fold.decided.is_some_and(|decided| decided.epoch > replica.role.epoch());
-        let is_exempt = fold.unclean.is_some() || fold.rewritten.is_some() || ctx.world.is_gone(key.1);
+        let is_exempt = fold.unclean.is_some() || fold.rewritten.is_some() || ctx.world.was_ever_deleted(key.1);
         let Some(committed) = self.committed.get(&key).filter(|it| !it.removed && !is_deposed && !is_exempt) else {
             return;
         };
@@ -311,7 +311,7 @@ impl GroupOffsets {
     fn check_acked(&self, ctx: &EventContext, key: (Name, Partition), offset: i64, findings: &mut Findings) {
         findings.count_check();
         let known = self.committed.get(&key);
-        let is_excused = ctx.world.is_gone(key.1) || known.is_some_and(|it| it.was_ever_removed);
+        let is_excused = ctx.world.was_ever_deleted(key.1) || known.is_some_and(|it| it.was_ever_removed);
         if !is_excused && !known.is_some_and(|it| it.accepted.contains(&offset)) {
             let ((group, partition), client) = (key, ctx.event.node);
             let summary = format!(
@@ -330,7 +330,7 @@ impl GroupOffsets {
         let (Some(acked), false) = (progress.acked, progress.failed || waited >= timeout) else { return };
         findings.count_check();
         let log_end = ctx.world.partition(partition).and_then(|fold| fold.leader()).map_or(0, |it| it.log.end);
-        if acked < progress.next && progress.next <= log_end && !ctx.world.is_gone(partition) {
+        if acked < progress.next && progress.next <= log_end && !ctx.world.was_ever_deleted(partition) {
             let summary = format!(
                 "{partition}: {client} of group {group} gives it up at offset {}, and its last commit, acknowledged since its last poll, \
                  is {acked}",
@@ -391,12 +391,12 @@ fn raise_unreplicated(
     ctx: &EventContext,
     (group, partition): (Name, Partition),
     commit: &Commit,
-    home: &Replica,
+    coordinator_replica: &Replica,
     findings: &mut Findings,
 ) {
     let summary = format!(
         "{partition}: group {group}: {} acknowledged the commit of {} at {}, and only what is below {} is replicated",
-        commit.coordinator, commit.offset, commit.at, home.hw
+        commit.coordinator, commit.offset, commit.at, coordinator_replica.hw
     );
     findings.raise(ViolationDraft::at(ctx.event, Some(partition), "unreplicated", summary));
 }
@@ -455,13 +455,13 @@ fn check_regression(
 ) {
     let is_own =
         before.client == commit.client && before.generation == commit.generation && before.event > progress.assigned;
-    let goes_back = if is_own {
+    let is_regression = if is_own {
         // The position has passed the member's own commit, and was not reset since.
         progress.start.is_none_or(|start| start <= before.offset) && before.offset <= progress.next
     } else {
         before.event < progress.assigned && progress.lowest.is_none_or(|lowest| lowest > commit.offset)
     };
-    if goes_back && !progress.abandoned.contains(&commit.offset) {
+    if is_regression && !progress.abandoned.contains(&commit.offset) {
         let summary = format!(
             "{partition}: {} of group {group} committed {} though {} was committed, and its position was not reset to there",
             commit.client, commit.offset, before.offset

@@ -128,12 +128,12 @@ impl Liveness {
         if ctx.world.settle_at.is_none() {
             return;
         }
-        let ended = matches!(event.kind, EventKind::NodeStopped { reason: StopReason::Exit });
+        let has_exited = matches!(event.kind, EventKind::NodeStopped { reason: StopReason::Exit });
         let is_broker = || ctx.world.node(event.node).is_some_and(|node| node.broker.is_some());
-        let healed = || ctx.context.core.as_ref().is_none_or(|core| core.contains(&event.node));
-        if ended
+        let is_healed = || ctx.context.core.as_ref().is_none_or(|core| core.contains(&event.node));
+        if has_exited
             && is_broker()
-            && healed()
+            && is_healed()
             && !self.shutdown_requests.contains(&event.cause)
             && !self.cannot_reach_controller(ctx)
         {
@@ -192,22 +192,22 @@ fn health_problem(world: &World, context: &Context, fold: &PartitionFold) -> Opt
     if decision.leader <= 0 || !world.broker(decision.leader).is_some_and(|node| node.alive) {
         return Some(("leaderless", format!("has no leader (stored: {}, ISR {})", decision.leader, decision.isr)));
     }
-    let leads = fold
+    let is_leading = fold
         .replica(decision.leader)
         .is_some_and(|leader| leader.role.is_leader() && leader.role.epoch() == decision.epoch);
-    if !leads {
+    if !is_leading {
         let detail =
             format!("is led by broker {} in epoch {}, which does not know it", decision.leader, decision.epoch);
         return Some(("leader-unaware", detail));
     }
-    let healed = |id: i32| {
+    let is_healed = |id: i32| {
         let Some(core) = &context.core else { return true };
         world.broker_name(id).is_some_and(|name| core.contains(&name))
     };
-    let alive = |id: &i32| healed(*id) && world.broker(*id).is_some_and(|node| node.alive);
+    let alive = |id: &i32| is_healed(*id) && world.broker(*id).is_some_and(|node| node.alive);
     let live = BrokerList::new(fold.assigned.iter().filter(alive));
-    let full = live.iter().all(|id| decision.isr.contains(id));
-    (!full).then(|| ("isr-incomplete", format!("has the ISR {}, and alive are {live}", decision.isr)))
+    let is_isr_complete = live.iter().all(|id| decision.isr.contains(id));
+    (!is_isr_complete).then(|| ("isr-incomplete", format!("has the ISR {}, and alive are {live}", decision.isr)))
 }
 
 impl Liveness {
@@ -313,7 +313,7 @@ impl Liveness {
         records.senders.values().for_each(|sender| findings.count_checks(sender.sent));
         for (name, sender) in records.senders.iter().filter(|(_, sender)| sender.pending > 0) {
             let mut blocked: Map<Partition, bool> = Map::new();
-            let mut left: Vec<(u64, &Record)> = Vec::new();
+            let mut unresolved: Vec<(u64, &Record)> = Vec::new();
             let is_pending = |record: &Record| record.outcome == Outcome::Pending && record.sent > sender.last_stop();
             for (sequence, record) in sender.records.iter().filter(|(_, record)| is_pending(record)) {
                 let partition = records.partition(record.partition);
@@ -321,12 +321,12 @@ impl Liveness {
                     .entry(partition)
                     .or_insert_with(|| is_blocked_by_stale_sequence(world, records, *name, partition));
                 if !is_blocked && !self.try_excuse(world, context, partition, findings) {
-                    left.push((sequence, record));
+                    unresolved.push((sequence, record));
                 }
             }
-            if let Some((sequence, record)) = left.first() {
+            if let Some((sequence, record)) = unresolved.first() {
                 let partition = records.partition(record.partition);
-                let (more, sent) = (left.len() - 1, record.sent_at as f64 / 1e9);
+                let (more, sent) = (unresolved.len() - 1, record.sent_at as f64 / 1e9);
                 let summary = match event.at.saturating_sub(record.sent_at) {
                     IN_PROGRESS_THRESHOLD.. => format!(
                         "{name} never learned what became of its record {sequence} to {partition} and {more} more; sent at {sent:.3} s"
@@ -337,7 +337,7 @@ impl Liveness {
                     ),
                 };
                 let draft = ViolationDraft::at(event, Some(partition), "unresolved-sends", summary);
-                findings.raise(draft.with_evidence([record.sent]).with_count(left.len() as u64));
+                findings.raise(draft.with_evidence([record.sent]).with_count(unresolved.len() as u64));
             }
         }
     }

@@ -11,7 +11,7 @@ fn new_run() -> TestRun {
 #[test]
 fn cluster_that_recovers_and_catches_up_passes() {
     let mut run = new_run();
-    run.crash(1).elect(2, &[2, 3]).restart(1, 0).settle().wait(5).follows(1).sent(0).produce(2, 1);
+    run.crash(1).elect(2, &[2, 3]).restart(1, 0).settle().wait(5).become_follower(1).sent(0).produce(2, 1);
     run.replicate(2, 1)
         .replicate(2, 3)
         .hw(2, 1)
@@ -36,9 +36,15 @@ fn elected_leader_that_never_starts_leading_is_reported() {
 
 #[test]
 fn leader_may_apply_a_decision_that_its_controller_never_reported() {
-    new_run().leads_unreported(2, (1, 1), &[1, 2, 3]).follows(1).settle().wait(31).verify().assert_passes();
+    new_run()
+        .become_leader_unreported(2, (1, 1), &[1, 2, 3])
+        .become_follower(1)
+        .settle()
+        .wait(31)
+        .verify()
+        .assert_passes();
     let mut late = new_run();
-    late.decide_as(3, 2, &[1, 2, 3], 2, 1).leads_unreported(2, (1, 1), &[1, 2, 3]).settle().wait(31).verify();
+    late.decide_as(3, 2, &[1, 2, 3], 2, 1).become_leader_unreported(2, (1, 1), &[1, 2, 3]).settle().wait(31).verify();
     late.assert_violations(&["leader-unaware"]);
 }
 
@@ -57,7 +63,7 @@ fn broker_exit_is_reported_after_healing_but_not_before() {
 #[test]
 fn requested_shutdown_may_finish_after_healing() {
     let mut run = new_run();
-    run.fault("shutdown", "broker-3").settle().exits_on_request(3).isr(1, &[1, 2]).wait(31).verify().assert_passes();
+    run.fault("shutdown", "broker-3").settle().exit_on_request(3).isr(1, &[1, 2]).wait(31).verify().assert_passes();
 }
 
 #[test]
@@ -74,65 +80,65 @@ fn partition_that_recovered_once_may_be_unhealthy_at_the_deadline() {
 
 #[test]
 fn rebalance_that_waits_too_long_for_sync_group_is_reported() {
-    let waits = |seconds| {
+    let after_waiting = |seconds| {
         let mut run = TestRun::with_group("liveness");
         run.group_state(GroupState::CompletingRebalance, 2).wait(seconds);
         run
     };
-    waits(20).group_state(GroupState::Stable, 2).assert_violations(&["rebalance-stuck"]);
-    waits(20).assert_violations(&["rebalance-stuck"]);
-    waits(12).group_state(GroupState::Stable, 2).assert_passes();
-    let mut dead = waits(2);
-    dead.crash(1).wait(20).coordinator(2).group_state(GroupState::Stable, 2).assert_passes();
+    after_waiting(20).group_state(GroupState::Stable, 2).assert_violations(&["rebalance-stuck"]);
+    after_waiting(20).assert_violations(&["rebalance-stuck"]);
+    after_waiting(12).group_state(GroupState::Stable, 2).assert_passes();
+    let mut dead = after_waiting(2);
+    dead.crash(1).wait(20).elect_coordinator(2).group_state(GroupState::Stable, 2).assert_passes();
 }
 
 #[test]
 fn member_kept_too_long_without_sync_group_is_reported() {
-    let waits = |member: &str, seconds| {
+    let after_waiting = |member: &str, seconds| {
         let mut run = TestRun::with_group("liveness");
-        run.joins("a", "").joins("b", "").group_state(GroupState::CompletingRebalance, 2).syncs("a");
-        run.group_state(GroupState::Stable, 2).wait(seconds).leaves(member, "session-timeout");
+        run.join_group("a", "").join_group("b", "").group_state(GroupState::CompletingRebalance, 2).sync_group("a");
+        run.group_state(GroupState::Stable, 2).wait(seconds).leave_group(member, "session-timeout");
         run
     };
-    waits("b", 20).assert_violations(&["member-unsynced"]);
-    waits("b", 12).assert_passes();
-    waits("a", 20).assert_passes();
-    let mut late = waits("a", 20);
-    late.syncs("b").assert_violations(&["member-unsynced"]);
-    let mut replaced = waits("a", 20);
-    replaced.leaves("b", "replaced").joins("c", "").leaves("c", "session-timeout").assert_passes();
+    after_waiting("b", 20).assert_violations(&["member-unsynced"]);
+    after_waiting("b", 12).assert_passes();
+    after_waiting("a", 20).assert_passes();
+    let mut late = after_waiting("a", 20);
+    late.sync_group("b").assert_violations(&["member-unsynced"]);
+    let mut replaced = after_waiting("a", 20);
+    replaced.leave_group("b", "replaced").join_group("c", "").leave_group("c", "session-timeout").assert_passes();
 }
 
 #[test]
 fn lag_is_excused_if_the_static_owner_restarted_before_revoking() {
-    let restarts = |replaced: &str| {
+    let with_restart_of = |replaced: &str| {
         let mut run = TestRun::with_group("liveness");
-        run.commit(1).joins("a", "a").joins("b", "b").generation(1, &[("a", &[0])]).acquires("a", 1, &[0]);
-        run.generation(2, &[("a", &[]), ("b", &[])]).leaves(replaced, "replaced").joins("c", "c").settle();
+        run.commit(1).join_group("a", "a").join_group("b", "b").generation(1, &[("a", &[0])]).acquire("a", 1, &[0]);
+        run.generation(2, &[("a", &[]), ("b", &[])]).leave_group(replaced, "replaced").join_group("c", "c").settle();
         run
     };
-    restarts("a").verify().assert_passes();
-    restarts("b").verify().assert_violations(&["lag"]);
-    restarts("a").generation(3, &[("b", &[0])]).verify().assert_violations(&["lag"]);
-    restarts("a").expect("liveness").verify().assert_violations(&["lag"]);
+    with_restart_of("a").verify().assert_passes();
+    with_restart_of("b").verify().assert_violations(&["lag"]);
+    with_restart_of("a").generation(3, &[("b", &[0])]).verify().assert_violations(&["lag"]);
+    with_restart_of("a").expect("liveness").verify().assert_violations(&["lag"]);
 }
 
 #[test]
 fn broker_that_cannot_reach_a_controller_outside_the_live_core_is_excused() {
     let mut run = new_run();
-    run.kraft().core(&["broker-1", "broker-3"]).controller_returns(3).fault("isolate", "broker-3");
+    run.kraft().set_live_core(&["broker-1", "broker-3"]).restart_and_elect_controller(3).fault("isolate", "broker-3");
     run.isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();
     let mut reachable = new_run();
-    reachable.kraft().core(&["broker-1", "broker-3"]).controller_returns(3);
+    reachable.kraft().set_live_core(&["broker-1", "broker-3"]).restart_and_elect_controller(3);
     reachable.isr(1, &[1, 2]).settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
 }
 
 #[test]
 fn only_the_live_core_must_recover() {
     let mut run = new_run();
-    run.core(&["broker-1", "broker-2"]).isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();
+    run.set_live_core(&["broker-1", "broker-2"]).isr(1, &[1, 2]).settle().wait(31).verify().assert_passes();
     run = new_run();
-    run.core(&["broker-1", "broker-3"])
+    run.set_live_core(&["broker-1", "broker-3"])
         .isr(1, &[1, 2])
         .settle()
         .wait(31)
@@ -145,10 +151,10 @@ fn partition_in_a_live_core_is_excused_only_with_a_proof() {
     // Broker 1 is outside the core, keeps its ZooKeeper session, and is leader or controller, so it is never
     // deposed.
     let mut run = new_run();
-    run.core(&["broker-2", "broker-3"]).isr(1, &[1]).settle().wait(31).verify().assert_passes();
+    run.set_live_core(&["broker-2", "broker-3"]).isr(1, &[1]).settle().wait(31).verify().assert_passes();
     // Without a session it is deposed, so nothing blocks the core.
     run = new_run();
-    run.core(&["broker-2", "broker-3"]).isr(2, &[2, 3]).controller(2, 2).elect(2, &[2]).crash(1);
+    run.set_live_core(&["broker-2", "broker-3"]).isr(2, &[2, 3]).elect_controller(2, 2).elect(2, &[2]).crash(1);
     run.settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
 }
 
@@ -160,25 +166,25 @@ fn partition_that_is_unhealthy_again_at_verify_is_reported() {
 
 #[test]
 fn send_numbered_for_a_deleted_topic_may_stay_pending() {
-    new_run().recreate_kraft().sent(0).deletes_replica(1).follows(1).settle().verify().assert_passes();
-    new_run().sent(0).recreate_kraft().deletes_replica(1).follows(1).settle().verify().assert_passes();
+    new_run().recreate_kraft().sent(0).delete_replica(1).become_follower(1).settle().verify().assert_passes();
+    new_run().sent(0).recreate_kraft().delete_replica(1).become_follower(1).settle().verify().assert_passes();
     new_run()
         .recreate_kraft()
-        .deletes_replica(1)
-        .follows(1)
+        .delete_replica(1)
+        .become_follower(1)
         .sent(0)
         .settle()
         .verify()
         .assert_violations(&["unresolved-sends"]);
     // The producer's later records for the partition are blocked too.
-    new_run().sent(0).recreate_kraft().deletes_replica(1).follows(1).sent(1).settle().verify().assert_passes();
+    new_run().sent(0).recreate_kraft().delete_replica(1).become_follower(1).sent(1).settle().verify().assert_passes();
 }
 
 #[test]
 fn send_without_an_outcome_is_reported_unless_its_producer_died() {
     new_run().sent(0).settle().verify().assert_violations(&["unresolved-sends"]);
     new_run().sent(0).kill_client("order-service-0").settle().verify().assert_passes();
-    new_run().sent(0).unknown(0).settle().verify().assert_passes();
+    new_run().sent(0).outcome_unknown(0).settle().verify().assert_passes();
 }
 
 #[test]
@@ -200,26 +206,26 @@ fn consumer_lag_at_verify_is_reported() {
 
 #[test]
 fn recreated_topic_must_be_healthy_and_read_but_a_deleted_one_need_not() {
-    let gone = || {
+    let with_deleted_topic = || {
         let mut run = new_run();
-        run.commit(4).starts_by_reset("mail-service-0", 0).polled(0, 0).polled(1, 1).polled(2, 2).polled(3, 3);
+        run.commit(4).start_by_reset("mail-service-0", 0).polled(0, 0).polled(1, 1).polled(2, 2).polled(3, 3);
         run.delete_topic();
         run
     };
-    gone()
-        .deletes_replica(1)
-        .deletes_replica(2)
-        .deletes_replica(3)
+    with_deleted_topic()
+        .delete_replica(1)
+        .delete_replica(2)
+        .delete_replica(3)
         .sent(4)
         .settle()
         .wait(31)
         .verify()
-        .unreadable("no leader")
+        .fail_final_read("no leader")
         .assert_passes();
-    gone().recreate().settle().wait(31).verify().assert_passes();
-    gone().recreate().isr(1, &[1, 2]).settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
+    with_deleted_topic().recreate().settle().wait(31).verify().assert_passes();
+    with_deleted_topic().recreate().isr(1, &[1, 2]).settle().wait(31).verify().assert_violations(&["isr-incomplete"]);
     // The consumer's position is from the deleted topic, and beyond the end of the new one.
-    gone().recreate().commit(1).settle().wait(31).verify().assert_violations(&["lag"]);
+    with_deleted_topic().recreate().commit(1).settle().wait(31).verify().assert_violations(&["lag"]);
 }
 
 #[test]
@@ -230,7 +236,7 @@ fn recreated_topic_is_checked_even_if_its_creation_is_unreported() {
         run
     };
     recreated().assert_passes();
-    recreated().unreadable("no leader").assert_violations(&["unreadable"]);
+    recreated().fail_final_read("no leader").assert_violations(&["unreadable"]);
 }
 
 #[test]
@@ -246,5 +252,5 @@ fn a_topic_that_an_operator_failed_to_delete_must_be_healthy() {
 
 #[test]
 fn unreadable_partition_is_reported() {
-    new_run().settle().verify().unreadable("no leader").assert_violations(&["unreadable"]);
+    new_run().settle().verify().fail_final_read("no leader").assert_violations(&["unreadable"]);
 }
